@@ -231,25 +231,22 @@ fn around(rng: &mut Rng, scenario: &mut Scenario) {
         4..8 if is_on_disk && scenario.card_mbit == 0.0 => {
             Fault::NodesMove { node: rng.chance(0.5).then_some(node), down }
         }
-        8..10 if is_on_disk => Fault::OtherSettings { node, setting: Setting::Backend, span },
+        8..10 | 18..22 if is_on_disk => {
+            Fault::OtherSettings { node, setting: Setting::Backend, span }
+        }
         10..13 if is_on_disk => {
             remember(scenario);
             Fault::OldCopy { node, age: span }
         }
         13..15 if is_on_disk => Fault::LoseMost { node, down },
         15..18 if is_on_disk => Fault::OtherSettings { node, setting: Setting::Sync, span },
-        18..22 if is_on_disk => {
-            // Leaders and clients must need the shards that the other nodes encode.
-            scenario.cluster.limits.cache_bytes = 0;
-            Fault::OtherSettings { node, setting: Setting::Backend, span }
-        }
         _ => return,
     };
     for _ in 0..rng.range(1, 3) {
         let start = draw_start(rng, scenario);
         scenario.faults.push((start, fault.clone()));
         if let Fault::OtherSettings { setting: Setting::Backend, .. } = fault {
-            // What it encodes as the leader, the others must decode later.
+            // The node must not become the leader, even when it is asked to.
             let to = scenario.cluster.members[node].id.0;
             let transfer = Fault::Operator(Admin::Transfer { to });
             scenario.faults.push((start + span / 4, transfer));
@@ -266,9 +263,7 @@ fn around(rng: &mut Rng, scenario: &mut Scenario) {
 /// The setting in which the cluster file of a node differs, if one does: one of the first five, or
 /// nodes and durability.
 fn settings(rng: &mut Rng, scenario: &mut Scenario) {
-    // Another backend does harm only in some runs, so it is drawn more often.
-    let (first, second) = (pick(rng, 8).saturating_sub(3), 5 + pick(rng, 4));
-    let (first, second) = (Setting::ALL[first], Setting::ALL[second]);
+    let (first, second) = (Setting::ALL[pick(rng, 5)], Setting::ALL[5 + pick(rng, 4)]);
     let (faults, mut other) = (&mut scenario.faults, None);
     for (_, fault) in faults.iter_mut() {
         if let Fault::OtherSettings { setting, .. } = fault {

@@ -130,16 +130,19 @@ impl World {
     }
 
     /// Restarts a node with the right cluster file. Fails if the node was refused because of a
-    /// setting that each may choose.
+    /// setting that each may choose, or was elected in spite of one that must be equal.
     pub(super) fn start_with_own_file(
         &mut self,
         rank: usize,
         setting: Setting,
     ) -> Result<(), String> {
+        let id = self.nodes[rank].id;
+        if self.is_elected_with_other_settings(rank) {
+            return Err(format!("{id} was elected by nodes with other settings: {setting:?}"));
+        }
         let is_unfit = std::mem::take(&mut self.nodes[rank].is_unfit);
         let is_refused = self.is_refused_for_settings(rank) || is_unfit;
         if is_refused && !setting.is_agreed() {
-            let id = self.nodes[rank].id;
             return Err(format!("{id} is refused for {}", setting.kind()));
         }
         if is_refused || !setting.is_agreed() && self.nodes[rank].is_up() {
@@ -148,6 +151,17 @@ impl World {
         self.give_own_file(rank);
         self.stop(rank, false, RESTART);
         Ok(())
+    }
+
+    /// True if the node's process has won an election, although no peer shares the settings that
+    /// must be equal (rule 18). The harm of such a leader may show much later, or never.
+    fn is_elected_with_other_settings(&self, rank: usize) -> bool {
+        let node = &self.nodes[rank];
+        let own = Agreed::of(&node.config().cluster);
+        let agrees =
+            |other: &&SimNode| own.difference(&Agreed::of(&other.config().cluster)).is_none();
+        let is_alone = self.nodes.len() > 1 && self.nodes.iter().filter(agrees).count() == 1;
+        is_alone && node.replica().is_some_and(|replica| replica.elections_won() > 0)
     }
 
     /// True if another node has told its operator, since the last call, that it does not hear this

@@ -92,6 +92,7 @@ const AFTER_A_NAME: &[(&str, &str)] = &[
     (" leads, and has lost its data directory", "who lost its directory is nobody"),
     (", which has lost its data directory", "who lost its directory is nobody"),
     (" says again and again that it is refused", "who lost its directory is nobody"),
+    (" was elected by nodes with other settings", "equal settings"),
     (" was stopped by a sector that cannot be read", "a sector stops nobody"),
 ];
 

@@ -108,7 +108,7 @@ found_in_simulation! {
     new_directories_take_part: AdmitsNew, "one value per slot", surroundings::emptied, 0, 100;
     who_may_not_take_part_answers: AnswersBarred, "reads from level nodes",
         scenarios::forgotten, 0, 60;
-    other_settings_are_heard: IgnoresSettings, "progress", surroundings::mixed, 184, 40;
+    other_settings_are_heard: IgnoresSettings, "equal settings", surroundings::mixed, 0, 20;
     repaired_damage_is_doubted_again: DoubtsAgain, "progress", surroundings::repaired, 0, 100;
     a_sector_stops_its_node: StopsAtSector, "a sector stops nobody", surroundings::scratched, 0, 60;
     old_copies_are_taken_in: ForgetsReach, "who lost its directory is nobody",
@@ -238,6 +238,7 @@ found_in_draws! {
     several_lost_directories: AdmitsNew;
     more_clients_than_places: KeepsSilent;
     clients_that_move: ForgetsMoved;
+    files_that_differ: IgnoresSettings;
     old_copies_of_a_directory: ForgetsReach;
     sectors_that_cannot_be_read: StopsAtSector;
     clients_that_ask_for_changes: ClientsOperate;
