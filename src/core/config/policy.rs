@@ -24,13 +24,14 @@ pub enum Policy {
     /// k = F + 1, a majority prepare quorum, and c consecutive shards per node. c is set for each
     /// value from its size and the measured links, and grows when nodes fail.
     Crossword,
-    /// Full copies of values below a size; larger ones as with `craft`.
+    /// Full copies of values below a size. Of larger ones each node is sent one shard, and more
+    /// while nodes are slow or missing.
     Hybrid,
 }
 
 impl Policy {
-    /// The policy of new clusters. With full copies of small values, one slow disk does not hold up
-    /// every put, and large values need the links and disks that coding saves.
+    /// The policy of new clusters. It waits for no slow node, and saves links and disks where
+    /// values are large.
     pub const DEFAULT: Self = Self::Hybrid;
 
     /// All policies.
@@ -53,6 +54,14 @@ impl Policy {
         match self {
             Self::Craft | Self::Crossword | Self::Hybrid => true,
             Self::Replicate | Self::RsPaxos => false,
+        }
+    }
+
+    /// True if the shards that each node is sent follow the measured delays of the nodes.
+    pub const fn is_adaptive(self) -> bool {
+        match self {
+            Self::Crossword | Self::Hybrid => true,
+            Self::Replicate | Self::RsPaxos | Self::Craft => false,
         }
     }
 

@@ -15,7 +15,7 @@ use super::policy::{Pick, due, grown, pick};
 use super::promise::SlotDecision;
 use super::proposal::{Acks, InFlight, Proposal};
 use super::{Paxos, Role};
-use crate::config::{Configuration, EpochConfig, Policy};
+use crate::config::{Configuration, EpochConfig};
 use crate::mutant::{Mutant, breaks};
 use crate::time::Instant;
 use crate::types::{
@@ -229,7 +229,7 @@ impl Paxos {
             let shards = cut(&shards, of(*to, c));
             peer.outgoing.push(ShardedValue { meta: meta.clone(), shards });
         }
-        if configuration.rules.policy == Policy::Crossword {
+        if configuration.rules.policy.is_adaptive() {
             let shard_bytes = shards.first().map_or(0, |shard| shard.bytes.len());
             delays.handle_proposed(now, slot, shard_bytes * usize::from(c));
         }

@@ -12,6 +12,15 @@ use super::{Pick, PolicyInput, least_c};
 use crate::time::Duration;
 
 pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
+    pick_saving(input, payload_bytes, Duration::ZERO)
+}
+
+/// The same, but more shards than needed must also save more than `saving_min`.
+pub(super) fn pick_saving(
+    input: &PolicyInput<'_>,
+    payload_bytes: usize,
+    saving_min: Duration,
+) -> Pick {
     let code = input.epoch.code;
     let (k, least) = (code.k(), least_c(input, code));
     if !has_steps(input) {
@@ -24,6 +33,7 @@ pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
     };
     let best = (least..=k).map(expected_with).min().unwrap_or(Duration::ZERO);
     let bound = best.saturating_mul(GAIN_MIN.0) / GAIN_MIN.1;
+    let bound = bound.max(best.saturating_add(saving_min));
     let is_good = |c: &u8| expected_with(*c) <= bound;
     Pick { code, c: (least..=k).find(is_good).unwrap_or(least) }
 }
@@ -54,16 +64,20 @@ mod tests {
     use crate::config::{EpochConfig, Policy};
     use crate::types::{Code, Epoch, NodeSet};
 
+    fn picked(far: Duration, per_byte_nanos: u64, bytes: (usize, usize)) -> u8 {
+        picked_by(Policy::Crossword, far, per_byte_nanos, bytes)
+    }
+
     /// The c picked for five nodes: peers 1 and 2 are fast, 3 and 4 have a delay of `far`, every
     /// byte takes `per_byte_nanos`, and `ahead_bytes` are in flight.
-    fn picked(
+    fn picked_by(
+        policy: Policy,
         far: Duration,
         per_byte_nanos: u64,
         (ahead_bytes, payload_bytes): (usize, usize),
     ) -> u8 {
         let code = Code::new(3, 2).unwrap();
-        let (policy, epoch) = (Policy::Crossword, Epoch(0));
-        let epoch = EpochConfig { epoch, nodes: 5, policy, code, hybrid_bytes: 0 };
+        let epoch = EpochConfig { epoch: Epoch(0), nodes: 5, policy, code, hybrid_bytes: 0 };
         let mut delays = DelayModel::new(5);
         for step in 0..200_u64 {
             let bytes = step * 500;
@@ -78,7 +92,7 @@ mod tests {
         let quorums = epoch.quorums();
         let in_flight_bytes = ahead_bytes;
         let input = PolicyInput { epoch: &epoch, quorums, alive, in_flight_bytes, delays: &delays };
-        pick(&input, payload_bytes).c
+        super::super::pick(&input, payload_bytes).c
     }
 
     #[test]
@@ -93,6 +107,14 @@ mod tests {
         // The two far nodes are slower by a fifth.
         assert_eq!(picked(Duration::from_micros(120), 0, (0, 3000)), 1);
         assert_eq!(picked(Duration::from_micros(150), 0, (0, 3000)), 3);
+    }
+
+    #[test]
+    fn hybrid_spends_space_on_slow_nodes_but_not_on_those_that_are_a_little_late() {
+        let (late, slow) = (Duration::from_millis(2), Duration::from_millis(10));
+        assert_eq!(picked(late, 0, (0, 5000)), 3);
+        assert_eq!(picked_by(Policy::Hybrid, late, 0, (0, 5000)), 1);
+        assert_eq!(picked_by(Policy::Hybrid, slow, 0, (0, 5000)), 3);
     }
 
     #[test]

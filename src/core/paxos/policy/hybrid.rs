@@ -1,11 +1,17 @@
-//! `hybrid`: full copies of short values, where coding costs more than it saves; else as `craft`.
+//! `hybrid`: full copies of short values, where coding costs more than it saves; longer ones as with
+//! `crossword`, but with more than one shard per node only where that saves a wait for a slow node.
 
-use super::{Pick, PolicyInput, craft, replicate};
+use super::{Pick, PolicyInput, crossword, replicate};
+use crate::time::Duration;
 
 pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
     if payload_bytes < input.epoch.hybrid_bytes as usize {
         replicate::pick(input)
     } else {
-        craft::pick(input)
+        crossword::pick_saving(input, payload_bytes, SAVING_MIN)
     }
 }
+
+/// Further shards stay on the disks as long as their value, so they must save more time than healthy
+/// nodes differ by.
+const SAVING_MIN: Duration = Duration::from_millis(3);

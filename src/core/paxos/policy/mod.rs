@@ -58,7 +58,7 @@ pub(super) fn grown(input: &PolicyInput<'_>, code: Code, c: u8) -> u8 {
         return c;
     }
     let least = least_c(input, code);
-    let is_stepless = input.epoch.policy != Policy::Crossword || !crossword::has_steps(input);
+    let is_stepless = !input.epoch.policy.is_adaptive() || !crossword::has_steps(input);
     if least > c && is_stepless { code.k() } else { least.max(c) }
 }
 
@@ -235,5 +235,8 @@ mod tests {
         };
         assert_eq!(pick(&input, 999), Pick { code: epoch.copies(), c: 1 });
         assert_eq!(pick(&input, 1000), Pick { code: epoch.code, c: 1 });
+        let input = PolicyInput { alive: NodeSet::first(4), ..input };
+        assert_eq!(pick(&input, 1000).c, 2, "one missing node needs no full copies");
+        assert_eq!(grown(&input, epoch.code, 1), 2);
     }
 }
