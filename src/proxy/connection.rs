@@ -1,7 +1,7 @@
 //! One client's connection: reads its commands, runs them at the same time, and answers in order.
 //!
-//! Nothing more is read while a client has its maximum number of commands under way, or of answer
-//! bytes that wait to be sent. Commands, answers and long input are charged to the proxy's budget.
+//! [`Flow`] decides when input is read and when the connection ends. Commands, answers and long input
+//! are charged to the proxy's budget.
 
 use crate::budget::Charge;
 use crate::commands::{Command, CommandExecutor, Local, NO_MEMORY, Verb, find};
@@ -11,14 +11,17 @@ use crate::proxy::{CommandContext, Store};
 use crate::reply::{KEPT_BYTES, Outbox, Protocol, Reply};
 use crate::request::{Bounds, ITEM_BYTES, Parser};
 use bytes::{Bytes, BytesMut};
+use distkv_core::kv::{Cut, Flow, FlowLimits};
+use distkv_core::time;
 use futures_util::StreamExt as _;
 use futures_util::future::{BoxFuture, FutureExt as _, ready};
 use futures_util::stream::{FuturesOrdered, FuturesUnordered};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// Serves one client until it disconnects, is cut off, or the proxy stops.
 pub async fn serve<S: Store>(
@@ -30,23 +33,23 @@ pub async fn serve<S: Store>(
     let mut stop = stop_of(stopping.clone());
     let (mut reader, mut writer) = tokio::io::split(stream);
     let mut client = Client::new(context, state);
-    let idle_timeout = client.context.proxy.settings.idle_timeout;
-    let tick = idle_timeout.map_or(TICK, |idle| idle.min(TICK)).max(Duration::from_millis(1));
-    let mut ticks = interval_at(Instant::now() + tick, tick);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (mut silent, mut stuck) = (Duration::ZERO, Duration::ZERO);
-    // Bytes of answers that the client has read since `stuck` was zero.
-    let mut taken_bytes = 0;
-    let (mut stopped_at, mut late_bytes) = (stopping.borrow().then(Instant::now), 0);
-    // False while a TLS session may hold back bytes that were written to it.
-    let mut is_flushed = true;
+    if *stopping.borrow() {
+        client.flow.handle_stop(client.now());
+    }
+    let mut timer = pin!(sleep_until(client.timeout()));
     loop {
+        // The flag is read here, because a client that never pauses leaves no turn to `stop`.
+        if !client.flow.is_stopping() && !matches!(stopping.has_changed(), Ok(false)) {
+            client.flow.handle_stop(client.now());
+        }
         client.take_commands();
-        if client.is_finished() && is_flushed {
+        let may_read = client.make_room();
+        if client.flow.is_finished() {
             break;
         }
-        let may_read = client.make_room();
-        let is_read = may_read && client.is_reading;
+        if timer.deadline() != client.timeout() {
+            timer.as_mut().reset(client.timeout());
+        }
         tokio::select! {
             biased;
             Some(done) = client.running.next(), if !client.running.is_empty() => {
@@ -58,46 +61,26 @@ pub async fn serve<S: Store>(
                     true => writer.flush().await.map(|()| None),
                     false => writer.write(client.outbox.front()).await.map(Some),
                 }
-            }, if !client.outbox.is_empty() || !is_flushed => match written {
+            }, if client.flow.is_sending() => match written {
                 Ok(Some(bytes @ 1..)) => {
-                    client.sent(bytes);
-                    taken_bytes += bytes;
-                    if taken_bytes >= client.outbox.len() / TAKEN_PART {
-                        (stuck, taken_bytes) = (Duration::ZERO, 0);
-                    }
-                    is_flushed = matches!(writer.flush().now_or_never(), Some(Ok(())));
+                    client.sent(bytes, matches!(writer.flush().now_or_never(), Some(Ok(()))));
                 }
-                Ok(None) => is_flushed = true,
+                Ok(None) => client.sent(0, true),
                 Ok(Some(0)) | Err(_) => return,
             },
-            read = reader.read_buf(&mut client.input), if is_read => {
+            read = reader.read_buf(&mut client.input), if may_read => {
                 let Ok(bytes) = read else { return };
                 client.received(bytes);
-                silent = Duration::ZERO;
-                // A client that never pauses leaves no turn to the branches below.
-                if !matches!(stopping.has_changed(), Ok(false)) {
-                    let since_stop = stopped_at.get_or_insert_with(Instant::now).elapsed();
-                    late_bytes += if since_stop > PAUSES_END { bytes } else { 0 };
-                    client.is_reading &= late_bytes <= LATE_BYTES_MAX;
-                }
             }
-            // Input that arrived before the stop may not be reported to this thread yet.
-            Some(()) = pause(stopped_at), if is_read => client.is_reading = false,
-            Some(()) = stop.next(), if stopped_at.is_none() => stopped_at = Some(Instant::now()),
-            _ = ticks.tick() => {
-                let is_all_sent = client.outbox.is_empty() && is_flushed;
-                stuck = if is_all_sent { Duration::ZERO } else { stuck + tick };
-                let is_idle = is_all_sent && client.running.is_empty();
-                silent = if is_idle { silent + tick } else { Duration::ZERO };
-                if is_idle {
-                    client.free_input();
-                }
+            Some(()) = stop.next(), if !client.flow.is_stopping() => {
+                client.flow.handle_stop(client.now());
+            }
+            () = &mut timer => {
                 let metrics = &client.context.proxy.metrics;
-                if stuck >= STUCK_MAX || silent >= STUCK_MAX && client.held_bytes() > ROOM_BYTES {
-                    return metrics.slow.add(1);
-                }
-                if idle_timeout.is_some_and(|longest| silent > longest) {
-                    return metrics.idle.add(1);
+                match client.flow.handle_timeout(client.now(), client.held_bytes() > ROOM_BYTES) {
+                    Some(Cut::Idle) => return metrics.idle.add(1),
+                    Some(Cut::Slow) => return metrics.slow.add(1),
+                    None => client.free_input(),
                 }
             }
         }
@@ -121,17 +104,12 @@ fn stop_of(mut stopping: watch::Receiver<bool>) -> FuturesUnordered<impl Future<
     std::iter::once(changed).collect()
 }
 
-/// Waits until nothing has happened for `PAUSE`, but not beyond `PAUSES_END` after the stop. None
-/// before the stop.
-async fn pause(stopped_at: Option<Instant>) -> Option<()> {
-    let end = stopped_at? + PAUSES_END;
-    sleep_until(end.min(Instant::now() + PAUSE)).await;
-    Some(())
-}
-
 struct Client<S> {
     context: Arc<CommandContext<S>>,
     state: ConnectionState,
+    flow: Flow,
+    /// The origin of the time that `flow` is told.
+    began: Instant,
     parser: Parser,
     input: BytesMut,
     /// Number of bytes by which `input` grows at a time.
@@ -144,10 +122,6 @@ struct Client<S> {
     /// Memory of `outbox` beyond `KEPT_BYTES`, which every client has without a charge: all threads
     /// share the budget, and most answers are short.
     outbox_charge: Charge,
-    /// True while more input may come.
-    is_reading: bool,
-    /// True if further input is ignored.
-    is_over: bool,
 }
 
 /// The result of a command that has ended.
@@ -160,8 +134,12 @@ struct Done {
 
 impl<S: Store> Client<S> {
     fn new(context: Arc<CommandContext<S>>, state: ConnectionState) -> Self {
+        let idle = context.proxy.settings.idle_timeout;
+        let limits = FlowLimits { commands: RUNNING_MAX, unsent_bytes: OUTBOX_BYTES, idle };
         Self {
             state,
+            flow: Flow::new(time::Instant::ZERO, limits),
+            began: Instant::now(),
             parser: Parser::default(),
             input: BytesMut::new(),
             room_bytes: ROOM_BYTES_MIN,
@@ -170,25 +148,22 @@ impl<S: Store> Client<S> {
             running: FuturesOrdered::new(),
             outbox: Outbox::default(),
             outbox_charge: Charge::new(Arc::clone(&context.budget)),
-            is_reading: true,
-            is_over: false,
             context,
         }
     }
 
-    /// True if no further command is expected and all answers are sent.
-    fn is_finished(&self) -> bool {
-        (self.is_over || !self.is_reading) && self.running.is_empty() && self.outbox.is_empty()
+    fn now(&self) -> time::Instant {
+        time::Instant::ZERO + self.began.elapsed()
     }
 
-    fn may_take(&self) -> bool {
-        !self.is_over && self.running.len() < RUNNING_MAX && self.outbox.len() < OUTBOX_BYTES
+    fn timeout(&self) -> Instant {
+        self.began + self.flow.poll_timeout().since(time::Instant::ZERO)
     }
 
     /// Starts the commands that have arrived completely.
     fn take_commands(&mut self) {
         let value_bytes = self.context.proxy.settings.value_bytes.max(ROOM_BYTES);
-        while self.may_take() && !self.input.is_empty() {
+        while self.flow.may_begin() && !self.input.is_empty() {
             let bounds = if self.state.is_authenticated {
                 Bounds { items: ITEMS_MAX, bulk_bytes: value_bytes, beyond: "invalid" }
             } else {
@@ -200,7 +175,7 @@ impl<S: Store> Client<S> {
                 Err(error) => {
                     self.context.proxy.metrics.garbled.add(1);
                     self.answer(Reply::error(format!("ERR {error}")));
-                    self.is_over = true;
+                    self.flow.ignore_input();
                 }
             }
         }
@@ -213,13 +188,13 @@ impl<S: Store> Client<S> {
 
     /// Makes room for more input. Returns false if nothing may be read now.
     fn make_room(&mut self) -> bool {
-        if !self.may_take() || !self.is_reading {
+        if !self.flow.may_read() {
             return false;
         }
         if !self.input_charge.set(self.held_bytes().saturating_sub(ROOM_BYTES)) {
             self.context.proxy.metrics.overloaded.add(1);
             self.answer(Reply::error(NO_MEMORY));
-            self.is_over = true;
+            self.flow.ignore_input();
             return false;
         }
         // Room for a long value grows as its bytes arrive, not when its length is announced.
@@ -233,8 +208,7 @@ impl<S: Store> Client<S> {
     /// Counts received bytes. A client that filled its buffer gets a larger one.
     fn received(&mut self, bytes: usize) {
         self.context.proxy.metrics.received_bytes.add(bytes as u64);
-        // A client that has stopped sending may still read its answers.
-        self.is_reading = bytes > 0;
+        self.flow.handle_input(self.now(), bytes);
         if self.input.len() == self.input.capacity() {
             self.room_bytes = ROOM_BYTES.min(2 * self.room_bytes);
         }
@@ -242,7 +216,7 @@ impl<S: Store> Client<S> {
 
     /// Frees the input buffer of a silent client.
     fn free_input(&mut self) {
-        if self.input.is_empty() {
+        if self.flow.is_quiet() && self.input.is_empty() {
             self.input = BytesMut::new();
             self.room_bytes = ROOM_BYTES_MIN;
         }
@@ -253,7 +227,7 @@ impl<S: Store> Client<S> {
             Ok(command) => command,
             Err(_) if is_http(&arguments) => {
                 self.context.proxy.metrics.garbled.add(1);
-                self.is_over = true;
+                self.flow.ignore_input();
                 return;
             }
             Err(refusal) => return self.answer(refusal),
@@ -279,9 +253,13 @@ impl<S: Store> Client<S> {
         }
         if let Verb::Local(local) = command.verb {
             let reply = self.state.run(local, &arguments, &proxy.settings);
-            self.is_over = self.state.is_over;
-            return self.end(reply, Some(charge));
+            self.end(reply, Some(charge));
+            if self.state.is_over {
+                self.flow.ignore_input();
+            }
+            return;
         }
+        self.flow.handle_command();
         let turn = self.order.next(command.keys, &arguments, self.running.is_empty());
         let (protocol, is_eventual) = (self.state.protocol, self.state.is_eventual);
         let executor = CommandExecutor { context: Arc::clone(&self.context), is_eventual, charge };
@@ -306,6 +284,7 @@ impl<S: Store> Client<S> {
     }
 
     fn end(&mut self, reply: Reply, charge: Option<Charge>) {
+        self.flow.handle_command();
         let done = Done { reply, protocol: self.state.protocol, charge };
         if self.running.is_empty() {
             self.send(done);
@@ -320,14 +299,17 @@ impl<S: Store> Client<S> {
         if matches!(done.reply, Reply::Error(_)) {
             self.context.proxy.metrics.errors.add(1);
         }
+        let unsent_bytes = self.outbox.len();
         self.outbox.push(&done.reply, done.protocol);
+        self.flow.handle_answer(self.now(), self.outbox.len() - unsent_bytes);
         drop(done.charge);
         // The command's charge covered the answer until now. If another client took that memory in
         // between, the budget is exceeded by one answer.
         let _ = self.outbox_charge.set(self.outbox.len().saturating_sub(KEPT_BYTES));
     }
 
-    fn sent(&mut self, bytes: usize) {
+    fn sent(&mut self, bytes: usize, is_flushed: bool) {
+        self.flow.handle_sent(self.now(), bytes, is_flushed);
         self.context.proxy.metrics.sent_bytes.add(bytes as u64);
         self.outbox.advance(bytes);
         let _ = self.outbox_charge.set(self.outbox.len().saturating_sub(KEPT_BYTES));
@@ -361,17 +343,5 @@ const ROOM_BYTES_MIN: usize = 2 << 10;
 const COMMAND_BYTES: usize = 1 << 10;
 /// Memory for the result of each key after the first one of a command.
 const KEY_BYTES: usize = 128;
-/// After a stop, a client is read until it has sent nothing for so long.
-const PAUSE: Duration = Duration::from_millis(5);
-/// The longest wait for such a pause after a stop, because some clients never pause.
-const PAUSES_END: Duration = Duration::from_secs(1);
-/// What is read after that from a client that never pauses: more than a socket usually holds from
-/// before the stop.
-const LATE_BYTES_MAX: usize = 8 << 20;
-const TICK: Duration = Duration::from_secs(5);
-/// A client that takes less than one part in `TAKEN_PART` of its answers in this time is cut off.
-/// So is one that is silent for so long while half a command of it takes memory from others.
-const STUCK_MAX: Duration = Duration::from_secs(30);
-const TAKEN_PART: usize = 64;
 /// How long a client may take to close its side of the connection.
 const LINGER: Duration = Duration::from_secs(2);

@@ -43,8 +43,8 @@ impl World {
     /// were sent, also when one was sent before the answer to another.
     fn check_connections(&mut self) -> Result<(), String> {
         let clients = self.clients.iter_mut();
-        let connections = clients.flat_map(|client| client.connections.values_mut());
-        for operations in connections.flat_map(|connection| connection.answered.values_mut()) {
+        let connections = clients.flat_map(|client| client.answered.values_mut());
+        for operations in connections.flat_map(BTreeMap::values_mut) {
             // Those of one command were kept in their order.
             operations.sort_by_key(|(turn, _)| *turn);
             for ((_, earlier), (_, later)) in operations.iter().zip(&operations[1..]) {

@@ -74,6 +74,8 @@ pub enum Fault {
     },
     /// A client's address changes without its knowledge.
     ClientMoves { client: usize },
+    /// A load balancer is told to stop. It answers the commands that it was sent, and starts again.
+    BalancerStops { client: usize },
     /// A node, or all nodes, start at another address.
     NodesMove {
         /// The rank; `None` for all nodes.
@@ -335,6 +337,7 @@ impl Fault {
             | Self::ClientRestart { .. }
             | Self::ReplaceClient { .. }
             | Self::ClientMoves { .. }
+            | Self::BalancerStops { .. }
             | Self::ClientOperates {}
             | Self::OldCopy { .. }
             | Self::CancelChange {}
@@ -350,6 +353,7 @@ impl Fault {
             Self::PowerCutAll { .. } => "power cut of all",
             Self::SetUpAnew { .. } => "cluster set up anew",
             Self::ClientMoves { .. } => "client moved",
+            Self::BalancerStops { .. } => "load balancer stopped",
             Self::NodesMove { .. } => "nodes moved",
             Self::ShortPaths { .. } => "paths take less",
             Self::OtherSettings { setting, .. } => setting.kind(),
@@ -421,6 +425,7 @@ impl Fault {
             Self::PowerCutAll { .. }
             | Self::SetUpAnew { .. }
             | Self::ClientMoves { .. }
+            | Self::BalancerStops { .. }
             | Self::ShortPaths { .. }
             | Self::Partition { .. }
             | Self::Clog { .. }

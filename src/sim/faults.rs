@@ -171,6 +171,7 @@ impl World {
             Fault::ClientRestart { client } => self.restart_client(client),
             Fault::ReplaceClient { client, is_told } => self.replace_client(client, is_told),
             Fault::ClientMoves { client } => self.move_client(client),
+            Fault::BalancerStops { client } => self.stop_balancer(client),
             Fault::ClientOperates {} => self.ask_as_client(),
             Fault::NodesMove { node, down } => self.move_nodes(node.map(|_| at), down),
             Fault::ShortPaths { longest_bytes, span } => self.shorten_paths(longest_bytes, span),

@@ -17,7 +17,7 @@ use distkv_core::replica::client_machine::{
 use distkv_core::rng::Rng;
 use distkv_core::time::{Duration, Instant};
 use distkv_core::types::{Bytes, ReadMode, Slot};
-use pipeline::Connection;
+use pipeline::{Answered, Connection};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
@@ -35,8 +35,14 @@ pub(super) struct Client {
     pub(super) demands: Vec<Demand>,
     /// What a load balancer remembers of its changes, by key.
     pub(super) changes: BTreeMap<u64, LastChange>,
-    /// The connections that have begun a command, by their numbers in histories.
+    /// The open connections, by their numbers in histories.
     pub(super) connections: BTreeMap<u64, Connection>,
+    /// What all connections of the run were answered.
+    pub(super) answered: BTreeMap<u64, Answered>,
+    /// The time at which this process of a load balancer was told to stop.
+    pub(super) stopped_at: Option<Instant>,
+    /// True if any of its processes was told so.
+    pub(super) was_stopped: bool,
 }
 
 impl Client {
@@ -151,6 +157,8 @@ impl World {
         client.config.seal = seal_config(&self.scenario.cluster, None, &mut Rng::new(!seed));
         client.machine = ClientMachine::new(client.config.clone(), local_epoch, seed);
         client.changes.clear();
+        client.connections.clear();
+        client.stopped_at = None;
         for session in &mut client.sessions {
             // The new machine gives the same tokens again.
             (session.turn, session.change, session.token) = (None, None, None);

@@ -94,6 +94,7 @@ pub(super) fn scenario(seed: u64, scenario: &mut Scenario) {
     around(&mut Rng::new(seed ^ 0xA_4E3), scenario);
     settings(&mut Rng::new(seed ^ 0x5E7_7145), scenario);
     usurpers(&mut Rng::new(seed ^ 0x05_192E), scenario);
+    stops(&mut Rng::new(seed ^ 0x57_0B5), scenario);
     scenario.faults.sort_by_key(|(at, _)| *at);
 }
 
@@ -292,6 +293,15 @@ fn usurpers(rng: &mut Rng, scenario: &mut Scenario) {
     }
     for _ in 0..rng.range(1, 3) {
         scenario.faults.push((draw_start(rng, scenario), Fault::ClientOperates {}));
+    }
+}
+
+/// Orderly stops of the first load balancer, which is the second client.
+fn stops(rng: &mut Rng, scenario: &mut Scenario) {
+    if scenario.client_count > 1 && rng.chance(0.2) {
+        for _ in 0..rng.range(1, 4) {
+            scenario.faults.push((draw_start(rng, scenario), Fault::BalancerStops { client: 1 }));
+        }
     }
 }
 

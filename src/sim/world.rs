@@ -251,6 +251,9 @@ impl World {
                     demands: Vec::new(),
                     changes: BTreeMap::new(),
                     connections: BTreeMap::new(),
+                    answered: BTreeMap::new(),
+                    stopped_at: None,
+                    was_stopped: false,
                 }
             })
             .collect()
@@ -282,7 +285,7 @@ impl World {
             self.work_faults(heal_at)?;
             self.deliver();
             self.step_nodes()?;
-            self.step_clients();
+            self.step_clients()?;
             self.look_at_members()?;
             self.advance_phase()?;
         }
@@ -392,7 +395,8 @@ impl World {
 
     fn touch_client(&mut self, at: usize) {
         let client = &self.clients[at];
-        let mut due = client.machine.poll_timeout().unwrap_or(NEVER);
+        let timers = [client.machine.poll_timeout(), client.drain_timeout()];
+        let mut due = timers.into_iter().flatten().min().unwrap_or(NEVER);
         let is_finished = self.is_healed()
             && client.issued >= self.scenario.operations_per_client
             && client.demands.is_empty();
@@ -473,7 +477,7 @@ impl World {
         }
     }
 
-    fn step_clients(&mut self) {
+    fn step_clients(&mut self) -> Result<(), String> {
         self.operator.step(self.now);
         if let Some(answer) = self.operator.answer.take() {
             self.plans.handle_answer(&answer);
@@ -493,11 +497,13 @@ impl World {
             while let Some(completion) = self.clients[at].machine.poll_completion() {
                 self.complete(at, completion);
             }
+            self.step_connections(at)?;
             self.issue(at);
             self.send_of_client(at);
             self.clients[at].machine.check_invariants();
             self.touch_client(at);
         }
+        Ok(())
     }
 
     /// Sends what a client has to send.

@@ -49,6 +49,7 @@ const AGREED: &[(&str, &str)] = &[
     ("the log has version ", "agreed log"),
     ("a scan found other rows than the log has", "agreed log"),
     ("a command overtook an earlier one of its connection", "order"),
+    ("a connection ended without an answer", "connections"),
     ("no linear order explains key", "search"),
     ("all were level at ", "reads from level nodes"),
     ("no progress: ", "progress"),

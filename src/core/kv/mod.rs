@@ -6,6 +6,7 @@
 
 mod admin;
 mod command;
+mod flow;
 mod key_change;
 mod key_order;
 mod request;
@@ -18,6 +19,7 @@ mod stored_key;
 
 pub use admin::Admin;
 pub use command::{Bounds, Command, CommandError, Operation};
+pub use flow::{Cut, Flow, FlowLimits};
 pub use key_change::{ChangeStep, KeyChange, LastChange, Versioned};
 pub use key_order::KeyOrder;
 pub use request::{Op, Read, Request};

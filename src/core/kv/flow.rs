@@ -1,0 +1,289 @@
+//! The flow of one client's connection to a load balancer: when input is read, when commands begin,
+//! and when the connection ends.
+//!
+//! The machine counts commands and bytes. It parses nothing and holds no data.
+//!
+//! Invariants: no command begins while the limit of commands or of unsent bytes is reached. A
+//! connection is finished only when every command that began is answered and the answer is sent, also
+//! after a stop. A client that waits for an answer is never idle, however long a failover takes.
+
+use crate::time::{Duration, Instant};
+
+/// The limits of one connection.
+#[derive(Clone, Copy, Debug)]
+pub struct FlowLimits {
+    /// Commands under way.
+    pub commands: usize,
+    /// Bytes of answers that wait to be sent. One answer may exceed the limit.
+    pub unsent_bytes: usize,
+    /// Time after which a silent client is cut off; `None` for no limit.
+    pub idle: Option<Duration>,
+}
+
+/// Why a client is cut off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cut {
+    /// It has been silent for too long.
+    Idle,
+    /// It takes memory from other clients: it hardly reads its answers, or does not complete a long
+    /// command.
+    Slow,
+}
+
+/// The state of one connection.
+#[derive(Debug)]
+pub struct Flow {
+    limits: FlowLimits,
+    input: Input,
+    running: usize,
+    unsent_bytes: usize,
+    /// False while the stream holds back bytes that it has taken, as a TLS session may.
+    is_flushed: bool,
+    /// The time of the last input, answer, sent byte or stop.
+    active_at: Instant,
+    /// The start of the present period in which the client must read, and what it has read in it.
+    reading_since: (Instant, usize),
+    check_at: Instant,
+    stopped_at: Option<Instant>,
+    /// Bytes read after the wait for a pause had ended.
+    late_bytes: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Input {
+    Open,
+    /// Nothing more is read, but commands that were read still run.
+    Ended,
+    /// Commands that were read do not run either.
+    Ignored,
+}
+
+impl Flow {
+    /// The state of a new connection.
+    #[must_use]
+    pub fn new(now: Instant, limits: FlowLimits) -> Self {
+        Self {
+            limits,
+            input: Input::Open,
+            running: 0,
+            unsent_bytes: 0,
+            is_flushed: true,
+            active_at: now,
+            reading_since: (now, 0),
+            check_at: now + limits.check_interval(),
+            stopped_at: None,
+            late_bytes: 0,
+        }
+    }
+
+    /// True if the next command that was read may begin.
+    #[must_use]
+    pub fn may_begin(&self) -> bool {
+        self.input != Input::Ignored
+            && self.running < self.limits.commands
+            && self.unsent_bytes < self.limits.unsent_bytes
+    }
+
+    /// True if more input may be read. Otherwise it waits in the socket.
+    #[must_use]
+    pub fn may_read(&self) -> bool {
+        self.input == Input::Open && self.may_begin()
+    }
+
+    /// True if answers wait to be sent or flushed.
+    #[must_use]
+    pub const fn is_sending(&self) -> bool {
+        self.unsent_bytes > 0 || !self.is_flushed
+    }
+
+    /// True if no command and no answer is under way.
+    #[must_use]
+    pub const fn is_quiet(&self) -> bool {
+        self.running == 0 && !self.is_sending()
+    }
+
+    /// True if the connection can be closed. Ask after all commands that may begin have begun.
+    #[must_use]
+    pub fn is_finished(&self) -> bool {
+        self.input != Input::Open && self.is_quiet()
+    }
+
+    /// True after [`Self::handle_stop`].
+    #[must_use]
+    pub const fn is_stopping(&self) -> bool {
+        self.stopped_at.is_some()
+    }
+
+    /// Handles `bytes` of input; 0 is its end. A client that has stopped sending may still read.
+    pub fn handle_input(&mut self, now: Instant, bytes: usize) {
+        self.active_at = now;
+        if self.stopped_at.is_some_and(|at| now.since(at) > PAUSES_END) {
+            self.late_bytes += bytes;
+        }
+        if self.input == Input::Open && (bytes == 0 || self.late_bytes > LATE_BYTES_MAX) {
+            self.input = Input::Ended;
+        }
+    }
+
+    /// Ignores all input that has not begun as a command, after `QUIT` or garbage.
+    pub const fn ignore_input(&mut self) {
+        self.input = Input::Ignored;
+    }
+
+    /// Handles the beginning of a command.
+    pub fn handle_command(&mut self) {
+        assert!(self.may_begin(), "a command begins beyond the limits: {self:?}");
+        self.running += 1;
+    }
+
+    /// Handles the end of a command, whose answer of `bytes` now waits to be sent.
+    pub fn handle_answer(&mut self, now: Instant, bytes: usize) {
+        if !self.is_sending() {
+            self.reading_since = (now, 0);
+        }
+        self.running -= 1;
+        self.unsent_bytes += bytes;
+        self.active_at = now;
+    }
+
+    /// Handles that the stream has taken `bytes` of the answers, and whether it has passed all on.
+    pub fn handle_sent(&mut self, now: Instant, bytes: usize, is_flushed: bool) {
+        self.unsent_bytes -= bytes;
+        (self.is_flushed, self.active_at) = (is_flushed, now);
+        self.reading_since.1 += bytes;
+        if self.reading_since.1 >= self.unsent_bytes / READ_PART {
+            self.reading_since = (now, 0);
+        }
+    }
+
+    /// Handles that the load balancer stops. Input is read until the client pauses, because
+    /// commands that it sent before may still be on their way.
+    pub fn handle_stop(&mut self, now: Instant) {
+        if self.stopped_at.is_none() {
+            (self.stopped_at, self.active_at) = (Some(now), now);
+        }
+    }
+
+    /// When to call [`Self::handle_timeout`]. Input that is ready must be read first.
+    #[must_use]
+    pub fn poll_timeout(&self) -> Instant {
+        self.pause_ends().map_or(self.check_at, |at| at.min(self.check_at))
+    }
+
+    /// Handles the timers that are due. `holds_memory` is true if an incomplete command takes
+    /// memory from other clients. Returns the reason if the client is to be cut off.
+    pub fn handle_timeout(&mut self, now: Instant, holds_memory: bool) -> Option<Cut> {
+        if self.pause_ends().is_some_and(|at| at <= now) {
+            self.input = Input::Ended;
+        }
+        if now < self.check_at {
+            return None;
+        }
+        self.check_at = now + self.limits.check_interval();
+        let silence = if self.is_quiet() { now.since(self.active_at) } else { Duration::ZERO };
+        let is_stuck = self.is_sending() && now.since(self.reading_since.0) >= STUCK_MAX;
+        if is_stuck || holds_memory && silence >= STUCK_MAX {
+            return Some(Cut::Slow);
+        }
+        self.limits.idle.is_some_and(|longest| silence > longest).then_some(Cut::Idle)
+    }
+
+    /// The time at which a stopped connection reads no more, unless input comes before.
+    fn pause_ends(&self) -> Option<Instant> {
+        let stopped_at = self.stopped_at.filter(|_| self.may_read())?;
+        Some((self.active_at + PAUSE).min(stopped_at + PAUSES_END))
+    }
+}
+
+impl FlowLimits {
+    /// Silence is checked at intervals, so that a command moves no timer.
+    fn check_interval(&self) -> Duration {
+        let shortest = Duration::from_millis(1);
+        self.idle.map_or(CHECK_INTERVAL, |idle| idle.clamp(shortest, CHECK_INTERVAL))
+    }
+}
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+/// After a stop, a client is read until nothing has happened for so long.
+const PAUSE: Duration = Duration::from_millis(5);
+/// The longest wait for such a pause, because some clients never pause.
+const PAUSES_END: Duration = Duration::from_secs(1);
+/// What is read after that from a client that never pauses: more than a socket usually holds from
+/// before the stop.
+const LATE_BYTES_MAX: usize = 8 << 20;
+/// A client that reads less than one part in `READ_PART` of its answers in this time is cut off.
+/// So is one that is silent for so long while half a command of it takes memory from others.
+const STUCK_MAX: Duration = Duration::from_secs(30);
+const READ_PART: usize = 64;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LIMITS: FlowLimits =
+        FlowLimits { commands: 2, unsent_bytes: 1000, idle: Some(Duration::from_secs(60)) };
+
+    fn at(seconds: u64) -> Instant {
+        Instant::ZERO + Duration::from_secs(seconds)
+    }
+
+    /// Fires the timers up to `seconds`, and returns the first cut with its time.
+    fn cut_until(flow: &mut Flow, seconds: u64) -> Option<(Instant, Cut)> {
+        while flow.poll_timeout() <= at(seconds) {
+            let now = flow.poll_timeout();
+            if let Some(cut) = flow.handle_timeout(now, false) {
+                return Some((now, cut));
+            }
+        }
+        None
+    }
+
+    #[test]
+    fn input_waits_at_the_limit_of_commands_and_at_that_of_unsent_answers() {
+        let mut flow = Flow::new(at(0), LIMITS);
+        flow.handle_command();
+        flow.handle_command();
+        assert!(!flow.may_read());
+        flow.handle_answer(at(1), 999);
+        assert!(flow.may_read());
+        flow.handle_answer(at(1), 1);
+        assert!(!flow.may_read());
+        flow.handle_sent(at(1), 1, true);
+        assert!(flow.may_read());
+    }
+
+    #[test]
+    fn silence_counts_from_the_last_answer() {
+        let mut flow = Flow::new(at(0), LIMITS);
+        flow.handle_command();
+        assert_eq!(cut_until(&mut flow, 100), None, "the client waits for the cluster");
+        flow.handle_answer(at(100), 5);
+        flow.handle_sent(at(100), 5, true);
+        assert_eq!(cut_until(&mut flow, 1000), Some((at(165), Cut::Idle)));
+    }
+
+    #[test]
+    fn a_client_has_time_to_read_from_its_first_unsent_answer_on() {
+        let mut flow = Flow::new(at(0), LIMITS);
+        flow.handle_command();
+        assert_eq!(cut_until(&mut flow, 100), None);
+        flow.handle_answer(at(100), 6400);
+        flow.handle_sent(at(101), 10, true);
+        assert_eq!(cut_until(&mut flow, 1000), Some((at(130), Cut::Slow)));
+    }
+
+    #[test]
+    fn a_stop_reads_what_waited_behind_the_limits_and_ends_with_the_last_flush() {
+        let mut flow = Flow::new(at(0), FlowLimits { commands: 1, ..LIMITS });
+        flow.handle_command();
+        flow.handle_stop(at(0));
+        assert_eq!(cut_until(&mut flow, 10), None);
+        flow.handle_answer(at(10), 5);
+        assert!(flow.may_read(), "commands from before the stop may wait in the socket");
+        assert_eq!(flow.handle_timeout(at(10), false), None);
+        flow.handle_sent(at(10), 5, false);
+        assert!(!flow.may_read() && !flow.is_finished());
+        flow.handle_sent(at(10), 0, true);
+        assert!(flow.is_finished());
+    }
+}
