@@ -40,7 +40,7 @@ impl Ord for StoredKey {
     fn cmp(&self, other: &Self) -> Ordering {
         if let (Self::Short(a, a_length), Self::Short(b, b_length)) = (self, other) {
             // Equal bytes mean that one key is the other with zeros behind it.
-            return a.cmp(b).then(a_length.cmp(b_length));
+            return words(a).cmp(&words(b)).then(a_length.cmp(b_length));
         }
         (**self).cmp(other)
     }
@@ -50,6 +50,13 @@ impl PartialOrd for StoredKey {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
+}
+
+/// The bytes as two numbers in the same order, which overlap. Arrays are compared by a call of
+/// `memcmp`.
+fn words(bytes: &[u8; SHORT_BYTES_MAX as usize]) -> (u128, u128) {
+    let word = |part: Option<&[u8; 16]>| u128::from_be_bytes(*part.expect("keys have 30 bytes"));
+    (word(bytes.first_chunk()), word(bytes.last_chunk()))
 }
 
 /// A stored key then has 32 bytes, whether it is short or long.
