@@ -7,6 +7,7 @@
 //! connection is finished only when every command that began is answered and the answer is sent, also
 //! after a stop. A client that waits for an answer is never idle, however long a failover takes.
 
+use crate::mutant::{Rule, enforced};
 use crate::time::{Duration, Instant};
 
 /// The limits of one connection.
@@ -105,7 +106,7 @@ impl Flow {
     /// True if the connection can be closed. Ask after all commands that may begin have begun.
     #[must_use]
     pub fn is_finished(&self) -> bool {
-        self.input != Input::Open && self.is_quiet()
+        self.input != Input::Open && enforced(Rule::AnsweredBeforeClosed, self.is_quiet())
     }
 
     /// True after [`Self::handle_stop`].

@@ -10,7 +10,7 @@ use super::message::{Ack, Message, ShardedValue};
 use super::slot_window::{SlotWindow, capacity_kept};
 use super::{Output, Paxos, Role};
 use crate::config::{Configuration, EpochConfig, Epochs};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::storage::{DoubtBounds, Recovered};
 use crate::time::Instant;
 use crate::types::{Ballot, Content, Record, Shard, ShardSet, Slot, ValueMeta};
@@ -127,7 +127,7 @@ impl Acceptor {
             return self.apply_known();
         }
         for entry in self.entries.up_to(commit) {
-            entry.is_chosen |= entry.ballot == ballot || breaks(Mutant::CommitsAnyBallot);
+            entry.is_chosen |= enforced(Rule::CommitCoversItsBallot, entry.ballot == ballot);
         }
         self.commit_mark = (ballot, commit);
         self.hear_chosen(commit);
@@ -246,7 +246,7 @@ impl Acceptor {
 
 /// True if a node that has applied up to `applied` accepts `slot`. It refuses slots further ahead.
 pub(super) fn is_near(applied: Slot, slot: Slot, ahead_slots: u64) -> bool {
-    slot.0 <= applied.0.saturating_add(ahead_slots) || breaks(Mutant::AcceptsFarAhead)
+    enforced(Rule::AcceptsNearSlots, slot.0 <= applied.0.saturating_add(ahead_slots))
 }
 
 impl Paxos {
@@ -272,8 +272,7 @@ impl Paxos {
         }
         let mut is_stale = false;
         for value in values {
-            let is_applied = value.meta.slot() <= self.acceptor.applied;
-            if is_applied && !breaks(Mutant::AcceptsApplied) {
+            if !enforced(Rule::AcceptsOpenSlots, value.meta.slot() > self.acceptor.applied) {
                 is_stale = true;
                 continue;
             }
@@ -312,7 +311,7 @@ impl Paxos {
         // value must not replace what is proposed behind that entry.
         let of_slot = self.acceptor.entries.get(slot).map(|entry| entry.meta.epoch);
         let latest = self.acceptor.rules().epoch.max(of_slot.unwrap_or_default());
-        if meta.epoch < latest && !breaks(Mutant::OldEpochOvertakes) {
+        if !enforced(Rule::OnlyLatestEpochCounts, meta.epoch >= latest) {
             self.trace(|| format!("refuse {}: of an epoch that ended before it", meta.id));
             return None;
         }
@@ -320,7 +319,7 @@ impl Paxos {
         let is_chosen = (ballot, slot) <= acceptor.commit_mark && ballot == acceptor.commit_mark.0;
         let mut held = ShardSet::EMPTY;
         if let Some(entry) = acceptor.entries.get_mut(slot).filter(|e| e.meta.id == meta.id) {
-            if entry.meta != meta && !breaks(Mutant::IgnoresDigest) {
+            if !enforced(Rule::OneValuePerId, entry.meta == meta) {
                 // The same id with other content means that an id was used twice (rule 9).
                 self.trace(|| format!("refuse {}: another value of the same id", meta.id));
                 return None;

@@ -12,7 +12,7 @@
 use super::leader::Leader;
 use super::{Paxos, Role};
 use crate::config::Configuration;
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 use crate::time::{Duration, Instant};
 use crate::types::{Bytes, Slot};
 
@@ -103,7 +103,7 @@ impl Paxos {
         let newcomer = leader.configuration.newcomer();
         let is_ready = newcomer.is_none_or(|seat| level.contains(seat.id.0))
             && self.lacking(&leader.configuration, after, level).is_none();
-        is_ready || breaks(Mutant::ClosesUnready)
+        enforced(Rule::ClosesWhenReady, is_ready)
     }
 }
 

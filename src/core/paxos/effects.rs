@@ -4,7 +4,7 @@
 //! durable.
 
 use super::message::{Ack, Message};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 use crate::types::{Ballot, Record, Slot, ValueId};
 use std::collections::VecDeque;
 
@@ -136,7 +136,7 @@ impl Effects {
     /// The next effect whose records are durable.
     pub(super) fn pop_durable(&mut self) -> Option<Effect> {
         let (ticket, _) = self.held.front()?;
-        if *ticket > self.durable && !breaks(Mutant::SpeaksEarly) {
+        if !enforced(Rule::DurableBeforeSpoken, *ticket <= self.durable) {
             return None;
         }
         self.held.pop_front().map(|(_, effect)| effect)

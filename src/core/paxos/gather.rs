@@ -10,7 +10,7 @@ use super::message::{Message, ShardedValue, Want};
 use super::patience::Patience;
 use super::policy::{due, wanted};
 use super::{MemberStanding, Paxos, ReadPurpose, Role};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 use crate::storage::StoredValue;
 use crate::time::Instant;
 use crate::types::{Bytes, Epoch, NodeSet, Record, Shard, ShardSet, Slot, ValueMeta};
@@ -393,7 +393,7 @@ impl Paxos {
             .acceptor
             .entries()
             .get(slot)
-            .filter(|entry| entry.meta.id == meta.id || breaks(Mutant::GathersAnyId))
+            .filter(|entry| enforced(Rule::ShardsOfChosenId, entry.meta.id == meta.id))
             .is_some_and(|entry| !self.acceptor.doubts().is_faulty(slot) && self.holds_own(entry));
         let (wants_payload, repair) = (gather.wants_payload, gather.repair);
         // The home of the own shard is known when every earlier configuration is applied; a
@@ -445,7 +445,7 @@ impl Paxos {
     /// damaged record may have answered for as many, and a promise must not say less (rule 13).
     fn keep(&mut self, meta: ValueMeta, payload: &Bytes) {
         let is_faulty = self.acceptor.doubts().is_faulty(meta.slot());
-        let is_doubted = is_faulty && !breaks(Mutant::RepairsWithHome);
+        let is_doubted = !enforced(Rule::HomeShardNeedsSoundSlot, !is_faulty);
         let c = if is_doubted { meta.code.k() } else { 1 };
         let Some(home) = self.home(meta.epoch) else { return };
         let held = due(&meta, home, c, ShardSet::EMPTY, self.limits().message_bytes());

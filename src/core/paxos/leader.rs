@@ -16,7 +16,7 @@ use super::promise::SlotDecision;
 use super::proposal::InFlight;
 use super::{Paxos, PeerView, Role};
 use crate::config::{Configuration, EpochConfig, Epochs};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::time::{Duration, Instant};
 use crate::types::{Ballot, Epoch, NodeSet, Shard, ShardSet, Slot, ValueId};
 use std::collections::{BTreeMap, VecDeque};
@@ -91,7 +91,7 @@ impl Leader {
         }
         match self.lacking_since {
             Some((at, since)) if at == applied => {
-                now.since(since) >= patience && !breaks(Mutant::StaysLacking)
+                !enforced(Rule::WaitForSlotsIsBounded, now.since(since) < patience)
             }
             Some(_) | None => {
                 self.lacking_since = Some((applied, now));
@@ -219,7 +219,7 @@ impl Paxos {
     ) {
         let own = self.own;
         let Role::Leader(leader) = &mut self.role else { return };
-        if ballot != leader.ballot && (ballot > leader.ballot || !breaks(Mutant::CountsOldAcks)) {
+        if ballot > leader.ballot || !enforced(Rule::AcksOfThisBallot, ballot == leader.ballot) {
             return;
         }
         let Leader { configuration, peers, in_flight, delays, .. } = &mut **leader;
@@ -268,7 +268,7 @@ impl Paxos {
         let Role::Leader(leader) = &self.role else { return false };
         let next = leader.next_slot.0 + leader.recovered.len() as u64;
         leader.in_flight.get(id.slot).is_some_and(|proposal| proposal.meta.id != id)
-            || id.slot.0 >= next && !breaks(Mutant::LeadsOvertaken)
+            || !enforced(Rule::LeaderIsAheadOfChosen, id.slot.0 < next)
     }
 
     /// Moves the commit over the next slots that are chosen.
@@ -317,7 +317,7 @@ impl Paxos {
         let is_over =
             |leader: &Leader| leader.barrier.is_some_and(|at| at <= self.acceptor.applied);
         match &self.role {
-            Role::Leader(leader) if is_over(leader) && !breaks(Mutant::ConfirmsBehindMembers) => 0,
+            Role::Leader(leader) if !enforced(Rule::PresentMembersConfirm, !is_over(leader)) => 0,
             Role::Leader(leader) => {
                 let quorums = leader.rules().quorums();
                 leader.confirmed(self.own, quorums.nodes - quorums.prepare)
@@ -398,8 +398,8 @@ impl Paxos {
         }
         // A node that has not spoken yet has one election timeout to do so.
         let heard_count = leader.voters().filter(|(node, peer)| is_heard(*node, peer)).count();
-        let is_alone = heard_count < leader.rules().quorums().working as usize;
-        if is_alone && !breaks(Mutant::NeverStepsDown) {
+        let working = leader.rules().quorums().working as usize;
+        if !enforced(Rule::LeaderHearsQuorum, heard_count >= working) {
             self.step_down(now, "too few nodes are heard");
             return;
         }

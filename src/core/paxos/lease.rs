@@ -11,7 +11,7 @@
 use super::leader::PeerState;
 use super::message::Message;
 use super::{Paxos, Role};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::time::{Duration, Instant};
 use crate::types::{Ballot, Slot};
 use std::collections::VecDeque;
@@ -31,9 +31,9 @@ impl Granted {
 
     /// True if a Prepare must be refused, although the leader of `released` has released its lease.
     pub(super) fn binds(&self, now: Instant, released: Ballot) -> bool {
-        let is_silent = now < self.silent_until && !breaks(Mutant::ForgetsGrants);
+        let is_silent = !enforced(Rule::SilentAfterRestart, now >= self.silent_until);
         let is_granted = now < self.until && self.ballot != released;
-        is_silent || (is_granted && !breaks(Mutant::GrantersPromise))
+        is_silent || !enforced(Rule::PromisesWithoutGrant, !is_granted)
     }
 }
 
@@ -73,13 +73,12 @@ impl Paxos {
         let (usable, lease) = (self.config.timing.usable_lease(), self.config.timing.lease());
         // Followers may have applied, and answered from, everything up to the commit.
         let is_current = self.acceptor.applied >= leader.recovered_until.max(leader.commit);
-        (is_current || breaks(Mutant::ReadsBeforeRecovered))
+        enforced(Rule::ReadsAfterRecovery, is_current)
             && leader.transfer.is_none()
             && leader.heartbeats.at(self.confirmed_sequence()).is_some_and(|sent| {
                 let age = now.since(sent);
-                age < usable
-                    || (age < lease && breaks(Mutant::IgnoresDrift))
-                    || breaks(Mutant::IgnoresLeaseExpiry)
+                let is_held = age < lease && enforced(Rule::LeaseAllowsForDrift, age < usable);
+                enforced(Rule::LeaseEnds, is_held)
             })
     }
 

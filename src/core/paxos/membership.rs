@@ -17,7 +17,7 @@ use super::leader::{Leader, PeerState};
 use super::message::Message;
 use super::{Paxos, Role};
 use crate::config::{Change, ChangeError, Configuration};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::time::Instant;
 use crate::types::{Bytes, Code, Epoch, NodeId, NodeSet, Record, ShardSet, Slot, ValueId};
 use std::collections::BTreeMap;
@@ -218,7 +218,7 @@ impl Paxos {
         if !leader.is_open() || !is_level {
             return ChangeAnswer::NotYet;
         }
-        if !self.is_settled() && !breaks(Mutant::ChangesUnsettled) {
+        if !enforced(Rule::ChangesWhenSettled, self.is_settled()) {
             return ChangeAnswer::NotYet;
         }
         let after = begun.changed(0);
@@ -335,7 +335,7 @@ impl Paxos {
         leader.configuration = next;
         leader.entered_at = now;
         leader.is_heartbeat_due = true;
-        let is_over = !is_member || is_for_others && !breaks(Mutant::IgnoresCut);
+        let is_over = !is_member || !enforced(Rule::PromisesOfThisEpoch, !is_for_others);
         // This heartbeat tells removed nodes that the entry is chosen. If the leadership ends here,
         // the others need it, too, because they accepted the entry at this ballot.
         let own = self.own;

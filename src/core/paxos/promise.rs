@@ -7,7 +7,7 @@ use super::acceptor::{configuration, is_sound};
 use super::message::{Promise, PromiseEntry, ShardedValue};
 use super::{Paxos, Role};
 use crate::config::Configuration;
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::time::Instant;
 use crate::types::{Ballot, Shard, ShardSet, Slot, ValueId, ValueMeta};
 use std::collections::BTreeMap;
@@ -119,7 +119,7 @@ pub(super) fn decide(promises: &BTreeMap<u8, Collected>) -> Decision {
     else {
         return Decision::Wait;
     };
-    let counts = |node: u8| first.is_member(node) || breaks(Mutant::CountsStrangers);
+    let counts = |node: u8| enforced(Rule::OnlyMembersPromise, first.is_member(node));
     let whole: Vec<&Collected> =
         whole().filter(|(node, _)| counts(**node)).map(|(_, promise)| promise).collect();
     let whole_count = u32::try_from(whole.len()).unwrap_or(u32::MAX);
@@ -145,22 +145,21 @@ pub(super) fn decide(promises: &BTreeMap<u8, Collected>) -> Decision {
             }
         }
     }
-    if sound_count < prepare {
-        if sound_count + 1 < prepare || !breaks(Mutant::DecidesWithFewer) {
-            return Decision::Wait;
-        }
-        prepare = sound_count;
+    if sound_count + 1 < prepare || !enforced(Rule::DecidesWithWholeQuorum, sound_count >= prepare)
+    {
+        return Decision::Wait;
     }
+    prepare = prepare.min(sound_count);
     let last = evidence.keys().next_back().copied().unwrap_or_default();
     let mut proposals = Vec::new();
     for slot in (applied.0 + 1..=last.0).map(Slot) {
         let mut of_slot = evidence.remove(&slot).unwrap_or_default();
         // Rule 11: behind the entry that starts an epoch, nothing of an older one was ever chosen.
         let is_of_now =
-            |of: &ValueMeta| of.epoch >= epoch.epoch || breaks(Mutant::OldEpochOvertakes);
+            |of: &ValueMeta| enforced(Rule::OnlyLatestEpochCounts, of.epoch >= epoch.epoch);
         of_slot.accepted.retain(|claim| is_of_now(&claim.value.meta));
         // Rule 13: a faulty promise does not count towards Q1 for that slot.
-        if sound_count < prepare + of_slot.faulty_count && !breaks(Mutant::CountsDamaged) {
+        if !enforced(Rule::QuorumWithoutFaulty, sound_count >= prepare + of_slot.faulty_count) {
             return Decision::Wait;
         }
         let spare = sound_count.saturating_sub(prepare + of_slot.faulty_count);
@@ -229,7 +228,7 @@ fn decide_slot(evidence: &SlotEvidence<'_>, spare: u32) -> Option<SlotDecision> 
     }
     // Rule 13: a promise with damaged shards is faulty here, and not needed if the others are a Q1.
     let is_open_without = damaged_count <= spare && claimed_soundly.count() < k;
-    let is_open = claimed_all.count() < k || is_open_without || breaks(Mutant::IgnoresClaims);
+    let is_open = enforced(Rule::NoOpNeedsFewClaims, claimed_all.count() < k || is_open_without);
     is_open.then_some(SlotDecision::NoOp)
 }
 

@@ -3,7 +3,7 @@
 use super::message::{Message, Promise, PromiseEntry, ShardedValue};
 use super::{Paxos, ReadPurpose};
 use crate::config::Configuration;
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::storage::StoredValue;
 use crate::time::Instant;
 use crate::types::{Ballot, ShardSet, Slot};
@@ -183,7 +183,7 @@ impl Paxos {
             let is_newest = entry.is_none_or(|entry| {
                 stored.ballot >= entry.ballot && claimed_by(stored).contains_all(entry.held)
             });
-            is_newest || breaks(Mutant::AnswersOlderRecord)
+            enforced(Rule::NewestRecordAnswers, is_newest)
         });
         let entry = match stored {
             Some(stored) => {

@@ -14,7 +14,7 @@
 //! lost their directories, both wait for the third.
 
 use super::Replica;
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 use crate::paxos::Message;
 use crate::storage::Recovered;
 use crate::time::{Duration, Instant};
@@ -125,8 +125,8 @@ impl Replica {
         let is_refused = self.admission.refusers().next().is_some();
         let is_another = directory != 0 && directory != self.incarnation;
         let is_voter = is_founder || named.is_some();
-        let waits = self.admission.is_new && !self.paxos.judges().is_empty();
-        let waits = waits && !breaks(Mutant::AdmitsNew);
+        let is_admitted = !self.admission.is_new || self.paxos.judges().is_empty();
+        let waits = !enforced(Rule::NewDirectoryWaits, is_admitted);
         let is_barred = waits
             || is_another
             || self.has_foreign_directory()

@@ -17,7 +17,7 @@
 
 use super::Replica;
 use crate::config::Agreed;
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Ticket;
 use crate::storage::Recovered;
 use crate::time::{Duration, Instant};
@@ -204,7 +204,7 @@ impl Greetings {
     pub(super) fn has_gone_back(&self, node: NodeId, incarnation: u64) -> bool {
         let progress =
             self.peers.get(&node.0).filter(|progress| progress.incarnation == incarnation);
-        progress.is_some_and(|progress| progress.has_gone_back && !breaks(Mutant::ForgetsReach))
+        progress.is_some_and(|progress| !enforced(Rule::LogsNeverGoBack, !progress.has_gone_back))
     }
 
     fn learn(&mut self, greeting: &Greeting) {

@@ -4,7 +4,7 @@ use super::Replica;
 use super::clients::Caller;
 use super::greeting::Greeting;
 use crate::kv::{Op, Refusal, Request};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::{Envelope, MemberStanding, Message, OLD_COPY};
 use crate::time::Instant;
 use crate::transport::TransportEvent;
@@ -37,7 +37,7 @@ impl Replica {
     fn handle_message(&mut self, now: Instant, (from, party): (SocketAddr, Party), bytes: Bytes) {
         let is_taken = match bytes.first() {
             Some(&(Envelope::KIND | Greeting::KIND))
-                if party == Party::Client && !breaks(Mutant::MistakesParty) =>
+                if !enforced(Rule::OnlyMembersSpeakPaxos, party != Party::Client) =>
             {
                 self.false_member_count += 1;
                 return;
@@ -69,7 +69,7 @@ impl Replica {
     pub(super) fn answer(&mut self, now: Instant, address: SocketAddr, request: Request) {
         let is_of_itself = matches!(request.op, Op::Status | Op::Control { .. });
         let is_nobody = self.paxos.is_barred() || self.paxos.standing() == MemberStanding::Removed;
-        if !is_nobody || is_of_itself || breaks(Mutant::AnswersBarred) {
+        if enforced(Rule::RefusedNodeIsSilent, !is_nobody || is_of_itself) {
             return self.handle_request(now, address, request);
         }
         let caller = Caller { address, session: request.session, sequence: request.sequence };

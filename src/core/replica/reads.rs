@@ -12,7 +12,7 @@ use super::Replica;
 use super::clients::Caller;
 use crate::config::Limits;
 use crate::kv::{Entry, Op, Outcome, Refusal, Request, Row};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 use crate::time::Instant;
 use crate::types::{Bytes, ReadMode, Slot};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -91,8 +91,10 @@ impl Replica {
             ReadMode::Lease => {}
             // A node that has lost its index snapshot has applied less than its own floor.
             ReadMode::Eventual
-                if self.state.applied() < read.at_least.max(self.paxos.floor())
-                    && !breaks(Mutant::ReadsGoBack) =>
+                if !enforced(
+                    Rule::ReadsNeverGoBack,
+                    self.state.applied() >= read.at_least.max(self.paxos.floor()),
+                ) =>
             {
                 return self.refuse(now, caller, Refusal::Behind);
             }
@@ -121,7 +123,7 @@ impl Replica {
             let applied = self.state.applied();
             while let Some(first) = self.reads.unconfirmed.front()
                 && first.slot <= applied
-                && (first.sequence <= confirmed || breaks(Mutant::ReadsUnconfirmed))
+                && enforced(Rule::ReadsAreConfirmed, first.sequence <= confirmed)
             {
                 if let Some(read) = self.reads.unconfirmed.pop_front() {
                     self.serve_confirmed(now, read);

@@ -9,7 +9,7 @@ use super::snapshot_contents::{IndexEncoder, SnapshotContents};
 use super::{Output, Replica, ReplicaError};
 use crate::config::Epochs;
 use crate::kv::{Applied, Entry, Execution, State, StorageStatus};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Paxos;
 use crate::storage::{IndexSnapshot, Recovered, RecoveredEntry};
 use crate::time::{Duration, Instant};
@@ -144,7 +144,7 @@ impl Replica {
             // On a nearly full disk, free space matters more than catching up slot by slot.
             let kept = if self.is_low { 0 } else { self.config.cluster.limits.kept_slots };
             let floor = Slot(self.state.applied().0.saturating_sub(kept));
-            let is_covered = floor <= stored || breaks(Mutant::ForgetsUncovered);
+            let is_covered = enforced(Rule::SnapshotCoversFloor, floor <= stored);
             self.snapshots.forget(if is_covered { floor } else { stored });
         }
         if self.snapshots.encoder.is_some() {

@@ -142,8 +142,10 @@ impl World {
                 continue;
             }
             // Commands that were sent after a stop may stay unread: they have no effect.
-            let is_late = |(_, sent_at): &&(u64, Instant)| stopped_at.is_some_and(|at| *sent_at >= at);
-            let open = sessions.iter().filter(|session| session.id == *id && session.turn.is_some());
+            let is_late =
+                |(_, sent_at): &&(u64, Instant)| stopped_at.is_some_and(|at| *sent_at >= at);
+            let open =
+                sessions.iter().filter(|session| session.id == *id && session.turn.is_some());
             if open.count() > unread.iter().filter(is_late).count() {
                 return Err(format!("a connection ended without an answer: {id}, by {cut:?}"));
             }

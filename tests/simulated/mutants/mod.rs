@@ -126,6 +126,7 @@ found_in_simulation! {
     reads_come_before_what_is_recovered: ReadsBeforeRecovered, "order", scenarios::churn, 0, 60;
     eventual_reads_go_back: ReadsGoBack, "order", scenarios::churn, 0, 10;
     a_compare_and_set_mistakes_the_version: MistakesVersion, "order", scenarios::churn, 0, 10;
+    a_stop_drops_answers: DropsAnswers, "connections", Scenario::draw, 0, 100;
     remembered_values_are_trusted: TrustsRemembered, "order", Scenario::draw, 0, 60;
 }
 

@@ -12,7 +12,7 @@ mod rs_paxos;
 
 use super::delay_model::DelayModel;
 use crate::config::{EpochConfig, Policy, Quorums};
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 use crate::types::{Code, NodeSet, ShardSet, ValueMeta};
 
 /// What a policy may look at.
@@ -93,7 +93,7 @@ pub(super) fn due(
     let (code, k) = (meta.code, usize::from(meta.code.k()));
     let due = wanted(code, rank, c).without(held);
     let fits = code.shard_bytes(meta.payload_bytes as usize) * (k + 1) <= message_bytes;
-    if fits || breaks(Mutant::SendsBeyondMessage) {
+    if enforced(Rule::ShardsFitMessage, fits) {
         return due;
     }
     let home = ShardSet::one(rank % code.n()).intersection(due);

@@ -5,7 +5,7 @@ use super::{
     BegunHandshake, FIRST_BYTES, HANDSHAKE_BYTES, HEAD_BYTES, KeyOf, Kind, SEAL_BYTES, Seal,
     SealSession, UNCONFIRMED_MAX, noise, put_first, put_head,
 };
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
 use std::collections::VecDeque;
@@ -52,9 +52,9 @@ impl Seal {
     pub fn may_operate(&self, from: SocketAddr) -> bool {
         let is_theirs = self.config.keys.operators.is_some();
         !is_theirs
-            || self
-                .key_of(from)
-                .is_some_and(|key_of| key_of != KeyOf::Clients || breaks(Mutant::ClientsOperate))
+            || self.key_of(from).is_some_and(|key_of| {
+                enforced(Rule::OnlyOperatorsOperate, key_of != KeyOf::Clients)
+            })
     }
 
     /// Seals a batch. Without a session it begins one, and the batch waits if there is room.

@@ -2,7 +2,7 @@
 //!
 //! Source: RFC 6479, a ring of words that advances by whole words.
 
-use crate::mutant::{Mutant, breaks};
+use crate::mutant::{Rule, enforced};
 
 /// Number of later datagrams that may overtake one without making it too old. More are in flight
 /// only if the network reorders megabytes.
@@ -30,9 +30,9 @@ impl Window {
     /// True if a datagram with this counter may be new.
     pub(super) fn is_new(&self, counter: u64) -> bool {
         let (word, bit) = place(counter);
-        counter >= self.next
-            || self.next - counter <= WINDOW_DATAGRAMS && self.words[word] & bit == 0
-            || breaks(Mutant::TakesReplays)
+        let is_new = counter >= self.next
+            || self.next - counter <= WINDOW_DATAGRAMS && self.words[word] & bit == 0;
+        enforced(Rule::DatagramsCountOnce, is_new)
     }
 
     /// Records an authentic datagram with this counter.
