@@ -194,6 +194,8 @@ fn many_written_bytes_are_written_back_and_no_write_waits_for_that() {
         std::thread::yield_now();
     }
     disk.write_at("a", 0, &part).unwrap();
+    // That write may have begun a sync, whose end would be taken for that of the slow one.
+    disk.sync("a").unwrap();
 
     let slow = directory.path().join("a");
     begin(&mut disk, slow.to_str().unwrap(), 3600);
