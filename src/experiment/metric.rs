@@ -63,6 +63,8 @@ pub enum Metric {
     /// A number that the trial recorded under this name, the median of its samples of this name, or
     /// a count of its nodes per operation.
     Quantity(String),
+    /// The peak resident memory of the node with the most.
+    PeakMemory,
 }
 
 /// A quantile of latency.
@@ -76,7 +78,7 @@ pub enum Quantile {
 }
 
 /// Metrics without parameters: name, metric, description and unit.
-static NAMED: [(&str, Metric, &str, Unit); 16] = [
+static NAMED: [(&str, Metric, &str, Unit); 17] = [
     ("throughput", Metric::Throughput, "throughput", Unit::OperationsPerSecond),
     ("error_share", Metric::ErrorShare, "failed operations", Unit::Percent),
     ("payload_after_load", Metric::PayloadAfterLoad, "payload stored per user byte", Unit::PerByte),
@@ -96,6 +98,7 @@ static NAMED: [(&str, Metric, &str, Unit); 16] = [
     ),
     ("retransmitted_share", Metric::RetransmittedShare, "retransmitted", Unit::PercentOfBytes),
     ("cpu_per_operation", Metric::CpuPerOperation, "CPU per operation", Unit::Microseconds),
+    ("peak_memory", Metric::PeakMemory, "peak memory of a node", Unit::Bytes),
     ("encode_speed", Metric::EncodeSpeed, "encoding speed", Unit::GigabytesPerSecond),
     ("decode_speed", Metric::DecodeSpeed, "decoding speed", Unit::GigabytesPerSecond),
 ];
@@ -247,6 +250,10 @@ impl Metric {
                 let seconds: f64 = run()?.storing().map(|n| n.cpu_seconds).sum();
                 let served = Some(run()?.served()).filter(|count| *count > 0)?;
                 (seconds > 0.0).then_some(seconds * 1e6 / served as f64)?
+            }
+            Self::PeakMemory => {
+                let peaks = run()?.storing().map(|n| n.peak_rss_bytes);
+                peaks.max().filter(|bytes| *bytes > 0)? as f64
             }
             Self::EncodeSpeed => result.codec.as_ref()?.encode_gb_per_s,
             Self::DecodeSpeed => result.codec.as_ref()?.decode_gb_per_s,

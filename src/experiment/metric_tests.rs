@@ -82,6 +82,18 @@ fn cpu_time_that_nobody_reported_is_unknown() {
 }
 
 #[test]
+fn peak_memory_is_of_the_largest_node() {
+    let mut result = sample("X", 0, TrialConfig::default(), 900);
+    result.phases[1].nodes.iter_mut().for_each(|node| node.peak_rss_bytes = 0);
+    assert_eq!(of(&result, "peak_memory"), None);
+    let nodes = &mut result.phases[1].nodes;
+    (nodes[0].peak_rss_bytes, nodes[1].peak_rss_bytes) = (5, 7);
+    assert_eq!(of(&result, "peak_memory"), Some(7.0));
+    result.phases[1].nodes[1].role = quantity::GENERATOR.to_owned();
+    assert_eq!(of(&result, "peak_memory"), Some(5.0));
+}
+
+#[test]
 fn what_another_store_does_not_count_is_unknown() {
     let mut result = sample("X", 0, TrialConfig::default(), 900);
     assert_eq!(of(&result, "retransmitted_share"), Some(0.0));

@@ -25,6 +25,7 @@ pub fn sample(experiment: &str, repeat: u32, config: TrialConfig, us: u64) -> Tr
         node,
         leader: node == 0,
         cpu_seconds: 0.4,
+        peak_rss_bytes: 50 << 20,
         bytes_sent: 1000 * config.value_bytes * u64::from(code.n()) / u64::from(code.k()),
         payload_bytes: live / u64::from(code.k()),
         record_bytes: live / u64::from(code.k()) + 150 * config.records,
