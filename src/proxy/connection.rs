@@ -1,7 +1,7 @@
 //! One client's connection: reads its commands, runs them at the same time, and answers in order.
 //!
-//! [`Flow`] decides when input is read and when the connection ends. Commands, answers and long input
-//! are charged to the proxy's budget.
+//! [`Flow`] decides when input is read and when the connection ends. Commands, answers and long
+//! input are charged to the proxy's budget.
 
 use crate::budget::Charge;
 use crate::commands::{Command, CommandExecutor, Local, NO_MEMORY, Verb, find};

@@ -4,8 +4,8 @@
 //! The machine counts commands and bytes. It parses nothing and holds no data.
 //!
 //! Invariants: no command begins while the limit of commands or of unsent bytes is reached. A
-//! connection is finished only when every command that began is answered and the answer is sent, also
-//! after a stop. A client that waits for an answer is never idle, however long a failover takes.
+//! connection is finished only when every command that began is answered and the answer is sent,
+//! also after a stop. A client that waits for an answer is never idle, however long a failover takes.
 
 use crate::mutant::{Rule, enforced};
 use crate::time::{Duration, Instant};

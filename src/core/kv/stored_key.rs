@@ -52,7 +52,7 @@ impl PartialOrd for StoredKey {
     }
 }
 
-/// The bytes as two numbers in the same order, which overlap. Arrays are compared by a call of
+/// The bytes as two overlapping numbers with the same order. Comparing the arrays would call
 /// `memcmp`.
 fn words(bytes: &[u8; SHORT_BYTES_MAX as usize]) -> (u128, u128) {
     let word = |part: Option<&[u8; 16]>| u128::from_be_bytes(*part.expect("keys have 30 bytes"));

@@ -77,8 +77,8 @@ impl Paxos {
             && leader.transfer.is_none()
             && leader.heartbeats.at(self.confirmed_sequence()).is_some_and(|sent| {
                 let age = now.since(sent);
-                let is_held = age < lease && enforced(Rule::LeaseAllowsForDrift, age < usable);
-                enforced(Rule::LeaseEnds, is_held)
+                let is_valid = age < lease && enforced(Rule::LeaseAllowsForDrift, age < usable);
+                enforced(Rule::LeaseEnds, is_valid)
             })
     }
 

@@ -81,6 +81,8 @@ impl Replica {
         if waiting >= self.config.cluster.limits.waiting_requests.max(1) {
             return self.refuse(now, caller, Refusal::Busy);
         }
+        // A node that has lost its index snapshot has applied less than its own floor.
+        let is_recent = self.state.applied() >= read.at_least.max(self.paxos.floor());
         match read.mode {
             ReadMode::Linearizable => {}
             ReadMode::Lease if self.paxos.holds_lease(now) => {
@@ -89,13 +91,7 @@ impl Replica {
             }
             // Without a lease, the read is confirmed like a linearizable one.
             ReadMode::Lease => {}
-            // A node that has lost its index snapshot has applied less than its own floor.
-            ReadMode::Eventual
-                if !enforced(
-                    Rule::ReadsNeverGoBack,
-                    self.state.applied() >= read.at_least.max(self.paxos.floor()),
-                ) =>
-            {
+            ReadMode::Eventual if !enforced(Rule::ReadsNeverGoBack, is_recent) => {
                 return self.refuse(now, caller, Refusal::Behind);
             }
             ReadMode::Eventual => {

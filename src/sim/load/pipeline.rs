@@ -138,6 +138,7 @@ impl World {
         let Client { connections, sessions, stopped_at, .. } = &mut self.clients[at];
         for (id, Connection { flow, unread, .. }) in connections.iter_mut() {
             let cut = flow.handle_timeout(now, false);
+            // A client that is cut off connects again, so its state stays.
             if cut.is_none() && !flow.is_finished() {
                 continue;
             }

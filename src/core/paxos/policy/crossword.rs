@@ -15,7 +15,7 @@ pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
     pick_saving(input, payload_bytes, Duration::ZERO)
 }
 
-/// The same, but more shards than needed must also save more than `saving_min`.
+/// As [`pick`], but further shards are sent only if they also save more than `saving_min`.
 pub(super) fn pick_saving(
     input: &PolicyInput<'_>,
     payload_bytes: usize,

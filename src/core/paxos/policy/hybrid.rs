@@ -1,5 +1,5 @@
-//! `hybrid`: full copies of short values, where coding costs more than it saves; longer ones as with
-//! `crossword`, but with more than one shard per node only where that saves a wait for a slow node.
+//! `hybrid`: full copies of short values, where coding costs more than it saves. Longer ones are
+//! spread as by `crossword`, but with further shards only for slow or missing nodes.
 
 use super::{Pick, PolicyInput, crossword, replicate};
 use crate::time::Duration;
@@ -12,6 +12,6 @@ pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
     }
 }
 
-/// Further shards stay on the disks as long as their value, so they must save more time than healthy
-/// nodes differ by.
+/// Further shards stay on the disks as long as their value, so they must save more time than
+/// healthy nodes differ by.
 const SAVING_MIN: Duration = Duration::from_millis(3);

@@ -1,5 +1,13 @@
 //! Every interleaving, with all rules kept. The small runs belong to each `cargo test`; the large
-//! ones are ignored by default, and print a line for the table in docs/simulator.md.
+//! ones are ignored by default, and print a line for this table (ballots: millions of states).
+//!
+//! | full copies and | 3 nodes | 4 nodes |
+//! | --- | --- | --- |
+//! | gaps | | 4: 196 |
+//! | gaps, 1 damage | 4: 52 | 3: 151 |
+//! | 1 damage | | 4: 41 |
+//! | 1 crash | 4: 96 | 3: 79; 4: 520, stopped |
+//! | 1 damage, 1 crash | 3: 69 | 2: 24 |
 
 use super::checking::{setting, visit};
 use super::protocol::Protocol;
