@@ -98,6 +98,13 @@ fn an_old_copy_is_refused_by_peers_that_restart_later() {
     pass_scenario(include_str!("scenarios/restart_after_an_old_copy.toml"));
 }
 
+#[test]
+fn an_old_copy_at_another_address_is_refused_by_peers_that_restart_later() {
+    // Seed 10007024. After their restart, the peers that knew the copy ignored its address. It was
+    // not barred, and promised to two peers that had never met it.
+    pass_scenario(include_str!("scenarios/restart_after_an_old_copy_has_moved.toml"));
+}
+
 fn pass_scenario(text: &str) {
     let file = ScenarioFile::from_toml(text).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run_scenario(file.scenario, file.seed, Plant::None, None);

@@ -328,6 +328,7 @@ impl Replica {
         let node = greeting.from;
         let sender = (node, greeting.incarnation);
         if !self.is_at_home(now, from, sender) {
+            self.refuse_moved_copy(now, from, sender);
             return false;
         }
         self.greetings.heard_from.insert(node.0, from);

@@ -127,6 +127,21 @@ impl Replica {
         true
     }
 
+    /// Refuses a known old copy that speaks from another address than its node's. Its move is never
+    /// accepted, so it would not learn of the refusal, and vote for peers that have not met it
+    /// (rule 20).
+    pub(super) fn refuse_moved_copy(
+        &mut self,
+        now: Instant,
+        from: SocketAddr,
+        (node, incarnation): (NodeId, u64),
+    ) {
+        if self.paxos.other_directory(node, incarnation) == Some(OLD_COPY) {
+            self.trace(|| format!("refuse {node} at {from}: its data directory is an old copy"));
+            self.send_whole(now, node.0, from, Message::Refused { incarnation: OLD_COPY });
+        }
+    }
+
     /// True if messages of a node are accepted. They are not if its data directory is not the one
     /// that has the id (rule 12), or is an old copy of it (rule 20). The node is told so, unless
     /// its message is itself a refusal (`is_refusing`).
@@ -165,7 +180,13 @@ impl Replica {
         let Envelope { from: node, incarnation, message } = envelope;
         let is_refusing = matches!(message, Message::Refused { .. });
         let sender = (node, incarnation);
-        if !self.is_at_home(now, from, sender) || !self.has_greeting_from(now, node.0, from) {
+        if !self.is_at_home(now, from, sender) {
+            if !is_refusing {
+                self.refuse_moved_copy(now, from, sender);
+            }
+            return false;
+        }
+        if !self.has_greeting_from(now, node.0, from) {
             return false;
         }
         if !self.lets_in(now, sender, is_refusing) {

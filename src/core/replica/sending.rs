@@ -63,7 +63,13 @@ impl Replica {
         }
     }
 
-    fn send_whole(&mut self, now: Instant, to: u8, address: SocketAddr, message: Message) {
+    pub(super) fn send_whole(
+        &mut self,
+        now: Instant,
+        to: u8,
+        address: SocketAddr,
+        message: Message,
+    ) {
         let from = self.config.node;
         let envelope = Envelope { from, incarnation: self.incarnation, message };
         match self.transport.send(now, address, &envelope.encode()) {
