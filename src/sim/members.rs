@@ -329,9 +329,12 @@ impl World {
         }
     }
 
-    /// The leader's configuration, and whether it is settled.
+    /// The leader's configuration, and whether it is settled. A deposed leader of an earlier epoch
+    /// does not count: a finished change would look as if it had been given up.
     fn shown(&self) -> Option<(Configuration, bool)> {
-        let leader = self.leader()?;
+        let epoch = |replica: &Replica| replica.configuration().rules.epoch;
+        let latest = self.nodes.iter().filter_map(SimNode::replica).map(epoch).max();
+        let leader = self.leader().filter(|leader| Some(epoch(leader)) == latest)?;
         Some((leader.configuration().clone(), leader.is_settled()))
     }
 

@@ -105,6 +105,13 @@ fn an_old_copy_at_another_address_is_refused_by_peers_that_restart_later() {
     pass_scenario(include_str!("scenarios/restart_after_an_old_copy_has_moved.toml"));
 }
 
+#[test]
+fn the_operator_does_not_believe_a_deposed_leader() {
+    // Seed 10010711. A paused leader showed the members of before a change, so the simulator
+    // stopped the newcomer, and then expected progress with too few members.
+    pass_scenario(include_str!("scenarios/paused_leader_during_a_change.toml"));
+}
+
 fn pass_scenario(text: &str) {
     let file = ScenarioFile::from_toml(text).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run_scenario(file.scenario, file.seed, Plant::None, None);
