@@ -344,9 +344,14 @@ fn selected(args: &ReproduceArgs) -> Result<(Vec<Experiment>, Overrides), CliErr
         let is_named = |name: &&str| experiment.is_selected(&all, name);
         if only.is_empty() || only.iter().any(is_named) {
             let mut experiment = experiment.clone().under_profile(args.profile.name())?;
-            // An experiment that the profile leaves out runs if `--only` names it.
-            experiment.repeats = experiment.repeats.max(u32::from(!only.is_empty()));
+            // An experiment that the profile leaves out runs if `--only` names it, and only then:
+            // `--set repeats` must not bring E20, which needs hosts, into a run on one machine.
+            let is_left_out = experiment.repeats == 0 && only.is_empty();
+            experiment.repeats = experiment.repeats.max(1);
             overrides.apply(&mut experiment, &args.set)?;
+            if is_left_out {
+                experiment.repeats = 0;
+            }
             chosen.push(experiment);
         }
     }
@@ -365,24 +370,39 @@ fn selected(args: &ReproduceArgs) -> Result<(Vec<Experiment>, Overrides), CliErr
 mod tests {
     use super::*;
 
+    /// The built-in experiments that `quick` runs with these options, and their repeats.
+    fn chosen(only: &[&str], set: &[&str]) -> Vec<(String, u32)> {
+        let owned = |texts: &[&str]| texts.iter().map(ToString::to_string).collect();
+        let args = ReproduceArgs {
+            profile: ProfileName::Quick,
+            out: None,
+            experiments: PathBuf::from("no-such-folder"),
+            only: owned(only),
+            set: owned(set),
+            claim_repeats: None,
+            seed: 1,
+            fresh: false,
+            hosts: None,
+            share: None,
+            dry_run: true,
+        };
+        let all = selected(&args).unwrap().0.into_iter();
+        all.filter(|one| one.repeats > 0).map(|one| (one.id, one.repeats)).collect()
+    }
+
+    #[test]
+    fn more_repeats_bring_in_no_experiment_that_the_profile_leaves_out() {
+        let usual = chosen(&[], &[]);
+        assert!(usual.iter().all(|(id, _)| id != "E20"));
+        let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
+        assert_eq!(chosen(&[], &["repeats=3"]), thrice);
+        assert_eq!(chosen(&["E20"], &["repeats=3"]), [("E20".to_owned(), 3)]);
+    }
+
     #[test]
     fn a_figure_selects_its_experiment_and_an_experiment_its_parts_too() {
         let selected_by = |name: &str| -> Vec<String> {
-            let args = ReproduceArgs {
-                profile: ProfileName::Quick,
-                out: None,
-                experiments: PathBuf::from("no-such-folder"),
-                only: vec![name.to_owned()],
-                set: Vec::new(),
-                claim_repeats: None,
-                seed: 1,
-                fresh: false,
-                hosts: None,
-                share: None,
-                dry_run: true,
-            };
-            let (experiments, _) = selected(&args).unwrap();
-            experiments.into_iter().map(|experiment| experiment.id).collect()
+            chosen(&[name], &[]).into_iter().map(|(id, _)| id).collect()
         };
         assert_eq!(selected_by("e18"), ["E18", "E18-size"]);
         assert_eq!(selected_by("e18-throughput"), ["E18"]);
