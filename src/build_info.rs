@@ -15,7 +15,7 @@ const LOCK: &str = include_str!("../Cargo.lock");
 const TIMED_CRATES: [&str; 5] =
     ["distkv", "reed-solomon-erasure", "reed-solomon-simd", "rusty_erasure", "crc-fast"];
 
-/// This build.
+/// The commit, sources, compiler and libraries of this build, as results record them.
 pub(crate) fn describe() -> Build {
     let (commit, dirty) = commit();
     Build {

@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
     distkv plot --results results/paper --paper\n  \
     distkv plot --results results/paper --hlog\n  \
     distkv plot --results results/paper --only e1-throughput --out drafts\n\n\
-    Reads DIR/trials/*.json; writes DIR/figures/*.{svg,png,csv,tex}, DIR/summary.md\n\
+    Reads DIR/trials/*.json[.gz]; writes DIR/figures/*.{svg,png,csv,tex}, DIR/summary.md\n\
     and DIR/report.html, a single file that works offline. The verdicts on the claims\n\
     stay as they are; 'distkv claims' updates them.")]
 pub struct PlotArgs {
@@ -199,6 +199,26 @@ mod tests {
         super::run(args(run.path(), &[], None)).unwrap();
         assert!(run.path().join("report.html").is_file());
         assert_eq!(std::fs::read_to_string(run.path().join("claims.json")).unwrap(), "[]\n");
+    }
+
+    #[test]
+    fn a_kept_run_is_packed_and_gives_the_same_figures_and_summary() {
+        let (run, other) = (run_with_a_verdict(), tempfile::tempdir().unwrap());
+        let [kept, again] = ["kept", "again"].map(|name| other.path().join(name));
+        let keep = || {
+            let mut script = std::process::Command::new("scripts/keep.sh");
+            script.args([run.path(), &kept]).output().unwrap().status.success()
+        };
+        assert!(!keep(), "nothing is drawn yet");
+        super::run(args(run.path(), &[], None)).unwrap();
+        assert!(keep());
+        assert!(!keep(), "nothing is overwritten");
+        assert_eq!(std::fs::read_dir(kept.join("trials")).unwrap().count(), 1);
+        super::run(args(&kept, &[], Some(again.clone()))).unwrap();
+        for file in ["summary.md", "trials.csv", "figures/e1-throughput.svg"] {
+            let read = |dir: &Path| std::fs::read_to_string(dir.join(file)).unwrap();
+            assert_eq!(read(&again), read(run.path()), "{file}");
+        }
     }
 
     #[test]

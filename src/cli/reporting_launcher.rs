@@ -10,7 +10,7 @@ use crate::experiment::spec::Experiment;
 use crate::experiment::{CancelFlag, Trial, TrialConfig, TrialError, TrialLauncher, TrialOutcome};
 use crate::report::data::{FigureData, Row};
 use crate::report::page::{self, Given, RunState, Unfinished};
-use crate::report::result::{Provenance, ResultError};
+use crate::report::result::{Provenance, ResultError, TrialResult};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -81,9 +81,11 @@ impl<'a> ReportingLauncher<'a> {
         let Some(planned) = self.planned else { return Ok(()) };
         let mut state = RunState::read(self.out)?;
         let trials = self.out.join("trials");
-        let is_there = |trial: &&Trial| trials.join(format!("{}.json", trial.id())).exists();
+        let (packed, _) = TrialResult::read_packs(&trials).unwrap_or_default();
+        let is_there =
+            |id: &String| packed.contains_key(id) || trials.join(format!("{id}.json")).exists();
         state.unfinished = is_stopped.map(|stopped| Unfinished {
-            done: planned.iter().filter(is_there).count(),
+            done: planned.iter().map(Trial::id).filter(is_there).count(),
             planned: planned.len(),
             stopped,
             experiments: planned.iter().map(|trial| trial.experiment.clone()).collect(),

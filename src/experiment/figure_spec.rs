@@ -28,7 +28,7 @@ pub struct FigureSpec {
     pub bound: Option<BoundKind>,
     /// The kind of plot.
     pub kind: FigureKind,
-    /// Optional adjustments.
+    /// The settings that change how the figure looks.
     pub adjusted: Adjusted,
 }
 

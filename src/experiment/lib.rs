@@ -34,6 +34,7 @@ pub mod quantity;
 pub mod remarks;
 mod repair;
 pub mod result;
+mod result_files;
 pub mod runner;
 #[doc(hidden)]
 pub mod sample;

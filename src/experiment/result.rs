@@ -1,10 +1,10 @@
 //! The result of one trial as JSON, in the format of `docs/result.schema.json`.
 //!
-//! A file is written whole or not at all. Histograms are kept whole, and the percentiles beside
-//! them are derived from them.
+//! Histograms are kept whole, and the percentiles beside them are derived from them.
 
 pub use super::atomic_file::{check_writable, write_atomically};
 use super::quantity;
+pub use super::result_files::ResultError;
 use crate::hosts::facts::HostFacts;
 use crate::trial::Trial;
 use distkv_bench::{Latencies, Phase, decode_histogram, encode_histogram};
@@ -12,9 +12,6 @@ use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io;
-use std::path::{Path, PathBuf};
-use thiserror::Error;
 
 /// Version of the format. Files of another version are refused.
 pub const SCHEMA_VERSION: u32 = 2;
@@ -303,19 +300,6 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// A result file that cannot be used.
-#[derive(Debug, Error)]
-#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
-pub enum ResultError {
-    #[error("{path}: {source}")]
-    Io { path: PathBuf, source: io::Error },
-    #[error("{path}: not a result of schema version {SCHEMA_VERSION}: {reason}; run it anew")]
-    Format { path: PathBuf, reason: String },
-    /// A copy of a result beside it, which would count twice.
-    #[error("{path}: a copy of {id}.json beside it")]
-    Copy { path: PathBuf, id: String },
-}
-
 impl TrialResult {
     /// True if the result counts.
     pub fn is_valid(&self) -> bool {
@@ -334,70 +318,6 @@ impl TrialResult {
             Some(self.shared_with.clone().unwrap_or_else(|| self.trial.experiment.clone()));
         Self { id, trial: trial.clone(), shared_with, ..self.clone() }
     }
-
-    /// Writes `<dir>/<id>.json`, whole or not at all.
-    pub fn write(&self, dir: &Path) -> Result<PathBuf, ResultError> {
-        let path = dir.join(format!("{}.json", self.id));
-        let text = serde_json::to_string_pretty(self).map_err(|error| ResultError::Format {
-            path: path.clone(),
-            reason: error.to_string(),
-        })?;
-        write_atomically(&path, text.as_bytes())?;
-        Ok(path)
-    }
-
-    /// Reads one result file.
-    pub fn read(path: &Path) -> Result<Self, ResultError> {
-        let text = std::fs::read_to_string(path)
-            .map_err(|source| ResultError::Io { path: path.to_owned(), source })?;
-        let format = |reason| ResultError::Format { path: path.to_owned(), reason };
-        let result: Self =
-            serde_json::from_str(&text).map_err(|error| format(error.to_string()))?;
-        if result.schema_version != SCHEMA_VERSION {
-            return Err(format(format!("it is of version {}", result.schema_version)));
-        }
-        Ok(result)
-    }
-
-    /// All results of a directory, by file name. Any other `*.json` is an error.
-    pub fn read_all(dir: &Path) -> Result<Vec<Self>, ResultError> {
-        let (results, others) = Self::read_usable(dir)?;
-        others.into_iter().next().map_or(Ok(results), Err)
-    }
-
-    /// All results of a directory, by file name, and an error for each other `*.json`. Hidden files
-    /// are skipped: macOS leaves a `._NAME` beside each file that it copies.
-    pub fn read_usable(dir: &Path) -> Result<(Vec<Self>, Vec<ResultError>), ResultError> {
-        let io = |source| ResultError::Io { path: dir.to_owned(), source };
-        let mut paths = Vec::new();
-        for entry in std::fs::read_dir(dir).map_err(io)? {
-            paths.push(entry.map_err(io)?.path());
-        }
-        let is_hidden = |path: &PathBuf| {
-            path.file_name().is_some_and(|name| name.as_encoded_bytes()[0] == b'.')
-        };
-        paths.retain(|path| {
-            path.extension().is_some_and(|ending| ending == "json") && !is_hidden(path)
-        });
-        paths.sort();
-        let (mut results, mut others) = (Vec::new(), Vec::new());
-        for path in &paths {
-            match Self::read(path) {
-                Ok(Self { id, .. }) if is_copy(path, &id) => {
-                    others.push(ResultError::Copy { path: path.clone(), id });
-                }
-                Ok(result) => results.push(result),
-                Err(error) => others.push(error),
-            }
-        }
-        Ok((results, others))
-    }
-}
-
-/// True if the file is a copy (`ID (1).json`, `ID copy.json`) of a result beside it.
-fn is_copy(path: &Path, id: &str) -> bool {
-    let own = path.with_file_name(format!("{id}.json"));
-    own != path && own.exists()
 }
 
 impl PhaseResult {

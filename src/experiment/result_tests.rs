@@ -2,9 +2,11 @@
 
 use super::*;
 use crate::hosts::facts::LinkFacts;
+use crate::result_files::unpacked;
 use crate::sample::sample;
 use crate::trial::TrialConfig;
 use serde_json::Value;
+use std::path::Path;
 
 /// Checks a value by the keywords that our schema uses. Any other keyword fails the test.
 fn check(schema: &Value, root: &Value, value: &Value, at: &str) {
@@ -77,24 +79,18 @@ fn committed_results_hold_to_the_published_schema() {
     let schema: Value = serde_json::from_str(include_str!("result.schema.json")).unwrap();
     let results = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results");
     let folders = std::fs::read_dir(&results).unwrap().map(|run| run.unwrap().path());
-    let files = folders.map(|run| run.join("trials")).filter(|trials| trials.is_dir());
-    let files = files.flat_map(|trials| std::fs::read_dir(trials).unwrap());
-    let mut files: Vec<PathBuf> = files.map(|file| file.unwrap().path()).collect();
-    files.sort();
-    let mut seen = std::collections::BTreeMap::<String, usize>::new();
-    for path in files {
-        let text = std::fs::read_to_string(&path).unwrap();
-        let kind = text.split("\"kind\": \"").nth(1).and_then(|rest| rest.split('"').next());
-        let seen = seen.entry(kind.unwrap().to_owned()).or_default();
-        *seen += 1;
-        // Some of every kind are enough: parsing all of them takes ten seconds.
-        if *seen <= 20 {
-            check(
-                &schema,
-                &schema,
-                &serde_json::from_str(&text).unwrap(),
-                &path.display().to_string(),
-            );
+    let packs = folders.map(|run| run.join("trials/all.json.gz")).filter(|pack| pack.exists());
+    let mut seen = BTreeMap::<String, usize>::new();
+    for pack in packs {
+        for text in unpacked(&pack).unwrap().split_inclusive("\n}") {
+            let kind = text.split("\"kind\": \"").nth(1).and_then(|rest| rest.split('"').next());
+            let seen = seen.entry(kind.unwrap().to_owned()).or_default();
+            *seen += 1;
+            // Some of every kind are enough: parsing all of them takes ten seconds.
+            if *seen <= 20 {
+                let at = pack.display().to_string();
+                check(&schema, &schema, &serde_json::from_str(text).unwrap(), &at);
+            }
         }
     }
     assert!(seen.len() >= 5, "{seen:?}");

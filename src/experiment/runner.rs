@@ -170,6 +170,7 @@ pub fn run_reusing(
     check_folders(out)?;
     guard::check_space(out, trials)?;
     let machine = launcher.provenance(provenance::collect(out));
+    let (mut packed, _) = TrialResult::read_packs(&results_dir)?;
     let mut had: BTreeMap<String, TrialResult> = BTreeMap::new();
     let mut progress = Progress::new(trials);
     let mut tally = RunTally::default();
@@ -182,9 +183,9 @@ pub fn run_reusing(
         let id = trial.id();
         let file = results_dir.join(format!("{id}.json"));
         let is_foreign = |result: &TrialResult| !is_of_same_build(&result.provenance, &machine);
-        let aside = match TrialResult::read(&file) {
-            Ok(result) if !result.is_valid() => Some(SET_ASIDE),
-            Ok(result) if result.id == id && (reuse == Reuse::All || !is_foreign(&result)) => {
+        let aside = match TrialResult::read(&file).ok().or_else(|| packed.remove(&id)) {
+            Some(result) if !result.is_valid() => SET_ASIDE,
+            Some(result) if result.id == id && (reuse == Reuse::All || !is_foreign(&result)) => {
                 tally.foreign += usize::from(is_foreign(&result));
                 had.entry(trial.content()).or_insert(result);
                 tally.reused += 1;
@@ -192,7 +193,7 @@ pub fn run_reusing(
                 continue;
             }
             // The file may hold a measurement, so it is moved and not overwritten.
-            Ok(_) | Err(_) => file.exists().then_some(REPLACED),
+            Some(_) | None => REPLACED,
         };
         if let Some(other) = had.get(&trial.content()).filter(|_| is_shared[index]) {
             set_aside(&file, out, aside, &id)?;
@@ -229,10 +230,12 @@ pub fn run_reusing(
     Ok(tally)
 }
 
-/// Moves the result of a trial that was run again to `folder`, if that is given. Attempts before
-/// the valid one are part of the findings.
-fn set_aside(file: &Path, out: &Path, folder: Option<&str>, id: &str) -> Result<(), RunError> {
-    let Some(folder) = folder else { return Ok(()) };
+/// Moves the file of a trial that was run again to `folder`, if it has one. Attempts before the
+/// valid one are part of the findings. A packed result stays in its pack.
+fn set_aside(file: &Path, out: &Path, folder: &str, id: &str) -> Result<(), RunError> {
+    if !file.exists() {
+        return Ok(());
+    }
     let dir = out.join(folder);
     make_dir(&dir)?;
     let mut names = (1..).map(|number: u32| dir.join(format!("{id}-{number}.json")));
@@ -412,6 +415,19 @@ mod tests {
         let tally = run(&trials, &mut second, out.path(), &CancelFlag::default()).unwrap();
         assert_eq!((tally.reused, tally.run), (3, trials.len() - 3));
         assert_eq!(second.runs, trials.len() - 3);
+    }
+
+    #[test]
+    fn a_packed_run_resumes_with_its_missing_and_invalid_trials() {
+        let out = tempfile::tempdir().unwrap();
+        let (trials, folder) = (trials(), out.path().join("trials"));
+        let mut first = Fake { fail_at: Some(2), cancel_at: Some(4), ..Fake::default() };
+        run(&trials, &mut first, out.path(), &CancelFlag::default()).unwrap();
+        crate::result_files::tests::pack(&folder);
+        let tally = run(&trials, &mut Fake::default(), out.path(), &CancelFlag::default()).unwrap();
+        assert_eq!((tally.reused, tally.run), (2, trials.len() - 2));
+        let results = TrialResult::read_all(&folder).unwrap();
+        assert!(results.len() == trials.len() && results.iter().all(TrialResult::is_valid));
     }
 
     #[test]

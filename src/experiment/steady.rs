@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn committed_time_lines_are_told_apart() {
         let trials =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/2026-12-21-paper/trials");
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/2026-12-25-paper/trials");
         let (mut hours, mut changes) = (Vec::new(), Vec::new());
         for result in TrialResult::read_all(&trials).unwrap() {
             let Some(run) = result.phase(Phase::Run) else { continue };

@@ -95,7 +95,7 @@ pub enum StoreError {
     Address(#[from] StoreAddressError),
 }
 
-/// Starts stores.
+/// Starts the servers of etcd or Redis for a trial.
 #[derive(Clone, Copy, Debug)]
 pub struct ExternalStore;
 

@@ -30,7 +30,7 @@ pub struct Claims {
     pub claims: Vec<Claim>,
 }
 
-/// One claim.
+/// A statement about an experiment, with the threshold that decides it.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Claim {

@@ -30,7 +30,7 @@ pub struct Column {
     pub heading: String,
 }
 
-/// A field.
+/// The content of a cell of a table.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Field {
     /// A text that programs and people read alike.

@@ -11,16 +11,16 @@ use thiserror::Error;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum HostRole {
-    /// Nodes alone.
+    /// The host runs only nodes.
     Nodes,
-    /// The load alone.
+    /// The host runs only the load generator.
     Load,
-    /// Nodes and load, as needed.
+    /// The host runs nodes and the load generator, as needed.
     #[default]
     Both,
 }
 
-/// A machine.
+/// A machine of the hosts file.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Host {

@@ -25,7 +25,7 @@ pub struct Points {
     pub bounds: Vec<Bound>,
 }
 
-/// One series.
+/// The points that share an entry of the legend.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Series {
@@ -34,7 +34,7 @@ pub struct Series {
     pub points: Vec<Point>,
 }
 
-/// One point.
+/// The trials of a series at one value of x.
 #[derive(Clone, Debug)]
 pub struct Point {
     /// Position: the number, or the index of the category.
@@ -78,7 +78,7 @@ pub struct BarPart {
     pub name: String,
 }
 
-/// One bar.
+/// A bar that is made of parts, one above the other.
 #[derive(Clone, Debug)]
 pub struct Stack {
     /// Index into [`StackedBars::categories`].

@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Copies a run into a form that is small enough to commit: the trials in one pack, the verdicts, the
+# summary, the numbers of all figures, and the main figures. `distkv plot` makes the rest again.
+#   scripts/keep.sh RUN FOLDER      FOLDER must not exist; RUN stays as it is
+# The main figures are those with `paper = true`, or all if the run has none of these.
+set -euo pipefail
+shopt -s nullglob
+fail() { echo "$1" >&2; exit 2; }
+[ $# = 2 ] || fail "usage: scripts/keep.sh RUN FOLDER"
+run="$1" to="$2"
+[ -f "$run/summary.md" ] || fail "$run: no finished run; try 'distkv plot --results $run' first"
+[ ! -e "$to" ] || fail "$to: exists already; give another folder"
+mkdir -p "$to/trials" "$to/figures"
+
+{
+    for pack in "$run"/trials/*.json.gz; do gzip -dc "$pack"; done
+    printf '%s\0' /dev/null "$run"/trials/*.json | xargs -0 cat
+} | gzip -9n > "$to/trials/all.json.gz"
+cp -r "$run"/*.json "$run"/*.md "$run"/invali[d] "$to/"
+
+figures=()
+while read -r id; do
+    [ ! -f "$run/figures/$id.svg" ] || figures+=("$run/figures/$id.svg")
+done < <(awk -F'"' '/^id = /{ id = $2 } /^paper = true/{ print id }' "$(dirname "$0")"/../experiments/*.toml)
+[ ${#figures[@]} != 0 ] || figures=("$run"/figures/*.svg)
+cp "${figures[@]}" "$run"/figures/*.csv "$to/figures/"
+# The summary links the numbers of those figures that are left out.
+for figure in "$run"/figures/*.svg; do
+    name=$(basename "$figure" .svg)
+    [ -f "$to/figures/$name.svg" ] || sed -i "s|(figures/$name\.svg)|(figures/$name.csv)|" "$to/summary.md"
+done
+du -sh "$to"
