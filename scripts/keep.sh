@@ -16,7 +16,8 @@ mkdir -p "$to/trials" "$to/figures"
     for pack in "$run"/trials/*.json.gz; do gzip -dc "$pack"; done
     printf '%s\0' /dev/null "$run"/trials/*.json | xargs -0 cat
 } | gzip -9n > "$to/trials/all.json.gz"
-cp -r "$run"/*.json "$run"/*.md "$run"/invali[d] "$to/"
+cp "$run"/*.json "$run"/*.md "$to/"
+[ ! -d "$run/invalid" ] || cp -r "$run/invalid" "$to/"
 
 figures=()
 while read -r id; do
