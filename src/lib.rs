@@ -15,7 +15,7 @@
 
 pub use distkv_core::{coding, config, kv, time, types};
 #[doc(hidden)]
-pub use distkv_core::{driver, mutant, netem, paxos, replica, rng, transport};
+pub use distkv_core::{driver, mutant, netem, paxos, replica, resources, rng, transport};
 #[doc(hidden)]
 pub use distkv_sim as sim;
 

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// The core's modules by layer, lowest first. A module may import lower layers only.
 const LAYERS: &[&[&str]] = &[
-    &["types", "time", "rng", "mutant"],
+    &["types", "time", "rng", "mutant", "resources"],
     &["config"],
     &["coding"],
     &["storage", "transport", "netem", "kv", "history"],

@@ -1,9 +1,7 @@
 //! Divides a run among several generators that start together. Their parts add up to the whole run.
 
-use super::merge::{self, MergeError};
 use super::offered::{OfferedLoad, RateStep};
 use super::phase::PhaseConfig;
-use super::report::PhaseReport;
 use super::workload::Workload;
 use std::time::Duration;
 
@@ -66,19 +64,6 @@ impl Workload {
         }
         // `in_step` refuses only indices far above any number of generators.
         self.clone().in_step(index as u64).unwrap_or_else(|| self.clone())
-    }
-}
-
-impl PhaseReport {
-    /// Merges the results of several generators for one phase. `offered` is the load of all
-    /// generators together.
-    pub fn merge(parts: &[Self], offered: Option<OfferedLoad>) -> Result<Self, MergeError> {
-        if parts.is_empty() {
-            return Err(MergeError::Nothing);
-        }
-        let merged = merge::phase(&parts.iter().collect::<Vec<_>>())?;
-        let target_rate = offered.as_ref().map(OfferedLoad::mean_rate);
-        Ok(Self { offered, target_rate, ..merged })
     }
 }
 

@@ -12,11 +12,12 @@ use super::cancel::CancelFlag;
 use super::choices::UpdateMode;
 use super::history::{Call, HistoryError, HistoryWriter, digest_text};
 use super::measure::{Recorder, Sample};
+use super::measurement::{LOST, TIMEOUT};
 use super::offered::OfferedLoad;
 use super::phase::{BenchError, PhaseConfig, PhaseEnd, Progress};
 use super::plan::{Phase, Plan, PlanKind, Planner, RequestPart, operation_kind, part_kind};
 use super::record::Records;
-use super::report::{LOST, PhaseReport, TIMEOUT};
+use super::report::PhaseReport;
 use super::target::{Target, TargetCompletion, TargetOp, TargetOutcome};
 use super::timer_slack::ShortTimerSlack;
 use super::validity::CpuTime;
@@ -40,7 +41,7 @@ pub fn run_phase(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<PhaseReport, BenchError> {
     let end = run_phase_until(target, workload, phase, config, history, progress, None)?;
-    end.broken_off.map_or(Ok(end.report), Err)
+    end.finished().map(PhaseReport::from)
 }
 
 /// Runs a phase until its end or until `stop` is set. The result has the measurements in either
@@ -206,7 +207,7 @@ impl<'a> Engine<'a> {
         let flushed = self.history.as_mut().map_or(Ok(()), |history| history.flush());
         let broken_off = broken_off.or(flushed.err().map(BenchError::from));
         progress(self.progress(self.target.now()));
-        PhaseEnd { report: self.report(cpu_usage), broken_off }
+        PhaseEnd { measurement: self.into_measurement(cpu_usage), broken_off }
     }
 
     /// Waits for completions until `deadline` and handles them.

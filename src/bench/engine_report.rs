@@ -1,10 +1,10 @@
-//! The engine's reports: the progress of a running phase, and the result at its end.
+//! The engine's reports: the progress of a running phase, and the measurement at its end.
 
 use super::super::latencies::{Latencies, LatencySummary};
+use super::super::measurement::{Measurement, Timing, counter, cpu_counts};
 use super::super::offered::OfferedLoad;
 use super::super::phase::Progress;
 use super::super::plan::Phase;
-use super::super::report::PhaseReport;
 use super::super::validity::{self, CpuUsage};
 use super::Engine;
 use std::time::Instant;
@@ -25,7 +25,7 @@ impl Engine<'_> {
         since.unwrap_or_default().saturating_sub(ago).as_secs_f64()
     }
 
-    pub(super) fn report(self, cpu_usage: CpuUsage) -> PhaseReport {
+    pub(super) fn into_measurement(self, cpu: CpuUsage) -> Measurement {
         // The window ends at its time limit. Without a limit, or if no operations were left before,
         // it ends with the last completion.
         let end = match self.until {
@@ -34,36 +34,30 @@ impl Engine<'_> {
             None => self.last_completion,
         };
         let wall = end.saturating_duration_since(self.from);
-        let window_start_unix = self.window_start_unix();
+        let start_unix = self.window_start_unix();
         let offered = self.config.offered.clone().filter(|_| self.phase == Phase::Run);
-        let recorded = self.recorder.into_report(self.phase, wall);
-        let whole = recorded.metrics.iter().filter(|of| !of.metric.is_part());
-        let service = Latencies::sum(whole.filter_map(|of| of.histogram.as_ref()));
-        let service = service.as_deref().map(LatencySummary::of).unwrap_or_default();
+        let mut measured = self.recorder.finish(self.phase, wall);
+        let summary = |all: Option<&Latencies>| all.map(|all| LatencySummary::of(all));
+        let service = Latencies::sum(measured.wholes(Timing::Sent).map(|(_, all)| all));
+        let service = summary(service.as_ref()).unwrap_or_default();
         let bound = validity::lag_bound(&service);
-        let late_count = recorded.lag_histogram.as_ref().map_or(0, |lag| lag.count_above(bound));
-        let judged = if self.target.has_virtual_time() { CpuUsage::default() } else { cpu_usage };
-        let (lag, is_open) = (&recorded.lag, offered.is_some());
-        let invalid = match self.phase {
-            Phase::Load => Vec::new(),
-            Phase::Run => validity::reasons(lag, late_count, &service, &judged, is_open),
-        };
-        PhaseReport {
-            window_start_unix,
+        let late_count = measured.lag.as_ref().map_or(0, |lag| lag.count_above(bound));
+        if self.phase == Phase::Run {
+            let judged = if self.target.has_virtual_time() { CpuUsage::default() } else { cpu };
+            let lag = summary(measured.lag.as_ref()).unwrap_or_default();
+            let is_open = offered.is_some();
+            measured.invalid = validity::reasons(&lag, late_count, &service, &judged, is_open);
+        }
+        let counts = [(counter::INSERTED, self.planner.insert_count()), ("late_count", late_count)];
+        measured.counts.extend(counts.map(|(name, count)| (name.to_owned(), count)));
+        let seconds = [cpu.thread_cpu_seconds, cpu.thread_wait_seconds, cpu.process_cpu_seconds];
+        measured.counts.extend(cpu_counts(seconds));
+        Measurement {
+            start_unix,
             warmup_seconds: self.from.saturating_duration_since(self.origin).as_secs_f64(),
-            inserted: self.planner.insert_count(),
             target_rate: offered.as_ref().map(OfferedLoad::mean_rate),
             offered,
-            invalid,
-            counts: [("late_count".to_owned(), late_count)].into(),
-            thread_cpu_seconds: cpu_usage.thread_cpu_seconds,
-            thread_wait_seconds: cpu_usage.thread_wait_seconds,
-            process_cpu_seconds: cpu_usage.process_cpu_seconds,
-            cpu_us_per_operation: cpu_usage
-                .thread_cpu_seconds
-                .filter(|_| recorded.operations > 0)
-                .map(|seconds| seconds * 1e6 / recorded.operations as f64),
-            ..recorded
+            ..measured
         }
     }
 }

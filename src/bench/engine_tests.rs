@@ -471,9 +471,10 @@ fn what_was_measured_outlives_the_store() {
     assert!(end(Phase::Load).broken_off.is_none());
     let end = end(Phase::Run);
     assert!(matches!(end.broken_off, Some(BenchError::Target(_))));
-    assert_eq!((end.report.operations, end.report.failures), (40, 0));
+    let report = PhaseReport::from(end.measurement);
+    assert_eq!((report.operations, report.failures), (40, 0));
     // The operation that was outstanding when the store failed.
-    assert_eq!((end.report.errors[0].kind.as_str(), end.report.errors[0].count), ("lost", 1));
+    assert_eq!((report.errors[0].kind.as_str(), report.errors[0].count), ("lost", 1));
 }
 
 #[test]

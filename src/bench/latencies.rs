@@ -38,14 +38,17 @@ impl Latencies {
         self.0.count_between(nanos(latency).saturating_add(1), u64::MAX)
     }
 
+    /// Adds the latencies of `other`.
+    pub(super) fn add(&mut self, other: &Self) {
+        let added = self.0.add(&other.0);
+        assert!(added.is_ok(), "a histogram that grows takes every other: {added:?}");
+    }
+
     /// The sum of all histograms, or `None` if there are none.
     pub fn sum<'a>(all: impl IntoIterator<Item = &'a Self>) -> Option<Self> {
         let mut all = all.into_iter();
         let mut sum = all.next()?.clone();
-        for one in all {
-            let added = sum.0.add(&one.0);
-            assert!(added.is_ok(), "a histogram that grows takes every other: {added:?}");
-        }
+        all.for_each(|one| sum.add(one));
         Some(sum)
     }
 }

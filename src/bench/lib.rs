@@ -1,10 +1,10 @@
 //! The load generator: runs YCSB workloads against any store that implements [`Target`].
 //!
 //! A [`Workload`] is read from property files. [`run_phase`] runs it in many sessions on one
-//! thread, as a closed loop or, at a target rate, as an open one. [`BenchReport`] is the result.
-//! Failed operations count neither in the throughput nor in the latency of successful ones. Only
-//! the module [`targets`] depends on particular stores. Source: YCSB's core workload, whose
-//! property names and defaults are kept; additional properties are called `distkv.*`.
+//! thread, as a closed loop or, at a target rate, as an open one. Its [`Measurement`] is written as a
+//! [`BenchReport`]. Failed operations count neither in the throughput nor in the latency of
+//! successful ones. Only the module [`targets`] depends on particular stores. Source: YCSB's core
+//! workload, whose property names and defaults are kept; additional ones are called `distkv.*`.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
@@ -20,6 +20,7 @@ mod interval_log;
 mod keys;
 mod latencies;
 mod measure;
+mod measurement;
 mod merge;
 mod offered;
 mod phase;
@@ -56,6 +57,9 @@ pub use latencies::{
 /// The name of [`OperationKind`] in programs written for version 0.1.0.
 pub use measure::OperationKind as Metric;
 pub use measure::{KindPoint, OperationKind, SeriesPoint};
+#[doc(hidden)]
+pub use measurement::nearest_count;
+pub use measurement::{Measurement, Timing, counter};
 pub use merge::MergeError;
 pub use offered::{OfferedError, OfferedLoad, RateStep};
 pub use phase::{BenchError, PhaseConfig, PhaseEnd, Progress};

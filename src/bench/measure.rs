@@ -7,8 +7,8 @@
 //! that *began* inside it, so neither the warm-up nor the drain at the end distorts them.
 
 use super::latencies::{HistogramError, Latencies, LatencySummary};
+use super::measurement::{Measurement, Timing, counter};
 use super::plan::Phase;
-use super::report::{ErrorCount, MetricReport, PhaseReport};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -156,17 +156,6 @@ pub(super) struct Sample<'a> {
     pub error: Option<&'a Cow<'static, str>>,
 }
 
-/// The histograms that each kind of operation has.
-#[derive(Clone, Copy)]
-enum HistogramKind {
-    /// Latencies of successful operations, from the time of sending.
-    Good,
-    /// Latencies from the due time: of successful operations, and of those that were never sent.
-    Intended,
-    /// Latencies of failed operations, from the time of sending.
-    Failed,
-}
-
 /// Collects a phase's measurements.
 pub(super) struct Recorder {
     from: Instant,
@@ -233,7 +222,7 @@ impl Recorder {
     /// the window ended.
     pub fn not_started(&mut self, metric: OperationKind, waited: Duration, count: u64) {
         if count > 0 {
-            self.latencies(metric, HistogramKind::Intended).record(waited, count);
+            self.latencies(metric, Timing::Due).record(waited, count);
             self.not_started += count;
         }
     }
@@ -257,7 +246,7 @@ impl Recorder {
         }
         self.latency(sample);
         if self.has_rate && sample.error.is_none() && sample.invoked >= self.from {
-            self.latencies(sample.kind, HistogramKind::Intended).record(intended, 1);
+            self.latencies(sample.kind, Timing::Due).record(intended, 1);
         }
     }
 
@@ -269,8 +258,8 @@ impl Recorder {
         }
         let latency = sample.completed.saturating_duration_since(sample.invoked);
         let histogram = match sample.error {
-            Some(_) => HistogramKind::Failed,
-            None => HistogramKind::Good,
+            Some(_) => Timing::Failed,
+            None => Timing::Sent,
         };
         self.latencies(sample.kind, histogram).record(latency, 1);
         if let Some(error) = sample.error {
@@ -278,35 +267,33 @@ impl Recorder {
         }
     }
 
-    fn latencies(&mut self, metric: OperationKind, kind: HistogramKind) -> &mut Latencies {
+    fn latencies(&mut self, metric: OperationKind, kind: Timing) -> &mut Latencies {
         self.metrics[metric as usize][kind as usize].get_or_insert_with(|| Latencies::new(3))
     }
 
-    /// The report on a window of length `wall`. Fields that are unknown to the recorder have their
-    /// defaults.
-    pub fn into_report(mut self, phase: Phase, wall: Duration) -> PhaseReport {
+    /// The measurement of a window of length `wall`, as far as the recorder knows it.
+    pub fn finish(mut self, phase: Phase, wall: Duration) -> Measurement {
         self.roll(self.from + wall.saturating_sub(Duration::from_nanos(1)));
         self.finish_point();
-        let per_second = |count: u64| count as f64 / wall.as_secs_f64().max(1e-9);
-        let metrics = OperationKind::ALL.into_iter().zip(self.metrics);
+        let keys = OperationKind::ALL.map(|kind| Timing::ALL.map(|timing| (kind, timing)));
+        let latencies = keys.into_iter().flatten().zip(self.metrics.into_iter().flatten());
         let errors = self.errors.into_iter();
-        PhaseReport {
+        let counts = [
+            (counter::OPERATIONS, self.operations),
+            (counter::FAILURES, self.failures),
+            (counter::NOT_STARTED, self.not_started),
+            (counter::VALUE_BYTES, self.series.iter().map(|point| point.bytes).sum()),
+        ];
+        Measurement {
             phase,
-            wall_seconds: wall.as_secs_f64(),
-            operations: self.operations,
-            failures: self.failures,
-            not_started: self.not_started,
-            throughput: per_second(self.operations),
-            bytes_per_second: per_second(self.series.iter().map(|point| point.bytes).sum()),
-            metrics: metrics.filter_map(|(metric, all)| MetricReport::of(metric, all)).collect(),
-            errors: errors
-                .map(|((metric, kind), count)| ErrorCount { metric, kind: kind.into(), count })
-                .collect(),
-            lag: LatencySummary::of(&self.lag),
-            lag_histogram: Some(self.lag),
-            series_interval_seconds: self.interval.as_secs_f64(),
+            seconds: wall.as_secs_f64(),
+            latencies: latencies.filter_map(|(key, all)| Some((key, all?))).collect(),
+            lag: Some(self.lag),
+            errors: errors.map(|((kind, error), count)| ((kind, error.into()), count)).collect(),
+            counts: counts.map(|(name, count)| (name.to_owned(), count)).into(),
+            interval_seconds: self.interval.as_secs_f64(),
             series: self.series,
-            ..PhaseReport::default()
+            ..Measurement::default()
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::measure::{OperationKind, Recorder, Sample};
-use crate::{Phase, Properties, Workload, decode_histogram};
+use crate::{OfferedLoad, Phase, PhaseReport, Properties, Workload, counter, decode_histogram};
 use std::borrow::Cow;
 use std::time::{Duration, Instant};
 
@@ -47,7 +47,7 @@ fn report(ops: &[Op], clients: usize) -> BenchReport {
             window_start_unix: 1000.0,
             target_rate: Some(clients as f64 * 100.0),
             offered: Some(OfferedLoad::Constant(clients as f64 * 100.0)),
-            ..recorder.into_report(Phase::Run, window)
+            ..recorder.finish(Phase::Run, window).into()
         }],
         ..BenchReport::new(workload, clients as u64, clients)
     }
@@ -150,4 +150,22 @@ fn no_generator_counts_twice() {
     let mut later = one.clone();
     later.phases[0].window_start_unix += 0.001;
     assert_eq!(twice(&[&merged, &later]), None);
+}
+
+#[test]
+fn a_measurement_is_read_back_whole_and_a_count_that_one_part_lacks_is_unknown() {
+    let mut one = Measurement::from(report(&ops(), 1).phases.remove(0));
+    one.counts.extend([(counter::THREAD_CPU_NANOS.into(), 1_234_567_891), ("parcels".into(), 7)]);
+    assert_eq!(one.count(counter::VALUE_BYTES), 7 * one.count(counter::OPERATIONS));
+    let written = PhaseReport::from(one.clone());
+    assert_eq!(written.counts, [("parcels".to_owned(), 7)].into());
+    let text = serde_json::to_string(&written).unwrap();
+    let read = Measurement::from(serde_json::from_str::<PhaseReport>(&text).unwrap());
+    assert_eq!((&read.counts, &read.errors), (&one.counts, &one.errors));
+    assert!(read.latencies == one.latencies && read.lag == one.lag, "histograms differ");
+
+    let mut other = one.clone();
+    other.counts.remove(counter::THREAD_CPU_NANOS);
+    let sum = Measurement::sum(&[one, other]).unwrap();
+    assert_eq!((sum.count("parcels"), sum.cpu_us_per_operation()), (14, None));
 }

@@ -1,9 +1,9 @@
 //! The configuration of a phase, its progress, its end and its errors.
 
 use super::history::HistoryError;
+use super::measurement::Measurement;
 use super::offered::OfferedLoad;
 use super::plan::Phase;
-use super::report::PhaseReport;
 use super::target::TargetError;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -31,9 +31,16 @@ pub enum BenchError {
 #[derive(Debug)]
 pub struct PhaseEnd {
     /// All measurements. If the phase was broken off, the window ends at that time.
-    pub report: PhaseReport,
+    pub measurement: Measurement,
     /// The reason, if the phase was broken off.
     pub broken_off: Option<BenchError>,
+}
+
+impl PhaseEnd {
+    /// The measurement, unless the phase was broken off.
+    pub fn finished(self) -> Result<Measurement, BenchError> {
+        self.broken_off.map_or(Ok(self.measurement), Err)
+    }
 }
 
 /// The configuration of a phase.

@@ -1,4 +1,4 @@
-//! The result of a benchmark: its numbers, full histograms and configuration.
+//! The format of `distkv bench --json`: measurements with derived numbers, and the configuration.
 //!
 //! Full histograms make it possible to derive other percentiles and to merge trials later.
 
@@ -6,6 +6,7 @@ use super::choices::{RequestDistribution, UpdateMode};
 use super::interval_log::{IntervalLogError, LogUnit, write_interval_log_from};
 use super::latencies::{Latencies, LatencySummary};
 use super::measure::{OperationKind, SeriesPoint};
+use super::measurement::{Measurement, Timing, counter, cpu_counts, nearest_count};
 use super::offered::OfferedLoad;
 use super::plan::Phase;
 use super::warmup::WarmupReport;
@@ -114,7 +115,7 @@ impl PhaseReport {
     }
 }
 
-/// The result of one phase. The default is a phase without operations.
+/// A [`Measurement`] of one phase in this format.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct PhaseReport {
@@ -191,28 +192,6 @@ pub struct MetricReport {
     pub failed_histogram: Option<Latencies>,
 }
 
-impl MetricReport {
-    /// The report on `metric` from three histograms: latencies of successful operations, latencies
-    /// from the due time, and latencies of failed operations. `None` if there is no histogram.
-    pub(super) fn of(metric: OperationKind, recorded: [Option<Latencies>; 3]) -> Option<Self> {
-        if recorded.iter().all(Option::is_none) {
-            return None;
-        }
-        let summaries = recorded.each_ref().map(|all| all.as_deref().map(LatencySummary::of));
-        let [latency, intended_latency, failed_latency] = summaries;
-        let [histogram, intended_histogram, failed_histogram] = recorded;
-        Some(Self {
-            metric,
-            latency,
-            histogram,
-            intended_latency,
-            intended_histogram,
-            failed_latency,
-            failed_histogram,
-        })
-    }
-}
-
 /// The number of errors of one kind in one kind of operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
@@ -222,18 +201,91 @@ pub struct ErrorCount {
     pub count: u64,
 }
 
-impl ErrorCount {
-    /// True if the operations had no answer in time, or none before the phase ended.
-    #[must_use]
-    pub fn is_timeout(&self) -> bool {
-        matches!(self.kind.as_str(), TIMEOUT | LOST)
+impl From<Measurement> for PhaseReport {
+    fn from(mut measured: Measurement) -> Self {
+        let summary = |all: &Option<Latencies>| all.as_deref().map(LatencySummary::of);
+        let metric = |metric| {
+            let all = Timing::ALL.map(|timing| measured.latencies.remove(&(metric, timing)));
+            all.iter().flatten().next()?;
+            let [latency, intended_latency, failed_latency] = all.each_ref().map(summary);
+            let [histogram, intended_histogram, failed_histogram] = all;
+            Some(MetricReport {
+                metric,
+                latency,
+                histogram,
+                intended_latency,
+                intended_histogram,
+                failed_latency,
+                failed_histogram,
+            })
+        };
+        let metrics = OperationKind::ALL.into_iter().filter_map(metric).collect();
+        let seconds = |name| measured.counts.get(name).map(|nanos| *nanos as f64 / 1e9);
+        let error = |((metric, kind), count)| ErrorCount { metric, kind, count };
+        Self {
+            phase: measured.phase,
+            window_start_unix: measured.start_unix,
+            wall_seconds: measured.seconds,
+            warmup_seconds: measured.warmup_seconds,
+            operations: measured.count(counter::OPERATIONS),
+            failures: measured.count(counter::FAILURES),
+            not_started: measured.count(counter::NOT_STARTED),
+            inserted: measured.count(counter::INSERTED),
+            throughput: measured.throughput(),
+            bytes_per_second: measured.per_second(counter::VALUE_BYTES),
+            thread_cpu_seconds: seconds(counter::THREAD_CPU_NANOS),
+            thread_wait_seconds: seconds(counter::THREAD_WAIT_NANOS),
+            process_cpu_seconds: seconds(counter::PROCESS_CPU_NANOS),
+            cpu_us_per_operation: measured.cpu_us_per_operation(),
+            counts: measured.other_counts().collect(),
+            target_rate: measured.target_rate,
+            offered: measured.offered,
+            invalid: measured.invalid,
+            metrics,
+            errors: measured.errors.into_iter().map(error).collect(),
+            lag: summary(&measured.lag).unwrap_or_default(),
+            lag_histogram: measured.lag,
+            series_interval_seconds: measured.interval_seconds,
+            series: measured.series,
+        }
     }
 }
 
-/// Kind of error: no answer within the time of an operation.
-pub(super) const TIMEOUT: &str = "timeout";
-/// Kind of error: no answer before the phase ended.
-pub(super) const LOST: &str = "lost";
+impl From<PhaseReport> for Measurement {
+    fn from(report: PhaseReport) -> Self {
+        let counts = [
+            (counter::OPERATIONS, report.operations),
+            (counter::FAILURES, report.failures),
+            (counter::NOT_STARTED, report.not_started),
+            (counter::INSERTED, report.inserted),
+            (counter::VALUE_BYTES, nearest_count(report.bytes_per_second * report.wall_seconds)),
+        ];
+        let cpu =
+            [report.thread_cpu_seconds, report.thread_wait_seconds, report.process_cpu_seconds];
+        let counts = counts.map(|(name, count)| (name.to_owned(), count));
+        let latencies = report.metrics.into_iter().flat_map(|of| {
+            let keys = Timing::ALL.map(|timing| (of.metric, timing));
+            keys.into_iter().zip([of.histogram, of.intended_histogram, of.failed_histogram])
+        });
+        let errors = report.errors.into_iter();
+        Self {
+            phase: report.phase,
+            start_unix: report.window_start_unix,
+            seconds: report.wall_seconds,
+            warmup_seconds: report.warmup_seconds,
+            target_rate: report.target_rate,
+            offered: report.offered,
+            latencies: latencies.filter_map(|(key, all)| Some((key, all?))).collect(),
+            lag: report.lag_histogram,
+            errors: errors.map(|error| ((error.metric, error.kind), error.count)).collect(),
+            counts: report.counts.into_iter().chain(counts).chain(cpu_counts(cpu)).collect(),
+            interval_seconds: report.series_interval_seconds,
+            series: report.series,
+            invalid: report.invalid,
+            ..Self::default()
+        }
+    }
+}
 
 impl fmt::Display for BenchReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -9,6 +9,8 @@
 
 use super::cancel::CancelFlag;
 use super::engine::run_phase_until;
+use super::latencies::Latencies;
+use super::measurement::{Timing, counter};
 use super::phase::{BenchError, PhaseConfig, Progress};
 use super::plan::Phase;
 use super::target::Target;
@@ -70,15 +72,11 @@ pub fn warm_up_until_stopped(
         };
         let workload = workload.clone().grown(inserted);
         let end = run_phase_until(target, &workload, Phase::Run, &window, None, progress, stop)?;
-        let report = end.broken_off.map_or(Ok(end.report), Err)?;
-        inserted += report.inserted;
-        let good = report.metrics.iter().filter(|metric| !metric.metric.is_part());
-        let (count, sum) =
-            good.filter_map(|metric| metric.latency.as_ref()).fold((0, 0.0), |(count, sum), of| {
-                (count + of.count, sum + of.mean_us * of.count as f64)
-            });
-        throughput.push(report.throughput);
-        mean_us.push(sum / (count as f64).max(1.0));
+        let measured = end.finished()?;
+        inserted += measured.count(counter::INSERTED);
+        let all = Latencies::sum(measured.wholes(Timing::Sent).map(|(_, all)| all));
+        throughput.push(measured.throughput());
+        mean_us.push(all.map_or(0.0, |all| all.mean() / 1e3));
         is_steady = is_steady_by(&throughput, &mean_us);
     }
     let seconds = throughput.len() as f64 * WINDOW.as_secs_f64();

@@ -264,7 +264,7 @@ impl Measurement<'_> {
                 &mut progress,
                 Some(self.stop),
             )?;
-            report.phases.push(end.report);
+            report.phases.push(end.measurement.into());
             end.broken_off.map_or(Ok(()), Err)?;
         }
         Ok(())

@@ -54,7 +54,7 @@ pub(super) fn run(
                 let all = generators.finish(&begun, None, stop).map_err(CliError::new)?;
                 let within_ms = all.clock_within_ms;
                 output::note(format_args!("the hosts' clocks agree within {within_ms:.2} ms"));
-                (all.report, all.broken_off)
+                (all.measurement.into(), all.broken_off)
             }
         };
         report.phases.push(measured);

@@ -7,6 +7,7 @@
 
 use crate::netem::CardRoom;
 use crate::replica::{Output, Replica, Ticket};
+use crate::resources::{NODE, NodeResources};
 use crate::storage::{Disk, Log, LogError};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
@@ -166,6 +167,31 @@ impl<D: Disk> NodeDriver<D> {
         self.is_told_low = is_low;
         self.replica.handle_space(now, is_low);
         self.space_due = now;
+    }
+
+    /// The resources that the node has used since its start. The caller adds those of the process.
+    #[must_use]
+    pub fn resources(&self) -> NodeResources {
+        let (replica, log) = (&self.replica, self.log.usage());
+        let transport = replica.transport_stats();
+        let counts = replica.counters().into_iter().map(|(name, count, _)| (name.into(), count));
+        NodeResources {
+            role: NODE.to_owned(),
+            node: u32::from(replica.node().0),
+            leader: replica.is_leader(),
+            ballot_round: replica.promised().round,
+            bytes_sent: transport.bytes_sent,
+            datagrams_sent: transport.datagrams_sent,
+            bytes_received: transport.bytes_received,
+            bytes_retransmitted: transport.bytes_retransmitted,
+            bytes_written: log.bytes_written,
+            syncs: log.syncs,
+            payload_bytes: log.payload_bytes,
+            record_bytes: log.record_bytes,
+            allocated_bytes: log.allocated_bytes,
+            counts: counts.collect(),
+            ..NodeResources::default()
+        }
     }
 
     /// Panics if an invariant of the machine or the log is broken.

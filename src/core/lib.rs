@@ -3,8 +3,8 @@
 //!
 //! Nothing here reads a clock, a socket, a file, a thread or an environment variable: time and
 //! randomness are arguments, effects are outputs. Layers, lowest first: [`types`], [`time`], [`rng`],
-//! [`mutant`]; [`config`]; [`coding`]; [`storage`], [`transport`], [`netem`], [`kv`], [`history`];
-//! [`paxos`]; [`replica`]; [`driver`]. Imports point downward only.
+//! [`mutant`], [`resources`]; [`config`]; [`coding`]; [`storage`], [`transport`], [`netem`], [`kv`],
+//! [`history`]; [`paxos`]; [`replica`]; [`driver`]. Imports point downward only.
 #![cfg_attr(
     test,
     allow(
@@ -24,6 +24,7 @@ pub mod mutant;
 pub mod netem;
 pub mod paxos;
 pub mod replica;
+pub mod resources;
 pub mod rng;
 pub mod storage;
 pub mod time;

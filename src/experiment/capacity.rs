@@ -7,7 +7,7 @@
 //! counts as too high only if it failed twice.
 
 use crate::remarks::fell_behind;
-use crate::result::PhaseResult;
+use distkv_bench::{Measurement, counter};
 use distkv_core::rng::Rng;
 
 /// A search, with the results of its loads so far.
@@ -90,19 +90,13 @@ pub(super) enum ProbeVerdict {
 impl ProbeVerdict {
     /// A load holds if no operation failed, the store kept up with the offered rate, the p99 from
     /// due time of every kind of operation is within the objective, and the generator was not late.
-    /// If it was, `invalid` has the reasons.
-    pub(super) fn of(
-        run: &PhaseResult,
-        invalid: Vec<String>,
-        load: f64,
-        p99_us: u64,
-        objective_ms: f64,
-    ) -> Self {
-        let failed = run.errors + run.timeouts;
+    pub(super) fn of(run: &Measurement, load: f64, p99_us: u64, objective_ms: f64) -> Self {
+        let (errors, timeouts) = run.errors_and_timeouts();
+        let failed = errors + timeouts;
         if failed > 0 {
             return Self::Over(format!("{failed} operations failed"));
         }
-        let done = run.operations;
+        let done = run.count(counter::OPERATIONS);
         if done == 0 || fell_behind(load, run.seconds, done) {
             let due = load * run.seconds;
             return Self::Over(format!("{done} operations of about {due:.0} were done in time"));
@@ -110,7 +104,7 @@ impl ProbeVerdict {
         if p99_us as f64 > objective_ms * 1e3 {
             return Self::Over(format!("p99 {p99_us} us, more than {objective_ms} ms"));
         }
-        invalid.into_iter().next().map_or(Self::Held, Self::Late)
+        run.invalid.first().cloned().map_or(Self::Held, Self::Late)
     }
 }
 
@@ -178,8 +172,14 @@ mod tests {
     fn a_late_generator_is_not_a_store_that_is_over() {
         let late = vec!["the generator was late".to_owned()];
         let of = |operations, errors, invalid: &[String], p99_us| {
-            let run = PhaseResult { operations, errors, seconds: 1.0, ..PhaseResult::default() };
-            ProbeVerdict::of(&run, invalid.to_vec(), 100.0, p99_us, 100.0)
+            let run = Measurement {
+                seconds: 1.0,
+                counts: [(counter::OPERATIONS.to_owned(), operations)].into(),
+                errors: [((distkv_bench::OperationKind::Read, "full".to_owned()), errors)].into(),
+                invalid: invalid.to_vec(),
+                ..Measurement::default()
+            };
+            ProbeVerdict::of(&run, 100.0, p99_us, 100.0)
         };
         assert_eq!(of(100, 0, &[], 99_000), ProbeVerdict::Held);
         assert_eq!(of(100, 0, &late, 99_000), ProbeVerdict::Late(late[0].clone()));

@@ -7,7 +7,7 @@
 use super::tested_store::{TestedStore, data_holder};
 use super::trial::{ClientSide, TrialConfig};
 use crate::quantity;
-use crate::result::{PhaseResult, TimelineEvent};
+use distkv_bench::Measurement;
 use distkv_bench::{Target, TargetCompletion, TargetError, TargetOp};
 use distkv_core::config::Policy;
 use distkv_core::kv::Admin;
@@ -232,7 +232,7 @@ pub(super) struct FaultedTarget<'a> {
     /// The injected faults, the number of those that failed, and the times from a `heal` until
     /// every client had a successful operation that was submitted after it. In an open loop, some
     /// clients may submit nothing, so this may never be reached.
-    pub(super) noted: PhaseResult,
+    pub(super) noted: Measurement,
     clients: usize,
     healing: Option<Healing>,
     /// Largest length of a value; longer values are cut.
@@ -254,7 +254,7 @@ impl<'a> FaultedTarget<'a> {
         Self {
             from: tested.target().now(),
             steps: steps.into(),
-            noted: PhaseResult::default(),
+            noted: Measurement::default(),
             tested,
             clients,
             healing: None,
@@ -285,7 +285,7 @@ impl<'a> FaultedTarget<'a> {
             });
             let elapsed = self.tested.target().now().saturating_duration_since(self.from);
             let at_ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
-            self.noted.events.push(TimelineEvent { at_ms, name });
+            self.noted.events.push((at_ms, name));
             if is_done && action == FaultAction::Heal {
                 self.healing = Some(Healing {
                     since: self.tested.target().now(),

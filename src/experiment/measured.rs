@@ -1,124 +1,100 @@
-//! Converts the reports of the generator and the nodes to the parts of a result.
+//! Writes a [`Measurement`] as the phase of a trial's result.
 //!
 //! This module measures nothing itself. In an open loop, latency counts from the time when an
-//! operation was due; the latency from its sending is stored separately.
-//!
-//! Two formats are released: the generator's, with YCSB's names, and trial results, with those of
-//! figures. Only this module turns one into the other. No trial has both inserts and updates, which
-//! results call by one name.
+//! operation was due; the latency from its sending is stored separately. Kinds of operation have
+//! the names of figures. No trial has both inserts and updates, which results call by one name.
 
 use super::outcome::TrialError;
 use super::trial::TrialConfig;
 use crate::quantity;
-use crate::result::{NodeResources, PhaseResult, StoredLatency, TimelineKind, TimelinePoint};
-use distkv_bench::{self as bench, Latencies, MetricReport, Phase, PhaseReport, Workload};
-use distkv_core::kv::{NodeStatus, Role};
-use distkv_core::storage::LogUsage;
+use crate::result::{
+    Leadership, NodeResources, PhaseResult, StoredLatency, TimelineEvent, TimelineKind,
+    TimelinePoint,
+};
+use distkv_bench::{
+    self as bench, Latencies, LatencySummary, Measurement, OperationKind, Phase, Timing, Workload,
+    counter, nearest_count,
+};
 use distkv_store::system::process::{self, ProcessUsage};
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-/// The result of a phase, without the resources that its processes used. `records` is the number in
-/// the store after a run.
+/// The result of a phase. `records` is the number in the store after a run.
 pub(super) fn phase_result(
-    phase: Phase,
+    measured: Measurement,
     trial: &TrialConfig,
     workload: &Workload,
     records: u64,
-    report: &PhaseReport,
 ) -> PhaseResult {
-    let is_open = report.offered.is_some();
-    let wholes = |of: fn(&MetricReport) -> Option<&Latencies>| by_kind(report, false, of);
-    let service = wholes(|metric| metric.histogram.as_ref());
-    let latency =
-        if is_open { wholes(|metric| metric.intended_histogram.as_ref()) } else { service.clone() };
-    let lag = report.lag_histogram.as_ref().filter(|lag| !lag.is_empty());
-    let written = [quantity::PUT, quantity::RMW].iter().filter_map(|kind| service.get(*kind));
-    let written: u64 = written.map(|latency| latency.count).sum();
-    let count = |is_timeout: bool| -> u64 {
-        // An error in a part of an operation is also an error of the whole operation.
-        let whole = report.errors.iter().filter(|error| !error.metric.is_part());
-        let wanted = whole.filter(|error| error.is_timeout() == is_timeout);
-        wanted.map(|error| error.count).sum()
-    };
-    let live = match phase {
-        Phase::Load => report.operations,
+    let operations = measured.count(counter::OPERATIONS);
+    let is_write = |kind| [quantity::PUT, quantity::RMW].contains(&name_of(kind));
+    let writes = measured.wholes(Timing::Sent).filter(|(kind, _)| is_write(*kind));
+    let written: u64 = writes.map(|(_, latencies)| latencies.len()).sum();
+    // If the size of values changes during the run, the bytes written are unknown.
+    let is_one_size = trial.sizes().next().is_none();
+    let live = match measured.phase {
+        Phase::Load => operations,
         Phase::Run => records,
     };
-    let mut numbers = BTreeMap::from([(quantity::LAG_P99_US.to_owned(), report.lag.p99_us)]);
-    numbers.extend(report.counts.iter().map(|(name, count)| (name.clone(), *count as f64)));
-    if let Some(each) = report.cpu_us_per_operation {
-        numbers.insert(quantity::GENERATOR_CPU_US_PER_OP.to_owned(), each);
-    }
+    let (errors, timeouts) = measured.errors_and_timeouts();
+    let is_open = measured.user_timing() == Timing::Due;
+    let event = |(at_ms, name): &(u64, String)| TimelineEvent { at_ms: *at_ms, name: name.clone() };
     PhaseResult {
-        name: phase.to_string(),
-        seconds: report.wall_seconds,
-        operations: report.operations,
-        throughput_ops_per_s: report.throughput,
-        // If the size of values changes during the run, the bytes written are unknown.
-        user_bytes_written: if trial.sizes().next().is_none() {
-            written * trial.value_bytes
-        } else {
-            0
-        },
+        name: measured.phase.to_string(),
+        seconds: measured.seconds,
+        operations,
+        throughput_ops_per_s: measured.throughput(),
+        user_bytes_written: if is_one_size { written * trial.value_bytes } else { 0 },
         live_user_bytes: live * trial.value_bytes,
-        errors: count(false),
-        timeouts: count(true),
-        not_started: report.not_started,
-        latency,
-        service_latency: if is_open { service } else { BTreeMap::new() },
-        part_latency: by_kind(report, true, |metric| metric.histogram.as_ref()),
-        failed_latency: wholes(|metric| metric.failed_histogram.as_ref()),
-        lag: lag.map(StoredLatency::from),
+        errors,
+        timeouts,
+        not_started: measured.count(counter::NOT_STARTED),
+        latency: stored(measured.wholes(measured.user_timing())),
+        service_latency: stored(measured.wholes(Timing::Sent).filter(|_| is_open)),
+        part_latency: stored(measured.timed(Timing::Sent).filter(|(kind, _)| kind.is_part())),
+        failed_latency: stored(measured.wholes(Timing::Failed)),
+        lag: measured.lag.as_ref().filter(|lag| !lag.is_empty()).map(StoredLatency::from),
         distribution: Some(workload.request_distribution.to_string()),
         update: Some(workload.update.to_string()),
-        timeline: timeline(report),
-        numbers,
+        leader_at_start: measured.leader_at_start,
+        leader_at_end: Leadership::among(&measured.processes),
+        timeline: timeline(&measured),
+        events: measured.events.iter().map(event).collect(),
+        numbers: generator_numbers(&measured).chain(node_numbers(&measured)).collect(),
+        samples: measured.samples,
+        nodes: measured.processes,
         ..PhaseResult::default()
     }
 }
 
-/// The latencies that `of` selects, of parts of operations or of whole operations.
-fn by_kind(
-    report: &PhaseReport,
-    is_of_parts: bool,
-    of: fn(&MetricReport) -> Option<&Latencies>,
+fn stored<'a>(
+    all: impl Iterator<Item = (OperationKind, &'a Latencies)>,
 ) -> BTreeMap<String, StoredLatency> {
-    let wanted = report.metrics.iter().filter(|one| one.metric.is_part() == is_of_parts);
-    let latency = |metric: &MetricReport| {
-        Some((name_of(metric.metric).to_owned(), StoredLatency::from(of(metric)?)))
-    };
-    wanted.filter_map(latency).collect()
+    all.map(|(kind, latencies)| (name_of(kind).to_owned(), latencies.into())).collect()
 }
 
-/// The resources that a node has used, as far as its status and its log report them. The caller
-/// adds the counters of its process and its network.
-pub(super) fn node_used(status: &NodeStatus, log: &LogUsage) -> NodeResources {
-    NodeResources {
-        role: quantity::NODE.to_owned(),
-        node: u32::from(status.node),
-        leader: status.role == Role::Leader,
-        ballot_round: status.ballot.round,
-        bytes_written: log.bytes_written,
-        syncs: log.syncs,
-        payload_bytes: log.payload_bytes,
-        record_bytes: log.record_bytes,
-        allocated_bytes: log.allocated_bytes,
-        ..NodeResources::default()
-    }
+/// The numbers of the generator and of the trial itself.
+fn generator_numbers(measured: &Measurement) -> impl Iterator<Item = (String, f64)> {
+    let lag = measured.lag.as_deref().map(LatencySummary::of).unwrap_or_default();
+    let derived = [
+        (quantity::LAG_P99_US, Some(lag.p99_us)),
+        (quantity::GENERATOR_CPU_US_PER_OP, measured.cpu_us_per_operation()),
+    ];
+    let derived = derived.into_iter().filter_map(|(name, known)| Some((name.to_owned(), known?)));
+    let counts = measured.other_counts().map(|(name, count)| (name, count as f64));
+    derived.chain(counts).chain(measured.numbers.clone())
 }
 
 /// The numbers that follow from the nodes' counts: decoding on all nodes, and the stages and the
 /// cache of the leader. The leader's numbers are omitted if the leadership changed, because those
 /// of the last leader would stand for the whole phase.
-pub(super) fn numbers_of(phase: &PhaseResult) -> BTreeMap<String, f64> {
-    let nodes = &phase.nodes;
+fn node_numbers(measured: &Measurement) -> BTreeMap<String, f64> {
+    let nodes = &measured.processes;
     let count = |node: &NodeResources, name: &str| {
         node.counts.get(name.trim_end_matches("_us")).copied().unwrap_or(0)
     };
     let mut numbers = BTreeMap::new();
-    if phase.has_one_leader()
-        && let Some(led) = phase.leader_at_end
+    if let Some(led) = Leadership::among(nodes)
+        && measured.leader_at_start == Some(led)
         && let Some(leader) = nodes.iter().find(|node| node.leader && node.node == led.node)
     {
         let writes = count(leader, WRITES);
@@ -152,45 +128,39 @@ pub(super) fn process_used(role: &str, node: u32, pid: Option<u32>) -> NodeResou
     NodeResources { role, node, cpu_seconds, peak_rss_bytes, ..NodeResources::default() }
 }
 
-const fn name_of(metric: bench::OperationKind) -> &'static str {
+const fn name_of(metric: OperationKind) -> &'static str {
     match metric {
-        bench::OperationKind::Read => quantity::GET,
-        bench::OperationKind::Scan => quantity::SCAN,
-        bench::OperationKind::Update | bench::OperationKind::Insert => quantity::PUT,
-        bench::OperationKind::ReadModifyWrite => quantity::RMW,
-        bench::OperationKind::UpdateRead => quantity::UPDATE_READ,
-        bench::OperationKind::UpdatePut => quantity::UPDATE_PUT,
-        bench::OperationKind::ReadModifyWriteRead => quantity::RMW_READ,
-        bench::OperationKind::ReadModifyWritePut => quantity::RMW_PUT,
+        OperationKind::Read => quantity::GET,
+        OperationKind::Scan => quantity::SCAN,
+        OperationKind::Update | OperationKind::Insert => quantity::PUT,
+        OperationKind::ReadModifyWrite => quantity::RMW,
+        OperationKind::UpdateRead => quantity::UPDATE_READ,
+        OperationKind::UpdatePut => quantity::UPDATE_PUT,
+        OperationKind::ReadModifyWriteRead => quantity::RMW_READ,
+        OperationKind::ReadModifyWritePut => quantity::RMW_PUT,
     }
 }
 
-fn timeline(report: &PhaseReport) -> Vec<TimelinePoint> {
+fn timeline(measured: &Measurement) -> Vec<TimelinePoint> {
     let point = |point: &bench::SeriesPoint| {
         let mut made = TimelinePoint {
-            at_ms: whole(point.start_seconds * 1e3),
-            interval_ms: whole(report.series_interval_seconds * 1e3),
+            at_ms: nearest_count(point.start_seconds * 1e3),
+            interval_ms: nearest_count(measured.interval_seconds * 1e3),
             errors: point.errors,
-            p50_us: whole(point.p50_us),
-            p99_us: whole(point.p99_us),
+            p50_us: nearest_count(point.p50_us),
+            p99_us: nearest_count(point.p99_us),
             ..TimelinePoint::default()
         };
         for kind in &point.kinds {
             let name = name_of(kind.metric);
-            let [p50_us, p99_us] = [kind.p50_us, kind.p99_us].map(whole);
+            let [p50_us, p99_us] = [kind.p50_us, kind.p99_us].map(nearest_count);
             made.operations.insert(name.to_owned(), kind.operations);
             made.kinds
                 .insert(name.to_owned(), TimelineKind { errors: kind.errors, p50_us, p99_us });
         }
         made
     };
-    report.series.iter().map(point).collect()
-}
-
-/// The nearest whole number; 0 for a negative one.
-fn whole(number: f64) -> u64 {
-    let nanos = Duration::try_from_secs_f64(number / 1e9).unwrap_or_default().as_nanos();
-    u64::try_from(nanos).unwrap_or(u64::MAX)
+    measured.series.iter().map(point).collect()
 }
 
 pub(super) fn failed(reason: impl std::fmt::Display) -> TrialError {
@@ -212,10 +182,5 @@ mod tests {
             let shares = workload(&trial).unwrap().proportions;
             assert!(shares.insert == 0.0 || shares.update == 0.0, "'{name}': two kinds of 'put'");
         }
-    }
-
-    #[test]
-    fn numbers_are_rounded_to_whole_ones() {
-        assert_eq!([whole(0.0), whole(0.4), whole(1999.6), whole(-3.0)], [0, 0, 2000, 0]);
     }
 }

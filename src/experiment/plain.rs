@@ -8,16 +8,17 @@ use super::cluster_plan::workload;
 use super::external::ExternalTestedStore;
 use super::faults::{FaultAction, FaultedTarget};
 use super::hosts::{BegunPhase, Site};
-use super::measured::{self, failed};
+use super::measured::{failed, phase_result};
 use super::outcome::{TrialError, TrialOutcome};
 use super::processes::ProcessStore;
 use super::simulated::SimulatedStore;
-use super::tested_store::{Rest, TestedStore, difference, leadership};
+use super::tested_store::{Rest, TestedStore};
 use super::trial::{CancelFlag, Front, TrialConfig, TrialKind, TrialTarget};
 use crate::quantity;
-use crate::result::{Leadership, PhaseResult, Probe};
+use crate::result::{Leadership, NodeResources, Probe};
 use distkv_bench::{
-    BenchError, OfferedLoad, Phase, PhaseConfig, Target, Watched, Workload, run_phase,
+    BenchError, Measurement, OfferedLoad, Phase, PhaseConfig, Target, Watched, Workload, counter,
+    nearest_count, run_phase_until,
 };
 use distkv_core::config::{Policy, Quorums};
 use distkv_core::types::ReadMode;
@@ -65,15 +66,21 @@ pub(super) fn run(
 ) -> Result<TrialOutcome, TrialError> {
     let workload = workload(trial)?;
     let (trial, records) = (trial.clone(), workload.record_count);
-    let mut plain = PlainTrial { tested, trial, cancel, workload, records, invalid: Vec::new() };
-    let phases = plain.phases()?;
+    let (probes, invalid) = (Vec::new(), Vec::new());
+    let mut plain = PlainTrial { tested, trial, cancel, workload, records, probes, invalid };
+    let measured = plain.phases()?;
     // A cancelled phase ends without its last checks.
     if cancel.is_cancelled() {
         return Err(TrialError::Cancelled);
     }
-    plain.check(&phases);
+    plain.check(&measured[0]);
     let unclean = plain.tested.stop();
     plain.invalid.extend(unclean);
+    let result = |phase| phase_result(phase, &plain.trial, &plain.workload, plain.records);
+    let mut phases: Vec<_> = measured.into_iter().map(result).collect();
+    if let Some(run) = phases.last_mut() {
+        run.probes = plain.probes;
+    }
     Ok(TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() })
 }
 
@@ -86,11 +93,13 @@ struct PlainTrial<'a> {
     workload: Workload,
     /// Number of records, with those that all generators have inserted.
     records: u64,
+    /// The loads that a search for a capacity has offered.
+    probes: Vec<Probe>,
     invalid: Vec<String>,
 }
 
 impl PlainTrial<'_> {
-    fn phases(&mut self) -> Result<Vec<PhaseResult>, TrialError> {
+    fn phases(&mut self) -> Result<Vec<Measurement>, TrialError> {
         let mut phases = Vec::new();
         self.tested.set_loading(true);
         let load = PhaseConfig { offered: None, ..self.config(Duration::ZERO) };
@@ -117,8 +126,8 @@ impl PlainTrial<'_> {
             let mut warm = None;
             if !warmup.is_zero() {
                 let config = PhaseConfig { seed: !trial.seed, ..self.config(warmup) };
-                let (run, _) = self.phase(Phase::Run, &config, false)?;
-                self.workload.operation_count = operations_within(trial, run.throughput_ops_per_s);
+                let run = self.phase(Phase::Run, &config, false)?;
+                self.workload.operation_count = operations_within(trial, run.throughput());
                 warm = Some(run);
             }
             let mut config = self.config(Duration::from_millis(trial.duration_ms));
@@ -151,7 +160,7 @@ impl PlainTrial<'_> {
 
     /// The smallest number of clients that reaches nine tenths of the highest throughput found.
     /// Each is tried for half as long as the run, in whole rounds if that would hold only a few.
-    fn best_clients(&mut self, load: &PhaseResult) -> Result<u32, TrialError> {
+    fn best_clients(&mut self, load: &Measurement) -> Result<u32, TrialError> {
         let mut trial = self.trial.clone();
         let span = Duration::from_millis(trial.duration_ms) / 2;
         trial.duration_ms /= 2;
@@ -163,10 +172,10 @@ impl PlainTrial<'_> {
             if let Some(operations) = slow_operations(&trial, before.as_ref(), load) {
                 (config.operations, config.duration) = (Some(operations), None);
             }
-            let (run, invalid) = self.phase(Phase::Run, &config, false)?;
+            let run = self.phase(Phase::Run, &config, false)?;
             // A run with a number at which the generator is late would be invalid.
-            if invalid.is_empty() {
-                tried.push((clients, run.throughput_ops_per_s));
+            if run.invalid.is_empty() {
+                tried.push((clients, run.throughput()));
             }
             before = Some(run);
         }
@@ -175,24 +184,29 @@ impl PlainTrial<'_> {
         Ok(best.map_or(self.trial.clients, |(clients, _)| clients))
     }
 
-    /// Searches for the capacity. Returns the result of the highest load that held, with the
-    /// bracket of the capacity and all probes.
-    fn capacity(&mut self, config: &PhaseConfig) -> Result<PhaseResult, TrialError> {
+    /// Searches for the capacity. Returns the measurement of the highest load that held, with the
+    /// bracket of the capacity.
+    fn capacity(&mut self, config: &PhaseConfig) -> Result<Measurement, TrialError> {
         let first = capacity::first_load(self.trial.offered_ops_per_s, self.trial.seed);
         let mut search = CapacitySearch::new(first);
-        let mut offered = Offered { seed: self.trial.seed, probes: Vec::new(), best: None };
+        let mut run = Measurement { phase: Phase::Run, ..Measurement::default() };
+        let mut records = self.records;
         while let Some(load) = search.next_load() {
-            match self.offer(config, load, &mut offered)? {
-                Ok(did_hold) => search.take(load, did_hold),
+            match self.offer(config, load)? {
+                Ok(held) => {
+                    search.take(load, held.is_some());
+                    if let Some(held) = held {
+                        (run, records) = (held, self.records);
+                    }
+                }
                 Err(late) => {
                     self.invalid.push(late);
                     break;
                 }
             }
         }
-        let none = || PhaseResult { name: Phase::Run.to_string(), ..PhaseResult::default() };
-        let mut run = offered.best.unwrap_or_else(none);
-        run.probes = offered.probes;
+        // The space at rest is that after this load, without the inserts of later ones.
+        self.records = records;
         match search.bracket() {
             Ok((held, over)) => {
                 run.numbers.insert(quantity::CAPACITY_OPS_PER_S.to_owned(), held);
@@ -205,36 +219,32 @@ impl PlainTrial<'_> {
         Ok(run)
     }
 
-    /// Offers a load until it holds once or fails `TRIES_PER_LOAD` times. The inner error says why
-    /// there is no verdict: the generator was late each time.
+    /// Offers a load until it holds once or fails `TRIES_PER_LOAD` times, and returns the
+    /// measurement if it held. The inner error says why there is no verdict: the generator was late
+    /// each time.
     fn offer(
         &mut self,
         config: &PhaseConfig,
         load: f64,
-        offered: &mut Offered,
-    ) -> Result<Result<bool, String>, TrialError> {
+    ) -> Result<Result<Option<Measurement>, String>, TrialError> {
         let (mut over, mut late) = (0, 0);
         // One stall of a shared machine must not send the search away from a load that holds.
         while over < TRIES_PER_LOAD {
-            offered.seed = offered.seed.wrapping_add(1);
-            let constant = Some(OfferedLoad::Constant(load));
-            let config = PhaseConfig { seed: offered.seed, offered: constant, ..config.clone() };
-            let (result, invalid) = self.with_resources(Phase::Run, &config, false)?;
-            let p99_us = result.latency.values().map(|latency| latency.p99_us).max().unwrap_or(0);
-            let verdict =
-                ProbeVerdict::of(&result, invalid, load, p99_us, self.trial.p99_objective_ms);
+            let seed = self.trial.seed.wrapping_add(self.probes.len() as u64 + 1);
+            let offered = Some(OfferedLoad::Constant(load));
+            let config = PhaseConfig { seed, offered, ..config.clone() };
+            let run = self.with_resources(Phase::Run, &config, false)?;
+            let p99s = run.wholes(run.user_timing()).map(|(_, all)| all.value_at_quantile(0.99));
+            let p99_us = nearest_count(p99s.max().unwrap_or(0) as f64 / 1e3);
+            let verdict = ProbeVerdict::of(&run, load, p99_us, self.trial.p99_objective_ms);
             let held = verdict == ProbeVerdict::Held;
             let reason = match &verdict {
                 ProbeVerdict::Held => String::new(),
                 ProbeVerdict::Over(why) | ProbeVerdict::Late(why) => why.clone(),
             };
-            let probe = Probe { load_ops_per_s: load, held, reason, p99_us };
-            offered.probes.push(probe);
+            self.probes.push(Probe { load_ops_per_s: load, held, reason, p99_us });
             match verdict {
-                ProbeVerdict::Held => {
-                    offered.best = Some(result);
-                    return Ok(Ok(true));
-                }
+                ProbeVerdict::Held => return Ok(Ok(Some(run))),
                 ProbeVerdict::Over(_) => over += 1,
                 ProbeVerdict::Late(_) if late + 1 < TRIES_WHEN_LATE => late += 1,
                 ProbeVerdict::Late(why) => {
@@ -243,22 +253,19 @@ impl PlainTrial<'_> {
                 }
             }
         }
-        Ok(Ok(false))
+        Ok(Ok(None))
     }
 
-    /// Notes the leaders at both ends of a phase, and counts the elections that no fault was to
-    /// cause.
-    fn note_leaders(&self, before: Option<Leadership>, result: &mut PhaseResult) {
-        result.leader_at_start = before;
-        result.leader_at_end = leadership(&result.nodes);
+    /// Counts the elections of a phase that no fault was to cause.
+    fn count_elections(&self, measured: &mut Measurement) {
         let actions = self.trial.faults.iter().map(|step| step.action.parse::<FaultAction>());
         let is_planned =
-            result.phase() == Some(Phase::Run) && actions.flatten().any(FaultAction::can_elect);
-        if !is_planned && !result.has_one_leader() {
+            measured.phase == Phase::Run && actions.flatten().any(FaultAction::can_elect);
+        let (first, last) = (measured.leader_at_start, Leadership::among(&measured.processes));
+        if !is_planned && first != last {
             let round = |at: Option<Leadership>| at.map_or(0, |leader| leader.round);
-            let rounds = round(result.leader_at_end).saturating_sub(round(result.leader_at_start));
-            let count = rounds.max(1) as f64;
-            result.numbers.insert(quantity::UNPLANNED_ELECTIONS.to_owned(), count);
+            let count = round(last).saturating_sub(round(first)).max(1) as f64;
+            measured.numbers.insert(quantity::UNPLANNED_ELECTIONS.to_owned(), count);
         }
     }
 
@@ -276,47 +283,45 @@ impl PlainTrial<'_> {
     }
 
     /// Runs a phase that is part of the trial's result.
-    fn measured(&mut self, phase: Phase, config: &PhaseConfig) -> Result<PhaseResult, TrialError> {
-        let (mut result, invalid) = self.with_resources(phase, config, true)?;
+    fn measured(&mut self, phase: Phase, config: &PhaseConfig) -> Result<Measurement, TrialError> {
+        let mut measured = self.with_resources(phase, config, true)?;
         // Injecting the faults delays the generator.
         if phase == Phase::Run && self.trial.faults.is_empty() {
-            self.invalid.extend(invalid);
+            self.invalid.append(&mut measured.invalid);
         }
-        result.numbers.extend(measured::numbers_of(&result));
         if phase == Phase::Run && self.trial.clients_max > 0 {
             let clients = f64::from(self.trial.clients);
-            result.numbers.insert(quantity::CLIENTS_COUNT.to_owned(), clients);
+            measured.numbers.insert(quantity::CLIENTS_COUNT.to_owned(), clients);
         }
-        Ok(result)
+        Ok(measured)
     }
 
-    /// Like [`Self::phase`], but the result has the resources that the phase used, and its leaders.
+    /// Like [`Self::phase`], but with the resources that the phase used, and its leaders.
     fn with_resources(
         &mut self,
         phase: Phase,
         config: &PhaseConfig,
-        is_measured: bool,
-    ) -> Result<(PhaseResult, Vec<String>), TrialError> {
+        has_faults: bool,
+    ) -> Result<Measurement, TrialError> {
         let before = self.tested.used()?;
-        let (mut result, invalid) = self.phase(phase, config, is_measured)?;
+        let mut measured = self.phase(phase, config, has_faults)?;
         let apart = self.tested.settle(Rest::Level)?;
         // With faults or unequal links, nodes may lag behind each other.
         let may_lag = !self.trial.faults.is_empty() || !self.trial.node_rate_shares.is_empty();
         self.invalid.extend(apart.filter(|_| !may_lag));
-        result.nodes = difference(&before, self.tested.used()?);
-        self.note_leaders(leadership(&before), &mut result);
-        Ok((result, invalid))
+        measured.processes = NodeResources::between(&before, self.tested.used()?);
+        measured.leader_at_start = Leadership::among(&before);
+        self.count_elections(&mut measured);
+        Ok(measured)
     }
 
-    /// Runs a phase. Returns its result, without the resources that it used, and the reasons why
-    /// the generator makes it invalid. If it `is_measured`, a run has the trial's faults, and the
-    /// result has the events, samples and numbers that the generator's report lacks.
+    /// Runs a phase on all generators. If it `has_faults`, a run has those of the trial.
     fn phase(
         &mut self,
         phase: Phase,
         config: &PhaseConfig,
-        is_measured: bool,
-    ) -> Result<(PhaseResult, Vec<String>), TrialError> {
+        has_faults: bool,
+    ) -> Result<Measurement, TrialError> {
         if self.cancel.is_cancelled() {
             return Err(TrialError::Cancelled);
         }
@@ -324,7 +329,7 @@ impl PlainTrial<'_> {
         let begun = others.map(|others| others.begin(&self.workload, config));
         let begun = begun.transpose().map_err(failed)?;
         let config = begun.as_ref().map_or(config, |begun| &begun.own);
-        let has_faults = is_measured && phase == Phase::Run;
+        let has_faults = has_faults && phase == Phase::Run;
         let steps = if has_faults { self.trial.faults.as_slice() } else { &[] };
         let mut faulted = FaultedTarget::new(self.tested, steps, config.clients);
         // The search for stale reads costs the generator time, and only eventual reads can be
@@ -333,7 +338,8 @@ impl PlainTrial<'_> {
             && self.trial.read_share > 0.0
             && self.trial.front == Front::Direct;
         let run = |target: &mut dyn Target| {
-            run_phase(target, &self.workload, phase, config, None, &mut |_| {})
+            run_phase_until(target, &self.workload, phase, config, None, &mut |_| {}, None)?
+                .finished()
         };
         begun.iter().for_each(BegunPhase::wait);
         let ran = if is_watched {
@@ -348,12 +354,12 @@ impl PlainTrial<'_> {
             run(&mut faulted)
         };
         let mut noted = faulted.noted;
-        let report = ran.map_err(|error| self.explain(&error))?;
+        let own = ran.map_err(|error| self.explain(&error))?;
         // Records that one phase inserted exist in the next.
-        self.workload = self.workload.clone().grown(report.inserted);
-        let report = match (&begun, self.tested.generators()) {
+        self.workload = self.workload.clone().grown(own.count(counter::INSERTED));
+        let all = match (&begun, self.tested.generators()) {
             (Some(begun), Some(others)) => {
-                let all = others.finish(begun, Some(report), self.cancel).map_err(failed)?;
+                let all = others.finish(begun, Some(own), self.cancel).map_err(failed)?;
                 if let Some(why) = all.broken_off {
                     return Err(if self.cancel.is_cancelled() {
                         TrialError::Cancelled
@@ -362,18 +368,13 @@ impl PlainTrial<'_> {
                     });
                 }
                 noted.numbers.insert(quantity::CLOCK_WITHIN_MS.to_owned(), all.clock_within_ms);
-                all.report
+                all.measurement
             }
-            _ => report,
+            _ => own,
         };
-        self.records += report.inserted;
-        let (trial, workload) = (&self.trial, &self.workload);
-        let mut result = measured::phase_result(phase, trial, workload, self.records, &report);
-        if is_measured {
-            (result.events, result.samples) = (noted.events, noted.samples);
-            result.numbers.extend(noted.numbers);
-        }
-        Ok((result, report.invalid))
+        self.records += all.count(counter::INSERTED);
+        let Measurement { events, samples, numbers, .. } = noted;
+        Ok(Measurement { events, samples, numbers, ..all })
     }
 
     /// The cause of a phase's error: a cancellation, a store that broke by itself, or else the
@@ -387,13 +388,11 @@ impl PlainTrial<'_> {
 
     /// Collects the reasons why the trial does not count. A run without any completed operation
     /// does count: the store failed, and its throughput is 0.
-    fn check(&mut self, phases: &[PhaseResult]) {
-        for result in phases {
-            let bad = result.errors + result.timeouts;
-            if result.phase() == Some(Phase::Load) && (bad > 0 || result.operations == 0) {
-                let loaded = result.operations;
-                self.invalid.push(format!("not loaded: {bad} records failed, {loaded} did not"));
-            }
+    fn check(&mut self, load: &Measurement) {
+        let (errors, timeouts) = load.errors_and_timeouts();
+        let (bad, loaded) = (errors + timeouts, load.count(counter::OPERATIONS));
+        if bad > 0 || loaded == 0 {
+            self.invalid.push(format!("not loaded: {bad} records failed, {loaded} did not"));
         }
         self.invalid.extend(self.tested.broken());
     }
@@ -401,9 +400,8 @@ impl PlainTrial<'_> {
 
 /// The number of operations that the measured window will hold at the pace of the warm-up. YCSB
 /// leaves room for that many inserts among the keys that it draws.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a pace, not below 0")]
 fn operations_within(trial: &TrialConfig, ops_per_s: f64) -> u64 {
-    (ops_per_s * Duration::from_millis(trial.duration_ms).as_secs_f64()).round() as u64
+    nearest_count(ops_per_s * Duration::from_millis(trial.duration_ms).as_secs_f64())
 }
 
 /// The number of operations to measure in a closed loop whose window would hold only a few rounds;
@@ -418,8 +416,8 @@ fn operations_within(trial: &TrialConfig, ops_per_s: f64) -> u64 {
 /// the load phase, provided that the run has only puts.
 fn slow_operations(
     trial: &TrialConfig,
-    warm: Option<&PhaseResult>,
-    load: &PhaseResult,
+    warm: Option<&Measurement>,
+    load: &Measurement,
 ) -> Option<u64> {
     let clients = u64::from(trial.clients.max(1));
     let is_closed = trial.offered_ops_per_s <= 0.0 && trial.kind == TrialKind::Cluster;
@@ -427,16 +425,15 @@ fn slow_operations(
         return None;
     }
     let is_of_puts = trial.workload.is_empty() && trial.read_share <= 0.0;
-    let warm = warm.filter(|warm| warm.operations >= clients);
+    let warm = warm.filter(|warm| warm.count(counter::OPERATIONS) >= clients);
     let paced = warm.or(is_of_puts.then_some(load))?;
     let window = Duration::from_millis(trial.duration_ms).as_secs_f64();
-    let rounds = paced.throughput_ops_per_s / clients as f64 * window;
+    let rounds = paced.throughput() / clients as f64 * window;
     if rounds <= 0.0 || rounds >= COUNTED_ROUNDS {
         return None;
     }
     let fewest = (rounds * STRETCH).floor().clamp(1.0, FEWEST_ROUNDS);
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "1 to 50")]
-    Some(rounds.floor().max(fewest) as u64 * clients)
+    Some(nearest_count(rounds.floor().max(fewest)) * clients)
 }
 
 /// A window that would hold fewer rounds than this is measured by the number of operations.
@@ -445,14 +442,6 @@ const COUNTED_ROUNDS: f64 = 50.0;
 const FEWEST_ROUNDS: f64 = 5.0;
 /// The longest time for `FEWEST_ROUNDS`, in windows. One round is measured in any case.
 const STRETCH: f64 = 12.0;
-
-/// The progress of a search for a capacity.
-struct Offered {
-    seed: u64,
-    probes: Vec<Probe>,
-    /// The result of the highest load that held.
-    best: Option<PhaseResult>,
-}
 
 /// Failed probes of one load after which the load counts as too high.
 const TRIES_PER_LOAD: u32 = 2;

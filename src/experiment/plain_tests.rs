@@ -3,7 +3,6 @@
 use super::*;
 use crate::faults::FaultStep;
 use crate::remarks;
-use crate::result::NodeResources;
 use crate::sample::sample;
 use distkv_bench::{MemoryTarget, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use std::time::Instant;

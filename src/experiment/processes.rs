@@ -13,7 +13,6 @@ use super::tested_store::{Rest, TestedStore, Used};
 use super::trial::{CancelFlag, TrialConfig};
 use super::unequal;
 use crate::quantity;
-use crate::result::NodeResources;
 use distkv_bench::Target;
 use distkv_bench::targets::ClusterTarget;
 use distkv_core::kv::NodeStatus;
@@ -165,21 +164,7 @@ impl TestedStore for ProcessStore {
 
     fn used(&mut self) -> Result<Used, TrialError> {
         let reports = self.cluster.reports().map_err(failed)?;
-        let nodes = reports.into_values().map(|report| {
-            let reclaimed = report.status.storage.reclaimed_count;
-            let reclaimed = (quantity::RECLAIMED_SLOTS.to_owned(), reclaimed);
-            NodeResources {
-                cpu_seconds: report.cpu_seconds,
-                peak_rss_bytes: report.peak_rss_bytes,
-                turns: report.turns,
-                bytes_sent: report.bytes_sent,
-                datagrams_sent: report.datagrams_sent,
-                bytes_received: report.bytes_received,
-                bytes_retransmitted: report.bytes_retransmitted,
-                counts: report.counts.into_iter().chain([reclaimed]).collect(),
-                ..measured::node_used(&report.status, &report.log)
-            }
-        });
+        let nodes = reports.into_values().map(|report| report.resources);
         let generator = measured::process_used(quantity::GENERATOR, 0, None);
         let balancers = self.balancers.iter().flat_map(Balancers::used);
         let others = self.generators.as_ref().map(Generators::used).transpose().map_err(failed)?;

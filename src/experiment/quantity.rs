@@ -3,10 +3,9 @@
 //! The code that writes results and the code that draws them share these names. A name includes its
 //! unit.
 
+pub use distkv_core::resources::NODE;
 use std::fmt;
 
-/// Role of a process: one of our nodes.
-pub const NODE: &str = "node";
 /// Role of a process: one of our load balancers.
 pub const BALANCER: &str = "balancer";
 /// Role of a process: a load generator.
@@ -59,8 +58,6 @@ pub const LAG_P99_US: &str = "lag_p99_us";
 pub const GENERATOR_CPU_US_PER_OP: &str = "generator_cpu_us_per_op";
 /// Number: uncertainty of the offsets between the clocks of several generators' hosts.
 pub const CLOCK_WITHIN_MS: &str = "clock_within_ms";
-/// Counter of nodes: slots whose space the log has given back.
-pub const RECLAIMED_SLOTS: &str = "reclaimed_slots";
 /// Number: share of lookups in the leader's cache that found the value, 0 to 1.
 pub const CACHE_HIT_RATE: &str = "cache_hit_rate";
 /// Number: the highest offered load that held the latency objective. Figures and claims use the

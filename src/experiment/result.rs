@@ -8,6 +8,8 @@ pub use super::result_files::ResultError;
 use crate::hosts::facts::HostFacts;
 use crate::trial::Trial;
 use distkv_bench::{Latencies, Phase, decode_histogram, encode_histogram};
+use distkv_core::resources::is_zero;
+pub use distkv_core::resources::{Leadership, NodeResources};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -88,7 +90,7 @@ pub struct Provenance {
     pub hosts: Vec<HostFacts>,
 }
 
-/// One phase of a trial.
+/// The [`distkv_bench::Measurement`] of one phase of a trial, in this format.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
@@ -176,16 +178,6 @@ pub struct TimelinePoint {
     pub kinds: BTreeMap<String, TimelineKind>,
 }
 
-/// The leading node, with the round of its ballot.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Leadership {
-    /// Id of the node.
-    pub node: u32,
-    /// Round of the node's ballot. Another round means another election.
-    pub round: u64,
-}
-
 /// One load that a search for a capacity offered.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -242,46 +234,6 @@ pub struct StoredLatency {
 /// The earlier name of [`StoredLatency`].
 pub type LatencySummary = StoredLatency;
 
-/// Resources that one process used.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
-pub struct NodeResources {
-    /// `node`, `balancer`, `generator` or `store` (a server of another store).
-    pub role: String,
-    /// Id of a node, or the number of another process among those of its role.
-    pub node: u32,
-    /// True if the node led at the end of the phase.
-    pub leader: bool,
-    /// Round of the highest ballot that the node had promised by the end of the phase.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub ballot_round: u64,
-    /// CPU seconds, user and system.
-    pub cpu_seconds: f64,
-    /// Peak resident set since the process started.
-    pub peak_rss_bytes: u64,
-    pub bytes_sent: u64,
-    #[serde(default)]
-    pub datagrams_sent: u64,
-    /// Turns of the process's loop: how often it woke to work.
-    #[serde(default)]
-    pub turns: u64,
-    pub bytes_received: u64,
-    /// Bytes sent again, a part of `bytes_sent`.
-    pub bytes_retransmitted: u64,
-    pub bytes_written: u64,
-    pub syncs: u64,
-    /// Bytes at rest: shards alone.
-    pub payload_bytes: u64,
-    /// Bytes at rest: records with headers and digests.
-    pub record_bytes: u64,
-    /// Bytes at rest: space allocated on disk.
-    pub allocated_bytes: u64,
-    /// Other counters, by name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub counts: BTreeMap<String, u64>,
-}
-
 /// Speed of the codec alone. GB is 10^9 bytes of payload.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -292,12 +244,6 @@ pub struct CodecResult {
     pub decode_gb_per_s: f64,
     pub encodes: u64,
     pub decodes: u64,
-}
-
-/// Lets serde leave out zero counts, so that files without such a count keep their older form.
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde asks for a reference")]
-fn is_zero(count: &u64) -> bool {
-    *count == 0
 }
 
 impl TrialResult {
@@ -350,14 +296,6 @@ impl PhaseResult {
     /// leader's numbers belong to one node.
     pub fn has_one_leader(&self) -> bool {
         self.leader_at_start == self.leader_at_end
-    }
-}
-
-impl NodeResources {
-    /// The counter with this name, which may also be the name of a field.
-    pub fn count(&self, name: &str) -> Option<u64> {
-        let field = || serde_json::to_value(self).ok()?.get(name)?.as_u64();
-        self.counts.get(name).copied().or_else(field)
     }
 }
 

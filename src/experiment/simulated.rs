@@ -6,15 +6,14 @@
 
 use super::cluster_plan::cluster_config;
 use super::faults::{ClusterFault, FaultAction};
-use super::measured::{failed, node_used};
+use super::measured::failed;
 use super::outcome::TrialError;
 use super::tested_store::{Rest, TestedStore, Used};
 use super::trial::{CancelFlag, PlacementKind, TrialConfig};
-use crate::result::NodeResources;
 use distkv_bench::targets::cluster::{cluster_op, target_outcome};
 use distkv_bench::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use distkv_core::config::Member;
-use distkv_core::kv::{Admin, NodeStatus, Op};
+use distkv_core::kv::{Admin, Op};
 use distkv_core::netem::LinkConfig;
 use distkv_core::replica::client_machine::{ClientOutcome, Completion};
 use distkv_core::time::Instant as VirtualInstant;
@@ -124,24 +123,7 @@ impl TestedStore for SimulatedStore {
     fn set_loading(&mut self, _is_loading: bool) {}
 
     fn used(&mut self) -> Result<Used, TrialError> {
-        let cluster = &self.target.cluster;
-        let leader = cluster.leader();
-        let used = |status: NodeStatus| {
-            let id = NodeId(status.node);
-            let usage = cluster.usage(id)?;
-            Some(NodeResources {
-                leader: leader == Some(id),
-                cpu_seconds: usage.cpu.as_secs_f64(),
-                turns: usage.turns,
-                bytes_sent: usage.transport.bytes_sent,
-                datagrams_sent: usage.transport.datagrams_sent,
-                bytes_received: usage.transport.bytes_received,
-                bytes_retransmitted: usage.transport.bytes_retransmitted,
-                counts: usage.counters.into_iter().map(|(name, n, _)| (name.into(), n)).collect(),
-                ..node_used(&status, &usage.log)
-            })
-        };
-        Ok(cluster.statuses().into_iter().filter_map(used).collect())
+        Ok(self.target.cluster.resources())
     }
 
     fn settle(&mut self, rest: Rest) -> Result<Option<String>, TrialError> {

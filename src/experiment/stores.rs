@@ -6,7 +6,7 @@
 //! this program, not even when the program is killed, if `setpriv` is installed.
 
 use super::measured::process_used;
-use super::tested_store::{Used, difference};
+use super::tested_store::Used;
 use super::trial::CancelFlag;
 use crate::quantity;
 use crate::result::NodeResources;
@@ -193,7 +193,7 @@ impl Running {
     /// bytes written to disk. The space allocated in the data directory is that of now; the peak
     /// memory is since the process's start.
     pub fn resources(&self) -> Vec<NodeResources> {
-        difference(&self.before, self.used())
+        NodeResources::between(&self.before, self.used())
     }
 
     fn used(&self) -> Used {

@@ -6,7 +6,7 @@
 use super::faults::FaultAction;
 use super::hosts::Generators;
 use super::outcome::TrialError;
-use crate::result::{Leadership, NodeResources};
+use crate::result::NodeResources;
 use distkv_bench::Target;
 use distkv_core::kv::NodeStatus;
 use distkv_core::types::NodeId;
@@ -93,43 +93,6 @@ impl Rest {
 pub(super) fn data_holder(ranks: &[NodeId], data_shards: u8) -> usize {
     let holds_data = |node: &NodeId| node.0 < data_shards;
     ranks.iter().skip(1).position(holds_data).map_or(1, |place| place + 1)
-}
-
-/// The leader by the newest ballot, if any node leads.
-pub(super) fn leadership<'a>(
-    nodes: impl IntoIterator<Item = &'a NodeResources>,
-) -> Option<Leadership> {
-    let leaders = nodes.into_iter().filter(|node| node.leader);
-    let newest = leaders.max_by_key(|node| node.ballot_round)?;
-    Some(Leadership { node: newest.node, round: newest.ballot_round })
-}
-
-/// Resources used between two moments, sorted by role and number.
-pub(super) fn difference(before: &[NodeResources], mut all: Used) -> Used {
-    let key = |used: &NodeResources| (used.role.clone(), used.node);
-    all.sort_by_key(key);
-    for after in &mut all {
-        let before = before.iter().find(|before| key(before) == key(after));
-        // A process that has restarted counts from its start.
-        if let Some(before) = before.filter(|before| before.turns <= after.turns) {
-            after.cpu_seconds = (after.cpu_seconds - before.cpu_seconds).max(0.0);
-            for (value, was) in [
-                (&mut after.bytes_sent, before.bytes_sent),
-                (&mut after.datagrams_sent, before.datagrams_sent),
-                (&mut after.turns, before.turns),
-                (&mut after.bytes_received, before.bytes_received),
-                (&mut after.bytes_retransmitted, before.bytes_retransmitted),
-                (&mut after.bytes_written, before.bytes_written),
-                (&mut after.syncs, before.syncs),
-            ] {
-                *value = value.saturating_sub(was);
-            }
-            for (name, count) in &mut after.counts {
-                *count = count.saturating_sub(before.counts.get(name).copied().unwrap_or(0));
-            }
-        }
-    }
-    all
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
 use distkv_core::mutant;
 use distkv_core::netem::CardRoom;
 use distkv_core::replica::{Executed, Replica, ReplicaConfig};
+use distkv_core::resources::NodeResources;
 use distkv_core::rng::Rng;
 use distkv_core::storage::{DiskError, Durability, Log, LogError, LogOptions, LogUsage, OpenError};
 use distkv_core::storage::{Recovered, SimDisk, StoredValue, TripKind};
@@ -156,6 +157,10 @@ impl SimNode {
     pub(super) fn machines(&mut self) -> (&mut Replica, &mut Log<SimDisk>) {
         let running = self.running.as_mut().expect("it runs");
         (&mut running.driver.replica, &mut running.driver.log)
+    }
+
+    pub(super) fn resources(&self) -> Option<NodeResources> {
+        self.running.as_ref().map(|running| running.driver.resources())
     }
 
     pub(super) fn log_usage(&self) -> Option<LogUsage> {

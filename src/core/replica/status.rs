@@ -15,6 +15,12 @@ use crate::types::{Ballot, NodeId, Slot, Writer};
 pub type Counter = (&'static str, u64, &'static str);
 
 impl Replica {
+    /// The id of the node.
+    #[must_use]
+    pub const fn node(&self) -> NodeId {
+        self.config.node
+    }
+
     /// Counters of the transport.
     #[must_use]
     pub fn transport_stats(&self) -> TransportStats {
@@ -51,12 +57,13 @@ impl Replica {
     pub fn counters(&self) -> Vec<Counter> {
         let (cache_hits, cache_misses) = self.cache_counts();
         let garbage = self.transport_stats().garbage_datagrams;
-        let repaired = self.storage_status().repaired_count;
+        let storage = self.storage_status();
         let mut all = vec![
             ("elections_won", self.elections_won(), "Elections won."),
             ("campaigns", self.paxos.campaigns(), "Elections begun."),
             ("garbage_datagrams", garbage, "Received datagrams that were no messages."),
-            ("repaired_values", repaired, "Values whose shards were repaired."),
+            ("repaired_values", storage.repaired_count, "Values whose shards were repaired."),
+            ("reclaimed_slots", storage.reclaimed_count, ""),
             ("cache_hits", cache_hits, ""),
             ("cache_misses", cache_misses, ""),
         ];

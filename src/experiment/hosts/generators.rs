@@ -9,7 +9,9 @@ use super::load::{LoadAsk, LoadPart, Sessions};
 use super::preflight::{clock, now_ms};
 use super::wire::{Answer, Ask, HostPlace, Refusal};
 use crate::result::NodeResources;
-use distkv_bench::{CancelFlag, OfferedLoad, Phase, PhaseConfig, PhaseReport, Workload};
+use distkv_bench::{
+    CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseReport, Workload,
+};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -40,8 +42,8 @@ pub struct BegunPhase {
 /// The measurement of all generators.
 #[derive(Debug)]
 pub struct MergedPhase {
-    /// The merged report.
-    pub report: PhaseReport,
+    /// The sum of the generators' measurements.
+    pub measurement: Measurement,
     /// The uncertainty of the clocks' offsets, and so of the time line, in milliseconds.
     pub clock_within_ms: f64,
     /// The reason for an early end, if there was one.
@@ -120,14 +122,14 @@ impl Generators {
         })
     }
 
-    /// Waits for the reports of the other generators, and merges them with `own`.
+    /// Waits for the measurements of the other generators, and adds them to `own`.
     pub fn finish(
         &mut self,
         begun: &BegunPhase,
-        own: Option<PhaseReport>,
+        own: Option<Measurement>,
         cancel: &CancelFlag,
     ) -> Result<MergedPhase, String> {
-        let mut parts: Vec<PhaseReport> = own.into_iter().collect();
+        let mut parts: Vec<Measurement> = own.into_iter().collect();
         let mut broken_off = None;
         for (index, place) in self.places.iter().enumerate() {
             let done = self.take(place, cancel)?;
@@ -136,14 +138,15 @@ impl Generators {
             *workload = workload.clone().grown(report.inserted);
             report.window_start_unix -= begun.ahead_ms[index] / 1e3;
             broken_off = broken_off.or(done.broken_off);
-            parts.push(report);
+            parts.push(report.into());
         }
-        let starts = || parts.iter().map(|part| part.window_start_unix * 1e3);
+        let starts = || parts.iter().map(|part| part.start_unix * 1e3);
         let apart_ms = starts().fold(f64::MIN, f64::max) - starts().fold(f64::MAX, f64::min);
-        let merged = PhaseReport::merge(&parts, begun.whole.offered.clone());
-        let mut report = merged.map_err(|error| error.to_string())?;
-        report.invalid.extend(begun.fault(apart_ms));
-        Ok(MergedPhase { report, clock_within_ms: begun.within_ms, broken_off })
+        let mut measurement = Measurement::sum(&parts).map_err(|error| error.to_string())?;
+        measurement.offered.clone_from(&begun.whole.offered);
+        measurement.target_rate = begun.whole.offered.as_ref().map(OfferedLoad::mean_rate);
+        measurement.invalid.extend(begun.fault(apart_ms));
+        Ok(MergedPhase { measurement, clock_within_ms: begun.within_ms, broken_off })
     }
 
     /// Runs a phase on the first host alone.

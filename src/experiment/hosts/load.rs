@@ -185,7 +185,8 @@ fn run(
     thread::sleep(left.unwrap_or_default());
     let end = run_phase_until(target, &workload, phase, &config, None, &mut |_| {}, Some(stop));
     let end = end.map_err(|error| error.to_string())?;
-    Ok(Done { report: end.report, broken_off: end.broken_off.map(|error| error.to_string()) })
+    let broken_off = end.broken_off.map(|error| error.to_string());
+    Ok(Done { report: end.measurement.into(), broken_off })
 }
 
 const BROKEN: &str = "its generator broke";

@@ -23,8 +23,8 @@ use costs::{Work, micros_of};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::{NodeStatus, Op};
 use distkv_core::netem::{LinkConfig, Netem};
-use distkv_core::replica::Counter;
 use distkv_core::replica::client_machine::{ClientConfig, ClientMachine, Completion, SubmitError};
+use distkv_core::resources::NodeResources;
 use distkv_core::rng::Rng;
 use distkv_core::storage::{LogUsage, SlowSyncs, SyncDelays};
 use distkv_core::time::{Duration, Instant};
@@ -75,8 +75,6 @@ pub struct NodeUsage {
     pub transport: TransportStats,
     /// Usage of its log.
     pub log: LogUsage,
-    /// Counters of its replica.
-    pub counters: Vec<Counter>,
 }
 
 /// A cluster and its client.
@@ -266,8 +264,18 @@ impl TimedCluster {
             turns: timed.turns,
             transport: timed.node.replica()?.transport_stats(),
             log: timed.node.log_usage()?,
-            counters: timed.node.replica()?.counters(),
         })
+    }
+
+    /// The resources that each running node has used, as a trial measures them.
+    pub fn resources(&self) -> Vec<NodeResources> {
+        let used = |timed: &TimedNode| {
+            let (cpu_seconds, turns) = (timed.cpu.as_secs_f64(), timed.turns);
+            // A deposed leader that is paused or cut off still believes that it leads.
+            let leader = self.leader() == Some(timed.node.id);
+            Some(NodeResources { leader, cpu_seconds, turns, ..timed.node.resources()? })
+        };
+        self.nodes.iter().filter_map(used).collect()
     }
 
     /// CPU time that the client has used.

@@ -5,9 +5,9 @@
 
 use distkv_core::kv::NodeStatus;
 use distkv_core::replica::{CodingTimes, StageTimes};
+use distkv_core::resources::NodeResources;
 use distkv_core::storage::LogUsage;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
@@ -59,9 +59,9 @@ pub struct NodeReport {
     /// Reads that did not find the value in the cache.
     #[serde(default)]
     pub cache_misses: u64,
-    /// All counters, by their names in the results. Times are in nanoseconds.
+    /// All that a trial measures of the node. Times in its counters are in nanoseconds.
     #[serde(default)]
-    pub counts: BTreeMap<String, u64>,
+    pub resources: NodeResources,
     /// The last slot that the state digest covers.
     pub digest_slot: u64,
     /// Digest of the applied state, in hexadecimal.

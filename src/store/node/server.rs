@@ -10,7 +10,7 @@ use super::health::{self, Question};
 use super::keys::{KeyFileError, seal_config};
 use super::log::{self, LogFailure};
 use super::names::Lookups;
-use super::process;
+use super::process::{self, ProcessUsage};
 use super::report::{NodeReport, ReportError};
 use super::settings;
 use super::socket::{NodeSocket, SocketConfig, SocketError};
@@ -21,6 +21,7 @@ use distkv_core::config::ClusterConfig;
 use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
 use distkv_core::netem::{CardRoom, Netem};
 use distkv_core::replica::{Counter, Replica, ReplicaConfig, ReplicaError};
+use distkv_core::resources::NodeResources;
 use distkv_core::storage::LogError;
 use distkv_core::time::{Duration, Instant};
 use distkv_core::transport::Transmit;
@@ -373,23 +374,25 @@ impl Server {
 
     fn report(&self) -> NodeReport {
         let (now, replica) = (self.clock.now(), &self.driver.replica);
-        let usage = process::usage(None);
+        let ProcessUsage { cpu_seconds, peak_rss_bytes, .. } = process::usage(None);
+        let counts = self.counters().into_iter().map(|(name, count, _)| (name.to_owned(), count));
+        let (turns, counts) = (self.turns, counts.collect());
+        let resources =
+            NodeResources { cpu_seconds, peak_rss_bytes, turns, counts, ..self.driver.resources() };
         let (digest_slot, digest) = replica.state_digest();
         let (cache_hits, cache_misses) = replica.cache_counts();
-        let counts = self.counters().into_iter().map(|(name, count, _)| (name.to_owned(), count));
-        let sent = replica.transport_stats();
         NodeReport {
             reports_written: self.reports_written,
             pid: std::process::id(),
             uptime_seconds: now.since(Instant::ZERO).as_secs_f64(),
-            cpu_seconds: usage.cpu_seconds,
-            peak_rss_bytes: usage.peak_rss_bytes,
-            turns: self.turns,
-            datagrams_sent: sent.datagrams_sent,
-            bytes_sent: sent.bytes_sent,
-            bytes_received: sent.bytes_received,
-            bytes_retransmitted: sent.bytes_retransmitted,
-            garbage_datagrams: sent.garbage_datagrams,
+            cpu_seconds,
+            peak_rss_bytes,
+            turns,
+            datagrams_sent: resources.datagrams_sent,
+            bytes_sent: resources.bytes_sent,
+            bytes_received: resources.bytes_received,
+            bytes_retransmitted: resources.bytes_retransmitted,
+            garbage_datagrams: replica.transport_stats().garbage_datagrams,
             datagrams_dropped: self.socket.stats().datagrams_dropped,
             send_errors: self.socket.stats().send_errors,
             log: self.driver.log.usage(),
@@ -397,7 +400,7 @@ impl Server {
             coding: replica.coding_times(),
             cache_hits,
             cache_misses,
-            counts: counts.collect(),
+            resources,
             digest_slot: digest_slot.0,
             state_digest: format!("{digest:016x}"),
             status: replica.status(now),
