@@ -5,11 +5,9 @@ use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_m
 use distkv::coding::{Backend, Coder};
 use distkv::rng::Rng;
 use distkv::types::{Bytes, Code, Shard};
+use distkv_allocator as _;
 use std::hint::black_box;
 use std::time::Duration;
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const SIZES: [usize; 4] = [1 << 10, 16 << 10, 64 << 10, 1 << 20];
 

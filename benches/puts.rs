@@ -18,6 +18,7 @@ use distkv::node::launcher::{LocalCluster, loopback_members};
 use distkv::replica::client_machine::ClientOutcome;
 use distkv::transport::Transmit;
 use distkv::types::Code;
+use distkv_allocator as _;
 use distkv_store::system::socket::{NodeSocket, SocketConfig};
 use std::fs::File;
 use std::net::SocketAddr;
@@ -25,9 +26,6 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The size of the values, and how they are replicated.
 #[derive(Clone, Copy)]

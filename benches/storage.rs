@@ -9,14 +9,12 @@ use distkv::storage::{FileDisk, Log, LogOptions};
 use distkv::types::{
     Ballot, Code, Digest, Epoch, Protection, Record, Shard, Slot, ValueId, ValueMeta,
 };
+use distkv_allocator as _;
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::time::Duration;
 
 /// The allocator of the real program.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// (payload bytes of a record, records of a batch)
 const BATCHES: [(usize, u64); 4] = [(1024, 1), (1024, 64), (1024, 256), (65_536, 16)];
 const RAW_BYTES: usize = 64 << 20;

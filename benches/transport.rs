@@ -4,12 +4,10 @@ use bytes::Bytes;
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use distkv::time::{Duration, Instant};
 use distkv::transport::{Transport, TransportConfig, TransportEvent};
+use distkv_allocator as _;
 use std::net::SocketAddr;
 
 /// The allocator of the real program. The system's would return the pages of large buffers each time.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Two state machines, and a clock that advances with every exchange.
 struct Pair {
     nodes: [Transport; 2],

@@ -20,13 +20,14 @@ pub fn is_chosen(acks: &[ShardSet], prepare: u32, k: u32) -> bool {
     let mut full_count = 0;
     let mut single_count = 0;
     let mut is_disjoint = true;
-    for &held in acks {
-        if held.count() >= k {
+    for &held in acks.iter().filter(|held| !held.is_empty()) {
+        let count = held.count();
+        if count >= k {
             full_count += 1;
             continue;
         }
-        is_disjoint &= held.count() <= 1 && seen.intersection(held).is_empty();
-        single_count += u32::from(!held.is_empty());
+        is_disjoint &= count == 1 && seen.intersection(held).is_empty();
+        single_count += 1;
         seen = seen.union(held);
     }
     // There are more full copies than nodes that can be taken away.

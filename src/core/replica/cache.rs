@@ -2,8 +2,8 @@
 
 use crate::paxos::capacity_kept;
 use crate::types::{Bytes, Slot};
+use rustc_hash::FxHashMap;
 use std::cell::Cell;
-use std::collections::BTreeMap;
 use std::iter::successors;
 
 /// Values by the slot that wrote them.
@@ -11,8 +11,8 @@ use std::iter::successors;
 pub(super) struct Cache {
     max_bytes: usize,
     bytes: usize,
-    /// Indexes of `ring`.
-    places: BTreeMap<Slot, usize>,
+    /// Indexes of `ring`. No client chooses the keys, and nothing depends on their order.
+    places: FxHashMap<Slot, usize>,
     /// The values in the order of their last use. [`ENDS`] holds none: it stands behind the newest
     /// value and before the oldest one.
     ring: Vec<CachedValue>,
@@ -35,7 +35,7 @@ impl Cache {
         Self {
             max_bytes,
             bytes: 0,
-            places: BTreeMap::new(),
+            places: FxHashMap::default(),
             ring: vec![CachedValue::default()],
             hits: 0,
             misses: 0,
@@ -88,6 +88,7 @@ impl Cache {
             (self.ring[older].newer, self.ring[newer].older) = (place, place);
         }
         self.ring.shrink_to(capacity_kept(self.ring.len(), self.ring.capacity()));
+        self.places.shrink_to(self.ring.capacity());
     }
 
     /// Takes a value out of the order.
@@ -129,7 +130,7 @@ impl Cache {
     }
 }
 
-/// The cost of a value: its bytes and its entries in the tree and the ring.
+/// The cost of a value: its bytes and its entries in the table and the ring.
 fn charge(value: &Bytes) -> usize {
     value.len() + ENTRY_BYTES
 }

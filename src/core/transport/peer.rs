@@ -461,9 +461,11 @@ impl Peer {
             return false;
         }
         if out.is_empty() {
-            // Data is sent in large batches, acknowledgements in single datagrams.
-            let waiting = self.outbox.live_bytes().clamp(datagram_bytes, MAX_BATCH_BYTES);
-            out.reserve(if has_data { waiting } else { ACK_BYTES });
+            // Data is sent in large batches, acknowledgements in single datagrams. Headers and
+            // padding need room too, or the buffer would be copied when it is nearly full.
+            let frames = self.outbox.live_count() * wire::WHOLE_OVERHEAD_BYTES;
+            let waiting = (self.outbox.live_bytes() + frames) / 8 * 9 + datagram_bytes;
+            out.reserve(if has_data { waiting.min(MAX_BATCH_BYTES) } else { ACK_BYTES });
         }
         let start = out.len();
         let limit = start + datagram_bytes;
