@@ -273,7 +273,7 @@ fn measure<C: Cluster>(
 }
 
 fn benchmark(criterion: &mut Criterion) {
-    for (clients, value_bytes) in [(1, 1024), (64, 1024), (64, 65_536)] {
+    for (clients, value_bytes) in [(1, 1024), (8, 1024), (64, 1024), (64, 65_536)] {
         for (policy, k, acks) in [(Policy::Craft, 3, 4), (Policy::Replicate, 1, 2)] {
             let case = Case { clients, value_bytes, policy, k, acks };
             let name = format!("puts/{clients} under way, {value_bytes} B, {policy}");

@@ -286,7 +286,7 @@ struct SyncSize {
 const VALUES_MIN: usize = 4;
 const BYTES_MIN: usize = 1 << 20;
 /// Below so many bytes, a follower's sync is small.
-const FOLLOWER_BYTES_MIN: usize = 64 << 10;
+const FOLLOWER_BYTES_MIN: usize = 256 << 10;
 /// A disk is slow if its last sync took so long.
 const QUICK_SYNC: Duration = Duration::from_millis(2);
 /// The free space is checked after so many shard bytes, too.

@@ -44,7 +44,7 @@ pub struct TransportConfig {
     pub min_window_datagrams: usize,
     /// Largest congestion window.
     pub max_window_bytes: usize,
-    /// Longest time for which the acknowledgement of a single datagram waits for data to carry it.
+    /// Longest time for which an acknowledgement waits for data to carry it.
     pub ack_delay_us: u64,
     /// Assumed round trip before the first measurement.
     pub initial_rtt_us: u64,

@@ -65,7 +65,7 @@ pub(super) struct Inbox {
     done: RangeSet,
     partial: BTreeMap<u64, Partial>,
     partial_bytes: u64,
-    unacked_count: u32,
+    unacked_count: usize,
     ack_now: bool,
     /// The last acknowledgement must be sent a second time.
     is_repeating: bool,
@@ -115,7 +115,9 @@ impl Inbox {
         }
         if is_eliciting {
             self.unacked_count += 1;
-            self.ack_now |= !in_order || self.unacked_count >= 2;
+            // Half of the smallest window is left to the sender while it waits.
+            let most = config.min_window_datagrams.min(config.initial_window_datagrams) / 2;
+            self.ack_now |= !in_order || self.unacked_count >= most.max(2);
             self.ack_deadline.get_or_insert(now + config.ack_delay());
         }
     }
@@ -243,9 +245,12 @@ impl Inbox {
         !self.partial.is_empty()
     }
 
-    /// True if an acknowledgement must be sent now, with or without data.
+    /// True if an acknowledgement must be sent now, with or without data. That of whole messages
+    /// on a path without losses waits for their answer to carry it: a datagram of its own would
+    /// cost both sides a system call, and the peer a wake-up, before the answer is worked on.
     pub fn is_ack_due(&self, now: Instant) -> bool {
-        self.ack_now || self.ack_deadline.is_some_and(|deadline| deadline <= now)
+        let is_awaited = self.unacked_count >= 2 && (self.has_partials() || self.has_recent_gap());
+        self.ack_now || is_awaited || self.ack_deadline.is_some_and(|deadline| deadline <= now)
     }
 
     /// When an acknowledgement will be due.
@@ -420,6 +425,27 @@ mod tests {
         take(&mut inbox, 1, 3);
         assert_eq!(named(&mut inbox), [(8, 10), (6, 7), (0, 5)]);
         inbox.check_invariants(&config);
+    }
+
+    #[test]
+    fn an_acknowledgement_waits_for_an_answer_unless_the_sender_may_be_waiting_for_it() {
+        let (config, now) = (TransportConfig::for_ethernet(), Instant::ZERO);
+        let after = |packets: std::ops::Range<u64>, mut inbox: Inbox| {
+            packets.for_each(|number| inbox.on_packet(now, number, 0, true, &config));
+            inbox
+        };
+        let half_window = config.min_window_datagrams as u64 / 2;
+        let whole = after(0..half_window - 1, Inbox::default());
+        assert!(!whole.is_ack_due(now) && whole.is_ack_due(now + config.ack_delay()));
+        assert!(after(0..half_window, Inbox::default()).is_ack_due(now));
+
+        let mut incomplete = Inbox::default();
+        assert_eq!(incomplete.take_fragment((0, 9, 0), &[1], &mut 0, &config), Taken::Partly);
+        assert!(after(0..2, incomplete).is_ack_due(now));
+
+        let mut lossy = after(2..3, after(0..1, Inbox::default()));
+        while lossy.put_ack(now, &mut Vec::new(), 1400, 0, &config).is_some() {}
+        assert!(after(3..5, lossy).is_ack_due(now));
     }
 
     #[test]
