@@ -32,7 +32,10 @@ fn run_in(dir: &Path, arguments: &[&str]) -> (bool, String) {
 fn reproduce(experiment: &str) -> Vec<TrialResult> {
     let dir = folder_with(experiment);
     let out = dir.path().join("out");
-    let (is_done, said) = run_in(dir.path(), &["reproduce", "--out", "out"]);
+    // Other tests may keep the generator from its core. A user would resume such a run, too.
+    let mut runs = (0..4).map(|_| run_in(dir.path(), &["reproduce", "--out", "out"]));
+    let ended = runs.find(|(is_done, said)| *is_done || !said.contains("the generator was late"));
+    let (is_done, said) = ended.expect("the generator is late in every run");
     assert!(is_done, "{said}");
     let trials = std::fs::read_dir(out.join("trials")).unwrap();
     let results = trials.map(|file| {

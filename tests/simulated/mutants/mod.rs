@@ -95,7 +95,7 @@ found_in_simulation! {
     what_a_failed_compare_and_set_met_is_forgotten: ForgetsMet, "progress",
         scenarios::forgetful, 60, 150;
     slots_without_a_snapshot_are_forgotten: ForgetsUncovered, "progress",
-        scenarios::forgetful, 1500, 60;
+        scenarios::outrun, 0, 60;
     a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", Scenario::draw, 40, 60;
     what_a_snapshot_replaces_is_kept: KeepsReplaced, "the bound on storage",
         scenarios::restored, 0, 20;

@@ -80,6 +80,19 @@ pub fn forgetful(seed: u64) -> Scenario {
     scenario
 }
 
+/// Like [`forgetful`], with many writes to two keys while each snapshot is synced. All machines lose
+/// power together, so that they need their logs from the last snapshot on.
+pub fn outrun(seed: u64) -> Scenario {
+    let mut scenario = forgetful(seed);
+    (scenario.key_count, scenario.client_count) = (2, 8);
+    scenario.sync_time = Duration::from_millis(10);
+    scenario.cluster.limits.snapshot_slots = 64;
+    let cut = Fault::PowerCutAll { down: Duration::from_millis(10), is_aimed: false };
+    let at = |at_ms| (Duration::from_millis(at_ms), cut.clone());
+    scenario.faults = (500..millis(scenario.heal_at)).step_by(500).map(at).collect();
+    scenario
+}
+
 /// Few keys with large values are overwritten again and again without any fault, so that nearly
 /// everything written is garbage.
 pub fn wasteful(seed: u64) -> Scenario {
