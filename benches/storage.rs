@@ -1,7 +1,8 @@
 //! The log compared with a raw file, which shows the cost of records, checksums and the index.
 //!
 //! The raw file is preallocated with zeroes and written with one pwrite and one fdatasync per batch,
-//! the fastest durable way to write. Both files are below `target/`, and so on a real disk.
+//! the fastest durable way to write. The log never writes over old data (docs/decisions.md), so its
+//! own floor is a raw file that grows. All files are below `target/`, and so on a real disk.
 
 use bytes::Bytes;
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
@@ -11,10 +12,10 @@ use distkv::types::{
 };
 use distkv_allocator as _;
 use std::fs::File;
+use std::io::Write as _;
 use std::os::unix::fs::FileExt as _;
 use std::time::Duration;
 
-/// The allocator of the real program.
 /// (payload bytes of a record, records of a batch)
 const BATCHES: [(usize, u64); 4] = [(1024, 1), (1024, 64), (1024, 256), (65_536, 16)];
 const RAW_BYTES: usize = 64 << 20;
@@ -105,6 +106,13 @@ fn benchmark(criterion: &mut Criterion) {
             let mut raw = Raw::new();
             let batch = vec![7; batch_bytes];
             bencher.iter(|| raw.write(&batch));
+        });
+        group.bench_function(BenchmarkId::new("raw file that grows", &parameter), |bencher| {
+            let mut file = tempfile::tempfile_in(directory().path()).expect("it is writable");
+            let batch = vec![7; batch_bytes];
+            bencher.iter(|| {
+                file.write_all(&batch).and_then(|()| file.sync_data()).expect("the disk works");
+            });
         });
         for (name, zero_ahead_bytes) in [("log", 256 << 10), ("log without zeroes", 0)] {
             group.bench_function(BenchmarkId::new(name, &parameter), |bencher| {

@@ -7,7 +7,6 @@ use distkv::transport::{Transport, TransportConfig, TransportEvent};
 use distkv_allocator as _;
 use std::net::SocketAddr;
 
-/// The allocator of the real program. The system's would return the pages of large buffers each time.
 /// Two state machines, and a clock that advances with every exchange.
 struct Pair {
     nodes: [Transport; 2],
