@@ -165,7 +165,7 @@ impl<D: Disk> SegmentLog<D> {
         if !self.segments.get(&segment).is_some_and(|segment| self.has_room_for(segment, room)) {
             return Ok(0);
         }
-        let mut scanner = self.scan(segment, end).from(at);
+        let mut scanner = self.scan(segment, end).from(at).ending_after(budget_bytes);
         let mut found = Vec::new();
         let mut is_over = false;
         let mut has_damage = false;
@@ -311,6 +311,23 @@ mod tests {
             let mut log = open(&disk);
             assert!((2..=last).step_by(2).all(|slot| indexes(&mut log, slot) == [0]));
         }
+    }
+
+    #[test]
+    fn small_steps_of_compaction_read_little_more_than_they_examine() {
+        let disk = SimDisk::new();
+        let options = LogOptions { segment_bytes: 1 << 20, scan_bytes: 1 << 20, ..options() };
+        let mut log = Log::open(disk.clone(), options, 1).unwrap().0;
+        for slot in 1..=5000 {
+            log.append(&[accept(slot, (1, 1), &[0], 1000)]).unwrap();
+        }
+        log.sync().unwrap();
+        let dead: Vec<Slot> = (1..=5000).filter(|slot| slot % 10 != 0).map(Slot).collect();
+        log.reclaim(Slot(5000), &dead, true).unwrap();
+        let before = disk.bytes_read();
+        let examined: u64 = (0..16).map(|_| log.compact(64 << 10).unwrap()).sum();
+        let read = disk.bytes_read() - before;
+        assert!(examined > 900 << 10 && read < examined * 3 / 2, "{read} B for {examined} B");
     }
 
     #[test]

@@ -64,6 +64,13 @@ impl<'a, D: Disk> Scanner<'a, D> {
         self
     }
 
+    /// Reads ahead only as far as a scan needs that ends after about `bytes`.
+    pub(super) fn ending_after(mut self, bytes: u64) -> Self {
+        let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
+        self.scan_bytes = self.scan_bytes.min(bytes.saturating_add(LAST_HEAD_BYTES));
+        self
+    }
+
     /// The offset of the next item.
     pub(super) const fn at(&self) -> u32 {
         self.at
@@ -212,6 +219,8 @@ pub(super) const fn is_spare(kind: Kind) -> bool {
     }
 }
 
+/// Room for the prefix and the head of a usual record that begins just before the end of a scan.
+const LAST_HEAD_BYTES: usize = 4096;
 #[expect(clippy::cast_possible_truncation, reason = "a small constant")]
 const PREFIX: u32 = PREFIX_BYTES as u32;
 #[expect(clippy::cast_possible_truncation, reason = "a small constant")]

@@ -44,6 +44,7 @@ struct State {
     trip: Option<Trip>,
     has_tripped: bool,
     is_unreadable: bool,
+    bytes_read: u64,
     stats: DiskStats,
     /// The file that is being synced, and how many of its unsynced writes that covers.
     syncing: Option<(String, usize)>,
@@ -153,6 +154,12 @@ impl SimDisk {
     /// Makes every read fail, or none.
     pub fn set_unreadable(&mut self, is_unreadable: bool) {
         self.0.borrow_mut().is_unreadable = is_unreadable;
+    }
+
+    /// The number of bytes that all reads have returned.
+    #[must_use]
+    pub fn bytes_read(&self) -> u64 {
+        self.0.borrow().bytes_read
     }
 
     /// True if every read fails.
@@ -358,7 +365,9 @@ impl Disk for SimDisk {
             let reason = "simulated medium error".to_owned();
             return Err(DiskError::Failed { file: name.to_owned(), operation: "read", reason });
         }
-        Ok(Bytes::from(file.read(index(offset), bytes)))
+        let read = file.read(index(offset), bytes);
+        state.bytes_read += read.len() as u64;
+        Ok(Bytes::from(read))
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
