@@ -64,7 +64,7 @@ impl<'a, D: Disk> Scanner<'a, D> {
         self
     }
 
-    /// Reads ahead only as far as a scan needs that ends after about `bytes`.
+    /// Limits the read-ahead, for a scan that ends after about `bytes`.
     pub(super) fn ending_after(mut self, bytes: u64) -> Self {
         let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
         self.scan_bytes = self.scan_bytes.min(bytes.saturating_add(LAST_HEAD_BYTES));

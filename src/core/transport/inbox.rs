@@ -245,9 +245,9 @@ impl Inbox {
         !self.partial.is_empty()
     }
 
-    /// True if an acknowledgement must be sent now, with or without data. That of whole messages
-    /// on a path without losses waits for their answer to carry it: a datagram of its own would
-    /// cost both sides a system call, and the peer a wake-up, before the answer is worked on.
+    /// True if an acknowledgement must be sent now, with or without data. On a path without
+    /// losses, whole messages are acknowledged with their answer: a separate datagram would cost
+    /// both sides a system call, and the peer a wake-up.
     pub fn is_ack_due(&self, now: Instant) -> bool {
         let is_awaited = self.unacked_count >= 2 && (self.has_partials() || self.has_recent_gap());
         self.ack_now || is_awaited || self.ack_deadline.is_some_and(|deadline| deadline <= now)
