@@ -8,6 +8,7 @@ mod admin;
 mod command;
 mod flow;
 mod key_change;
+mod key_index;
 mod key_order;
 mod request;
 mod response;

@@ -2,7 +2,7 @@
 
 use super::{Applied, Command, State};
 use crate::types::Slot;
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
 #[derive(Debug)]
 pub(super) struct Session {
@@ -11,20 +11,32 @@ pub(super) struct Session {
     pub(super) floor: u64,
     /// Number of results kept; the lowest sequence is dropped first.
     pub(super) window: u32,
-    pub(super) results: BTreeMap<u64, (Slot, Applied)>,
+    /// Slots and effects, ascending by sequence.
+    pub(super) results: VecDeque<(u64, (Slot, Applied))>,
 }
 
 impl Session {
+    /// The slot and effect of a request, if its result is kept.
+    pub(super) fn result(&self, sequence: u64) -> Option<(Slot, Applied)> {
+        self.place(sequence).ok().map(|at| self.results[at].1)
+    }
+
+    fn place(&self, sequence: u64) -> Result<usize, usize> {
+        self.results.binary_search_by_key(&sequence, |(sequence, _)| *sequence)
+    }
+
     /// Stores a result and drops those that the client has seen answered or that exceed the window.
     pub(super) fn keep(&mut self, command: &Command, slot: Slot, applied: Applied) {
-        self.results.insert(command.sequence, (slot, applied));
+        match self.place(command.sequence) {
+            Ok(at) => self.results[at].1 = (slot, applied),
+            Err(at) => self.results.insert(at, (command.sequence, (slot, applied))),
+        }
         self.floor = self.floor.max(command.answered_below);
-        while self.results.len() > self.window as usize
-            || self.results.first_key_value().is_some_and(|(first, _)| *first < self.floor)
+        while let Some(&(first, _)) = self.results.front()
+            && (self.results.len() > self.window as usize || first < self.floor)
         {
-            if let Some((gone, _)) = self.results.pop_first() {
-                self.floor = self.floor.max(gone + 1);
-            }
+            self.results.pop_front();
+            self.floor = self.floor.max(first + 1);
         }
     }
 }
@@ -34,7 +46,7 @@ impl State {
     /// sequences at its own random number (rule 17). False for a session without any request yet.
     pub fn is_anothers(&self, session: u64, sequence: u64) -> bool {
         let Some(session) = self.sessions.get(&session) else { return false };
-        let known = session.results.last_key_value().map_or(session.floor, |(last, _)| *last);
+        let known = session.results.back().map_or(session.floor, |(last, _)| *last);
         known > 0 && sequence.abs_diff(known) > SEQUENCES_APART
     }
 }

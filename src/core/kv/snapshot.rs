@@ -11,7 +11,7 @@ use super::session::Session;
 use super::state::{Applied, Entry, State};
 use super::stored_key::StoredKey;
 use crate::types::{DecodeError, Reader, Slot, Writer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 
 /// What is left to write of the keys as they were at an earlier slot.
@@ -36,8 +36,8 @@ impl State {
     /// Appends the encoded state to `to`.
     pub fn write_snapshot(&self, to: &mut Writer) {
         self.write_head(to);
-        for (key, entry) in &self.keys {
-            write_key(to, key, *entry);
+        for (key, entry) in self.after(None) {
+            write_key(to, key, entry);
         }
         self.write_sessions(to);
     }
@@ -56,21 +56,22 @@ impl State {
     /// one.
     pub(crate) fn write_keys(&mut self, to: &mut Writer, keys_max: usize) -> bool {
         let Some(mut unwritten) = self.unwritten.take() else { return false };
-        let from = unwritten.after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-        let mut keys = self.keys.range((from, Bound::Unbounded)).peekable();
+        let from = unwritten.after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
+        let mut keys = self.keys.from(from).peekable();
         let mut last = None;
         for _ in 0..keys_max {
             let changed = unwritten.changed.first_entry();
             let next = keys.peek().map(|(key, _)| *key);
-            if let Some(changed) = changed.filter(|of| next.is_none_or(|next| of.key() <= next)) {
+            if let Some(changed) = changed.filter(|of| next.is_none_or(|next| **of.key() <= *next))
+            {
                 let (key, before) = changed.remove_entry();
-                keys.next_if(|(next, _)| **next == key);
+                keys.next_if(|(next, _)| **next == *key);
                 if let Some(entry) = before {
                     write_key(to, &key, entry);
                 }
                 last = Some(key);
             } else if let Some((key, entry)) = keys.next() {
-                write_key(to, key, *entry);
+                write_key(to, key, entry);
                 last = Some(StoredKey::new(key));
             } else {
                 return false;
@@ -90,7 +91,9 @@ impl State {
 
     fn write_sessions(&self, to: &mut Writer) {
         to.u32(count(self.sessions.len()));
-        for (id, session) in &self.sessions {
+        let mut sessions: Vec<(&u64, &Session)> = self.sessions.iter().collect();
+        sessions.sort_unstable_by_key(|(id, _)| **id);
+        for (id, session) in sessions {
             to.u64(*id);
             to.u64(session.last_used.0);
             to.u64(session.floor);
@@ -120,21 +123,23 @@ impl State {
             if entry.version > state.applied {
                 return Err(DecodeError::Invalid { field: "version", value: entry.version.0 });
             }
-            if state.keys.last_key_value().is_some_and(|(last, _)| **last >= *key) {
+            if state.keys.last().is_some_and(|last| *last >= *key) {
                 return Err(DecodeError::Invalid { field: "key order", value: key.len() as u64 });
             }
             state.live_bytes += key.len() as u64 + u64::from(entry.payload_bytes);
-            state.keys.insert(StoredKey::new(&key), entry);
+            state.keys.insert(&key, entry);
         }
+        let mut sessions: Vec<(u64, Session)> = Vec::new();
         for _ in 0..from.count("sessions", SESSION_BYTES_MIN)? {
             let id = from.u64("session")?;
             let session = read_session(from)?;
-            let is_next = state.sessions.last_key_value().is_none_or(|(last, _)| *last < id);
-            if !is_next || !state.idle.insert((session.last_used, id)) {
+            if sessions.last().is_some_and(|(last, _)| *last >= id) {
                 return Err(DecodeError::Invalid { field: "session", value: id });
             }
-            state.sessions.insert(id, session);
+            sessions.push((id, session));
         }
+        sessions.sort_by_key(|(_, session)| session.last_used);
+        state.sessions.extend(sessions);
         Ok(state)
     }
 
@@ -163,14 +168,14 @@ fn read_session(from: &mut Reader) -> Result<Session, DecodeError> {
     if count > window as usize {
         return Err(DecodeError::Invalid { field: "results", value: count as u64 });
     }
-    let mut results = BTreeMap::new();
+    let mut results = VecDeque::new();
     for _ in 0..count {
         let sequence = from.u64("sequence")?;
-        if results.last_key_value().is_some_and(|(last, _)| *last >= sequence) {
+        if results.back().is_some_and(|(last, _)| *last >= sequence) {
             return Err(DecodeError::Invalid { field: "sequence", value: sequence });
         }
         let slot = Slot(from.counter("slot")?);
-        results.insert(sequence, (slot, read_applied(from)?));
+        results.push_back((sequence, (slot, read_applied(from)?)));
     }
     Ok(Session { last_used, floor, window, results })
 }

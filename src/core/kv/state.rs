@@ -5,14 +5,16 @@
 //! repeated request is answered from the results of its session and changes nothing. Each session's
 //! own command says how many sessions and results are kept, so nodes with different limits agree.
 
+use super::key_index::KeyIndex;
 use super::session::Session;
 use super::snapshot::UnwrittenKeys;
-use super::stored_key::StoredKey;
 use super::{Bounds, Command, CommandError, Operation};
 use crate::mutant::{Mutant, breaks};
 use crate::types::{Bytes, Content, Slot, ValueMeta};
+use hashlink::LinkedHashMap;
+use rustc_hash::FxBuildHasher;
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::VecDeque;
 use std::ops::Bound;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -78,10 +80,9 @@ pub struct Execution {
 #[derive(Debug, Default)]
 pub struct State {
     pub(super) applied: Slot,
-    pub(super) keys: BTreeMap<StoredKey, Entry>,
-    pub(super) sessions: BTreeMap<u64, Session>,
-    /// (last use, session), in order of eviction.
-    pub(super) idle: BTreeSet<(Slot, u64)>,
+    pub(super) keys: KeyIndex,
+    /// The sessions in the order of their last use, which is the order of eviction.
+    pub(super) sessions: LinkedHashMap<u64, Session, FxBuildHasher>,
     pub(super) live_bytes: u64,
     pub(super) digest: u64,
     /// Memory for the bytes that the digest takes in next.
@@ -135,36 +136,30 @@ impl State {
     }
 
     fn open_session(&mut self, slot: Slot, bounds: Bounds) -> Applied {
-        while self.sessions.len() >= bounds.sessions as usize
-            && let Some((_, oldest)) = self.idle.pop_first()
+        while self.sessions.len() >= bounds.sessions as usize && self.sessions.pop_front().is_some()
         {
-            self.sessions.remove(&oldest);
         }
         let window = bounds.session_window;
-        let session = Session { last_used: slot, floor: 0, window, results: BTreeMap::new() };
+        let session = Session { last_used: slot, floor: 0, window, results: VecDeque::new() };
         self.sessions.insert(slot.0, session);
-        self.idle.insert((slot, slot.0));
         Applied::SessionOpened { session: slot.0 }
     }
 
     fn apply_once(&mut self, command: &Command, value: &ValueMeta) -> Execution {
         let (slot, id) = (value.slot(), command.session);
-        let Some(session) = self.sessions.get_mut(&id) else {
+        let Some(session) = self.sessions.to_back(&id) else {
             if breaks(Mutant::GuessesEvicted) {
                 return self.execute(&command.operation, value);
             }
             return Execution::of(slot, Applied::SessionUnknown);
         };
-        // Left until a session must go, this could be the work of all sessions at once.
-        self.idle.remove(&(session.last_used, id));
         session.last_used = slot;
-        self.idle.insert((slot, id));
-        if let Some((slot, applied)) = session.results.get(&command.sequence)
+        if let Some((slot, applied)) = session.result(command.sequence)
             && !breaks(Mutant::AppliesRepeats)
         {
-            return Execution::of(*slot, *applied);
+            return Execution::of(slot, applied);
         }
-        if let Some((highest, (slot, applied))) = session.results.last_key_value()
+        if let Some((highest, (slot, applied))) = session.results.back()
             && command.sequence < *highest
             && breaks(Mutant::RemembersHighestOnly)
         {
@@ -199,13 +194,13 @@ impl State {
 
     /// What a comparison meets; 0 for "absent".
     fn version(&self, key: &Bytes) -> u64 {
-        let current = self.keys.get(&StoredKey::new(key)).map_or(0, |entry| entry.version.0);
+        let current = self.keys.get(key).map_or(0, |entry| entry.version.0);
         let is_mistaken = current > 0 && breaks(Mutant::MistakesVersion);
         current + u64::from(is_mistaken)
     }
 
     fn remove(&mut self, key: &Bytes, slot: Slot) -> Execution {
-        let Some(entry) = self.keys.remove(&StoredKey::new(key)) else {
+        let Some(entry) = self.keys.remove(key) else {
             return Execution::of(slot, Applied::NotFound);
         };
         self.live_bytes -= key.len() as u64 + u64::from(entry.payload_bytes);
@@ -219,8 +214,7 @@ impl State {
     fn write(&mut self, key: &Bytes, value: &ValueMeta) -> Execution {
         let (slot, payload_bytes) = (value.slot(), value.payload_bytes);
         let entry = Entry { version: slot, payload_bytes, fingerprint: value.fingerprint() };
-        // The key is copied: the header is a slice of a whole message and would keep it in memory.
-        let superseded = self.keys.insert(StoredKey::new(key), entry);
+        let superseded = self.keys.insert(key, entry);
         if let Some(unwritten) = &mut self.unwritten {
             unwritten.note(key, superseded);
         }
@@ -235,12 +229,12 @@ impl State {
 
     /// The slot and effect of an earlier request, if its result is still kept.
     pub fn result(&self, session: u64, sequence: u64) -> Option<(Slot, Applied)> {
-        self.sessions.get(&session)?.results.get(&sequence).copied()
+        self.sessions.get(&session)?.result(sequence)
     }
 
     /// The entry of `key`, if the key exists.
     pub fn entry(&self, key: &[u8]) -> Option<Entry> {
-        self.keys.get(&StoredKey::new(key)).copied()
+        self.keys.get(key)
     }
 
     /// True if `value` is the current version of the key that it writes.
@@ -266,15 +260,12 @@ impl State {
 
     /// Keys after `key`, ascending; all keys if `key` is `None`.
     pub fn after(&self, key: Option<&[u8]>) -> impl Iterator<Item = (&[u8], Entry)> {
-        let from = key.map_or(Bound::Unbounded, |key| Bound::Excluded(StoredKey::new(key)));
-        self.keys
-            .range::<StoredKey, _>((from, Bound::Unbounded))
-            .map(|(key, entry)| (&**key, *entry))
+        self.keys.from(key.map_or(Bound::Unbounded, Bound::Excluded))
     }
 
     /// Keys from `start` on, ascending.
     pub fn range(&self, start: &[u8]) -> impl Iterator<Item = (&[u8], Entry)> {
-        self.keys.range(StoredKey::new(start)..).map(|(key, entry)| (&**key, *entry))
+        self.keys.from(Bound::Included(start))
     }
 
     /// The last slot applied.
@@ -321,18 +312,17 @@ impl State {
         if !self.is_unchecked.replace(false) {
             return;
         }
-        let live: u64 = self
-            .keys
-            .iter()
-            .map(|(key, entry)| key.len() as u64 + u64::from(entry.payload_bytes))
-            .sum();
+        self.keys.check_invariants();
+        let mut live = 0;
+        for (key, entry) in self.after(None) {
+            live += key.len() as u64 + u64::from(entry.payload_bytes);
+            assert!(entry.version <= self.applied, "version ahead");
+        }
         assert_eq!(live, self.live_bytes, "live bytes");
-        assert_eq!(self.idle.len(), self.sessions.len(), "idle order");
+        assert!(self.sessions.values().is_sorted_by_key(|of| of.last_used), "order of sessions");
         for (id, session) in &self.sessions {
-            assert!(self.idle.contains(&(session.last_used, *id)), "session {id} is not in order");
             assert!(session.results.len() <= session.window as usize, "window of {id}");
         }
-        assert!(self.keys.values().all(|entry| entry.version <= self.applied), "version ahead");
     }
 }
 

@@ -1,17 +1,20 @@
 //! A key as the state stores it.
 //!
-//! Short keys lie in the tree itself. A search compares them a word at a time and reads no other
-//! memory.
+//! Short keys lie in the table or tree itself, so a search reads no other memory. The copies of a
+//! long key share its bytes.
 
+use std::borrow::Borrow;
 use std::cmp::Ordering;
+use std::hash::{Hash, Hasher};
 use std::ops::Deref;
+use std::sync::Arc;
 
 /// A key, in the order of its bytes.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum StoredKey {
     /// The bytes with zeros behind them, and the length without these.
     Short([u8; SHORT_BYTES_MAX as usize], u8),
-    Long(Box<[u8]>),
+    Long(Arc<[u8]>),
 }
 
 impl StoredKey {
@@ -33,6 +36,18 @@ impl Deref for StoredKey {
             Self::Short(bytes, length) => &bytes[..usize::from(*length)],
             Self::Long(bytes) => bytes,
         }
+    }
+}
+
+impl Borrow<[u8]> for StoredKey {
+    fn borrow(&self) -> &[u8] {
+        self
+    }
+}
+
+impl Hash for StoredKey {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (**self).hash(state);
     }
 }
 

@@ -2,32 +2,21 @@
 
 use crate::paxos::capacity_kept;
 use crate::types::{Bytes, Slot};
-use rustc_hash::FxHashMap;
+use hashlink::LinkedHashMap;
+use rustc_hash::FxBuildHasher;
 use std::cell::Cell;
-use std::iter::successors;
 
 /// Values by the slot that wrote them.
 #[derive(Debug)]
 pub(super) struct Cache {
     max_bytes: usize,
     bytes: usize,
-    /// Indexes of `ring`. No client chooses the keys, and nothing depends on their order.
-    places: FxHashMap<Slot, usize>,
-    /// The values in the order of their last use. [`ENDS`] holds none: it stands behind the newest
-    /// value and before the oldest one.
-    ring: Vec<CachedValue>,
+    /// The values in the order of their last use.
+    values: LinkedHashMap<Slot, Bytes, FxBuildHasher>,
     hits: u64,
     misses: u64,
     /// True if the cache may have changed since its invariants were checked.
     is_unchecked: Cell<bool>,
-}
-
-#[derive(Debug, Default)]
-struct CachedValue {
-    slot: Slot,
-    value: Bytes,
-    older: usize,
-    newer: usize,
 }
 
 impl Cache {
@@ -35,8 +24,7 @@ impl Cache {
         Self {
             max_bytes,
             bytes: 0,
-            places: FxHashMap::default(),
-            ring: vec![CachedValue::default()],
+            values: LinkedHashMap::default(),
             hits: 0,
             misses: 0,
             is_unchecked: Cell::new(true),
@@ -50,59 +38,33 @@ impl Cache {
         self.is_unchecked.set(true);
         self.remove(slot);
         self.bytes += charge(&value);
-        let place = self.ring.len();
-        self.ring.push(CachedValue { slot, value, ..CachedValue::default() });
-        self.places.insert(slot, place);
-        self.link(place);
-        while self.bytes > self.max_bytes && !self.places.is_empty() {
-            let oldest = self.ring[ENDS].newer;
-            self.remove(self.ring[oldest].slot);
+        self.values.insert(slot, value);
+        while self.bytes > self.max_bytes
+            && let Some((&oldest, _)) = self.values.front()
+        {
+            self.remove(oldest);
         }
     }
 
     pub(super) fn find(&mut self, slot: Slot) -> Option<Bytes> {
-        let Some(&place) = self.places.get(&slot) else {
-            self.misses += 1;
-            return None;
-        };
-        self.is_unchecked.set(true);
-        self.hits += 1;
-        self.unlink(place);
-        self.link(place);
-        Some(self.ring[place].value.clone())
+        let found = self.values.to_back(&slot).cloned();
+        self.hits += u64::from(found.is_some());
+        self.misses += u64::from(found.is_none());
+        found
     }
 
     /// True if the value is here. This does not count as a use.
     pub(super) fn holds(&self, slot: Slot) -> bool {
-        self.places.contains_key(&slot)
+        self.values.contains_key(&slot)
     }
 
     pub(super) fn remove(&mut self, slot: Slot) {
-        let Some(place) = self.places.remove(&slot) else { return };
+        let Some(value) = self.values.remove(&slot) else { return };
         self.is_unchecked.set(true);
-        self.unlink(place);
-        self.bytes -= charge(&self.ring.swap_remove(place).value);
-        // The last value has taken the place, unless it was the one removed.
-        if let Some(&CachedValue { slot, older, newer, .. }) = self.ring.get(place) {
-            self.places.insert(slot, place);
-            (self.ring[older].newer, self.ring[newer].older) = (place, place);
+        self.bytes -= charge(&value);
+        if capacity_kept(self.values.len(), self.values.capacity()) < self.values.capacity() {
+            self.values.shrink_to_fit();
         }
-        self.ring.shrink_to(capacity_kept(self.ring.len(), self.ring.capacity()));
-        self.places.shrink_to(self.ring.capacity());
-    }
-
-    /// Takes a value out of the order.
-    fn unlink(&mut self, place: usize) {
-        let CachedValue { older, newer, .. } = self.ring[place];
-        self.ring[older].newer = newer;
-        self.ring[newer].older = older;
-    }
-
-    /// Puts a value into the order as the newest.
-    fn link(&mut self, place: usize) {
-        let newest = std::mem::replace(&mut self.ring[ENDS].older, place);
-        self.ring[newest].newer = place;
-        (self.ring[place].older, self.ring[place].newer) = (newest, ENDS);
     }
 
     /// Hits and misses since the start.
@@ -115,12 +77,8 @@ impl Cache {
         if !self.is_unchecked.replace(false) {
             return;
         }
-        let values = self.places.values().map(|place| &self.ring[*place].value);
-        assert_eq!(values.map(charge).sum::<usize>(), self.bytes, "cached bytes");
+        assert_eq!(self.values.values().map(charge).sum::<usize>(), self.bytes, "cached bytes");
         assert!(self.bytes <= self.max_bytes, "cache over its bound");
-        assert_eq!(self.ring.len(), self.places.len() + 1, "cached places");
-        let next = |place: &usize| Some(self.ring[*place].newer).filter(|next| *next != ENDS);
-        assert_eq!(successors(next(&ENDS), next).count(), self.places.len(), "cache order");
     }
 
     /// Breaks an invariant, to test that it is checked.
@@ -130,14 +88,12 @@ impl Cache {
     }
 }
 
-/// The cost of a value: its bytes and its entries in the table and the ring.
+/// The cost of a value: its bytes and its entry in the table.
 fn charge(value: &Bytes) -> usize {
     value.len() + ENTRY_BYTES
 }
 
 const ENTRY_BYTES: usize = 128;
-/// The place in the ring between the newest value and the oldest one.
-const ENDS: usize = 0;
 
 #[cfg(test)]
 mod tests {
@@ -189,10 +145,10 @@ mod tests {
     fn large_values_take_the_memory_of_small_ones() {
         let mut cache = Cache::new(100_000 * ENTRY_BYTES);
         (0..100_000).for_each(|slot| cache.insert(Slot(slot), Bytes::new()));
-        assert_eq!(cache.places.len(), 100_000);
+        assert_eq!(cache.values.len(), 100_000);
         cache.insert(Slot(100_000), Bytes::from(vec![1; 99_000 * ENTRY_BYTES]));
         cache.check_invariants();
-        assert_eq!(cache.places.len(), 1000);
-        assert!(cache.ring.capacity() < 20_000, "{}", cache.ring.capacity());
+        assert_eq!(cache.values.len(), 1000);
+        assert!(cache.values.capacity() < 20_000, "{}", cache.values.capacity());
     }
 }

@@ -324,7 +324,9 @@ fn next_frame<'a>(rest: &mut &'a [u8]) -> Result<Option<Frame<'a>>, Garbage> {
     let (frame, used) = match kind {
         PADDING => {
             *rest = &[];
-            return if body.iter().all(|byte| *byte == 0) { Ok(None) } else { Err(Garbage) };
+            // Without an early exit, the loop uses vector instructions.
+            let bits = body.iter().fold(0, |bits, byte| bits | byte);
+            return if bits == 0 { Ok(None) } else { Err(Garbage) };
         }
         WHOLE => {
             let id = read_id(body)?;
