@@ -82,6 +82,14 @@ impl Command {
         to.into_bytes()
     }
 
+    /// The session and the key of the command in `header`, without checking the rest. It is only a
+    /// hint: other headers may give anything.
+    pub(super) fn names(header: &[u8]) -> Option<(u64, &[u8])> {
+        let session = u64::from_le_bytes(*header.get(1..)?.first_chunk()?);
+        let (length, rest) = header.get(KEY_OFFSET..)?.split_first_chunk()?;
+        Some((session, rest.get(..u32::from_le_bytes(*length) as usize)?))
+    }
+
     /// Parses the header of a value.
     pub fn decode(header: Bytes) -> Result<Self, CommandError> {
         let mut from = Reader::new(header);
@@ -118,6 +126,9 @@ impl Command {
     }
 }
 
+/// Content, session, two sequences and the operation stand before the key.
+const KEY_OFFSET: usize = 1 + 3 * 8 + 1;
+
 fn positive(field: &'static str, value: u32) -> Result<u32, DecodeError> {
     if value > 0 { Ok(value) } else { Err(DecodeError::Invalid { field, value: 0 }) }
 }
@@ -136,8 +147,10 @@ mod tests {
             Operation::CompareAndSet { key: key.clone(), expected: 7 },
             Operation::CompareAndDelete { key, expected: 7 },
         ] {
-            let command = Command { session: 1, sequence: 2, answered_below: 1, operation };
+            let has_key = !matches!(operation, Operation::OpenSession(_));
+            let command = Command { session: 5, sequence: 2, answered_below: 1, operation };
             let header = command.encode();
+            assert_eq!(Command::names(&header), has_key.then_some((5, &b"k"[..])));
             assert_eq!(Command::decode(header.clone()), Ok(command));
             for cut in 0..header.len() {
                 assert!(Command::decode(header.slice(..cut)).is_err(), "cut at {cut}");

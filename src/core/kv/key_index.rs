@@ -6,21 +6,22 @@
 
 use super::state::Entry;
 use super::stored_key::StoredKey;
-use rustc_hash::FxHashMap;
+use hashbrown::HashTable;
 use std::collections::BTreeSet;
+use std::hint::black_box;
 use std::ops::Bound;
 use xxhash_rust::xxh3::xxh3_64;
 
 #[derive(Debug)]
 pub(super) struct KeyIndex {
     /// A table that grows moves all its entries at once, so each has a small share of the keys.
-    tables: Vec<FxHashMap<StoredKey, Entry>>,
+    tables: Vec<HashTable<(StoredKey, Entry)>>,
     order: BTreeSet<StoredKey>,
 }
 
 impl Default for KeyIndex {
     fn default() -> Self {
-        Self { tables: vec![FxHashMap::default(); TABLES], order: BTreeSet::new() }
+        Self { tables: vec![HashTable::new(); TABLES], order: BTreeSet::new() }
     }
 }
 
@@ -34,49 +35,73 @@ impl KeyIndex {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<Entry> {
-        self.tables[table_of(key)].get(key).copied()
+        let (table, hash) = place_of(key);
+        self.tables[table].find(hash, |(other, _)| **other == *key).map(|(_, entry)| *entry)
+    }
+
+    /// Brings the entries of `keys` into the processor's cache. The second loop is so short that
+    /// several of its reads wait for memory at once.
+    pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
+        let places: Vec<(usize, u64)> = keys.map(place_of).collect();
+        for (table, hash) in places {
+            let found = self.tables[table].find(hash, |_| true);
+            black_box(found.map(|(key, entry)| (key.len(), entry.version)));
+        }
     }
 
     /// Sets the entry of `key`, and returns the one that it had.
     pub(super) fn insert(&mut self, key: &[u8], entry: Entry) -> Option<Entry> {
-        let table = &mut self.tables[table_of(key)];
-        if let Some(old) = table.get_mut(key) {
+        let (table, hash) = place_of(key);
+        let table = &mut self.tables[table];
+        if let Some((_, old)) = table.find_mut(hash, |(other, _)| **other == *key) {
             return Some(std::mem::replace(old, entry));
         }
         // The key is copied: it is a slice of a whole message and would keep that in memory.
         let key = StoredKey::new(key);
         self.order.insert(key.clone());
-        table.insert(key, entry)
+        table.insert_unique(hash, (key, entry), hash_of);
+        None
     }
 
     pub(super) fn remove(&mut self, key: &[u8]) -> Option<Entry> {
-        let table = &mut self.tables[table_of(key)];
-        let (key, entry) = table.remove_entry(key)?;
+        let (table, hash) = place_of(key);
+        let table = &mut self.tables[table];
+        let ((key, entry), _) = table.find_entry(hash, |(other, _)| **other == *key).ok()?.remove();
         if table.len() < table.capacity() / 8 {
-            table.shrink_to(2 * table.len());
+            table.shrink_to(2 * table.len(), hash_of);
         }
         self.order.remove(&key);
         Some(entry)
     }
 
     /// The keys behind a bound, ascending.
-    pub(super) fn from<'a>(
-        &'a self,
+    pub(super) fn keys_from(&self, bound: Bound<&[u8]>) -> impl Iterator<Item = &[u8]> + use<'_> {
+        self.order.range((bound.map(StoredKey::new), Bound::Unbounded)).map(|key| &**key)
+    }
+
+    /// The same keys with their entries.
+    pub(super) fn from(
+        &self,
         bound: Bound<&[u8]>,
-    ) -> impl Iterator<Item = (&'a [u8], Entry)> + use<'a> {
-        let keys = self.order.range::<StoredKey, _>((bound.map(StoredKey::new), Bound::Unbounded));
-        keys.map(|key| (&**key, self.get(key).expect("every key in order has an entry")))
+    ) -> impl Iterator<Item = (&[u8], Entry)> + use<'_> {
+        self.keys_from(bound).map(|key| (key, self.get(key).expect("every key has an entry")))
     }
 
     /// Panics if a table has a key that is not in order. [`Self::from`] finds the opposite.
     pub(super) fn check_invariants(&self) {
-        let entries: usize = self.tables.iter().map(FxHashMap::len).sum();
+        let entries: usize = self.tables.iter().map(HashTable::len).sum();
         assert_eq!(entries, self.order.len(), "entries and keys in order");
     }
 }
 
-fn table_of(key: &[u8]) -> usize {
-    usize::from(xxh3_64(key).to_le_bytes()[0])
+/// The table and the hash of a key. A table itself uses the lowest and the highest bits.
+fn place_of(key: &[u8]) -> (usize, u64) {
+    let hash = xxh3_64(key);
+    (hash.to_le_bytes()[5].into(), hash)
+}
+
+fn hash_of((key, _): &(StoredKey, Entry)) -> u64 {
+    xxh3_64(key)
 }
 
 /// One table for each value of a byte.
@@ -127,7 +152,7 @@ mod tests {
         for number in 1000..100_000 {
             index.remove(&key(number));
         }
-        let room: usize = index.tables.iter().map(FxHashMap::capacity).sum();
+        let room: usize = index.tables.iter().map(HashTable::capacity).sum();
         assert!(room < 10_000, "room for {room} entries");
     }
 }

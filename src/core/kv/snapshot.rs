@@ -57,6 +57,7 @@ impl State {
     pub(crate) fn write_keys(&mut self, to: &mut Writer, keys_max: usize) -> bool {
         let Some(mut unwritten) = self.unwritten.take() else { return false };
         let from = unwritten.after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
+        self.keys.prefetch(self.keys.keys_from(from).take(keys_max));
         let mut keys = self.keys.from(from).peekable();
         let mut last = None;
         for _ in 0..keys_max {

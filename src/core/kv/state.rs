@@ -15,6 +15,7 @@ use hashlink::LinkedHashMap;
 use rustc_hash::FxBuildHasher;
 use std::cell::Cell;
 use std::collections::VecDeque;
+use std::hint::black_box;
 use std::ops::Bound;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -133,6 +134,20 @@ impl State {
         };
         self.mix(slot, header, Some(execution.applied));
         Ok(Some(execution))
+    }
+
+    /// Reads the sessions and keys that `values` will change, and changes nothing. The processor
+    /// overlaps these reads, whereas [`Self::apply`] would wait for memory at one after another.
+    pub(crate) fn prefetch<'a>(&self, values: impl ExactSizeIterator<Item = &'a ValueMeta>) {
+        if values.len() < 2 {
+            return;
+        }
+        let values = values.take(PREFETCHED_MAX);
+        let named: Vec<_> = values.filter_map(|value| Command::names(&value.header)).collect();
+        for session in named.iter().filter_map(|(session, _)| self.sessions.get(session)) {
+            black_box(session.results.back().copied());
+        }
+        self.keys.prefetch(named.iter().map(|(_, key)| *key));
     }
 
     fn open_session(&mut self, slot: Slot, bounds: Bounds) -> Applied {
@@ -336,6 +351,9 @@ impl Execution {
 pub fn value_digest(value: &[u8]) -> u64 {
     xxh3_64(value)
 }
+
+/// More would push each other out of the processor's cache.
+const PREFETCHED_MAX: usize = 1024;
 
 #[cfg(test)]
 pub(super) mod tests {

@@ -3,9 +3,7 @@
 //! Short keys lie in the table or tree itself, so a search reads no other memory. The copies of a
 //! long key share its bytes.
 
-use std::borrow::Borrow;
 use std::cmp::Ordering;
-use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -36,18 +34,6 @@ impl Deref for StoredKey {
             Self::Short(bytes, length) => &bytes[..usize::from(*length)],
             Self::Long(bytes) => bytes,
         }
-    }
-}
-
-impl Borrow<[u8]> for StoredKey {
-    fn borrow(&self) -> &[u8] {
-        self
-    }
-}
-
-impl Hash for StoredKey {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        (**self).hash(state);
     }
 }
 

@@ -175,6 +175,11 @@ impl Acceptor {
         self.doubts.settle_up_to(self.applied);
     }
 
+    /// The applied values that the replica has not taken yet.
+    pub(super) fn next_chosen(&self) -> impl ExactSizeIterator<Item = &ValueMeta> {
+        self.chosen.iter()
+    }
+
     /// Takes out the next applied value, for the replica.
     pub(super) fn pop_chosen(&mut self) -> Option<ValueMeta> {
         let next = self.chosen.pop_front();

@@ -98,6 +98,11 @@ impl Effects {
         self.durable_mark
     }
 
+    /// The number of records in the open batch.
+    pub(super) fn unwritten_count(&self) -> usize {
+        self.records.len()
+    }
+
     /// True if the driver has not taken a record of `slot` yet.
     pub(super) fn is_unwritten(&self, slot: Slot) -> bool {
         self.records.iter().any(|record| match record {

@@ -362,6 +362,16 @@ impl Paxos {
         self.acceptor.pop_chosen()
     }
 
+    /// The values that [`Self::poll_chosen`] returns next.
+    pub(crate) fn next_chosen(&self) -> impl ExactSizeIterator<Item = &ValueMeta> {
+        self.acceptor.next_chosen()
+    }
+
+    /// The number of records that the driver has not taken yet.
+    pub(crate) fn unwritten_count(&self) -> usize {
+        self.effects.unwritten_count()
+    }
+
     /// Makes a record durable that the replica hands in.
     pub fn persist(&mut self, record: Record) {
         self.effects.persist(record);

@@ -294,6 +294,7 @@ impl Replica {
 
     /// Executes the chosen slots and answers the clients that wait here.
     pub(super) fn apply_chosen(&mut self, now: Instant) {
+        self.state.prefetch(self.paxos.next_chosen());
         while let Some(meta) = self.paxos.poll_chosen() {
             let slot = meta.slot();
             let execution =

@@ -322,6 +322,13 @@ impl Replica {
         self.advance(now);
     }
 
+    /// True if a leader has proposed so many values that its driver should drain the outputs
+    /// before it passes in more. The other nodes then work on these values meanwhile.
+    #[must_use]
+    pub fn is_batch_full(&self) -> bool {
+        self.is_leader() && self.paxos.unwritten_count() >= BATCH_RECORDS
+    }
+
     /// Handles that everything up to `ticket` is durable.
     pub fn handle_persisted(&mut self, now: Instant, ticket: Ticket) {
         self.stages.persisted(now, ticket);
@@ -521,3 +528,6 @@ impl Replica {
         self.cache.miscount();
     }
 }
+
+/// So many values share a sync at little cost each, and take the leader about two milliseconds.
+const BATCH_RECORDS: usize = 256;

@@ -139,6 +139,19 @@ fn members_are_expected_as_soon_as_another_node_has_told_of_them() {
 }
 
 #[test]
+fn a_batch_is_full_after_many_proposals_until_the_driver_has_taken_it() {
+    let (now, mut replica) = leader_alone();
+    let header = value_of(2, replica.paxos.epoch().code, 0).header;
+    for _ in 0..super::BATCH_RECORDS {
+        assert!(!replica.is_batch_full());
+        replica.paxos.propose(now, header.clone(), &Bytes::new()).expect("it leads");
+    }
+    assert!(replica.is_batch_full());
+    while replica.poll_output(now).is_some() {}
+    assert!(!replica.is_batch_full());
+}
+
+#[test]
 fn every_part_of_a_replica_is_checked() {
     let parts: [Breach<Replica>; 8] = [
         ("bytes in flight", |replica| replica.paxos.miscount()),

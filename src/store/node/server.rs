@@ -285,12 +285,13 @@ impl Server {
         self.turns += 1;
         let node = self.options.node;
         // The clock is read after each datagram is received, so that none is judged by a time from
-        // before a pause.
+        // before a pause. Input behind a full batch waits for the next turn.
         let (clock, replica, control) = (self.clock, &mut self.driver.replica, &self.control);
-        self.socket.recv_batch(|from, bytes| {
+        self.socket.recv_while(|from, bytes| {
             if !control.is_cut_from(from) {
                 replica.handle_datagram(clock.now(), from, bytes);
             }
+            !replica.is_batch_full()
         });
         let now = self.clock.now();
         if replica.poll_timeout().is_some_and(|due| due <= now) {

@@ -16,6 +16,7 @@ use socket2::{Domain, Protocol, Socket, Type};
 use std::collections::VecDeque;
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
+use std::ops::Range;
 use std::os::fd::{AsFd as _, OwnedFd};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
@@ -88,6 +89,9 @@ pub struct NodeSocket {
     local: SocketAddr,
     config: SocketConfig,
     buffers: Vec<u8>,
+    /// What each buffer holds, and the buffers that were not passed on yet.
+    received: [RecvMeta; RECV_BUFFERS],
+    unread: Range<usize>,
     queue: VecDeque<Transmit>,
     queued_bytes: usize,
     netem: Option<Netem>,
@@ -136,6 +140,8 @@ impl NodeSocket {
             local,
             config,
             buffers: vec![0; RECV_BUFFERS * RECV_BUFFER_BYTES],
+            received: [RecvMeta::default(); RECV_BUFFERS],
+            unread: 0..0,
             queue: VecDeque::new(),
             queued_bytes: 0,
             netem,
@@ -156,7 +162,7 @@ impl NodeSocket {
     /// # Errors
     /// Only when the runtime shuts down.
     pub async fn readable(&self) -> io::Result<()> {
-        self.io.readable().await.map(drop)
+        if self.unread.is_empty() { self.io.readable().await.map(drop) } else { Ok(()) }
     }
 
     /// Waits until queued batches can be sent. Does not return if nothing is queued, or if the
@@ -182,47 +188,55 @@ impl NodeSocket {
     /// Passes the waiting datagrams to `f`, up to a bound, and returns their number. Does not
     /// block.
     pub fn recv_batch(&mut self, mut f: impl FnMut(SocketAddr, &[u8])) -> usize {
-        let (mut count, mut is_empty) = (0, false);
-        for _ in 0..self.config.max_recv_rounds {
-            let mut metas = [RecvMeta::default(); RECV_BUFFERS];
-            let received = {
-                let mut chunks = self.buffers.chunks_exact_mut(RECV_BUFFER_BYTES);
-                let mut slices: [IoSliceMut<'_>; RECV_BUFFERS] =
-                    std::array::from_fn(|_| IoSliceMut::new(chunks.next().unwrap_or_default()));
-                let mut found = 0;
-                let tried = self.io.try_io(Interest::READABLE, |socket| {
-                    found = self.state.recv(socket.into(), &mut slices, &mut metas)?;
-                    // Not all buffers were used, so nothing is left. The runtime must know this to
-                    // wait for more. After much, the sender may have more under way: what joins
-                    // this turn shares its sync.
-                    let bytes: usize = metas[..found].iter().map(|meta| meta.len).sum();
-                    is_empty = found < RECV_BUFFERS && bytes < MANY_BYTES;
-                    if is_empty { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
-                });
-                if is_empty { Ok(found) } else { tried.map(|()| found) }
-            };
-            let received = match received {
-                Ok(received) => received,
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return count,
-                Err(_) => {
-                    self.stats.recv_errors += 1;
-                    continue;
-                }
-            };
-            self.stats.recv_calls += 1;
-            for (meta, buffer) in
-                metas[..received].iter().zip(self.buffers.chunks_exact(RECV_BUFFER_BYTES))
-            {
-                for datagram in buffer[..meta.len].chunks(meta.stride.max(1)) {
-                    f(meta.addr, datagram);
+        self.recv_while(|from, datagram| {
+            f(from, datagram);
+            true
+        })
+    }
+
+    /// Like [`Self::recv_batch`], but ends with the train of datagrams in which `f` returned false.
+    /// The others stay for the next call.
+    pub fn recv_while(&mut self, mut f: impl FnMut(SocketAddr, &[u8]) -> bool) -> usize {
+        let (mut count, mut rounds_left) = (0, self.config.max_recv_rounds);
+        loop {
+            for at in &mut self.unread {
+                let RecvMeta { addr, len, stride, .. } = self.received[at];
+                let mut goes_on = true;
+                for datagram in self.buffers[at * RECV_BUFFER_BYTES..][..len].chunks(stride.max(1))
+                {
+                    goes_on &= f(addr, datagram);
                     count += 1;
                 }
+                if !goes_on {
+                    return count;
+                }
             }
-            if is_empty {
-                break;
+            if rounds_left == 0 {
+                return count;
             }
+            rounds_left = if self.fill_buffers() { rounds_left - 1 } else { 0 };
         }
-        count
+    }
+
+    /// Receives with one system call. Returns false if another call is not worthwhile.
+    fn fill_buffers(&mut self) -> bool {
+        let mut chunks = self.buffers.chunks_exact_mut(RECV_BUFFER_BYTES);
+        let mut slices: [IoSliceMut<'_>; RECV_BUFFERS] =
+            std::array::from_fn(|_| IoSliceMut::new(chunks.next().unwrap_or_default()));
+        let tried = self.io.try_io(Interest::READABLE, |socket| {
+            let found = self.state.recv(socket.into(), &mut slices, &mut self.received)?;
+            self.stats.recv_calls += 1;
+            self.unread = 0..found;
+            // If not all buffers were used, nothing is left. The runtime must know this to wait for
+            // more. After much, the sender may have more under way: what joins this turn shares its
+            // sync.
+            let bytes: usize = self.received[..found].iter().map(|meta| meta.len).sum();
+            let is_empty = found < RECV_BUFFERS && bytes < MANY_BYTES;
+            if is_empty { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
+        });
+        let is_empty = matches!(&tried, Err(error) if error.kind() == io::ErrorKind::WouldBlock);
+        self.stats.recv_errors += u64::from(tried.is_err() && !is_empty);
+        !is_empty
     }
 
     /// The bytes that may be sent now. Only a backlog of the emulated network card limits them.

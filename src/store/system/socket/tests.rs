@@ -157,3 +157,27 @@ fn a_datagram_too_long_for_the_path_is_told_to_the_transport() {
         assert_eq!(a.take_refused(), None, "told once");
     });
 }
+
+#[test]
+fn datagrams_that_a_turn_leaves_wake_the_next_one() {
+    runtime().block_on(async {
+        let mut socket = NodeSocket::bind(any(), SocketConfig::default(), None).unwrap();
+        let sender = UdpSocket::bind(any()).unwrap();
+        // More than one system call receives, and the last call leaves the kernel nothing.
+        let sent: Vec<u8> = (0..40).collect();
+        for number in &sent {
+            sender.send_to(&[*number], socket.local_addr()).unwrap();
+        }
+        let mut got = Vec::new();
+        while got.len() < sent.len() {
+            let woken = tokio::time::timeout(Duration::from_secs(30), socket.readable()).await;
+            woken.expect("datagrams wait").unwrap();
+            let count = socket.recv_while(|_, datagram| {
+                got.push(datagram[0]);
+                got.len() % 3 != 0
+            });
+            assert!(count <= 3, "{count}");
+        }
+        assert_eq!(got, sent);
+    });
+}
