@@ -336,7 +336,9 @@ impl Snapshots {
             return;
         }
         if let Some((floor, slots)) = self.reclaims.front_mut() {
-            let gone = slots.split_off(slots.len().saturating_sub(SLOTS_AT_ONCE));
+            let mut gone = slots.split_off(slots.len().saturating_sub(SLOTS_AT_ONCE));
+            // Neighbours share pages of the log's index.
+            gone.sort_unstable();
             self.dropping = Some((*floor, gone));
             self.drop_at = now + STEP_INTERVAL;
             if slots.is_empty() {
