@@ -1,8 +1,9 @@
 //! The log compared with a raw file, which shows the cost of records, checksums and the index.
 //!
 //! The raw file is preallocated with zeroes and written with one pwrite and one fdatasync per batch,
-//! the fastest durable way to write. The log never writes over old data (docs/decisions.md), so its
-//! own floor is a raw file that grows. All files are below `target/`, and so on a real disk.
+//! the fastest durable way to write. A log that overwrites dead segments is held against it, and
+//! one whose values all live against a raw file that grows. All files are below `target/`, and so
+//! on a real disk.
 
 use bytes::Bytes;
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
@@ -70,6 +71,22 @@ impl Appender {
         Self { log, slot: 0, payload: Bytes::from(vec![7; payload_bytes]), _directory: directory }
     }
 
+    /// A log that has begun to overwrite its dead segments.
+    fn overwriting(payload_bytes: usize) -> Self {
+        let mut appender = Self::new(1 << 20, 0);
+        while appender.log.usage().bytes_written < 3 * RAW_BYTES as u64 {
+            appender.overwrite(1);
+        }
+        Self { payload: Bytes::from(vec![7; payload_bytes]), ..appender }
+    }
+
+    /// Appends and syncs `count` values, and drops them.
+    fn overwrite(&mut self, count: u64) {
+        let slots: Vec<Slot> = (1..=count).map(|after| Slot(self.slot + after)).collect();
+        self.write(count);
+        self.log.drop_slots(Slot(self.slot), &slots).expect("the log works");
+    }
+
     /// Appends and syncs `count` values.
     fn write(&mut self, count: u64) {
         let mut records = Vec::with_capacity(usize::try_from(count).unwrap_or(0));
@@ -106,6 +123,10 @@ fn benchmark(criterion: &mut Criterion) {
             let mut raw = Raw::new();
             let batch = vec![7; batch_bytes];
             bencher.iter(|| raw.write(&batch));
+        });
+        group.bench_function(BenchmarkId::new("log that overwrites", &parameter), |bencher| {
+            let mut appender = Appender::overwriting(bytes);
+            bencher.iter(|| appender.overwrite(count));
         });
         group.bench_function(BenchmarkId::new("raw file that grows", &parameter), |bencher| {
             let mut file = tempfile::tempfile_in(directory().path()).expect("it is writable");

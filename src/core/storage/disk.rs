@@ -2,8 +2,8 @@
 //! offsets.
 //!
 //! An implementation has no paths, no caches and no retries, and reports the first error. After a
-//! failed write or sync the log stops; unreadable data counts as damage. Creating, deleting,
-//! truncating and replacing a file are durable when they return. Bytes written with
+//! failed write or sync the log stops; unreadable data counts as damage. Creating, reusing,
+//! deleting, truncating and replacing a file are durable when they return. Bytes written with
 //! [`Disk::write_at`] are durable only after [`Disk::sync`] of that file.
 
 use crate::types::Bytes;
@@ -17,6 +17,16 @@ pub trait Disk {
     /// [`DiskError::NoSpace`] when the bytes cannot be reserved, in which case no file is left
     /// behind; [`DiskError::Exists`].
     fn create(&mut self, name: &str, bytes: u64) -> Result<(), DiskError>;
+
+    /// Like [`Self::create`], but `name` may take over the space of the file `old` with its bytes.
+    /// `old` is gone when this succeeds. After a crash, either file or none may be there.
+    ///
+    /// # Errors
+    /// As [`Self::create`].
+    fn reuse(&mut self, old: &str, name: &str, bytes: u64) -> Result<(), DiskError> {
+        self.delete(old)?;
+        self.create(name, bytes)
+    }
 
     /// Writes `parts` one after the other from `offset` (bytes) on. After a crash, any part of this
     /// write may be there.
@@ -101,6 +111,11 @@ pub trait Disk {
     /// A number that identifies this boot of the machine (not of the process); `None` if unknown.
     /// Unsynced data survives only while it stays the same.
     fn machine_boot(&mut self) -> Option<u64>;
+
+    /// A new number that no client can guess. A log that begins without one reuses no files.
+    fn draw_secret(&mut self) -> Option<u64> {
+        None
+    }
 }
 
 /// One file of a directory.

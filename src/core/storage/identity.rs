@@ -2,13 +2,14 @@
 //!
 //! The file is rewritten at every start, before the log answers anything, because its boot counter
 //! tells two starts of one directory apart. Layout: magic, version, cluster, node, durability,
-//! incarnation, boot, machine boot, whether there is a log, and CRC-32C of all bytes before;
-//! little-endian.
+//! incarnation, boot, machine boot, whether there is a log, the secret, and CRC-32C of all bytes
+//! before; little-endian. Format 3 has no secret, and a directory keeps its format.
 
 use super::disk::Disk;
 use super::error::OpenError;
 use super::options::LogOptions;
 use super::readable;
+use super::record::Binding;
 use crate::types::{Durability, NodeId};
 
 /// The contents of an identity file.
@@ -30,7 +31,21 @@ pub struct Identity {
     pub is_used: bool,
 }
 
-impl Identity {
+/// The identity with what only the log may know.
+#[derive(Clone, Copy)]
+pub(super) struct IdentityFile {
+    pub identity: Identity,
+    /// The key of the records' checksums.
+    secret: Option<u64>,
+}
+
+impl IdentityFile {
+    /// What the records of this directory are bound to.
+    pub(super) fn binding(&self) -> Binding {
+        let Identity { cluster, node, incarnation, .. } = self.identity;
+        Binding::new(cluster, node, incarnation, self.secret)
+    }
+
     /// Reads and checks the identity or creates one, raises the boot counter, and makes it durable.
     pub(super) fn take<D: Disk>(
         disk: &mut D,
@@ -38,25 +53,28 @@ impl Identity {
         new_incarnation: u64,
     ) -> Result<Self, OpenError> {
         let machine_boot = disk.machine_boot();
-        let mut identity = match Self::read(disk)? {
+        let mut file = match Self::read(disk)? {
             Some(found) => {
-                found.check(options, machine_boot)?;
+                found.identity.check(options, machine_boot)?;
                 found
             }
             None => Self {
-                cluster: options.cluster,
-                node: options.node,
-                durability: options.durability,
-                incarnation: new_incarnation,
-                boot: 0,
-                machine_boot,
-                is_used: false,
+                identity: Identity {
+                    cluster: options.cluster,
+                    node: options.node,
+                    durability: options.durability,
+                    incarnation: new_incarnation,
+                    boot: 0,
+                    machine_boot,
+                    is_used: false,
+                },
+                secret: disk.draw_secret(),
             },
         };
-        identity.boot += 1;
-        identity.machine_boot = machine_boot;
-        identity.write(disk)?;
-        Ok(identity)
+        file.identity.boot += 1;
+        file.identity.machine_boot = machine_boot;
+        file.write(disk)?;
+        Ok(file)
     }
 
     /// Records that the log exists and is durable. Until then, the durability of the last start
@@ -66,11 +84,12 @@ impl Identity {
         disk: &mut D,
         options: &LogOptions,
     ) -> Result<(), OpenError> {
-        if self.is_used && self.durability == options.durability {
+        let identity = &mut self.identity;
+        if identity.is_used && identity.durability == options.durability {
             return Ok(());
         }
-        self.is_used = true;
-        self.durability = options.durability;
+        identity.is_used = true;
+        identity.durability = options.durability;
         self.write(disk)
     }
 
@@ -89,13 +108,15 @@ impl Identity {
             let Some(info) = files.iter().find(|info| info.name == name) else { continue };
             let bytes = readable::read_at(disk, name, 0, FILE_BYTES_MAX)?.bytes;
             match Self::decode(&bytes, info.bytes) {
-                Ok(found) if newest.is_none_or(|n| n.boot < found.boot) => newest = Some(found),
+                Ok(found) if newest.is_none_or(|n| n.identity.boot < found.identity.boot) => {
+                    newest = Some(found)
+                }
                 Ok(_) => {}
                 Err(error) => first_error = first_error.or(Some(error)),
             }
         }
         let segments = files.iter().filter(|info| info.name.ends_with(".seg")).count();
-        if newest.is_some_and(|found| found.is_used && segments == 0) {
+        if newest.is_some_and(|found| found.identity.is_used && segments == 0) {
             return Err(OpenError::LogMissing { file: FILES[0] });
         }
         if newest.is_some() {
@@ -110,6 +131,60 @@ impl Identity {
         Ok(None)
     }
 
+    fn encode(&self) -> Vec<u8> {
+        let identity = &self.identity;
+        let version = if self.secret.is_some() { FORMAT_VERSION } else { VERSION_WITHOUT_SECRET };
+        let mut bytes = Vec::new();
+        bytes.extend_from_slice(&MAGIC);
+        bytes.extend_from_slice(&version.to_le_bytes());
+        bytes.extend_from_slice(&identity.cluster.to_le_bytes());
+        bytes.push(identity.node.0);
+        bytes.push(match identity.durability {
+            Durability::Sync => 0,
+            Durability::Os => 1,
+            Durability::Memory => 2,
+        });
+        bytes.extend_from_slice(&identity.incarnation.to_le_bytes());
+        bytes.extend_from_slice(&identity.boot.to_le_bytes());
+        bytes.push(u8::from(identity.machine_boot.is_some()));
+        bytes.extend_from_slice(&identity.machine_boot.unwrap_or(0).to_le_bytes());
+        bytes.push(u8::from(identity.is_used));
+        bytes.extend(self.secret.into_iter().flat_map(u64::to_le_bytes));
+        let checksum = crc_fast::crc32_iscsi(&bytes);
+        bytes.extend_from_slice(&checksum.to_le_bytes());
+        assert_eq!(Some(bytes.len()), file_bytes(version), "the identity file's layout is fixed");
+        bytes
+    }
+
+    fn decode(bytes: &[u8], length: u64) -> Result<Self, OpenError> {
+        let file = FILES[0];
+        let damaged = OpenError::IdentityDamaged { file };
+        let is_start = bytes.starts_with(&MAGIC) || MAGIC.starts_with(bytes);
+        if bytes.len() < VERSION_END && is_start {
+            return Err(OpenError::IdentityTruncated { file, bytes: length });
+        }
+        let (Some(version), true) = (word(bytes, MAGIC.len()), is_start) else {
+            return Err(damaged);
+        };
+        let (body, checksum) = bytes.split_at(bytes.len() - 4);
+        let is_whole = crc_fast::crc32_iscsi(body).to_le_bytes() == checksum;
+        if !is_whole && file_bytes(version).is_some_and(|whole| bytes.len() < whole) {
+            return Err(OpenError::IdentityTruncated { file, bytes: length });
+        }
+        if !is_whole {
+            return Err(damaged);
+        }
+        if file_bytes(version).is_none() {
+            let expected = FORMAT_VERSION;
+            return Err(OpenError::OtherVersion { file, found: version, expected });
+        }
+        let secret = long(body, SECRET_AT);
+        let identity = Identity::fields(body).filter(|_| file_bytes(version) == Some(bytes.len()));
+        Ok(Self { identity: identity.ok_or(damaged)?, secret })
+    }
+}
+
+impl Identity {
     fn check(&self, options: &LogOptions, machine_boot: Option<u64>) -> Result<(), OpenError> {
         let file = FILES[0];
         if self.cluster != options.cluster {
@@ -124,53 +199,6 @@ impl Identity {
             Durability::Os if self.machine_boot != machine_boot => Err(OpenError::UnsyncedLost),
             Durability::Sync | Durability::Os | Durability::Memory => Ok(()),
         }
-    }
-
-    fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(FILE_BYTES);
-        bytes.extend_from_slice(&MAGIC);
-        bytes.extend_from_slice(&FORMAT_VERSION.to_le_bytes());
-        bytes.extend_from_slice(&self.cluster.to_le_bytes());
-        bytes.push(self.node.0);
-        bytes.push(match self.durability {
-            Durability::Sync => 0,
-            Durability::Os => 1,
-            Durability::Memory => 2,
-        });
-        bytes.extend_from_slice(&self.incarnation.to_le_bytes());
-        bytes.extend_from_slice(&self.boot.to_le_bytes());
-        bytes.push(u8::from(self.machine_boot.is_some()));
-        bytes.extend_from_slice(&self.machine_boot.unwrap_or(0).to_le_bytes());
-        bytes.push(u8::from(self.is_used));
-        let checksum = crc_fast::crc32_iscsi(&bytes);
-        bytes.extend_from_slice(&checksum.to_le_bytes());
-        assert_eq!(bytes.len(), FILE_BYTES, "the identity file's layout is fixed");
-        bytes
-    }
-
-    fn decode(bytes: &[u8], file_bytes: u64) -> Result<Self, OpenError> {
-        let file = FILES[0];
-        let damaged = OpenError::IdentityDamaged { file };
-        let is_start = bytes.starts_with(&MAGIC) || MAGIC.starts_with(bytes);
-        if bytes.len() < VERSION_END && is_start {
-            return Err(OpenError::IdentityTruncated { file, bytes: file_bytes });
-        }
-        let (Some(version), true) = (word(bytes, MAGIC.len()), is_start) else {
-            return Err(damaged);
-        };
-        let (body, checksum) = bytes.split_at(bytes.len() - 4);
-        let is_whole = crc_fast::crc32_iscsi(body).to_le_bytes() == checksum;
-        if !is_whole && version == FORMAT_VERSION && bytes.len() < FILE_BYTES {
-            return Err(OpenError::IdentityTruncated { file, bytes: file_bytes });
-        }
-        if !is_whole {
-            return Err(damaged);
-        }
-        if version != FORMAT_VERSION {
-            let expected = FORMAT_VERSION;
-            return Err(OpenError::OtherVersion { file, found: version, expected });
-        }
-        Self::fields(body).ok_or(damaged)
     }
 
     fn fields(body: &[u8]) -> Option<Self> {
@@ -195,6 +223,15 @@ impl Identity {
     }
 }
 
+/// The length of the file in a format that this program reads.
+const fn file_bytes(version: u32) -> Option<usize> {
+    match version {
+        VERSION_WITHOUT_SECRET => Some(SECRET_AT + 4),
+        FORMAT_VERSION => Some(SECRET_AT + 8 + 4),
+        _ => None,
+    }
+}
+
 fn word(bytes: &[u8], at: usize) -> Option<u32> {
     Some(u32::from_le_bytes(*bytes.get(at..)?.first_chunk()?))
 }
@@ -206,8 +243,9 @@ fn long(bytes: &[u8], at: usize) -> Option<u64> {
 /// Name of the file, and of its copy.
 pub(super) const FILES: [&str; 2] = ["identity", "identity.copy"];
 /// Version of the identity file and the segments together.
-pub(super) const FORMAT_VERSION: u32 = 3;
+const FORMAT_VERSION: u32 = 4;
+const VERSION_WITHOUT_SECRET: u32 = 3;
 const MAGIC: [u8; 8] = *b"DISTKVID";
 const VERSION_END: usize = MAGIC.len() + 4;
-const FILE_BYTES: usize = VERSION_END + 36 + 4;
+const SECRET_AT: usize = VERSION_END + 36;
 const FILE_BYTES_MAX: usize = 4096;

@@ -7,10 +7,9 @@
 
 use super::disk::{Disk, DiskError};
 use super::error::{LogError, OpenError};
-use super::identity::Identity;
+use super::identity::{Identity, IdentityFile};
 use super::memory::MemoryLog;
 use super::options::LogOptions;
-use super::record::Binding;
 use super::recovery::recover;
 use super::segments::SegmentLog;
 use super::stored::{Recovered, StoredValue};
@@ -43,9 +42,9 @@ pub struct LogUsage {
     pub snapshot_bytes: u64,
     /// Size of all other records.
     pub dead_bytes: u64,
-    /// Total length of the segment files.
+    /// Total length of the segment files, the spare one included.
     pub allocated_bytes: u64,
-    /// Number of segment files.
+    /// Number of segments.
     pub segments: u64,
     /// Number of slots with a value.
     pub slots: u64,
@@ -81,16 +80,15 @@ impl<D: Disk> Log<D> {
                 recovered,
             ));
         }
-        let mut identity = Identity::take(&mut disk, &options, new_incarnation)?;
-        let binding = Binding::new(options.cluster, options.node, identity.incarnation);
-        let mut log = SegmentLog::new(disk, options, binding);
+        let mut file = IdentityFile::take(&mut disk, &options, new_incarnation)?;
+        let mut log = SegmentLog::new(disk, options, file.binding());
         let mut recovered = recover(&mut log)?;
-        identity.settle(&mut log.disk, &log.options)?;
+        file.settle(&mut log.disk, &log.options)?;
         if log.options.durability == Durability::Os {
             log.disk.write_back_steadily();
         }
-        recovered.boot = identity.boot;
-        recovered.incarnation = identity.incarnation;
+        recovered.boot = file.identity.boot;
+        recovered.incarnation = file.identity.incarnation;
         Ok((Self { backing: Backing::Disk(Box::new(log)), compacted_at: 0 }, recovered))
     }
 
@@ -131,10 +129,10 @@ impl<D: Disk> Log<D> {
         }
         log.flush_alive()?;
         log.sync_file()?;
-        if let Some(mut identity) = Identity::read(&mut log.disk)? {
+        if let Some(mut file) = IdentityFile::read(&mut log.disk)? {
             // The next start records `os` again before the node answers.
-            identity.durability = Durability::Sync;
-            identity.write(&mut log.disk)?;
+            file.identity.durability = Durability::Sync;
+            file.write(&mut log.disk)?;
         }
         Ok(())
     }
@@ -285,7 +283,7 @@ impl<D: Disk> Log<D> {
         match &mut self.backing {
             Backing::Disk(log) => {
                 let least = reserve_bytes + 2 * snapshot_bytes;
-                Ok(log.disk.free_bytes()?.map(|free| free < least))
+                log.is_below(least)
             }
             Backing::Memory { log, .. } => Ok(Some(log.is_low())),
         }
@@ -329,7 +327,7 @@ impl<D: Disk> Log<D> {
 /// # Errors
 /// [`OpenError`] when the identity cannot be read.
 pub fn identity_of<D: Disk>(disk: &mut D) -> Result<Option<Identity>, OpenError> {
-    Identity::read(disk)
+    Ok(IdentityFile::read(disk)?.map(|file| file.identity))
 }
 
 /// Fewest bytes examined in a step, because beginning a scan has a fixed cost.

@@ -3,8 +3,8 @@
 //! Each node has one log over a small [`Disk`]: real files, or a simulated disk that can lose
 //! power. The log consists of segments of checksummed records. One sync covers all waiting records,
 //! and recovery distinguishes a torn tail from damage. The space of dropped slots is freed: dead
-//! segments are deleted, and the emptiest ones are emptied by copying their live records. The log
-//! does not know what the records mean.
+//! segments are deleted or overwritten, and the emptiest ones are emptied by copying their live
+//! records. The log does not know what the records mean.
 
 mod disk;
 mod doubts;
@@ -19,6 +19,7 @@ mod readable;
 mod reclaim;
 mod record;
 mod recovery;
+mod rolling;
 mod scan;
 mod segments;
 mod sim_disk;

@@ -21,10 +21,10 @@ use crate::types::Slot;
 
 /// The free space on the disk.
 #[derive(Clone, Copy, Debug)]
-struct FreeSpace {
+pub(super) struct FreeSpace {
     /// Free bytes; `None` if unknown.
     free_bytes: Option<u64>,
-    is_short: bool,
+    pub is_short: bool,
 }
 
 /// A segment that is being emptied, and the offset reached.
@@ -129,6 +129,7 @@ impl<D: Disk> SegmentLog<D> {
         if !room.is_short {
             return self.empty_some(budget_bytes, room);
         }
+        self.delete_spare()?;
         let budget_bytes = budget_bytes.max(SHORT_BUDGET_BYTES);
         let mut looked_at = 0;
         while looked_at < budget_bytes {
@@ -148,7 +149,7 @@ impl<D: Disk> SegmentLog<D> {
 
     /// The free space, and whether it is short: less than a few segments, or less than this log
     /// could free.
-    fn room(&mut self) -> Result<FreeSpace, LogError> {
+    pub(super) fn room(&mut self) -> Result<FreeSpace, LogError> {
         let free_bytes = self.disk.free_bytes()?;
         let few = 4 * u64::from(self.options.segment_bytes);
         let is_short = free_bytes.is_some_and(|free| free < few.max(self.usage().dead_bytes));

@@ -6,9 +6,10 @@
 //! with their digests), the body (the bytes of the shards) and padding with zeros.
 //!
 //! Both checksums are CRC-32C. The prefix's is mixed with the record's place (cluster, node,
-//! incarnation, segment, offset), so that a stale or misdirected record fails. The shards' own
-//! digests, which are computed only once per shard, cover the body. The slot is in the prefix so
-//! that a record with a damaged head still shows which slot is faulty.
+//! incarnation, segment, offset), so that a stale or misdirected record fails. Since format 4, it
+//! and the mark depend on the directory's secret, so that no client can put a prefix into a value.
+//! The shards' own digests, which are computed only once per shard, cover the body. The slot is in
+//! the prefix so that a record with a damaged head still shows which slot is faulty.
 
 use super::stored::DoubtBounds;
 use crate::types::{
@@ -74,15 +75,15 @@ impl Prefix {
     }
 
     /// Parses a prefix. Returns `None` if it is invalid or belongs to another place.
-    pub(super) fn decode(bytes: &[u8], place_checksum: u32) -> Option<Self> {
+    pub(super) fn decode(bytes: &[u8], place: BoundPlace) -> Option<Self> {
         let bytes: &[u8; PREFIX_BYTES] = bytes.first_chunk()?;
-        if bytes[29..] != MARK {
+        if bytes[29..] != place.mark {
             return None;
         }
         let word = |at: usize| {
             u32::from_le_bytes([bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]])
         };
-        if word(0) != crc_fast::crc32_iscsi(&bytes[4..]) ^ place_checksum {
+        if word(0) != crc_fast::crc32_iscsi(&bytes[4..]) ^ place.checksum {
             return None;
         }
         let slot = u64::from(word(16)) | u64::from(word(20)) << 32;
@@ -96,11 +97,6 @@ impl Prefix {
         })
     }
 
-    /// True if a prefix may start here. This avoids computing checksums.
-    pub(super) fn is_marked(bytes: &[u8]) -> bool {
-        bytes.get(29..PREFIX_BYTES) == Some(MARK.as_slice())
-    }
-
     /// True if `head` has the checksum in this prefix.
     pub(super) fn matches(&self, head: &[u8]) -> bool {
         crc_fast::crc32_iscsi(head) == self.head_checksum
@@ -112,28 +108,55 @@ pub(super) const fn record_bytes(head_bytes: u64, body_bytes: u64) -> u64 {
     (PREFIX_BYTES as u64 + head_bytes + body_bytes).next_multiple_of(ALIGN_BYTES as u64)
 }
 
-/// Binds checksums to one data directory and to a place in it.
-#[derive(Clone, Copy, Debug)]
+/// Binds prefixes to one data directory and to a place in it.
+#[derive(Clone, Copy)]
 pub(super) struct Binding {
     seed: u32,
+    mark: [u8; 3],
+    /// True if seed and mark are secret: a guess at both succeeds once in 2^56 times.
+    pub is_secret: bool,
+}
+
+/// What a prefix at one place is made with.
+#[derive(Clone, Copy)]
+pub(super) struct BoundPlace {
+    checksum: u32,
+    mark: [u8; 3],
 }
 
 impl Binding {
-    pub(super) fn new(cluster: u64, node: NodeId, incarnation: u64) -> Self {
+    pub(super) fn new(cluster: u64, node: NodeId, incarnation: u64, secret: Option<u64>) -> Self {
         let mut bytes = Vec::with_capacity(17);
         bytes.extend_from_slice(&cluster.to_le_bytes());
         bytes.push(node.0);
         bytes.extend_from_slice(&incarnation.to_le_bytes());
-        Self { seed: crc_fast::crc32_iscsi(&bytes) }
+        let key = secret.unwrap_or(0).to_le_bytes();
+        Self {
+            seed: crc_fast::crc32_iscsi(&bytes)
+                ^ u32::from_le_bytes([key[0], key[1], key[2], key[3]]),
+            mark: [MARK[0] ^ key[4], MARK[1] ^ key[5], MARK[2] ^ key[6]],
+            is_secret: secret.is_some(),
+        }
     }
 
-    /// The checksum that is mixed into a prefix at this place.
-    pub(super) fn place(self, segment: u32, offset: u32) -> u32 {
+    /// The same offset of two segments never has the same checksum.
+    pub(super) fn place(self, segment: u32, offset: u32) -> BoundPlace {
         let mut bytes = [0; 12];
         bytes[..4].copy_from_slice(&self.seed.to_le_bytes());
         bytes[4..8].copy_from_slice(&segment.to_le_bytes());
         bytes[8..].copy_from_slice(&offset.to_le_bytes());
-        crc_fast::crc32_iscsi(&bytes)
+        BoundPlace { checksum: crc_fast::crc32_iscsi(&bytes), mark: self.mark }
+    }
+
+    /// True if a prefix may start here. This avoids computing checksums.
+    pub(super) fn is_marked(self, bytes: &[u8]) -> bool {
+        bytes.get(29..PREFIX_BYTES) == Some(self.mark.as_slice())
+    }
+}
+
+impl std::fmt::Debug for Binding {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Binding").finish_non_exhaustive()
     }
 }
 
@@ -384,8 +407,8 @@ impl<'a> EncodedRecord<'a> {
         record_bytes(self.head.len() as u64, self.body_bytes)
     }
 
-    /// Appends the record to `parts`, for the place with the checksum `place_checksum`.
-    pub(super) fn put(&self, parts: &mut WriteBuffer, synced: u32, place_checksum: u32) {
+    /// Appends the record to `parts`, for `place`.
+    pub(super) fn put(&self, parts: &mut WriteBuffer, synced: u32, place: BoundPlace) {
         let mut prefix = [0; PREFIX_BYTES];
         let body_bytes = u32::try_from(self.body_bytes).expect("bounded by record_bytes_max");
         prefix[4..8].copy_from_slice(&crc_fast::crc32_iscsi(&self.head).to_le_bytes());
@@ -394,8 +417,8 @@ impl<'a> EncodedRecord<'a> {
         prefix[16..24].copy_from_slice(&self.slot.0.to_le_bytes());
         prefix[24..28].copy_from_slice(&synced.to_le_bytes());
         prefix[28] = self.kind as u8;
-        prefix[29..].copy_from_slice(&MARK);
-        let checksum = crc_fast::crc32_iscsi(&prefix[4..]) ^ place_checksum;
+        prefix[29..].copy_from_slice(&place.mark);
+        let checksum = crc_fast::crc32_iscsi(&prefix[4..]) ^ place.checksum;
         prefix[..4].copy_from_slice(&checksum.to_le_bytes());
         parts.copy(&prefix);
         parts.copy(&self.head);

@@ -14,6 +14,7 @@ use super::error::LogError;
 use super::index::{RecordPlace, SlotEntry, ValuePart};
 use super::readable;
 use super::record::{AcceptHead, Contents, IndexHead, LogState, OPENING};
+use super::rolling::SPARE;
 use super::scan::{Scanned, is_spare};
 use super::segments::{Segment, SegmentLog, file_name, segment_files};
 use super::stored::{DoubtBounds, IndexSnapshot, Recovered, RecoveredEntry};
@@ -24,6 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Recovers the whole log into `log`, which has no segments yet.
 pub(super) fn recover<D: Disk>(log: &mut SegmentLog<D>) -> Result<Recovered, LogError> {
+    log.disk.delete(SPARE)?;
     let mut files = segment_files(&mut log.disk)?;
     log.current = files.last_key_value().map_or(0, |(number, _)| *number);
     let ends = find_ends(log, &mut files)?;

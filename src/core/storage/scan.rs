@@ -176,7 +176,7 @@ impl<'a, D: Disk> Scanner<'a, D> {
             let last = chunk.len() - PREFIX_BYTES;
             for step in (0..=last).step_by(ALIGN_BYTES) {
                 let place = at + u32::try_from(step).unwrap_or(0);
-                if Prefix::is_marked(&chunk[step..]) && self.prefix(place)?.is_some() {
+                if self.binding.is_marked(&chunk[step..]) && self.prefix(place)?.is_some() {
                     return Ok(place);
                 }
             }

@@ -10,7 +10,7 @@ use super::error::LogError;
 use super::index::{RecordPlace, SlotEntry, SlotIndex, ValuePart};
 use super::index_snapshots::IndexSnapshots;
 use super::log::LogUsage;
-use super::options::{LogOptions, SEGMENT_BYTES_MIN};
+use super::options::LogOptions;
 use super::readable;
 use super::reclaim::Emptying;
 use super::record::{
@@ -39,12 +39,14 @@ pub(super) struct SegmentLog<D> {
     pub index: SlotIndex,
     pub index_snapshots: IndexSnapshots,
     pub emptying: Option<Emptying>,
+    /// Length of the spare file, if there is one.
+    pub spare_bytes: Option<u64>,
     /// Number of the segment being written; 0 before the first.
     pub current: u32,
     /// Name of its file.
     pub name: String,
     /// Offset of the next record.
-    cursor: u32,
+    pub cursor: u32,
     /// Offset up to which records were written to the disk.
     pub written: u32,
     /// Offset up to which records count as durable.
@@ -52,7 +54,7 @@ pub(super) struct SegmentLog<D> {
     /// Offset up to which the sync that runs makes records durable.
     pub syncing: Option<u32>,
     /// Length of the current segment.
-    capacity: u32,
+    pub capacity: u32,
     buffer: WriteBuffer,
     /// The buffer of [`Self::place_new`].
     head: BytesMut,
@@ -114,6 +116,7 @@ impl<D: Disk> SegmentLog<D> {
             index: SlotIndex::default(),
             index_snapshots: IndexSnapshots::default(),
             emptying: None,
+            spare_bytes: None,
             current: 0,
             name: String::new(),
             cursor: 0,
@@ -178,7 +181,7 @@ impl<D: Disk> SegmentLog<D> {
             record_bytes,
             snapshot_bytes,
             dead_bytes: all.saturating_sub(record_bytes + snapshot_bytes),
-            allocated_bytes: sum(|segment| segment.allocated_bytes),
+            allocated_bytes: sum(|segment| segment.allocated_bytes) + self.spare_bytes.unwrap_or(0),
             segments: self.segments.len() as u64,
             slots: self.index.slots() as u64,
             index_bytes: self.index.memory_bytes() as u64,
@@ -205,52 +208,6 @@ impl<D: Disk> SegmentLog<D> {
         let held: u64 = self.index_snapshots.places().map(|place| u64::from(place.bytes)).sum();
         let counted: u64 = self.segments.values().map(|segment| segment.snapshot_bytes).sum();
         assert_eq!(held, counted, "bytes of index snapshots");
-    }
-
-    /// Starts the next segment, with room for a record of `record_bytes`, and deletes dead
-    /// segments. The records of the last segment must be durable.
-    pub(super) fn open_segment(&mut self, record_bytes: u64) -> Result<(), LogError> {
-        let dead = self.segments.iter().filter(|(_, segment)| segment.is_dead());
-        let dead: Vec<u32> = dead.map(|(number, _)| *number).collect();
-        self.segments.retain(|_, segment| !segment.is_dead());
-        self.state.segments = self.segments.iter().map(|(n, s)| (*n, s.end)).collect();
-        let opening = EncodedRecord::state(&self.state, true);
-        let copies = [opening.clone(), EncodedRecord::filler(self.known_reach()), opening];
-        self.state.segments.clear();
-        let doubt = self.doubt.map(EncodedRecord::doubt);
-        let head_bytes: u64 = copies.iter().chain(&doubt).map(EncodedRecord::record_bytes).sum();
-        let least = u64::from(SEGMENT_BYTES_MIN).max(head_bytes + record_bytes);
-        let usual = u64::from(self.options.segment_bytes).max(least);
-        // Dead segments are deleted after this one is created, so it is as short as possible if
-        // space is short.
-        let is_short = self.disk.free_bytes()?.is_some_and(|free| free < 2 * usual);
-        let mut bytes = if is_short { least } else { usual };
-        self.current += 1;
-        self.name = file_name(self.current);
-        (self.cursor, self.written, self.synced) = (0, 0, 0);
-        match self.disk.create(&self.name, bytes) {
-            // Other programs may have used the space since it was checked.
-            Err(DiskError::NoSpace { .. }) if bytes > least => {
-                bytes = least;
-                self.disk.create(&self.name, bytes)?;
-            }
-            created => created?,
-        }
-        self.capacity = u32::try_from(bytes).map_err(|_| LogError::RecordTooLong {
-            slot: Slot::ZERO,
-            bytes,
-            max: self.options.record_bytes_max,
-        })?;
-        let segment = Segment { allocated_bytes: bytes, ..Segment::default() };
-        self.segments.insert(self.current, segment);
-        for encoded in copies.iter().chain(&doubt) {
-            self.put(encoded);
-        }
-        self.flush()?;
-        self.sync_file()?;
-        self.synced = self.cursor;
-        let dead: Vec<String> = dead.into_iter().map(file_name).collect();
-        Ok(self.disk.delete_all(&dead)?)
     }
 
     /// Reads a value's record as it is on the disk; `None` if it is damaged.
@@ -288,8 +245,8 @@ impl<D: Disk> SegmentLog<D> {
             Err(DiskError::Missing { .. }) => return Ok(None),
             read => read?.bytes,
         };
-        let checksum = self.binding.place(place.segment, place.offset);
-        let Some(prefix) = Prefix::decode(&record, checksum) else { return Ok(None) };
+        let bound = self.binding.place(place.segment, place.offset);
+        let Some(prefix) = Prefix::decode(&record, bound) else { return Ok(None) };
         let head_end = PREFIX_BYTES + prefix.head_bytes as usize;
         if head_end > record.len() || !prefix.matches(&record[PREFIX_BYTES..head_end]) {
             return Ok(None);
@@ -410,7 +367,7 @@ impl<D: Disk> SegmentLog<D> {
 
     /// The highest accepted slot, which bounds the slots of lost records (see `doubts`); `None`
     /// while it is in doubt.
-    fn known_reach(&self) -> Option<Slot> {
+    pub(super) fn known_reach(&self) -> Option<Slot> {
         self.doubt.is_none().then_some(self.reach)
     }
 
@@ -457,21 +414,7 @@ impl<D: Disk> SegmentLog<D> {
         Ok(())
     }
 
-    /// Ends the current segment: makes all of it durable and frees its unused space.
-    pub(super) fn seal(&mut self) -> Result<(), LogError> {
-        self.flush()?;
-        self.sync_file()?;
-        let (current, end) = (self.current, self.cursor);
-        let Some(segment) = self.segments.get_mut(&current) else { return Ok(()) };
-        segment.end = end;
-        if segment.allocated_bytes > u64::from(end) + GIVEN_BACK_BYTES_MIN {
-            segment.allocated_bytes = u64::from(end);
-            self.disk.truncate(&file_name(current), end.into())?;
-        }
-        Ok(())
-    }
-
-    fn put(&mut self, encoded: &EncodedRecord<'_>) -> RecordPlace {
+    pub(super) fn put(&mut self, encoded: &EncodedRecord<'_>) -> RecordPlace {
         let bytes = u32::try_from(encoded.record_bytes()).expect("checked against the capacity");
         let body_bytes = u32::try_from(encoded.body_bytes).expect("a part of the record");
         let place = RecordPlace { segment: self.current, offset: self.cursor, bytes, body_bytes };
@@ -532,6 +475,4 @@ pub(super) fn segment_files<D: Disk>(disk: &mut D) -> Result<BTreeMap<u32, u64>,
 /// An upper bound for the head of an accept record without the value's header: the prefix, and for
 /// each shard its index, length and two digests.
 const ACCEPT_HEAD_BYTES_MAX: u64 = 128 + NODES_MAX as u64 * (1 + 4 + 2 * 16);
-/// Freeing less than this is not worth a system call.
-const GIVEN_BACK_BYTES_MIN: u64 = 64 << 10;
 const _: () = assert!(Kind::Accept as u8 == 3, "kinds are part of the format");

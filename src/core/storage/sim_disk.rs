@@ -258,6 +258,23 @@ impl SimDisk {
         let error = DiskError::Failed { file: file.to_owned(), operation, reason };
         Err(FailedOperation { error, state, partly })
     }
+
+    /// Runs an operation on the directory. If it fails, it may or may not have been executed.
+    fn maybe(
+        &self,
+        file: &str,
+        operation: &'static str,
+        run: impl FnOnce(&mut State) -> Result<(), DiskError>,
+    ) -> Result<(), DiskError> {
+        match self.begin(file, operation) {
+            Ok(mut state) => run(&mut state),
+            Err(failed) => Err(failed.after(|state, _, rng| {
+                if rng.chance(0.5) {
+                    let _ = run(state);
+                }
+            })),
+        }
+    }
 }
 
 /// A failed operation.
@@ -314,15 +331,26 @@ impl Disk for SimDisk {
             state.files.insert(name.to_owned(), File { bytes, ..File::default() });
             Ok(())
         };
-        match self.begin(name, "create") {
-            Ok(mut state) => run(&mut state),
-            Err(failed) => Err(failed.after(|state, _, rng| {
-                // A failed operation of any kind may or may not have been executed.
-                if rng.chance(0.5) {
-                    let _ = run(state);
-                }
-            })),
-        }
+        self.maybe(name, "create", run)
+    }
+
+    fn reuse(&mut self, old: &str, name: &str, bytes: u64) -> Result<(), DiskError> {
+        let run = |state: &mut State| {
+            if state.files.contains_key(name) {
+                return Err(DiskError::Exists { file: name.to_owned() });
+            }
+            let mut file = state.files.remove(old).unwrap_or_default();
+            state.release(file.bytes);
+            state.reserve(name, bytes)?;
+            state.stats.syncs += 1;
+            file.contents.truncate(index(bytes));
+            state.files.insert(
+                name.to_owned(),
+                File { bytes, contents: file.contents, ..File::default() },
+            );
+            Ok(())
+        };
+        self.maybe(name, "reuse", run)
     }
 
     fn write_at(&mut self, name: &str, offset: u64, parts: &[Bytes]) -> Result<(), DiskError> {
@@ -419,22 +447,12 @@ impl Disk for SimDisk {
     }
 
     fn delete(&mut self, name: &str) -> Result<(), DiskError> {
-        let run = |state: &mut State| {
+        self.maybe(name, "delete", |state| {
             if let Some(file) = state.files.remove(name) {
                 state.release(file.bytes);
             }
-        };
-        match self.begin(name, "delete") {
-            Ok(mut state) => run(&mut state),
-            Err(failed) => {
-                return Err(failed.after(|state, _, rng| {
-                    if rng.chance(0.5) {
-                        run(state);
-                    }
-                }));
-            }
-        }
-        Ok(())
+            Ok(())
+        })
     }
 
     fn list(&mut self) -> Result<Vec<FileInfo>, DiskError> {
@@ -457,14 +475,7 @@ impl Disk for SimDisk {
             state.files.insert(name.to_owned(), file);
             Ok(())
         };
-        match self.begin(name, "replace") {
-            Ok(mut state) => run(&mut state),
-            Err(failed) => Err(failed.after(|state, _, rng| {
-                if rng.chance(0.5) {
-                    let _ = run(state);
-                }
-            })),
-        }
+        self.maybe(name, "replace", run)
     }
 
     fn free_bytes(&mut self) -> Result<Option<u64>, DiskError> {
@@ -473,5 +484,10 @@ impl Disk for SimDisk {
 
     fn machine_boot(&mut self) -> Option<u64> {
         Some(self.0.borrow().machine_boot)
+    }
+
+    fn draw_secret(&mut self) -> Option<u64> {
+        // Simulated clients do not guess.
+        Some(0x5EC2_E75E_C2E7_5EC2)
     }
 }

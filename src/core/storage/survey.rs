@@ -4,9 +4,9 @@
 //! durable and lie before the synced mark are listed: damage behind the mark looks like a torn
 //! write and is outside the failure model. The survey changes nothing.
 
-use super::identity::Identity;
+use super::identity::IdentityFile;
 use super::options::LogOptions;
-use super::record::{Binding, Contents, Kind, LogState, PREFIX_BYTES};
+use super::record::{Contents, Kind, LogState, PREFIX_BYTES};
 use super::recovery::Tail;
 use super::scan::Scanned;
 use super::segments::{SegmentLog, file_name, segment_files};
@@ -44,9 +44,8 @@ impl StoredRecord {
 #[must_use]
 pub fn survey(disk: &SimDisk, options: &LogOptions) -> Vec<StoredRecord> {
     let mut disk = disk.durable();
-    let Ok(Some(identity)) = Identity::read(&mut disk) else { return Vec::new() };
-    let binding = Binding::new(options.cluster, options.node, identity.incarnation);
-    let mut log = SegmentLog::new(disk, options.clone(), binding);
+    let Ok(Some(identity)) = IdentityFile::read(&mut disk) else { return Vec::new() };
+    let mut log = SegmentLog::new(disk, options.clone(), identity.binding());
     let Some(ends) = ends(&mut log) else { return Vec::new() };
     let (mut found, mut chosen) = (Vec::new(), Slot::ZERO);
     for (segment, end) in ends {

@@ -1,19 +1,19 @@
 //! A [`Disk`] on a directory of real files, locked against other processes.
 //!
 //! Space is reserved when a file is created, so that a full disk shows before anything is written.
-//! Small batches are written over zeroes that were written ahead of them: a sync of bytes that the
-//! file has never held costs a journal commit, a sync of overwritten bytes does not. Large batches
-//! gain nothing from this, so no zeroes are written for them. The space of deleted files is freed
-//! later, but before a disk counts as full.
+//! The space of deleted files is freed later, but before a disk counts as full.
 
 use super::freeing::Freeing;
+use super::process::entropy;
+use super::segment_file::SegmentFile;
 use super::space;
 use super::syncing::{FileSync, Syncer, Syncing};
 use distkv_core::storage::{Disk, DiskError, FileInfo, SyncDelays};
 use distkv_core::types::Bytes;
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, IoSlice, Seek as _, Write as _};
+use std::io::{self, Write as _};
+use std::ops::Range;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -41,14 +41,9 @@ pub struct FileDisk {
 
 #[derive(Debug)]
 struct Handle {
-    file: Arc<File>,
+    file: SegmentFile,
     /// When it was last used, as a count of all uses. The file idle for longest is closed first.
     used: u64,
-    /// Position of the file's own cursor, if known.
-    cursor: Option<u64>,
-    /// End of the bytes that were written, zeroes included. Known only for files that this process
-    /// created: in other files, zeroes could overwrite records.
-    zeroed: Option<u64>,
 }
 
 /// Syncs that no write waits for, one at a time. Without them, dirty pages pile up until the kernel
@@ -155,7 +150,7 @@ impl FileDisk {
         }
     }
 
-    fn handle(&mut self, name: &str) -> Result<&mut Handle, DiskError> {
+    fn handle(&mut self, name: &str) -> Result<&mut SegmentFile, DiskError> {
         if !self.open.contains_key(name) {
             let path = self.directory.join(name);
             let file = OpenOptions::new().read(true).write(true).open(path);
@@ -164,23 +159,43 @@ impl FileDisk {
         self.uses += 1;
         let handle = self.open.get_mut(name).expect("inserted when it was not there");
         handle.used = self.uses;
-        Ok(handle)
+        Ok(&mut handle.file)
     }
 
-    fn keep(&mut self, name: &str, file: File, zeroed: Option<u64>) {
+    fn keep(&mut self, name: &str, file: File, ahead: Option<Range<u64>>) {
         if self.open.len() >= OPEN_FILES_MAX {
             let oldest = self.open.iter().min_by_key(|(_, handle)| handle.used);
             if let Some(name) = oldest.map(|(name, _)| name.clone()) {
                 self.open.remove(&name);
             }
         }
-        let handle = Handle { file: Arc::new(file), used: self.uses, cursor: None, zeroed };
+        let handle = Handle { file: SegmentFile::new(file, ahead), used: self.uses };
         self.open.insert(name.to_owned(), handle);
+    }
+
+    /// Makes a new file durable with `bytes` reserved, of which it has `old_bytes` already.
+    fn prepare(
+        &mut self,
+        name: &str,
+        file: File,
+        (old_bytes, bytes): (u64, u64),
+    ) -> Result<(), DiskError> {
+        let prepared = self
+            .with_space(|| if old_bytes < bytes { space::reserve(&file, bytes) } else { Ok(()) })
+            .and_then(|()| file.sync_all())
+            .and_then(|()| self.sync_directory());
+        if let Err(error) = prepared {
+            // Best effort: the error to report is that of the reservation.
+            let _ = fs::remove_file(self.directory.join(name));
+            return Err(self.error(name, "reserve space", &error));
+        }
+        self.keep(name, file, Some(0..old_bytes));
+        Ok(())
     }
 
     fn unlink(&mut self, name: &str) -> io::Result<()> {
         let path = self.directory.join(name);
-        let open = self.open.remove(name).and_then(|handle| Arc::into_inner(handle.file));
+        let open = self.open.remove(name).and_then(|handle| Arc::into_inner(handle.file.file));
         let held = open.or_else(|| OpenOptions::new().write(true).open(&path).ok());
         match fs::remove_file(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -221,48 +236,6 @@ impl FileDisk {
     }
 }
 
-impl Handle {
-    fn write(&mut self, offset: u64, parts: &[Bytes], zero_ahead: u64) -> io::Result<()> {
-        let total: u64 = parts.iter().map(|part| part.len() as u64).sum();
-        let end = offset + total;
-        if zero_ahead > 0 && total <= SMALL_BATCH_BYTES && self.zeroed.is_some_and(|z| z < end) {
-            self.write_zeroes(end, zero_ahead)?;
-        }
-        if self.cursor != Some(offset) {
-            (&*self.file).seek(io::SeekFrom::Start(offset))?;
-        }
-        self.cursor = None;
-        let mut slices: Vec<IoSlice<'_>> = parts.iter().map(|part| IoSlice::new(part)).collect();
-        let mut left = slices.as_mut_slice();
-        while !left.is_empty() {
-            let count = left.len().min(SLICES_MAX);
-            let written = match (&*self.file).write_vectored(&left[..count]) {
-                Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-                Ok(written) => written,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-                Err(error) => return Err(error),
-            };
-            IoSlice::advance_slices(&mut left, written);
-        }
-        self.cursor = Some(end);
-        self.zeroed = self.zeroed.map(|zeroed| zeroed.max(end));
-        Ok(())
-    }
-
-    /// Writes zeroes, but never beyond the reserved length, which a write must not change.
-    fn write_zeroes(&mut self, from: u64, bytes: u64) -> io::Result<()> {
-        let end = (from + bytes).min(self.file.metadata()?.len()).max(from);
-        let mut at = from;
-        while at < end {
-            let chunk = usize::try_from(end - at).unwrap_or(ZEROES.len()).min(ZEROES.len());
-            self.file.write_all_at(&ZEROES[..chunk], at)?;
-            at += chunk as u64;
-        }
-        self.zeroed = Some(end);
-        Ok(())
-    }
-}
-
 impl WriteBack {
     /// Counts `bytes` written to `file`, and begins a sync if they are many and none runs. Returns
     /// the error of the last one.
@@ -299,17 +272,22 @@ impl Disk for FileDisk {
         let path = self.directory.join(name);
         let open = || OpenOptions::new().create_new(true).read(true).write(true).open(&path);
         let file = self.with_space(open).map_err(|error| self.error(name, "create", &error))?;
-        let prepared = self
-            .with_space(|| space::reserve(&file, bytes))
-            .and_then(|()| file.sync_all())
-            .and_then(|()| self.sync_directory());
-        if let Err(error) = prepared {
-            // Best effort: the error to report is that of the reservation.
-            let _ = fs::remove_file(&path);
-            return Err(self.error(name, "reserve space", &error));
-        }
-        self.keep(name, file, Some(0));
-        Ok(())
+        self.prepare(name, file, (0, bytes))
+    }
+
+    fn reuse(&mut self, old: &str, name: &str, bytes: u64) -> Result<(), DiskError> {
+        let (from, to) = (self.directory.join(old), self.directory.join(name));
+        // A hard-linked copy of the file must keep its contents.
+        let found = fs::metadata(&from).ok().filter(|of| of.nlink() == 1 && of.len() <= bytes);
+        let Some(found) = found.filter(|_| !to.exists()) else {
+            self.delete(old)?;
+            return self.create(name, bytes);
+        };
+        self.open.remove(old);
+        let open = || OpenOptions::new().read(true).write(true).open(&to);
+        let file = self.with_space(|| fs::rename(&from, &to)).and_then(|()| open());
+        let file = file.map_err(|error| self.error(old, "rename", &error))?;
+        self.prepare(name, file, (found.len(), bytes))
     }
 
     fn write_at(&mut self, name: &str, offset: u64, parts: &[Bytes]) -> Result<(), DiskError> {
@@ -318,7 +296,8 @@ impl Disk for FileDisk {
         result.map_err(|error| self.error(name, "write", &error))?;
         let Some(back) = &mut self.write_back else { return Ok(()) };
         let Some(handle) = self.open.get(name) else { return Ok(()) };
-        let result = back.count(parts.iter().map(|part| part.len() as u64).sum(), &handle.file);
+        let result =
+            back.count(parts.iter().map(|part| part.len() as u64).sum(), &handle.file.file);
         result.map_err(|error| self.error(name, "fdatasync", &error))
     }
 
@@ -370,9 +349,7 @@ impl Disk for FileDisk {
     }
 
     fn truncate(&mut self, name: &str, bytes: u64) -> Result<(), DiskError> {
-        let handle = self.handle(name)?;
-        handle.zeroed = None;
-        let result = handle.file.set_len(bytes).and_then(|()| handle.file.sync_all());
+        let result = self.handle(name)?.truncate(bytes);
         result.map_err(|error| self.error(name, "truncate", &error))
     }
 
@@ -431,6 +408,10 @@ impl Disk for FileDisk {
         let text = fs::read_to_string(MACHINE_BOOT_FILE).ok()?;
         Some(xxhash_rust::xxh3::xxh3_64(text.trim().as_bytes()))
     }
+
+    fn draw_secret(&mut self) -> Option<u64> {
+        entropy().ok()?.first_chunk().copied().map(u64::from_le_bytes)
+    }
 }
 
 /// Replaces a file durably and atomically.
@@ -471,16 +452,11 @@ const LOCK_FILE: &str = "lock";
 const MACHINE_BOOT_FILE: &str = "/proc/sys/kernel/random/boot_id";
 /// Maximum number of open files. Others are opened again when they are used.
 const OPEN_FILES_MAX: usize = 256;
-/// Maximum number of slices that one system call takes.
-const SLICES_MAX: usize = 1024;
 /// Small, because all nodes of a cluster reach the end of their zeroes together, and every client
 /// waits while they write more: 4 MiB take five nodes on one disk 10 to 20 ms.
 const ZERO_AHEAD_BYTES: u64 = 256 << 10;
-/// Larger batches reach the end of the zeroes so often that they gain nothing.
-const SMALL_BATCH_BYTES: u64 = 16 << 10;
 /// So few that the sync at the end of a segment is short, and so many that syncs stay rare.
 const WRITE_BACK_BYTES: u64 = 4 << 20;
-static ZEROES: [u8; 64 << 10] = [0; 64 << 10];
 /// With so much free space, an answer of the system is good enough for [`PLENTY_LASTS`].
 const PLENTY_BYTES: u64 = 16 << 30;
 const PLENTY_LASTS: Duration = Duration::from_millis(100);

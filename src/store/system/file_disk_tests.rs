@@ -216,3 +216,48 @@ fn only_durability_os_writes_back_before_a_sync() {
         assert_eq!(log.disk_mut().write_back.is_some(), expected);
     }
 }
+
+#[test]
+fn a_reused_file_keeps_its_old_bytes_unless_another_name_has_them_too() {
+    for is_linked in [false, true] {
+        let directory = tempfile::tempdir().unwrap();
+        let mut disk = FileDisk::open(directory.path()).unwrap();
+        let filled = |byte: u8, bytes: usize| [Bytes::from(vec![byte; bytes])];
+        disk.create("old", 20_000).unwrap();
+        disk.write_at("old", 0, &filled(1, 20_000)).unwrap();
+        let copy = directory.path().join("copy");
+        if is_linked {
+            std::fs::hard_link(directory.path().join("old"), &copy).unwrap();
+        }
+        disk.reuse("old", "new", 30_000).unwrap();
+        assert!(matches!(disk.read_at("old", 0, 1), Err(DiskError::Missing { .. })));
+        // The zeroes behind the second write must not cover the first.
+        disk.write_at("new", 100, &filled(3, 100)).unwrap();
+        disk.write_at("new", 0, &filled(2, 100)).unwrap();
+        let old = u8::from(!is_linked);
+        let parts = [(2, 100), (3, 100), (0, 3896), (old, 15_904), (0, 10_000)];
+        let expected = parts.map(|(byte, bytes)| vec![byte; bytes]).concat();
+        assert!(disk.read_at("new", 0, 40_000).unwrap() == expected, "{is_linked}");
+        assert!(!is_linked || std::fs::read(copy).unwrap() == [1; 20_000]);
+    }
+}
+
+#[test]
+fn a_log_in_reused_files_has_a_secret_of_its_own_and_opens_again() {
+    let secrets = [(); 2].map(|()| {
+        let directory = tempfile::tempdir().unwrap();
+        let (mut log, _) = open(directory.path()).unwrap();
+        for slot in 1..=100 {
+            log.append(&[accept(slot, 1, &[0], 5000)]).and_then(|()| log.sync()).unwrap();
+            log.drop_slots(Slot(slot - 1), &[Slot(slot - 1)]).unwrap();
+        }
+        assert!(directory.path().join("spare").exists());
+        drop(log);
+        let (mut log, recovered) = open(directory.path()).unwrap();
+        assert!(recovered.faulty.is_empty() && !recovered.unknown_damage);
+        assert_eq!(log.read(Slot(100)).unwrap().unwrap().shards.len(), 1);
+        // Nothing else differs between the two.
+        std::fs::read(directory.path().join("identity")).unwrap()
+    });
+    assert_ne!(secrets[0], secrets[1]);
+}

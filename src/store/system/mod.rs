@@ -7,6 +7,7 @@ mod freeing;
 pub mod keys;
 pub mod names;
 pub mod process;
+mod segment_file;
 pub mod socket;
 mod space;
 mod syncing;

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{self, Read as _, Seek as _};
 use std::path::Path;
 
-/// Reserves `bytes` of the new, empty `file`, which then has this length and reads as zeros.
+/// Reserves `bytes` of a shorter `file`, which then has this length. New bytes read as zeros.
 pub(super) fn reserve(mut file: &File, bytes: u64) -> io::Result<()> {
     match retry_on_intr(|| fallocate(file, FallocateFlags::empty(), 0, bytes)) {
         // Some file systems cannot reserve space, but writing has the same effect.

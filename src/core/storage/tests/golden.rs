@@ -5,7 +5,7 @@ use super::super::{Disk as _, Log, LogOptions, Recovered, SimDisk};
 use super::damage::FIRST;
 use crate::types::{Bytes, NodeId, Slot};
 
-fn released() -> SimDisk {
+pub(super) fn released() -> SimDisk {
     let mut disk = SimDisk::new();
     let files: [(&str, &[u8]); 2] = [
         ("identity", include_bytes!("../../../../tests/golden/log-3/identity")),
@@ -17,7 +17,7 @@ fn released() -> SimDisk {
     disk
 }
 
-fn open(disk: &SimDisk) -> (Log<SimDisk>, Recovered) {
+pub(super) fn open(disk: &SimDisk) -> (Log<SimDisk>, Recovered) {
     let (cluster, node) = (862_813_086, NodeId(0));
     let options = LogOptions { cluster, node, segment_bytes: 64 << 10, ..LogOptions::default() };
     Log::open(disk.clone(), options, 1).unwrap()

@@ -5,6 +5,7 @@ mod damage;
 mod doubts;
 mod golden;
 mod reclaim;
+mod reuse;
 mod values;
 
 use super::{Log, LogOptions, Recovered, SimDisk};

@@ -187,7 +187,8 @@ fn overwriting_the_same_keys_takes_bounded_space() {
     assert!(most < bound, "{most} bytes at most, bound {bound}");
     assert!(20_000 * 1000 > 10 * bound, "the test writes far more than the bound");
     let (files, allocated) = (user.disk.list().unwrap(), user.log.usage().allocated_bytes);
-    let on_disk: u64 = files.iter().filter(|f| f.name.ends_with(".seg")).map(|f| f.bytes).sum();
+    let on_disk: u64 =
+        files.iter().filter(|f| !f.name.starts_with("identity")).map(|f| f.bytes).sum();
     assert_eq!(on_disk, allocated, "what is counted is what is there");
 }
 

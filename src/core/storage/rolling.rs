@@ -1,0 +1,126 @@
+//! Ending a segment and starting the next, in the file of a dead one if possible.
+//!
+//! A sync of bytes that a file has never held also writes the file's metadata, and their pages must
+//! be allocated first. So the file of one dead segment is kept as a spare for the next start.
+//!
+//! Invariants: a file becomes the spare only when the durable start of a segment no longer lists
+//! it, because a crash may leave the next segment without a start. Recovery searches what is left of
+//! the old values for records, so only a log with a secret has a spare. A spare does not outlast
+//! the process, or a shortage of space.
+
+use super::disk::{Disk, DiskError};
+use super::error::LogError;
+use super::options::SEGMENT_BYTES_MIN;
+use super::record::EncodedRecord;
+use super::segments::{Segment, SegmentLog, file_name};
+use crate::types::Slot;
+
+/// The file of a dead segment. It has no segment's name, so that no recovery takes it for the log.
+pub(super) const SPARE: &str = "spare";
+
+impl<D: Disk> SegmentLog<D> {
+    /// Starts the next segment, with room for a record of `record_bytes`, and deletes dead
+    /// segments. The records of the last segment must be durable.
+    pub(super) fn open_segment(&mut self, record_bytes: u64) -> Result<(), LogError> {
+        let dead = self.segments.iter().filter(|(_, segment)| segment.is_dead());
+        let mut dead: Vec<(u32, u64)> = dead.map(|(n, of)| (*n, of.allocated_bytes)).collect();
+        self.segments.retain(|_, segment| !segment.is_dead());
+        self.state.segments = self.segments.iter().map(|(n, s)| (*n, s.end)).collect();
+        let opening = EncodedRecord::state(&self.state, true);
+        let copies = [opening.clone(), EncodedRecord::filler(self.known_reach()), opening];
+        self.state.segments.clear();
+        let doubt = self.doubt.map(EncodedRecord::doubt);
+        let head_bytes: u64 = copies.iter().chain(&doubt).map(EncodedRecord::record_bytes).sum();
+        let least = u64::from(SEGMENT_BYTES_MIN).max(head_bytes + record_bytes);
+        let usual = u64::from(self.options.segment_bytes).max(least);
+        // Dead segments are deleted after this one is created, so it is as short as possible if
+        // space is short.
+        let is_short = self.disk.free_bytes()?.is_some_and(|free| free < 2 * usual);
+        let mut bytes = if is_short { least } else { usual };
+        self.current += 1;
+        self.name = file_name(self.current);
+        (self.cursor, self.written, self.synced) = (0, 0, 0);
+        let created = match self.spare_bytes.take() {
+            Some(_) => self.disk.reuse(SPARE, &self.name, bytes),
+            None => self.disk.create(&self.name, bytes),
+        };
+        match created {
+            // Other programs may have used the space since it was checked.
+            Err(DiskError::NoSpace { .. }) if bytes > least => {
+                bytes = least;
+                self.disk.create(&self.name, bytes)?;
+            }
+            created => created?,
+        }
+        self.capacity = u32::try_from(bytes).map_err(|_| LogError::RecordTooLong {
+            slot: Slot::ZERO,
+            bytes,
+            max: self.options.record_bytes_max,
+        })?;
+        let segment = Segment { allocated_bytes: bytes, ..Segment::default() };
+        self.segments.insert(self.current, segment);
+        for encoded in copies.iter().chain(&doubt) {
+            self.put(encoded);
+        }
+        self.flush()?;
+        self.sync_file()?;
+        self.synced = self.cursor;
+        self.keep_spare(&mut dead)?;
+        let dead: Vec<String> = dead.into_iter().map(|(number, _)| file_name(number)).collect();
+        Ok(self.disk.delete_all(&dead)?)
+    }
+
+    /// Ends the current segment: makes all of it durable and frees its unused space.
+    pub(super) fn seal(&mut self) -> Result<(), LogError> {
+        self.flush()?;
+        self.sync_file()?;
+        let (current, end) = (self.current, self.cursor);
+        let Some(segment) = self.segments.get_mut(&current) else { return Ok(()) };
+        segment.end = end;
+        if segment.allocated_bytes > u64::from(end) + GIVEN_BACK_BYTES_MIN {
+            segment.allocated_bytes = u64::from(end);
+            self.disk.truncate(&file_name(current), end.into())?;
+        }
+        Ok(())
+    }
+
+    /// Takes the longest of the `dead` segments that has at most the usual length, and at least
+    /// half of it.
+    fn keep_spare(&mut self, dead: &mut Vec<(u32, u64)>) -> Result<(), LogError> {
+        let usual = u64::from(self.options.segment_bytes);
+        let fitting = dead.iter().filter(|(_, bytes)| (usual / 2..=usual).contains(bytes));
+        let Some(&(number, bytes)) = fitting.max_by_key(|(_, bytes)| *bytes) else { return Ok(()) };
+        if !self.binding.is_secret || self.room()?.is_short {
+            return Ok(());
+        }
+        match self.disk.reuse(&file_name(number), SPARE, bytes) {
+            // The log does without a spare.
+            Err(DiskError::NoSpace { .. }) => return Ok(()),
+            kept => kept?,
+        }
+        self.spare_bytes = Some(bytes);
+        dead.retain(|(other, _)| *other != number);
+        Ok(())
+    }
+
+    pub(super) fn delete_spare(&mut self) -> Result<(), DiskError> {
+        if self.spare_bytes.is_some() {
+            self.disk.delete(SPARE)?;
+            self.spare_bytes = None;
+        }
+        Ok(())
+    }
+
+    /// True if less than `least` bytes are free, even without the spare; `None` if unknown.
+    pub(super) fn is_below(&mut self, least: u64) -> Result<Option<bool>, DiskError> {
+        let is_below = self.disk.free_bytes()?.map(|free| free < least);
+        if is_below == Some(true) && self.spare_bytes.is_some() {
+            self.delete_spare()?;
+            return self.is_below(least);
+        }
+        Ok(is_below)
+    }
+}
+
+/// Freeing less than this is not worth a system call.
+const GIVEN_BACK_BYTES_MIN: u64 = 64 << 10;

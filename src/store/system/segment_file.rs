@@ -1,0 +1,95 @@
+//! Writing to one file of the log so that its syncs are short.
+//!
+//! A sync of bytes that the file has never held costs a write of metadata, and a sync of overwritten
+//! bytes does not. A reused file has old bytes to overwrite. In a new one, zeroes are written ahead
+//! of small batches; large batches gain nothing from that.
+
+use distkv_core::types::Bytes;
+use rustix::io::{pwritev, retry_on_intr};
+use std::fs::File;
+use std::io::{self, IoSlice};
+use std::ops::Range;
+use std::os::unix::fs::FileExt as _;
+use std::sync::Arc;
+
+#[derive(Debug)]
+pub(super) struct SegmentFile {
+    pub(super) file: Arc<File>,
+    /// The zeroes or old bytes behind all writes. Known only for files that this process created:
+    /// in other files, zeroes could overwrite records.
+    ahead: Option<Range<u64>>,
+}
+
+impl SegmentFile {
+    pub(super) fn new(file: File, ahead: Option<Range<u64>>) -> Self {
+        Self { file: Arc::new(file), ahead }
+    }
+
+    /// Writes `parts` from `offset` on, and `zero_ahead` zeroes behind them if that is worthwhile.
+    pub(super) fn write(
+        &mut self,
+        offset: u64,
+        parts: &[Bytes],
+        zero_ahead: u64,
+    ) -> io::Result<()> {
+        let total: u64 = parts.iter().map(|part| part.len() as u64).sum();
+        let end = offset + total;
+        let mut slices: Vec<IoSlice<'_>> = parts.iter().map(|part| IoSlice::new(part)).collect();
+        if let Some(ahead) = self.ahead.as_mut().filter(|ahead| ahead.start <= end) {
+            ahead.start = end;
+            if ahead.end >= end {
+                // If a write ends within a page that is not cached, the system reads it first.
+                let padding = end.next_multiple_of(PAGE_BYTES).min(ahead.end) - end;
+                slices.push(IoSlice::new(zeroes(padding)));
+            } else if zero_ahead > 0 && total <= SMALL_BATCH_BYTES {
+                ahead.end = write_zeroes(&self.file, end, zero_ahead)?;
+            }
+        }
+        let (mut left, mut at) = (slices.as_mut_slice(), offset);
+        // Empty slices at the front would look like a write that makes no progress.
+        IoSlice::advance_slices(&mut left, 0);
+        while !left.is_empty() {
+            let some = &left[..left.len().min(SLICES_MAX)];
+            let written = retry_on_intr(|| pwritev(&self.file, some, at))?;
+            if written == 0 {
+                return Err(io::ErrorKind::WriteZero.into());
+            }
+            IoSlice::advance_slices(&mut left, written);
+            at += written as u64;
+        }
+        Ok(())
+    }
+
+    /// Cuts the file durably.
+    pub(super) fn truncate(&mut self, bytes: u64) -> io::Result<()> {
+        self.ahead = None;
+        self.file.set_len(bytes)?;
+        self.file.sync_all()
+    }
+}
+
+/// Writes zeroes, but never beyond the reserved length, which a write must not change. Returns
+/// their end.
+fn write_zeroes(file: &File, from: u64, bytes: u64) -> io::Result<u64> {
+    let end = (from + bytes).min(file.metadata()?.len()).max(from);
+    let mut at = from;
+    while at < end {
+        let chunk = zeroes(end - at);
+        file.write_all_at(chunk, at)?;
+        at += chunk.len() as u64;
+    }
+    Ok(end)
+}
+
+/// At most `bytes` zeroes.
+fn zeroes(bytes: u64) -> &'static [u8] {
+    static ZEROES: [u8; 64 << 10] = [0; 64 << 10];
+    &ZEROES[..usize::try_from(bytes).unwrap_or(usize::MAX).min(ZEROES.len())]
+}
+
+/// Maximum number of slices that one system call takes.
+const SLICES_MAX: usize = 1024;
+/// Larger batches reach the end of the zeroes so often that they gain nothing.
+const SMALL_BATCH_BYTES: u64 = 16 << 10;
+/// The block size of usual file systems.
+const PAGE_BYTES: u64 = 4096;
