@@ -422,7 +422,11 @@ impl Swarm {
                 Fault::CrashPoint { node, after, is_at_start, is_power_cut, down: span / 2 }
             }
             FaultKind::DiskError => Fault::DiskError { node, after: rng.below(60), down: span / 2 },
-            FaultKind::DiskFull => Fault::DiskFull { node, free_bytes: rng.below(300 << 10), span },
+            FaultKind::DiskFull => {
+                // A third of the disks have nothing free: with a little, most logs get by.
+                let free_bytes = rng.below(300 << 10).saturating_sub(100 << 10);
+                Fault::DiskFull { node, free_bytes, span }
+            }
             FaultKind::DiskLow => Fault::DiskLow { node, span },
             FaultKind::SlowDisk => {
                 Fault::SlowDisk { node, extra: Duration::from_millis(rng.range(5, 400)), span }
