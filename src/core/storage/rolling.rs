@@ -48,6 +48,7 @@ impl<D: Disk> SegmentLog<D> {
             // Other programs may have used the space since it was checked.
             Err(DiskError::NoSpace { .. }) if bytes > least => {
                 bytes = least;
+                self.disk.delete(SPARE)?;
                 self.disk.create(&self.name, bytes)?;
             }
             created => created?,
