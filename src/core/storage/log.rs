@@ -274,7 +274,7 @@ impl<D: Disk> Log<D> {
 
     /// True if there is too little space to accept new values. A disk must have `reserve_bytes`
     /// free, and room for another index snapshot beside the present one. `None` if the free space
-    /// is unknown.
+    /// is unknown. If space is short, the spare file is deleted first.
     ///
     /// # Errors
     /// [`DiskError`] when the free space cannot be read.
