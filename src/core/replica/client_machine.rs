@@ -37,10 +37,12 @@ use crate::transport::seal::SealConfig;
 use crate::transport::{PeerStats, TransportStats};
 use crate::transport::{Transmit, Transport, TransportConfig, TransportEvent};
 use crate::types::{Bytes, NodeId, ReadMode, Slot};
+use hashlink::LinkedHashMap;
 use health::NodeHealth;
 use operation::{OperationState, PendingOperation};
+use rustc_hash::FxBuildHasher;
 use session::ClientSession;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use thiserror::Error;
@@ -123,10 +125,11 @@ pub struct ClientMachine {
     /// Draws the first sequence of each session.
     beginnings: Rng,
     sessions: Vec<ClientSession>,
-    operations: BTreeMap<Token, PendingOperation>,
+    /// In the order of their tokens.
+    operations: LinkedHashMap<Token, PendingOperation, FxBuildHasher>,
     /// Operations by the (session, sequence) that a reply names. Holds everything sent at least
     /// once.
-    by_request: BTreeMap<(u64, u64), Token>,
+    by_request: LinkedHashMap<(u64, u64), Token, FxBuildHasher>,
     timers: BTreeSet<(Instant, Token)>,
     completions: VecDeque<Completion>,
     next_token: u64,
@@ -168,8 +171,8 @@ impl ClientMachine {
             rng,
             beginnings: Rng::new(!seed ^ local_epoch.rotate_left(32)),
             sessions: (0..config.sessions).map(|_| ClientSession::default()).collect(),
-            operations: BTreeMap::new(),
-            by_request: BTreeMap::new(),
+            operations: LinkedHashMap::default(),
+            by_request: LinkedHashMap::default(),
             timers: BTreeSet::new(),
             completions: VecDeque::new(),
             next_token: 1,

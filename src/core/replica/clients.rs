@@ -44,6 +44,8 @@ pub(super) struct Writes {
     /// Accepted writes that are not yet proposed, because the window is full.
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
+    /// Writes answered since the driver last took an output.
+    pub(super) answered_count: usize,
 }
 
 #[derive(Debug)]
@@ -313,6 +315,7 @@ impl Replica {
     fn answer_write(&mut self, now: Instant, meta: &ValueMeta, execution: Option<Execution>) {
         let Some(proposed) = self.writes.proposed.remove(meta.slot()) else { return };
         self.stages.answered(now, meta.slot());
+        self.writes.answered_count += 1;
         self.writes.known.remove(&proposed.caller.name());
         // Another leader has used the slot for another value: the client will ask again.
         if proposed.id != meta.id {
@@ -409,6 +412,7 @@ mod tests {
     use super::*;
     use crate::kv::Read;
     use crate::replica::testing::{address, key_of, leader_alone, put_values, set_limits};
+    use crate::replica::{BATCH_ANSWERS, Output};
 
     impl Writes {
         /// Breaks an invariant, to test that it is checked.
@@ -443,6 +447,28 @@ mod tests {
         set_limits(&mut replica, |limits| limits.waiting_requests = 100);
         let waiting: Vec<usize> = [3000, 3000, 1500].map(|bytes| put(&mut replica, bytes)).into();
         assert_eq!(waiting, [11, 11, 12], "the second is over the bytes");
+    }
+
+    #[test]
+    fn a_batch_is_full_after_many_answers_until_the_driver_has_taken_them() {
+        let (now, mut replica) = leader_alone();
+        let mut answer = |count: usize| {
+            for sequence in 1..=count as u64 {
+                let (read, op) = (Read::default(), Op::Delete { key: key_of(1) });
+                let request = Request { session: 99, sequence, answered_below: 0, read, op };
+                replica.handle_request(now, address(9), request);
+            }
+            let mut is_full = false;
+            while let Some(output) = replica.poll_output(now) {
+                if let Output::Persist { ticket, .. } = output {
+                    replica.handle_persisted(now, ticket);
+                    is_full |= replica.is_batch_full();
+                }
+            }
+            assert!(!replica.is_batch_full());
+            is_full
+        };
+        assert_eq!([answer(BATCH_ANSWERS - 1), answer(BATCH_ANSWERS)], [false, true]);
     }
 
     #[test]

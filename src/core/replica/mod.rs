@@ -322,11 +322,12 @@ impl Replica {
         self.advance(now);
     }
 
-    /// True if a leader has proposed so many values that its driver should drain the outputs
-    /// before it passes in more. The other nodes then work on these values meanwhile.
+    /// True if a leader has proposed or answered so many values that its driver should drain the
+    /// outputs before it passes in more. Followers and clients then work on these meanwhile.
     #[must_use]
     pub fn is_batch_full(&self) -> bool {
         self.is_leader() && self.paxos.unwritten_count() >= BATCH_RECORDS
+            || self.writes.answered_count >= BATCH_ANSWERS
     }
 
     /// Handles that everything up to `ticket` is durable.
@@ -392,6 +393,7 @@ impl Replica {
     /// The next output, or `None`. Datagrams come before records, so that the other nodes work
     /// while this one syncs. The scrub's reads come last.
     pub fn poll_output(&mut self, now: Instant) -> Option<Output> {
+        self.writes.answered_count = 0;
         if let Some(line) = self.traces.pop_front() {
             return Some(Output::Trace(line));
         }
@@ -531,3 +533,5 @@ impl Replica {
 
 /// So many values share a sync at little cost each, and take the leader about two milliseconds.
 const BATCH_RECORDS: usize = 256;
+/// So many answers take a client about a millisecond.
+const BATCH_ANSWERS: usize = 128;

@@ -10,6 +10,7 @@ use crate::config::{Member, Policy};
 use crate::kv::{MemberStatus, Outcome, Refusal, Request, Row};
 use crate::netem::{LinkConfig, Netem, NetemConfig};
 use crate::types::{Bytes, Code};
+use std::collections::BTreeMap;
 
 /// How the leader of the scripted cluster handles a request.
 #[derive(Clone, Copy, PartialEq)]
