@@ -5,6 +5,7 @@
 //! unsynced state stay inside the replica until the sync has ended (rule 9). After a failed write or
 //! sync the driver must be dropped.
 
+use crate::config::SyncThread;
 use crate::netem::CardRoom;
 use crate::replica::{Output, Replica, Ticket};
 use crate::resources::{NODE, NodeResources};
@@ -48,6 +49,7 @@ pub struct NodeDriver<D> {
     /// Where the machine's records are kept.
     pub log: Log<D>,
     config: NodeDriverConfig,
+    sync_thread: SyncThread,
     /// The last batch that was appended since the last sync began, and the size of these batches.
     appended: Option<Ticket>,
     appended_size: SyncSize,
@@ -81,6 +83,7 @@ impl<D: Disk> NodeDriver<D> {
             replica,
             log,
             config,
+            sync_thread: SyncThread::Auto,
             appended: None,
             appended_size: SyncSize { values: 0, bytes: 0 },
             syncing: None,
@@ -93,6 +96,13 @@ impl<D: Disk> NodeDriver<D> {
             is_told_low: false,
             is_compaction_due: false,
         }
+    }
+
+    /// Sets the syncs that [`Self::is_sync_small`] leaves to another thread.
+    #[must_use]
+    pub const fn with_sync_thread(mut self, sync_thread: SyncThread) -> Self {
+        self.sync_thread = sync_thread;
+        self
     }
 
     /// Does everything that the replica asks, and begins a sync if there is something to sync and none
@@ -131,13 +141,19 @@ impl<D: Disk> NodeDriver<D> {
     }
 
     /// True if waiting for the sync that runs costs less than the work that could be done meanwhile
-    /// is worth. A follower has little to do until its leader hears of the sync, but on a slow disk
-    /// it must answer heartbeats meanwhile.
+    /// is worth. A follower has little to do until its leader hears of the sync, and on shared cores
+    /// a leader's work would only delay the followers. On a slow disk both must keep up heartbeats.
     #[must_use]
     pub fn is_sync_small(&self) -> bool {
+        let may_wait = match self.sync_thread {
+            SyncThread::Always => return false,
+            SyncThread::Never => return true,
+            SyncThread::Auto | SyncThread::OwnCores => !self.replica.is_leader(),
+            SyncThread::SharedCores => true,
+        };
         let SyncSize { values, bytes } = self.syncing_size;
-        let is_follower = !self.replica.is_leader() && self.sync_took < QUICK_SYNC;
-        bytes < BYTES_MIN && (values < VALUES_MIN || is_follower && bytes < FOLLOWER_BYTES_MIN)
+        let is_quick = self.sync_took < QUICK_SYNC && bytes < QUICK_BYTES_MIN;
+        bytes < BYTES_MIN && (values < VALUES_MIN || may_wait && is_quick)
     }
 
     /// Waits for the sync that runs, and tells the replica; another turn sends what it held back.
@@ -285,8 +301,8 @@ struct SyncSize {
 /// Below so many values a sync is small, unless it has so many bytes.
 const VALUES_MIN: usize = 4;
 const BYTES_MIN: usize = 1 << 20;
-/// Below so many bytes, a follower's sync is small.
-const FOLLOWER_BYTES_MIN: usize = 256 << 10;
+/// Below so many bytes, a sync on a quick disk is small for a node that may wait.
+const QUICK_BYTES_MIN: usize = 256 << 10;
 /// A disk is slow if its last sync took so long.
 const QUICK_SYNC: Duration = Duration::from_millis(2);
 /// The free space is checked after so many shard bytes, too.
@@ -348,10 +364,10 @@ mod tests {
             driver.appended = Some(Ticket(0));
             driver.appended_size = SyncSize { values, bytes };
         };
-        append(&mut driver, 1, 1, FOLLOWER_BYTES_MIN);
+        append(&mut driver, 1, 1, QUICK_BYTES_MIN);
         driver.turn(&mut Nowhere).unwrap();
         assert!(driver.syncing().is_some() && driver.is_sync_small());
-        append(&mut driver, 2, VALUES_MIN, FOLLOWER_BYTES_MIN);
+        append(&mut driver, 2, VALUES_MIN, QUICK_BYTES_MIN);
         driver.turn(&mut Nowhere).unwrap();
         assert!(driver.is_sync_small(), "the first sync runs still");
         driver.end_sync(|| Instant::ZERO).unwrap();

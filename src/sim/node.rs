@@ -8,7 +8,7 @@ use super::Plant;
 use super::clock::{Clock, ClockSetting};
 use super::outsider::seal_config;
 use super::world::NEVER;
-use distkv_core::config::ClusterConfig;
+use distkv_core::config::{ClusterConfig, SyncThread};
 use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
 use distkv_core::mutant;
 use distkv_core::netem::CardRoom;
@@ -45,8 +45,8 @@ pub(super) enum Pace {
     /// observed.
     Drawn(Duration),
     /// The caller decides when a sync has ended ([`SimNode::end_sync_at`]), by the work of the
-    /// step.
-    ByCaller,
+    /// step. The node waits for the syncs that this setting does not give to the disk's thread.
+    ByCaller(SyncThread),
 }
 
 pub(super) struct SimNode {
@@ -108,6 +108,8 @@ pub(super) struct StepOutput {
     pub(super) received: (u64, u64),
     pub(super) appended_bytes: u64,
     pub(super) has_sync: bool,
+    /// True if that sync is one for the disk's thread.
+    pub(super) is_sync_elsewhere: bool,
     pub(super) transmits: Vec<Transmit>,
     pub(super) traces: Vec<String>,
     /// Set if its disk has failed: the node must be stopped.
@@ -212,6 +214,9 @@ impl SimNode {
         let replica = Replica::new(config, recovered, now, self.rng.next_u64())
             .map_err(|error| format!("{} cannot start: {error}", self.id))?;
         let mut driver = NodeDriver::new(replica, log, DRIVER, now);
+        if let Pace::ByCaller(sync_thread) = self.config.pace {
+            driver = driver.with_sync_thread(sync_thread);
+        }
         driver.tell_low(now, self.is_low);
         self.boots += 1;
         self.running = Some(Running { driver, inbox: VecDeque::new(), syncing: None });
@@ -395,7 +400,7 @@ impl SimNode {
         if running.driver.replica.poll_timeout().is_some_and(|at| at <= now) {
             running.driver.replica.handle_timeout(now);
         }
-        let is_by_caller = matches!(self.config.pace, Pace::ByCaller);
+        let is_by_caller = matches!(self.config.pace, Pace::ByCaller(_));
         let written = if is_by_caller { running.driver.log.usage().bytes_written } else { 0 };
         let mut wire = Wire { now, room, output };
         running.driver.turn(&mut wire)?;
@@ -403,7 +408,7 @@ impl SimNode {
             output.appended_bytes = running.driver.log.usage().bytes_written - written;
         }
         if let Some(ticket) = running.driver.syncing().filter(|_| running.syncing.is_none()) {
-            output.has_sync = true;
+            (output.has_sync, output.is_sync_elsewhere) = (true, !running.driver.is_sync_small());
             self.slowed_count += u64::from(self.extra_sync > Duration::ZERO);
             running.syncing = Some(match self.config.pace {
                 // A power cut before the end may keep, lose or tear the writes.
@@ -411,7 +416,7 @@ impl SimNode {
                     let done_at = world + drawn(&mut self.rng, longest) + self.extra_sync;
                     (done_at, self.rng.chance(0.5))
                 }
-                Pace::ByCaller => (NEVER, running.driver.is_sync_small()),
+                Pace::ByCaller(_) => (NEVER, !output.is_sync_elsewhere),
             });
             if self.config.plant == Plant::AckBeforeSync {
                 running.driver.replica.handle_persisted(now, ticket);

@@ -14,6 +14,7 @@ mod keys;
 mod limits;
 mod membership;
 mod policy;
+mod sync_thread;
 
 pub use agreed::{Agreed, Difference};
 pub use cluster::{ClusterConfig, Member};
@@ -24,3 +25,4 @@ pub use keys::{Key, KeyError, Keys};
 pub use limits::{Limits, Timing};
 pub use membership::{Change, ChangeError, Configuration, Seat};
 pub use policy::{Policy, Quorums, default_code};
+pub use sync_thread::SyncThread;

@@ -3,7 +3,7 @@
 //!
 //! It measures speed; it injects no faults and checks no history, which is the work of the seeds. A
 //! node handles everything that has arrived when its thread gets a core, as a real one does, so
-//! that batches form by themselves. It is busy while it computes and while it syncs. Caches,
+//! that batches form by themselves. It is busy while it computes and during small syncs. Caches,
 //! interrupts, other processes and the noise of a real disk are not modelled. Equal configurations
 //! and seeds give equal results.
 
@@ -20,7 +20,7 @@ use super::clock::ClockSetting;
 use super::node::{NodeConfig, Pace, SimNode, StepOutput};
 use super::world::NEVER;
 use costs::{Work, micros_of};
-use distkv_core::config::ClusterConfig;
+use distkv_core::config::{ClusterConfig, SyncThread};
 use distkv_core::kv::{NodeStatus, Op};
 use distkv_core::netem::{LinkConfig, Netem};
 use distkv_core::replica::client_machine::{ClientConfig, ClientMachine, Completion, SubmitError};
@@ -101,6 +101,8 @@ struct TimedNode {
     /// True if its process is paused, so that datagrams wait.
     is_paused: bool,
     busy_until: Instant,
+    /// Bytes written since the last sync began.
+    unsynced_bytes: u64,
     cpu: Duration,
     turns: u64,
 }
@@ -131,6 +133,8 @@ impl TimedCluster {
             Placement::Shared { cores } => usize::try_from(cores).unwrap_or(1),
             Placement::Apart => 2,
         };
+        let together = members.len() / machine_count;
+        let sync_thread = SyncThread::of(&config.cluster)?.fitted(&config.cluster, together, cores);
         let address = SocketAddr::from(([10, 255, 0, 1], 9000));
         let mut by_address = BTreeMap::new();
         let mut nodes = Vec::new();
@@ -139,7 +143,7 @@ impl TimedCluster {
             let node = NodeConfig {
                 cluster: Arc::clone(&config.cluster),
                 transport: config.transport.clone(),
-                pace: Pace::ByCaller,
+                pace: Pace::ByCaller(sync_thread),
                 segment_bytes: config.segment_bytes,
                 plant: Plant::None,
                 is_traced: false,
@@ -158,6 +162,7 @@ impl TimedCluster {
                 due: Instant::ZERO,
                 is_paused: false,
                 busy_until: Instant::ZERO,
+                unsynced_bytes: 0,
                 cpu: Duration::ZERO,
                 turns: 0,
             });
@@ -432,9 +437,13 @@ impl TimedCluster {
         timed.busy_until = end;
         timed.cpu += span;
         timed.turns += 1;
+        timed.unsynced_bytes += output.appended_bytes;
         if output.has_sync {
+            let bytes = std::mem::take(&mut timed.unsynced_bytes);
+            // The disk's thread must wake up for the sync, and the node's after it.
+            let wake = micros_of(if output.is_sync_elsewhere { costs.wake_us } else { 0.0 });
             let done = if is_durable {
-                machine.sync(end, output.appended_bytes, &costs) + timed.delays.draw()
+                machine.sync(end + wake, bytes, &costs) + timed.delays.draw() + wake
             } else {
                 end
             };

@@ -87,6 +87,34 @@ fn a_put_takes_its_round_trips_and_syncs() {
 }
 
 #[test]
+fn the_disks_thread_costs_a_lone_put_its_wake_ups_and_lets_large_batches_overlap() {
+    let measure = |setting: &str, sessions, value_bytes| {
+        let mut config = TimedConfig { sessions, ..config(Policy::Replicate, 1, 3) };
+        let mut file = config.cluster.to_toml();
+        file.push_str(&format!("[storage]\nsync_thread = '{setting}'\n"));
+        config.cluster = Arc::new(ClusterConfig::from_toml(&file).unwrap());
+        (config.costs.network_byte_ns, config.costs.sync_byte_ns) = (10.0, 20.0);
+        puts(config, value_bytes)
+    };
+    let [never, auto, always] = ["never", "auto", "always"].map(|name| measure(name, 1, 1000).1);
+    assert!(auto == never && always > never, "{never:?} {auto:?} {always:?}");
+    let [never, auto] = ["never", "auto"].map(|name| measure(name, 128, 64 << 10).0);
+    assert!(auto > never, "{auto} puts against {never}");
+}
+
+#[test]
+fn a_leader_waits_for_syncs_of_several_values_only_on_shared_cores() {
+    let latency = |cores| {
+        let placement = Placement::Shared { cores };
+        let config = TimedConfig { placement, sessions: 8, ..config(Policy::Replicate, 1, 1) };
+        puts(config, 1000).1
+    };
+    // With a second core the disk's thread syncs, and both threads must wake up.
+    let (one, two) = (latency(1), latency(2));
+    assert!(two > one, "{one:?} with one core, {two:?} with two");
+}
+
+#[test]
 fn one_slow_disk_holds_up_a_code_that_waits_for_all_and_no_copies() {
     let mean = |policy, k, slow_node: usize| {
         let mut config = config(policy, k, 5);

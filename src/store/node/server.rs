@@ -189,6 +189,7 @@ impl Server {
         let transport = tables::transport_config(cluster)?;
         let reserve_bytes = tables::reserve_bytes(cluster)?;
         let driver = NodeDriverConfig { reserve_bytes, space_interval: SPACE_CHECK_INTERVAL };
+        let sync_thread = tables::sync_thread(cluster, address)?;
         let netem = tables::netem_config(cluster)?
             .map(|(config, seed)| Netem::new(config, seed ^ (u64::from(node.0) << 32)));
         let is_allowed = tables::is_netem_control_allowed(cluster)?;
@@ -231,7 +232,7 @@ impl Server {
         Ok(Self {
             timer: Timer::new().map_err(system)?,
             lookups: Lookups::start(&options.cluster).map_err(system)?,
-            driver: NodeDriver::new(replica, log, driver, now),
+            driver: NodeDriver::new(replica, log, driver, now).with_sync_thread(sync_thread),
             synced: Arc::default(),
             options,
             clock,

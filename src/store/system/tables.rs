@@ -2,18 +2,20 @@
 //!
 //! `[transport]` is a [`TransportConfig`], whose `cluster_id` is the cluster's. `[netem]` is a
 //! [`NetemConfig`] with the additional keys `seed` and `allow_control`. `[storage]` has
-//! [`LogOptions`], the node's `reserve_bytes`, and `slow_syncs` for emulated slow disks.
+//! [`LogOptions`], the node's `reserve_bytes` and `sync_thread`, and `slow_syncs` for emulated slow
+//! disks.
 
 use super::keys::{KeyFileError, key_path, read_key_file};
 use super::names::look_up_member;
 use super::text;
 use distkv_core::coding::Backend;
-use distkv_core::config::{ClusterConfig, Member};
+use distkv_core::config::{ClusterConfig, Member, SyncThread};
 use distkv_core::netem::{CardConfig, LinkConfig, LinkOverride, NetemConfig};
 use distkv_core::storage::{Durability, LogOptions, SlowSyncs};
 use distkv_core::transport::TransportConfig;
 use distkv_core::types::NodeId;
 use serde::de::DeserializeOwned;
+use std::net::SocketAddr;
 use std::path::Path;
 use thiserror::Error;
 
@@ -85,6 +87,7 @@ pub fn check(cluster: &ClusterConfig) -> Result<(), TableError> {
     reserve_bytes(cluster)?;
     log_options(cluster, cluster.members[0].id)?;
     slow_syncs(cluster)?;
+    sync_thread(cluster, cluster.members[0].address)?;
     if let Err(error) = cluster.backend.parse::<Backend>() {
         return Err(TableError { table: "cluster", problem: format!("backend: {error}") });
     }
@@ -96,7 +99,8 @@ pub fn check(cluster: &ClusterConfig) -> Result<(), TableError> {
 /// # Errors
 /// [`TableError`] for an unknown key, an impossible size or an unknown durability.
 pub(crate) fn log_options(cluster: &ClusterConfig, node: NodeId) -> Result<LogOptions, TableError> {
-    let mut options: LogOptions = parse(cluster, "storage", &["reserve_bytes", SLOW_SYNCS])?;
+    let others = ["reserve_bytes", SLOW_SYNCS, SyncThread::KEY];
+    let mut options: LogOptions = parse(cluster, "storage", &others)?;
     options.cluster = cluster.cluster;
     options.node = node;
     options.durability = cluster
@@ -118,6 +122,20 @@ pub(crate) fn log_options(cluster: &ClusterConfig, node: NodeId) -> Result<LogOp
         Some(problem) => Err(TableError { table: "storage", problem }),
         None => Ok(options),
     }
+}
+
+/// The syncs that the node at `address` on this machine hands to its disk's thread.
+pub(crate) fn sync_thread(
+    cluster: &ClusterConfig,
+    address: SocketAddr,
+) -> Result<SyncThread, TableError> {
+    let setting =
+        SyncThread::of(cluster).map_err(|problem| TableError { table: "storage", problem })?;
+    let is_here = |other: &SocketAddr| other.ip() == address.ip() || other.ip().is_loopback();
+    let others = cluster.members.iter().map(|member| member.address);
+    let others = others.filter(|other| *other != address && is_here(other)).count();
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    Ok(setting.fitted(cluster, others + 1, cores))
 }
 
 /// The emulated slow disks of a cluster; without delays if its file has no `slow_syncs`.
