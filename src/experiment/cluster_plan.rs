@@ -9,7 +9,7 @@ use super::outcome::TrialError;
 use super::trial::{TrialConfig, TrialKind};
 use super::unequal;
 use distkv_bench::{Arrivals, Properties, Workload, built_in_workload};
-use distkv_core::config::{ClusterConfig, Member};
+use distkv_core::config::{ClusterConfig, Member, SyncThread};
 use distkv_core::types::NodeId;
 use distkv_store::system::tables::{self, EmulatedNetwork};
 use distkv_store::system::{keys, process};
@@ -95,6 +95,10 @@ pub(super) fn cluster_config(
         let slow = toml::Value::try_from(trial.slow_syncs()).map_err(failed)?;
         storage.insert(tables::SLOW_SYNCS.to_owned(), slow);
     }
+    if trial.sync_thread != SyncThread::Auto {
+        let setting = toml::Value::try_from(trial.sync_thread).map_err(failed)?;
+        storage.insert(SyncThread::KEY.to_owned(), setting);
+    }
     config.tables.insert("storage".to_owned(), toml::Value::Table(storage));
     tables::check(&config).map_err(failed)?;
     Ok(config)
@@ -161,7 +165,7 @@ mod tests {
     fn every_trial_of_every_experiment_makes_a_cluster_and_a_workload() {
         for experiment in crate::Experiment::built_in().unwrap() {
             for trial in experiment.trials(1).unwrap() {
-                let is_ours = trial.config.external_store().is_none();
+                let is_ours = trial.config.measures_distkv();
                 if matches!(trial.config.kind, TrialKind::Cluster | TrialKind::Capacity) && is_ours
                 {
                     let members = loopback_members(trial.config.nodes, None).unwrap();

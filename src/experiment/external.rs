@@ -1,8 +1,10 @@
-//! The stores that a trial can measure besides DistKV: etcd, Redis, and those of a user's command.
+//! The stores that a trial can measure besides DistKV: etcd, Redis, those of a user's command, and
+//! floors.
 //!
 //! This module checks their parameters and measures etcd and Redis, which [`super::stores`] starts.
 
 use super::faults::FaultAction;
+use super::floor::FloorKind;
 use super::measured::{failed, process_used};
 use super::outcome::TrialError;
 use super::stores::{ExternalStore, Running, StoreKind};
@@ -22,6 +24,8 @@ pub(super) enum MeasuredStore {
     External(StoreKind),
     /// A store that a program of the user measures; see [`super::command`].
     Command,
+    /// Input and output without a store; see [`super::floor`].
+    Floor(FloorKind),
 }
 
 impl TrialConfig {
@@ -30,6 +34,8 @@ impl TrialConfig {
         match self.store.as_str() {
             DISTKV => Some(MeasuredStore::Distkv),
             "command" => Some(MeasuredStore::Command),
+            "bare" => Some(MeasuredStore::Floor(FloorKind::Bare)),
+            "disk" => Some(MeasuredStore::Floor(FloorKind::Disk)),
             name => {
                 let mut kinds = [StoreKind::Etcd, StoreKind::Redis].into_iter();
                 kinds.find(|kind| kind.name() == name).map(MeasuredStore::External)
@@ -42,11 +48,11 @@ impl TrialConfig {
         self.measured_store() == Some(MeasuredStore::Distkv)
     }
 
-    /// The store of another system that the trial measures; None for `distkv` and `command`.
+    /// The store of another system that the trial starts, if any.
     pub fn external_store(&self) -> Option<StoreKind> {
         match self.measured_store()? {
             MeasuredStore::External(kind) => Some(kind),
-            MeasuredStore::Distkv | MeasuredStore::Command => None,
+            MeasuredStore::Distkv | MeasuredStore::Command | MeasuredStore::Floor(_) => None,
         }
     }
 
@@ -62,21 +68,31 @@ impl TrialConfig {
             return;
         }
         self.command = blank.command;
-        if !self.measures_distkv() {
-            (self.policy, self.cache_bytes) = (self.store.clone(), blank.cache_bytes);
-            self.transport = blank.transport;
-            (self.code, self.leader_copy) = (format!("1+{}", self.nodes.saturating_sub(1)), false);
+        if self.measures_distkv() {
+            return;
         }
+        let is_floor = matches!(self.measured_store(), Some(MeasuredStore::Floor(_)));
+        if !is_floor || self.policy == "replicate" {
+            self.code = format!("1+{}", self.nodes.saturating_sub(1));
+        }
+        // Figures tell series apart by their policy, and each code has its own floor.
+        let Self { store, code, .. } = &self;
+        self.policy = if is_floor { format!("{store} {code}") } else { store.clone() };
+        (self.cache_bytes, self.leader_copy) = (blank.cache_bytes, blank.leader_copy);
+        (self.transport, self.sync_thread) = (blank.transport, blank.sync_thread);
     }
 
     /// The reason why the trial is impossible with its store, if so.
     pub(super) fn store_fault(&self) -> Option<String> {
         let is_command = match self.measured_store() {
             Some(MeasuredStore::Distkv) => return None,
-            Some(MeasuredStore::External(_)) => false,
+            Some(MeasuredStore::Floor(_)) if self.floor_fault().is_some() => {
+                return self.floor_fault();
+            }
+            Some(MeasuredStore::External(_) | MeasuredStore::Floor(_)) => false,
             Some(MeasuredStore::Command) => true,
             None => {
-                let known = "distkv, etcd, redis, command";
+                let known = "distkv, etcd, redis, command, bare, disk";
                 return Some(format!("store '{}' is none of {known}", self.store));
             }
         };

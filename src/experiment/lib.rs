@@ -17,6 +17,7 @@ pub mod failover;
 pub mod faults;
 pub mod figure_spec;
 mod file_values;
+mod floor;
 pub mod folder;
 mod front;
 pub mod guard;

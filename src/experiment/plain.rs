@@ -5,8 +5,9 @@
 
 use super::capacity::{self, CapacitySearch, ProbeVerdict};
 use super::cluster_plan::workload;
-use super::external::ExternalTestedStore;
+use super::external::{ExternalTestedStore, MeasuredStore};
 use super::faults::{FaultAction, FaultedTarget};
+use super::floor::Floor;
 use super::hosts::{BegunPhase, Site};
 use super::measured::{failed, phase_result};
 use super::outcome::{TrialError, TrialOutcome};
@@ -33,10 +34,13 @@ pub(super) fn measure(
     cancel: &CancelFlag,
 ) -> Result<TrialOutcome, TrialError> {
     check_return(trial)?;
-    let mut tested: Box<dyn TestedStore> = match (trial.external_store(), trial.target) {
-        (Some(kind), _) => Box::new(ExternalTestedStore::start(kind, trial, dir, cancel)?),
-        (None, TrialTarget::Sim) => Box::new(SimulatedStore::start(trial, cancel)?),
-        (None, TrialTarget::Processes) => Box::new(ProcessStore::start(site, trial, dir, cancel)?),
+    let mut tested: Box<dyn TestedStore> = match (trial.measured_store(), trial.target) {
+        (Some(MeasuredStore::External(kind)), _) => {
+            Box::new(ExternalTestedStore::start(kind, trial, dir, cancel)?)
+        }
+        (Some(MeasuredStore::Floor(kind)), _) => Box::new(Floor::start(kind, trial, dir, cancel)?),
+        (_, TrialTarget::Sim) => Box::new(SimulatedStore::start(trial, cancel)?),
+        (_, TrialTarget::Processes) => Box::new(ProcessStore::start(site, trial, dir, cancel)?),
     };
     run(&mut *tested, trial, cancel)
 }

@@ -119,7 +119,7 @@ fn comparison_group(trial: &Trial) -> String {
 }
 
 /// Parameters whose values are compared with each other.
-const COMPARED: [&str; 11] = [
+const COMPARED: [&str; 12] = [
     "backend",
     "balancers",
     "code",
@@ -130,6 +130,7 @@ const COMPARED: [&str; 11] = [
     "policy",
     "read_mode",
     "store",
+    "sync_thread",
     "transport",
 ];
 

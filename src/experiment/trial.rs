@@ -13,6 +13,7 @@ use super::calibrate::Calibration;
 use super::capacity::PROBES_EXPECTED;
 use super::cluster_plan::{YCSB_VALUE_BYTES, is_ycsb_workload, ycsb_distribution};
 use super::faults::{FaultAction, FaultStep};
+use distkv_core::config::SyncThread;
 use distkv_core::types::{Code, CodeError, NODES_MAX, ReadMode};
 use distkv_sim::timed::Costs;
 use serde::{Deserialize, Serialize};
@@ -72,7 +73,7 @@ pub struct TrialConfig {
     /// If true, the leader also records the data shards of its proposals.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub leader_copy: bool,
-    /// The store: `distkv`, `command`, or, if installed, `etcd` or `redis`.
+    /// The store: `distkv`, `command`, the floors `bare` and `disk`, `etcd` or `redis`.
     pub store: String,
     /// The command that measures the store `command`: a line for the shell, or a program with
     /// arguments.
@@ -132,6 +133,9 @@ pub struct TrialConfig {
     /// given back; 0 means the store's default.
     #[serde(skip_serializing_if = "is_zero")]
     pub garbage_bytes: u64,
+    /// The syncs that a node hands to its disk's thread.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub sync_thread: SyncThread,
     /// Niceness of the store's processes, 0 to 19, so that the generator beside them is not late.
     #[serde(skip_serializing_if = "is_zero")]
     pub nice: u8,
@@ -203,6 +207,7 @@ impl Default for TrialConfig {
             transport: TransportKind::Plain,
             segment_bytes: 64 << 20,
             garbage_bytes: 0,
+            sync_thread: SyncThread::Auto,
             nice: 0,
             warmup_ms: 300,
             duration_ms: 1500,
@@ -231,6 +236,7 @@ impl TrialConfig {
             "clients_max": self.clients_max,
             "nice": self.nice,
             "garbage_bytes": self.garbage_bytes,
+            "sync_thread": self.sync_thread,
             "leader_copy": self.leader_copy,
             "failed_nodes_return": self.failed_nodes_return,
             "transport": self.transport,

@@ -1,0 +1,151 @@
+//! A node of a floor: a thread that passes puts on, writes all that have arrived, and answers.
+
+use super::link::Link;
+use crate::quantity;
+use crate::result::NodeResources;
+use distkv_core::types::Durability;
+use distkv_store::system::process::cpu_seconds;
+use rustix::thread::{Pid, gettid};
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::{self, JoinHandle};
+
+/// The settings that all nodes of a floor share.
+#[derive(Clone, Copy)]
+pub(super) struct NodePlan {
+    /// Bytes that a node writes for a put.
+    pub(super) share_bytes: usize,
+    pub(super) durability: Durability,
+    pub(super) nice: u8,
+}
+
+/// A running node. Dropping this ends it.
+pub(super) struct Node {
+    state: Arc<Mutex<State>>,
+    thread: Option<JoinHandle<()>>,
+}
+
+/// What a node's thread and its owner tell each other.
+#[derive(Default)]
+struct State {
+    used: NodeResources,
+    thread_id: Option<Pid>,
+    failure: Option<String>,
+    is_ending: bool,
+}
+
+impl Node {
+    /// Starts a node, with its file in `dir`.
+    pub(super) fn start(
+        number: u32,
+        link: Link,
+        plan: NodePlan,
+        dir: &Path,
+    ) -> Result<Self, String> {
+        let path = dir.join(format!("floor-{number}"));
+        let file = RawFile::create(&path);
+        let explain = move |error: io::Error| format!("{}: {error}", path.display());
+        let file = file.map_err(&explain)?;
+        let role = quantity::STORE.to_owned();
+        let used = NodeResources { role, node: number, ..NodeResources::default() };
+        let state = Arc::new(Mutex::new(State { used, ..State::default() }));
+        let shared = Arc::clone(&state);
+        let run = move || {
+            let failure = serve(link, file, plan, &shared).err().map(explain);
+            lock(&shared).failure = failure;
+        };
+        let thread = thread::Builder::new().name("distkv-floor".to_owned()).spawn(run);
+        let thread = thread.map_err(|error| format!("cannot start a thread: {error}"))?;
+        Ok(Self { state, thread: Some(thread) })
+    }
+
+    /// The resources that the node has used since its start.
+    pub(super) fn used(&self) -> NodeResources {
+        let state = lock(&self.state);
+        let stat = |id: Pid| fs::read_to_string(format!("/proc/self/task/{id}/stat")).ok();
+        let seconds = state.thread_id.and_then(stat).and_then(|stat| cpu_seconds(&stat));
+        NodeResources { cpu_seconds: seconds.unwrap_or(0.0), ..state.used.clone() }
+    }
+
+    /// The reason why the node has ended by itself, if it has.
+    pub(super) fn failure(&self) -> Option<String> {
+        lock(&self.state).failure.clone()
+    }
+}
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        lock(&self.state).is_ending = true;
+        // A panic of the thread has been printed.
+        let _ = self.thread.take().map(JoinHandle::join);
+    }
+}
+
+fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn serve(
+    mut link: Link,
+    mut file: RawFile,
+    plan: NodePlan,
+    state: &Mutex<State>,
+) -> io::Result<()> {
+    lock(state).thread_id = Some(gettid());
+    // On Linux, each thread has its own niceness.
+    rustix::process::nice(plan.nice.into())?;
+    let mut written = 0;
+    while !lock(state).is_ending {
+        link.receive()?;
+        link.pass_on(link.received)?;
+        link.answer(written)?;
+        let puts = usize::try_from(link.received - written).expect("they fit into a buffer");
+        let bytes = if plan.durability == Durability::Memory { 0 } else { puts * plan.share_bytes };
+        let is_synced = bytes > 0 && plan.durability == Durability::Sync;
+        file.write(bytes, is_synced)?;
+        written = link.received;
+        {
+            let used = &mut lock(state).used;
+            used.bytes_written += bytes as u64;
+            used.syncs += u64::from(is_synced);
+            used.bytes_sent = link.bytes_sent;
+        }
+        link.answer(written)?;
+    }
+    Ok(())
+}
+
+/// A file that is overwritten again and again, so that its syncs write no metadata: the fastest
+/// durable way to write.
+struct RawFile {
+    file: File,
+    at: usize,
+    batch: Vec<u8>,
+}
+
+impl RawFile {
+    fn create(path: &Path) -> io::Result<Self> {
+        let mut raw = Self { file: File::create(path)?, at: 0, batch: Vec::new() };
+        for _ in 0..FILE_BYTES / FILL_BYTES {
+            raw.write(FILL_BYTES, false)?;
+        }
+        raw.file.sync_all()?;
+        Ok(raw)
+    }
+
+    fn write(&mut self, bytes: usize, is_synced: bool) -> io::Result<()> {
+        if self.at + bytes > FILE_BYTES {
+            self.at = 0;
+        }
+        self.batch.resize(self.batch.len().max(bytes), 7);
+        self.file.write_all_at(&self.batch[..bytes], self.at as u64)?;
+        self.at += bytes;
+        if is_synced { self.file.sync_data() } else { Ok(()) }
+    }
+}
+
+const FILE_BYTES: usize = 16 << 20;
+const FILL_BYTES: usize = 64 << 10;

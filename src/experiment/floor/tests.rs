@@ -1,0 +1,93 @@
+//! A floor is a baseline only if it does all the work that it claims.
+
+use super::*;
+use crate::plain;
+use crate::result::PhaseResult;
+
+fn trial(store: &str, policy: &str) -> TrialConfig {
+    let (store, policy) = (store.to_owned(), policy.to_owned());
+    let mut trial = TrialConfig { store, policy, value_bytes: 3000, ..TrialConfig::default() };
+    (trial.records, trial.duration_ms) = (PUTS, 0);
+    trial.normalise();
+    trial
+}
+
+/// The load of a trial, which has a known number of puts.
+fn load(kind: FloorKind, trial: &TrialConfig) -> PhaseResult {
+    let (dir, cancel) = (tempfile::tempdir().unwrap(), CancelFlag::default());
+    let mut floor = Floor::start(kind, trial, dir.path(), &cancel).unwrap();
+    let mut outcome = plain::run(&mut floor, trial, &cancel).unwrap();
+    assert_eq!(outcome.invalid, [""; 0]);
+    assert_eq!(outcome.phases[0].operations, PUTS);
+    outcome.phases.remove(0)
+}
+
+#[test]
+fn a_coded_put_is_answered_after_every_node_has_synced_its_share() {
+    for (kind, store) in [(FloorKind::Bare, "bare"), (FloorKind::Disk, "disk")] {
+        let nodes = load(kind, &TrialConfig { clients: 1, ..trial(store, "craft") }).nodes;
+        let written: Vec<_> = nodes.iter().map(|node| (node.bytes_written, node.syncs)).collect();
+        assert_eq!(written, [(PUTS * 1100, PUTS); 5], "{store}");
+        let is_sent = nodes[0].bytes_sent >= 4 * PUTS * 1100;
+        assert_eq!(is_sent, kind == FloorKind::Bare, "{store}: {}", nodes[0].bytes_sent);
+    }
+}
+
+#[test]
+fn a_copied_put_is_answered_after_a_majority_has_written_it() {
+    // Values of several datagrams, and several of them under way.
+    let trial = TrialConfig { clients: 2, value_bytes: 70_000, ..trial("bare", "replicate") };
+    let nodes = load(FloorKind::Bare, &TrialConfig { durability: "os".to_owned(), ..trial }).nodes;
+    assert!(nodes.iter().filter(|node| node.bytes_written == PUTS * 70_100).count() >= 3);
+    assert!(nodes.iter().all(|node| node.syncs == 0));
+}
+
+#[test]
+fn a_put_is_acknowledged_by_a_quorum_and_the_slowest_is_not_flooded() {
+    let mut leader = Link::new().unwrap();
+    let mut followers = [(); 3].map(|()| Link::new().unwrap());
+    leader.lead(&mut followers, 2, 1000);
+    leader.pass_on(u64::MAX).unwrap();
+    let mut acknowledged = Vec::new();
+    for (follower, written) in followers.iter_mut().zip([7, 3, 5]) {
+        follower.receive().unwrap();
+        follower.pass_on(follower.received).unwrap();
+        follower.answer(written).unwrap();
+        leader.receive().unwrap();
+        acknowledged.push(leader.acknowledged());
+    }
+    assert_eq!(acknowledged, [0, 3, 5]);
+    assert_eq!(leader.bytes_sent, 3 * 1000 * followers[0].received, "nothing was lost");
+}
+
+#[test]
+fn datagrams_of_strangers_are_no_puts() {
+    let [mut former, mut leader] = [(); 2].map(|()| Link::new().unwrap());
+    let mut follower = [Link::new().unwrap()];
+    former.lead(&mut follower, 1, 0);
+    leader.lead(&mut follower, 1, 0);
+    former.pass_on(9).and_then(|()| leader.pass_on(2)).unwrap();
+    follower[0].receive().unwrap();
+    assert_eq!(follower[0].received, 2);
+}
+
+#[test]
+fn each_code_is_a_series_of_its_own() {
+    for (policy, name) in [("replicate", "bare 1+4"), ("craft", "bare 3+2")] {
+        let mut trial = trial("bare", policy);
+        assert_eq!((trial.policy.as_str(), trial.fault()), (name, None));
+        trial.normalise();
+        assert_eq!(trial.policy, name);
+    }
+}
+
+#[test]
+fn loads_that_a_floor_would_distort_are_refused() {
+    let reads = TrialConfig { read_share: 0.5, ..trial("disk", "craft") };
+    assert!(reads.fault().unwrap().contains("read_share"));
+    let many = TrialConfig { clients: 1000, value_bytes: 16 << 20, ..trial("bare", "craft") };
+    let started = Floor::start(FloorKind::Bare, &many, Path::new(""), &CancelFlag::default());
+    assert!(matches!(started, Err(TrialError::Skipped(note)) if note.contains("rmem_max")));
+}
+
+const PUTS: u64 = 50;
