@@ -39,14 +39,11 @@ impl Progress {
     pub(super) fn advance(&mut self, index: usize, trial: &Trial, outcome: &str) {
         self.learn(index);
         let config = &trial.config;
+        // The policy of a floor ends with its code.
+        let policy = config.policy.trim_end_matches(&config.code).trim_end();
         let text = format!(
-            "{} {} {} {} B {} repeat {}: {outcome}",
-            trial.experiment,
-            config.policy,
-            config.code,
-            config.value_bytes,
-            config.backend,
-            trial.repeat,
+            "{} {policy} {} {} B {} repeat {}: {outcome}",
+            trial.experiment, config.code, config.value_bytes, config.backend, trial.repeat,
         );
         if let Some(bar) = &self.bar {
             bar.inc(1);
