@@ -84,8 +84,8 @@ pub(super) fn cluster_config(
     config.limits.cache_bytes = usize::try_from(trial.cache_bytes).map_err(failed)?;
     if trial.garbage_bytes > 0 {
         config.limits.garbage_bytes = trial.garbage_bytes;
-        // With large values, the slots kept for followers that are behind would hold all values of
-        // a trial, and no space would be given back.
+        // With large values, what is kept for followers that are behind (256 MiB) would be all
+        // values of a trial, and no space would be given back.
         let kept_slots = (KEPT_BYTES / trial.value_bytes.max(1)).max(KEPT_SLOTS_MIN);
         config.limits.kept_slots = config.limits.kept_slots.min(kept_slots);
     }

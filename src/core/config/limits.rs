@@ -49,7 +49,8 @@ pub struct Limits {
     /// if that is more. The log can then free their space.
     pub garbage_bytes: u64,
     /// Slots kept before the latest index snapshot. A node that is behind by less catches up slot
-    /// by slot.
+    /// by slot. Fewer are kept if their superseded values exceed 256 MiB, `garbage_bytes` and the
+    /// size of the live values.
     pub kept_slots: u64,
     /// Size of the index from which a node warns that peers need twice the memory to take it over.
     pub index_bytes: usize,

@@ -11,6 +11,7 @@ mod admission;
 mod cache;
 pub mod client_machine;
 mod clients;
+mod garbage;
 mod greeting;
 mod hearing;
 mod notices;
@@ -262,12 +263,12 @@ impl Replica {
         // `seed` is part of it because an old copy of a directory repeats boot counters.
         let run = [boot.to_le_bytes(), seed.to_le_bytes()].concat();
         let epoch = xxh3_64_with_seed(&run, incarnation).max(1);
-        let (cache_bytes, kept_slots) = (cluster.limits.cache_bytes, cluster.limits.kept_slots);
+        let cache = Cache::new(cluster.limits.cache_bytes);
         let (node, is_traced) = (config.node, config.is_traced);
         let seal = config.seal.clone();
         let admission = Admission::new(now, &recovered, cluster.rank(node).is_some());
         let greetings = Greetings::new(now, Agreed::of(&cluster), epoch, &recovered);
-        let Restored { state, base, snapshots } = Restored::new(&recovered, kept_slots)?;
+        let Restored { state, base, snapshots } = Restored::new(&recovered, &cluster.limits)?;
         let recovered = (recovered, base);
         let mut replica = Self {
             config,
@@ -276,7 +277,7 @@ impl Replica {
             paxos: Paxos::new(cluster, node, backend, recovered, now, seed, is_traced),
             state,
             transport: Transport::with_seal(transport, epoch, seed, seal),
-            cache: Cache::new(cache_bytes),
+            cache,
             writes: Writes::default(),
             reads: Reads::default(),
             stages: Stages::default(),

@@ -5,9 +5,10 @@
 //! drop garbage at or below the floor, which is never above the slot of the latest durable
 //! snapshot. A snapshot holds the configuration in force and the whole state, but no shards.
 
+use super::garbage::Garbage;
 use super::snapshot_contents::{IndexEncoder, SnapshotContents};
 use super::{Output, Replica, ReplicaError};
-use crate::config::Epochs;
+use crate::config::{Epochs, Limits};
 use crate::kv::{Applied, Entry, Execution, State, StorageStatus};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Paxos;
@@ -27,9 +28,8 @@ pub(super) struct Snapshots {
     encoder: Option<IndexEncoder>,
     /// Parts that are still to be persisted.
     parts: VecDeque<Record>,
-    /// Slots that are garbage and not yet dropped.
-    garbage: Vec<Slot>,
-    /// Their approximate size in the log.
+    garbage: Garbage,
+    /// The approximate size in the log of the garbage since the last snapshot began.
     garbage_bytes: u64,
     /// Floors with slots for the log to drop.
     reclaims: VecDeque<(Slot, Vec<Slot>)>,
@@ -61,8 +61,8 @@ pub(super) struct Restored {
 }
 
 impl Restored {
-    /// Restores the state. `kept_slots` before the snapshot are kept, as during operation.
-    pub(super) fn new(recovered: &Recovered, kept_slots: u64) -> Result<Self, ReplicaError> {
+    /// Restores the state. The latest garbage before the snapshot is kept, as during operation.
+    pub(super) fn new(recovered: &Recovered, limits: &Limits) -> Result<Self, ReplicaError> {
         let mut snapshots = Snapshots::default();
         let (mut state, mut base) = (State::new(), None);
         if let Some(index) = &recovered.index {
@@ -79,11 +79,12 @@ impl Restored {
         let is_other = |entry: &&RecoveredEntry| {
             entry.meta.slot() <= covered && !state.is_current(&entry.meta)
         };
-        let others = recovered.entries.iter().filter(is_other).map(|entry| entry.meta.slot());
+        let others = recovered.entries.iter().filter(is_other);
+        let others = others.map(|entry| (entry.meta.slot(), entry.meta.payload_bytes));
         // A slot with a current value is kept even if the log holds another value: the scrub
         // restores it.
         let current: BTreeSet<Slot> = state.after(None).map(|(_, entry)| entry.version).collect();
-        snapshots.garbage.extend(others.filter(|slot| !current.contains(slot)));
+        snapshots.garbage.0.extend(others.filter(|(slot, _)| !current.contains(slot)));
         let is_faulty = |slot: &Slot| recovered.faulty.contains(slot);
         let is_found = |entry: &&RecoveredEntry| state.is_current(&entry.meta);
         let found = recovered.entries.iter().filter(is_found).map(|entry| entry.meta.slot());
@@ -94,7 +95,7 @@ impl Restored {
         }
         // The log's floor lags, because it becomes durable with the next segment; the snapshot is
         // durable.
-        let floor = recovered.floor.max(Slot(covered.0.saturating_sub(kept_slots)));
+        let floor = recovered.floor.max(snapshots.garbage.floor(&state, limits));
         snapshots.forget(floor.min(covered));
         Ok(Self { state, base, snapshots })
     }
@@ -113,20 +114,20 @@ impl Replica {
         let k = self.parts_of_value();
         let snapshots = &mut self.snapshots;
         if !execution.is_some_and(|execution| execution.is_current) {
-            snapshots.garbage.push(meta.slot());
+            snapshots.garbage.0.push((meta.slot(), meta.payload_bytes));
             snapshots.garbage_bytes += disk_bytes(meta.payload_bytes, k);
         }
         if let Some(Entry { version, payload_bytes, .. }) =
             execution.and_then(|execution| execution.superseded)
         {
-            snapshots.garbage.push(version);
+            snapshots.garbage.0.push((version, payload_bytes));
             snapshots.garbage_bytes += disk_bytes(payload_bytes, k);
         }
         if let Some(Applied::Mismatch { current }) = execution.map(|execution| execution.applied)
             && current > 0
             && breaks(Mutant::ForgetsMet)
         {
-            snapshots.garbage.push(Slot(current));
+            snapshots.garbage.0.push((Slot(current), 0));
         }
     }
 
@@ -142,8 +143,11 @@ impl Replica {
         if stored > self.snapshots.durable {
             self.snapshots.durable = stored;
             // On a nearly full disk, free space matters more than catching up slot by slot.
-            let kept = if self.is_low { 0 } else { self.config.cluster.limits.kept_slots };
-            let floor = Slot(self.state.applied().0.saturating_sub(kept));
+            let floor = if self.is_low {
+                self.state.applied()
+            } else {
+                self.snapshots.garbage.floor(&self.state, &self.config.cluster.limits)
+            };
             let is_covered = enforced(Rule::SnapshotCoversFloor, floor <= stored);
             self.snapshots.forget(if is_covered { floor } else { stored });
         }
@@ -180,7 +184,7 @@ impl Replica {
         let is_wanted = since >= limits.snapshot_slots.max(keys / 2)
             || self.paxos.wanted_index() > snapshots.begun
             || (since >= SLOTS_MIN && snapshots.garbage_bytes >= garbage_max)
-            || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.is_empty())
+            || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.0.is_empty())
             || (since > 0 && self.is_low && snapshots.garbage_bytes > index_bytes);
         is_wanted && !self.paxos.is_serving_index(now)
     }
@@ -263,14 +267,14 @@ impl Replica {
         snapshots.skipped = Some((low, index.slot));
         // The log's records of these slots may be useless, and formerly current values may be
         // superseded. Only current values are kept.
-        let held = (before.0 + 1..=last.0.min(index.slot.0)).map(Slot);
-        let held = held.chain(old.after(None).map(|(_, entry)| entry.version));
+        let held = (before.0 + 1..=last.0.min(index.slot.0)).map(|slot| (Slot(slot), 0));
+        let held = held.chain(old.after(None).map(|(_, of)| (of.version, of.payload_bytes)));
         let current: BTreeSet<Slot> =
             self.state.after(None).map(|(_, entry)| entry.version).collect();
         let is_kept = |slot: &Slot| *slot <= before && breaks(Mutant::KeepsReplaced);
-        let garbage = held.filter(|slot| !current.contains(slot) && !is_kept(slot));
-        snapshots.garbage.extend(garbage);
-        snapshots.garbage.retain(|slot| !current.contains(slot));
+        let garbage = held.filter(|(slot, _)| !current.contains(slot) && !is_kept(slot));
+        snapshots.garbage.0.extend(garbage);
+        snapshots.garbage.0.retain(|(slot, _)| !current.contains(slot));
         self.scrub.begin_repair(now);
         self.apply_chosen(now);
     }
@@ -314,9 +318,7 @@ impl Replica {
 impl Snapshots {
     /// Gives the garbage up to `floor` to the log.
     fn forget(&mut self, floor: Slot) {
-        let (gone, kept): (Vec<Slot>, Vec<Slot>) =
-            std::mem::take(&mut self.garbage).into_iter().partition(|slot| *slot <= floor);
-        self.garbage = kept;
+        let gone = self.garbage.take_up_to(floor);
         // Without any garbage, too, the log must learn whether a slot is in doubt (rule 19).
         if floor > Slot::ZERO || self.durable > Slot::ZERO {
             self.reclaims.push_back((floor, gone));
@@ -413,11 +415,11 @@ mod tests {
         let mut replica = first_of_three();
         put_values(&mut replica, 30, 100);
         (replica.snapshots.begun, replica.snapshots.durable) = (Slot(20), Slot(20));
-        replica.snapshots.garbage = vec![Slot(5), Slot(25)];
+        replica.snapshots.garbage.0 = vec![(Slot(5), 100), (Slot(25), 100)];
         // A nearly full disk accepts no put that would make another snapshot due.
         replica.handle_space(Instant::ZERO, true);
         assert_eq!(replica.snapshots.reclaims, [(Slot(20), vec![Slot(5)])]);
-        assert_eq!(replica.snapshots.garbage, [Slot(25)]);
+        assert_eq!(replica.snapshots.garbage.0, [(Slot(25), 100)]);
     }
 
     #[test]
@@ -530,7 +532,8 @@ mod tests {
                 entries: slots.iter().map(entry).collect(),
                 ..Recovered::default()
             };
-            Restored::new(&recovered, 0).expect("a state").snapshots.is_repair_outstanding()
+            let restored = Restored::new(&recovered, &Limits::default()).expect("a state");
+            restored.snapshots.is_repair_outstanding()
         };
         assert!(!restored(&[2, 3]), "the session needs no record");
         assert!(restored(&[3]) && restored(&[]));
