@@ -91,7 +91,7 @@ impl Coder {
 
     /// Each parity shard has its own buffer: one that is kept must not keep the others in memory.
     fn parity(&mut self, data: &[Shard], shard_bytes: usize) -> Vec<Vec<u8>> {
-        let mut parity = vec![vec![0; shard_bytes]; usize::from(self.code.m())];
+        let mut parity: Vec<_> = (0..self.code.m()).map(|_| vec![0; shard_bytes]).collect();
         if shard_bytes > 0
             && let Some(library) = &mut self.library
         {
@@ -186,7 +186,8 @@ fn slice(payload: &Bytes, index: usize, shard_bytes: usize) -> Bytes {
     if end - start == shard_bytes {
         return payload.slice(start..end);
     }
-    let mut padded = vec![0; shard_bytes];
-    padded[..end - start].copy_from_slice(&payload[start..end]);
+    let mut padded = Vec::with_capacity(shard_bytes);
+    padded.extend_from_slice(&payload[start..end]);
+    padded.resize(shard_bytes, 0);
     padded.into()
 }
