@@ -1,20 +1,18 @@
 //! The log compared with a raw file, which shows the cost of records, checksums and the index.
 //!
-//! The raw file is preallocated with zeroes and written with one pwrite and one fdatasync per batch,
-//! the fastest durable way to write. A log that overwrites dead segments is held against it, and
-//! one whose values all live against a raw file that grows. All files are below `target/`, and so
-//! on a real disk.
+//! The raw file is overwritten with one pwrite and one fdatasync per batch. A log that overwrites
+//! dead segments is held against it, and one whose values all live against a raw file that grows.
+//! All files are below `target/`, and so on a real disk.
 
 use bytes::Bytes;
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
+use distkv::experiment::RawFile;
 use distkv::storage::{FileDisk, Log, LogOptions};
 use distkv::types::{
     Ballot, Code, Digest, Epoch, Protection, Record, Shard, Slot, ValueId, ValueMeta,
 };
 use distkv_allocator as _;
-use std::fs::File;
 use std::io::Write as _;
-use std::os::unix::fs::FileExt as _;
 use std::time::Duration;
 
 /// (payload bytes of a record, records of a batch)
@@ -23,35 +21,6 @@ const RAW_BYTES: usize = 64 << 20;
 
 fn directory() -> tempfile::TempDir {
     tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("the target directory is writable")
-}
-
-/// A preallocated file that is written from its start again when its end is reached.
-struct Raw {
-    file: File,
-    at: usize,
-    _directory: tempfile::TempDir,
-}
-
-impl Raw {
-    fn new() -> Self {
-        let directory = directory();
-        let path = directory.path().join("raw");
-        let file = File::create_new(path).expect("the directory is new");
-        for offset in (0..RAW_BYTES).step_by(1 << 20) {
-            file.write_all_at(&[0; 1 << 20], offset as u64).expect("there is space");
-        }
-        file.sync_all().expect("the disk works");
-        Self { file, at: 0, _directory: directory }
-    }
-
-    fn write(&mut self, batch: &[u8]) {
-        if self.at + batch.len() > RAW_BYTES {
-            self.at = 0;
-        }
-        self.file.write_all_at(batch, self.at as u64).expect("the disk works");
-        self.file.sync_data().expect("the disk works");
-        self.at += batch.len();
-    }
 }
 
 /// A log and the next slot.
@@ -120,9 +89,10 @@ fn benchmark(criterion: &mut Criterion) {
         group.throughput(Throughput::Bytes(batch_bytes as u64));
         let parameter = format!("{bytes} B x {count} a sync");
         group.bench_function(BenchmarkId::new("raw file", &parameter), |bencher| {
-            let mut raw = Raw::new();
-            let batch = vec![7; batch_bytes];
-            bencher.iter(|| raw.write(&batch));
+            let directory = directory();
+            let raw = RawFile::create(&directory.path().join("raw"), RAW_BYTES);
+            let mut raw = raw.expect("there is space");
+            bencher.iter(|| raw.write(batch_bytes, true).expect("the disk works"));
         });
         group.bench_function(BenchmarkId::new("log that overwrites", &parameter), |bencher| {
             let mut appender = Appender::overwriting(bytes);

@@ -56,6 +56,8 @@ pub mod phase_parts {
 }
 
 pub use distkv_bench::CancelFlag;
+#[doc(hidden)]
+pub use floor::raw_file::RawFile;
 pub use outcome::{TrialError, TrialLauncher, TrialOutcome};
 pub use spec::{Experiment, SpecError};
 pub use stores::{ExternalStore, StoreError, StoreKind};

@@ -25,4 +25,4 @@ pub use keys::{Key, KeyError, Keys};
 pub use limits::{Limits, Timing};
 pub use membership::{Change, ChangeError, Configuration, Seat};
 pub use policy::{Policy, Quorums, default_code};
-pub use sync_thread::SyncThread;
+pub use sync_thread::{SLOW_SYNCS, SyncThread};

@@ -44,7 +44,7 @@ impl SyncThread {
         // waits.
         let storage = cluster.tables.get("storage");
         let is_emulated = cluster.tables.contains_key("netem")
-            || storage.is_some_and(|storage| storage.get("slow_syncs").is_some());
+            || storage.is_some_and(|storage| storage.get(SLOW_SYNCS).is_some());
         match self {
             Self::Auto if is_emulated || 2 * nodes <= cores => Self::OwnCores,
             Self::Auto => Self::SharedCores,
@@ -52,6 +52,9 @@ impl SyncThread {
         }
     }
 }
+
+/// The key of the `[storage]` table with emulated slow disks.
+pub const SLOW_SYNCS: &str = "slow_syncs";
 
 #[cfg(test)]
 mod tests {

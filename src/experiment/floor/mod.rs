@@ -6,6 +6,7 @@
 
 mod link;
 mod node;
+pub(super) mod raw_file;
 #[cfg(test)]
 mod tests;
 

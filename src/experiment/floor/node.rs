@@ -1,14 +1,14 @@
 //! A node of a floor: a thread that passes puts on, writes all that have arrived, and answers.
 
 use super::link::Link;
+use super::raw_file::RawFile;
 use crate::quantity;
 use crate::result::NodeResources;
 use distkv_core::types::Durability;
 use distkv_store::system::process::cpu_seconds;
 use rustix::thread::{Pid, gettid};
-use std::fs::{self, File};
+use std::fs;
 use std::io;
-use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -46,7 +46,7 @@ impl Node {
         dir: &Path,
     ) -> Result<Self, String> {
         let path = dir.join(format!("floor-{number}"));
-        let file = RawFile::create(&path);
+        let file = RawFile::create(&path, FILE_BYTES);
         let explain = move |error: io::Error| format!("{}: {error}", path.display());
         let file = file.map_err(&explain)?;
         let role = quantity::STORE.to_owned();
@@ -118,34 +118,4 @@ fn serve(
     Ok(())
 }
 
-/// A file that is overwritten again and again, so that its syncs write no metadata: the fastest
-/// durable way to write.
-struct RawFile {
-    file: File,
-    at: usize,
-    batch: Vec<u8>,
-}
-
-impl RawFile {
-    fn create(path: &Path) -> io::Result<Self> {
-        let mut raw = Self { file: File::create(path)?, at: 0, batch: Vec::new() };
-        for _ in 0..FILE_BYTES / FILL_BYTES {
-            raw.write(FILL_BYTES, false)?;
-        }
-        raw.file.sync_all()?;
-        Ok(raw)
-    }
-
-    fn write(&mut self, bytes: usize, is_synced: bool) -> io::Result<()> {
-        if self.at + bytes > FILE_BYTES {
-            self.at = 0;
-        }
-        self.batch.resize(self.batch.len().max(bytes), 7);
-        self.file.write_all_at(&self.batch[..bytes], self.at as u64)?;
-        self.at += bytes;
-        if is_synced { self.file.sync_data() } else { Ok(()) }
-    }
-}
-
 const FILE_BYTES: usize = 16 << 20;
-const FILL_BYTES: usize = 64 << 10;

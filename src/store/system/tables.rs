@@ -9,6 +9,7 @@ use super::keys::{KeyFileError, key_path, read_key_file};
 use super::names::look_up_member;
 use super::text;
 use distkv_core::coding::Backend;
+pub use distkv_core::config::SLOW_SYNCS;
 use distkv_core::config::{ClusterConfig, Member, SyncThread};
 use distkv_core::netem::{CardConfig, LinkConfig, LinkOverride, NetemConfig};
 use distkv_core::storage::{Durability, LogOptions, SlowSyncs};
@@ -157,9 +158,6 @@ pub fn slow_syncs(cluster: &ClusterConfig) -> Result<SlowSyncs, TableError> {
         None => Ok(slow),
     }
 }
-
-/// The key of the `[storage]` table with emulated slow disks.
-pub const SLOW_SYNCS: &str = "slow_syncs";
 
 /// An emulated network between the nodes of a cluster on one machine. Datagrams to clients share
 /// the node's bandwidth, but are neither lost nor delayed.
