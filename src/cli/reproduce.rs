@@ -306,7 +306,7 @@ fn print_plan(experiments: &[Experiment], trials: &[Trial]) {
     }
     let disk = trials.iter().map(|trial| trial.config.disk_bytes()).max().unwrap_or(0);
     println!(
-        "total: {} trials, {}, {} % of it measuring; up to {} MiB of disk at a time",
+        "total: {} trials, {}, {} % of it measuring; it needs {} MiB of free disk",
         count,
         time(total).trim_start(),
         100 * measuring / total.max(1),

@@ -409,8 +409,8 @@ impl TrialConfig {
         Some(format!("{what}: skipped, not simulated"))
     }
 
-    /// A rough upper limit of the space that the trial takes on disk: two segments of each node,
-    /// and three times the loaded data, because overwritten values are not reclaimed at once.
+    /// Roughly the space that the trial needs on disk: two segments of each node, and three times
+    /// the loaded data. Where more is free, logs keep overwritten values for longer.
     pub fn disk_bytes(&self) -> u64 {
         if self.kind == TrialKind::Codec || self.target == TrialTarget::Sim {
             return 0;
