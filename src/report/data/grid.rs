@@ -334,7 +334,7 @@ pub fn parameter_text(key: &str, value: &Value) -> String {
             bytes => format!("{bytes} B"),
         };
     }
-    if key == "duration_ms"
+    if matches!(key, "duration_ms" | "warmup_ms")
         && let Some(ms) = value.as_u64()
     {
         return match ms {

@@ -200,6 +200,7 @@ pub(super) fn x_label(key: &str, cells: &[(f64, Vec<&TrialResult>)]) -> String {
         "leader_cache_bytes" => "leader's cache (bytes)",
         "datagram_bytes" => "largest datagram (bytes)",
         "duration_ms" => "time under load",
+        "warmup_ms" => "warm-up",
         other => return other.replace('_', " "),
     };
     label.to_owned()
