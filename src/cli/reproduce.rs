@@ -304,13 +304,12 @@ fn print_plan(experiments: &[Experiment], trials: &[Trial]) {
     if !left_out.is_empty() {
         println!("left out, unless --only names them: {}", left_out.join(", "));
     }
-    let disk = trials.iter().map(|trial| trial.config.disk_bytes()).max().unwrap_or(0);
     println!(
         "total: {} trials, {}, {} % of it measuring; it needs {} MiB of free disk",
         count,
         time(total).trim_start(),
         100 * measuring / total.max(1),
-        disk.div_ceil(1 << 20)
+        guard::needed_bytes(trials).div_ceil(1 << 20)
     );
 }
 

@@ -104,11 +104,17 @@ const RESERVE_BYTES: u64 = 192 << 20;
 /// Number of attempts: another process may create or remove the file in between.
 const TRIES: u32 = 10;
 
-/// Checks that the disk has room for the largest trial and for the reserve below which nodes refuse
-/// values. Each trial's data is removed before the next one.
+/// The free space for the largest trial, and for the reserve below which nodes refuse values. Each
+/// trial's data is removed before the next one.
+#[must_use]
+pub fn needed_bytes(trials: &[Trial]) -> u64 {
+    let largest = trials.iter().map(|trial| trial.config.disk_bytes()).max().unwrap_or(0);
+    if largest > 0 { largest + RESERVE_BYTES } else { 0 }
+}
+
+/// Checks that the disk has the [`needed_bytes`].
 pub(super) fn check_space(out: &Path, trials: &[Trial]) -> Result<(), GuardError> {
-    let needed = trials.iter().map(|trial| trial.config.disk_bytes()).max().unwrap_or(0);
-    let needed = if needed > 0 { needed + RESERVE_BYTES } else { 0 };
+    let needed = needed_bytes(trials);
     let Ok(free) = distkv_store::system::free_bytes(out) else { return Ok(()) };
     if free >= needed {
         return Ok(());
