@@ -29,7 +29,10 @@ impl Garbage {
 
     /// Takes out the slots up to `floor`.
     pub(super) fn take_up_to(&mut self, floor: Slot) -> Vec<Slot> {
-        self.0.extract_if(.., |(slot, _)| *slot <= floor).map(|(slot, _)| slot).collect()
+        let gone = self.0.extract_if(.., |(slot, _)| *slot <= floor);
+        let gone = gone.map(|(slot, _)| slot).collect();
+        self.0.shrink_to_fit();
+        gone
     }
 }
 
