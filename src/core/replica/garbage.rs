@@ -7,12 +7,32 @@
 use crate::config::Limits;
 use crate::kv::State;
 use crate::types::Slot;
+use std::collections::BTreeSet;
 
 /// Slots that are garbage and not yet dropped, with the lengths of their payloads.
 #[derive(Debug, Default)]
-pub(super) struct Garbage(pub(super) Vec<(Slot, u32)>);
+pub(super) struct Garbage(Vec<(Slot, u32)>);
 
 impl Garbage {
+    pub(super) fn add(&mut self, slot: Slot, payload_bytes: u32) {
+        self.0.push((slot, payload_bytes));
+    }
+
+    /// Adds the `candidates`. No slot that is `current` is added or stays.
+    pub(super) fn add_except(
+        &mut self,
+        candidates: impl Iterator<Item = (Slot, u32)>,
+        current: &BTreeSet<Slot>,
+    ) {
+        let is_garbage = |(slot, _): &(Slot, u32)| !current.contains(slot);
+        self.0.retain(is_garbage);
+        self.0.extend(candidates.filter(is_garbage));
+    }
+
+    pub(super) const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The lowest floor that leaves no more garbage in the log than `limits` allow.
     pub(super) fn floor(&self, state: &State, limits: &Limits) -> Slot {
         let by_count = Slot(state.applied().0.saturating_sub(limits.kept_slots));

@@ -84,7 +84,7 @@ impl Restored {
         // A slot with a current value is kept even if the log holds another value: the scrub
         // restores it.
         let current: BTreeSet<Slot> = state.after(None).map(|(_, entry)| entry.version).collect();
-        snapshots.garbage.0.extend(others.filter(|(slot, _)| !current.contains(slot)));
+        snapshots.garbage.add_except(others, &current);
         let is_faulty = |slot: &Slot| recovered.faulty.contains(slot);
         let is_found = |entry: &&RecoveredEntry| state.is_current(&entry.meta);
         let found = recovered.entries.iter().filter(is_found).map(|entry| entry.meta.slot());
@@ -114,20 +114,20 @@ impl Replica {
         let k = self.parts_of_value();
         let snapshots = &mut self.snapshots;
         if !execution.is_some_and(|execution| execution.is_current) {
-            snapshots.garbage.0.push((meta.slot(), meta.payload_bytes));
+            snapshots.garbage.add(meta.slot(), meta.payload_bytes);
             snapshots.garbage_bytes += disk_bytes(meta.payload_bytes, k);
         }
         if let Some(Entry { version, payload_bytes, .. }) =
             execution.and_then(|execution| execution.superseded)
         {
-            snapshots.garbage.0.push((version, payload_bytes));
+            snapshots.garbage.add(version, payload_bytes);
             snapshots.garbage_bytes += disk_bytes(payload_bytes, k);
         }
         if let Some(Applied::Mismatch { current }) = execution.map(|execution| execution.applied)
             && current > 0
             && breaks(Mutant::ForgetsMet)
         {
-            snapshots.garbage.0.push((Slot(current), 0));
+            snapshots.garbage.add(Slot(current), 0);
         }
     }
 
@@ -184,7 +184,7 @@ impl Replica {
         let is_wanted = since >= limits.snapshot_slots.max(keys / 2)
             || self.paxos.wanted_index() > snapshots.begun
             || (since >= SLOTS_MIN && snapshots.garbage_bytes >= garbage_max)
-            || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.0.is_empty())
+            || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.is_empty())
             || (since > 0 && self.is_low && snapshots.garbage_bytes > index_bytes);
         is_wanted && !self.paxos.is_serving_index(now)
     }
@@ -272,9 +272,7 @@ impl Replica {
         let current: BTreeSet<Slot> =
             self.state.after(None).map(|(_, entry)| entry.version).collect();
         let is_kept = |slot: &Slot| *slot <= before && breaks(Mutant::KeepsReplaced);
-        let garbage = held.filter(|(slot, _)| !current.contains(slot) && !is_kept(slot));
-        snapshots.garbage.0.extend(garbage);
-        snapshots.garbage.0.retain(|(slot, _)| !current.contains(slot));
+        snapshots.garbage.add_except(held.filter(|(slot, _)| !is_kept(slot)), &current);
         self.scrub.begin_repair(now);
         self.apply_chosen(now);
     }
@@ -415,11 +413,12 @@ mod tests {
         let mut replica = first_of_three();
         put_values(&mut replica, 30, 100);
         (replica.snapshots.begun, replica.snapshots.durable) = (Slot(20), Slot(20));
-        replica.snapshots.garbage.0 = vec![(Slot(5), 100), (Slot(25), 100)];
+        replica.snapshots.garbage.add(Slot(5), 100);
+        replica.snapshots.garbage.add(Slot(25), 100);
         // A nearly full disk accepts no put that would make another snapshot due.
         replica.handle_space(Instant::ZERO, true);
         assert_eq!(replica.snapshots.reclaims, [(Slot(20), vec![Slot(5)])]);
-        assert_eq!(replica.snapshots.garbage.0, [(Slot(25), 100)]);
+        assert_eq!(replica.snapshots.garbage.take_up_to(Slot(30)), [Slot(25)]);
     }
 
     #[test]
