@@ -4,7 +4,7 @@ use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as CalibrateCommandError;
 use crate::experiment::calibrate::{calibrate, trials};
-use crate::experiment::{CancelFlag, TrialConfig, TrialLauncher, guard};
+use crate::experiment::{CancelFlag, TrialLauncher, guard};
 use crate::report::result::{check_writable, write_atomically};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -38,8 +38,7 @@ pub fn run(
     }
     let _alone = guard::alone()?;
     let wanted = trials(Duration::from_millis(args.duration_ms));
-    let disk_bytes = wanted.iter().map(TrialConfig::disk_bytes).max().unwrap_or(0);
-    launcher.prepare(disk_bytes)?.iter().for_each(|line| eprintln!("{line}"));
+    launcher.prepare(guard::largest_bytes(&wanted))?.iter().for_each(|line| eprintln!("{line}"));
     let io = CliError::in_file(&args.data);
     std::fs::create_dir_all(&args.data).map_err(&io)?;
     if let Some(folder) = args.out.parent() {

@@ -150,7 +150,7 @@ pub fn run(
     let _alone = guard::alone()?;
     print_first(&trials, &out);
     if args.hosts.is_some() {
-        let disk_bytes = trials.iter().map(|trial| trial.config.disk_bytes()).max().unwrap_or(0);
+        let disk_bytes = guard::largest_bytes(trials.iter().map(|trial| &trial.config));
         launcher.prepare(disk_bytes)?.iter().for_each(|line| println!("{line}"));
     }
     overrides

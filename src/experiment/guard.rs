@@ -6,6 +6,7 @@
 //! to it.
 
 use super::trial::Trial;
+use crate::TrialConfig;
 use rustix::fs::OFlags;
 use std::fs::{File, OpenOptions, Permissions, TryLockError};
 use std::io::{self, ErrorKind};
@@ -104,11 +105,15 @@ const RESERVE_BYTES: u64 = 192 << 20;
 /// Number of attempts: another process may create or remove the file in between.
 const TRIES: u32 = 10;
 
-/// The free space for the largest trial, and for the reserve below which nodes refuse values. Each
-/// trial's data is removed before the next one.
+/// The space of the largest trial. Each trial's data is removed before the next one.
+pub fn largest_bytes<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u64 {
+    trials.into_iter().map(TrialConfig::disk_bytes).max().unwrap_or(0)
+}
+
+/// The free space for the largest trial, and for the reserve below which nodes refuse values.
 #[must_use]
 pub fn needed_bytes(trials: &[Trial]) -> u64 {
-    let largest = trials.iter().map(|trial| trial.config.disk_bytes()).max().unwrap_or(0);
+    let largest = largest_bytes(trials.iter().map(|trial| &trial.config));
     if largest > 0 { largest + RESERVE_BYTES } else { 0 }
 }
 
@@ -126,7 +131,6 @@ pub(super) fn check_space(out: &Path, trials: &[Trial]) -> Result<(), GuardError
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::TrialConfig;
 
     #[test]
     fn a_second_run_is_told_who_measures() {
