@@ -7,6 +7,7 @@
 
 use super::acceptor::is_near;
 use super::closing::{Closing, CommitHistory, PAST_PARTS};
+use super::confirmers::Confirmers;
 use super::delay_model::DelayModel;
 use super::leader_messages::Resend;
 use super::lease::HeartbeatTimes;
@@ -34,8 +35,10 @@ pub(super) struct Leader {
     pub(super) peers: BTreeMap<u8, PeerState>,
     /// The number of the last heartbeat sent.
     pub(super) sequence: u64,
+    /// True if all nodes must get a heartbeat now.
     pub(super) is_heartbeat_due: bool,
     pub(super) heartbeat_at: Instant,
+    pub(super) confirmers: Confirmers,
     /// The time at which the commit is sent to nodes that no Accept has told of it.
     pub(super) tell_at: Option<Instant>,
     /// The configuration in force for new proposals.
@@ -100,8 +103,9 @@ impl Leader {
         }
     }
 
-    /// The newest heartbeat that more than `away` = N - Q1 nodes, itself included, have answered.
-    fn confirmed(&self, own: u8, away: u32) -> u64 {
+    /// The newest heartbeat that more than N - Q1 nodes, itself included, have answered.
+    fn confirmed(&self, own: u8) -> u64 {
+        let away = self.confirmers_needed();
         let others = self.voters().filter(|(node, _)| *node != own);
         let mut others: Vec<u64> = others.map(|(_, peer)| peer.confirmed).collect();
         if away == 0 {
@@ -109,6 +113,22 @@ impl Leader {
         }
         others.sort_unstable_by(|a, b| b.cmp(a));
         others.get(away as usize - 1).copied().unwrap_or(0)
+    }
+
+    /// Tells [`Confirmers`] who has answered the heartbeat that it times, if these are enough.
+    fn note_confirmers(&mut self, now: Instant, own: u8) {
+        let Some(timed) = self.confirmers.timed() else { return };
+        let others = self.voters().filter(|(node, peer)| *node != own && peer.confirmed >= timed);
+        let others: NodeSet = others.map(|(node, _)| node).collect();
+        if others.count() >= self.confirmers_needed() {
+            self.confirmers.note_confirmed(now, others, self.sequence);
+        }
+    }
+
+    /// N - Q1: with the leader, so many nodes meet every quorum that could elect another one.
+    fn confirmers_needed(&self) -> u32 {
+        let quorums = self.rules().quorums();
+        quorums.nodes - quorums.prepare
     }
 
     /// True if new values may be proposed: no recovered value waits, no configuration is in flight,
@@ -295,7 +315,7 @@ impl Paxos {
     /// not lead.
     pub fn read_point(&mut self) -> Option<(u64, Slot)> {
         let Role::Leader(leader) = &mut self.role else { return None };
-        leader.is_heartbeat_due = true;
+        leader.confirmers.is_wanted = true;
         let is_read_early = leader.commit < leader.recovered_until;
         let slot = if is_read_early && breaks(Mutant::ReadsBeforeRecovered) {
             leader.commit
@@ -304,8 +324,7 @@ impl Paxos {
         };
         // If every node is needed to prepare, no other node can lead, and no new heartbeat is
         // needed.
-        let quorums = leader.rules().quorums();
-        let is_next = quorums.nodes > quorums.prepare
+        let is_next = leader.confirmers_needed() > 0
             && (leader.sequence == 0 || !breaks(Mutant::ConfirmsWithOlder));
         Some((leader.sequence + u64::from(is_next), slot))
     }
@@ -318,10 +337,7 @@ impl Paxos {
             |leader: &Leader| leader.barrier.is_some_and(|at| at <= self.acceptor.applied);
         match &self.role {
             Role::Leader(leader) if !enforced(Rule::PresentMembersConfirm, !is_over(leader)) => 0,
-            Role::Leader(leader) => {
-                let quorums = leader.rules().quorums();
-                leader.confirmed(self.own, quorums.nodes - quorums.prepare)
-            }
+            Role::Leader(leader) => leader.confirmed(self.own),
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => 0,
         }
     }
@@ -348,6 +364,7 @@ impl Paxos {
             leader.heartbeats.push(sequence, now, self.config.timing.lease());
         }
         peer.is_low = is_low;
+        leader.note_confirmers(now, self.own);
         self.handle_accepted(now, from, ballot, applied, &[]);
     }
 
@@ -423,7 +440,8 @@ impl Paxos {
     pub(super) fn leader_timeout(&self) -> Option<Instant> {
         match &self.role {
             Role::Leader(leader) => {
-                Some(leader.tell_at.map_or(leader.heartbeat_at, |at| at.min(leader.heartbeat_at)))
+                let others = [leader.tell_at, leader.confirmers.poll_timeout()];
+                Some(others.into_iter().flatten().fold(leader.heartbeat_at, Instant::min))
             }
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => None,
         }

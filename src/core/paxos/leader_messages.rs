@@ -126,11 +126,13 @@ impl Paxos {
         self.come_nearer(now, own, self.acceptor.applied);
         let Role::Leader(leader) = &mut self.role else { return };
         let (ballot, commit) = (leader.ballot, leader.commit);
-        let is_heartbeat = std::mem::take(&mut leader.is_heartbeat_due);
+        let is_due = std::mem::take(&mut leader.is_heartbeat_due);
+        let asked = leader.confirmers.take_receivers(now, is_due);
         let is_telling = leader.tell_at.is_some_and(|at| at <= now);
         let mut is_waiting = false;
         let ready = &mut self.effects.ready;
         for (to, peer) in leader.peers.iter_mut().filter(|(to, _)| **to != own) {
+            let is_heartbeat = asked.is_some_and(|asked| asked.contains(*to));
             let is_untold = peer.is_able() && peer.told < commit && !is_heartbeat;
             if !peer.outgoing.is_empty() || is_untold && is_telling {
                 // About as many entries will follow.
@@ -145,11 +147,13 @@ impl Paxos {
             is_waiting |= peer.is_able() && peer.told < commit;
         }
         leader.tell_at = is_waiting.then(|| leader.tell_at.unwrap_or(tell_at));
-        if is_heartbeat {
+        if let Some(asked) = asked {
             leader.sequence += 1;
             let sequence = leader.sequence;
             leader.heartbeats.push(sequence, now, lease);
-            let others = leader.peers.keys().copied().filter(|to| *to != own);
+            leader.confirmers.note_sent(now, sequence);
+            let others =
+                leader.peers.keys().copied().filter(|to| *to != own && asked.contains(*to));
             ready.extend(others.map(|to| (to, Message::Heartbeat { ballot, sequence, commit })));
         }
     }

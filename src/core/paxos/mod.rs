@@ -15,6 +15,7 @@ mod catching_up;
 mod choice;
 mod closing;
 mod coders;
+mod confirmers;
 mod delay_model;
 mod doubts;
 mod effects;

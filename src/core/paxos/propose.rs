@@ -5,6 +5,7 @@
 
 use super::acceptor::{configuration, is_near};
 use super::closing::{Closing, CommitHistory};
+use super::confirmers::Confirmers;
 use super::delay_model::DelayModel;
 use super::effects::Effect;
 use super::leader::{Leader, PeerState, cut, place_of};
@@ -55,6 +56,7 @@ impl Paxos {
             sequence: 0,
             is_heartbeat_due: true,
             heartbeat_at: now,
+            confirmers: Confirmers::default(),
             tell_at: None,
             configuration,
             barrier: None,

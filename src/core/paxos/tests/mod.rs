@@ -4,6 +4,7 @@ mod adaptive;
 mod bounds;
 mod checks;
 mod cluster;
+mod confirmers;
 mod copies;
 mod decision;
 mod digests;
