@@ -78,6 +78,20 @@ release_build() {
     cargo build --locked --release
 }
 
+# The flags of .cargo/config.toml would fail without a word.
+direct_calls() {
+    readelf --dynamic "$release" | grep BIND_NOW || return 1
+    [ "$(uname -m)" = x86_64 ] || return 0
+    objdump --disassemble --no-show-raw-insn "$release" | awk '
+        />:$/ { is_core = /distkv_core/ }
+        is_core && /\tcallq? +[0-9a-f]/ { direct++ }
+        is_core && /\tcallq? +\*.*%rip/ { indirect++ }
+        END {
+            print "the core has", direct + 0, "direct calls and", indirect + 0, "through a table"
+            exit !(direct > 10 * indirect)
+        }'
+}
+
 # CARGO_TARGET_DIR may be absolute or absent.
 target="${CARGO_TARGET_DIR:-target}"
 case "$target" in
@@ -98,6 +112,7 @@ step "docs" documentation
 step "fuzz targets" scripts/fuzz.sh --check
 step "benches, once each" cargo test --locked --benches
 step "release build" release_build
+step "direct calls" direct_calls
 step "experiment files" experiments_parse
 step "simulation, $sim_seeds seeds" simulation
 echo "== all good: $SECONDS s"

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::Xxh3Default;
 
 /// What is built in, relative to the checkout.
-pub const PARTS: [&str; 6] =
-    ["Cargo.lock", "Cargo.toml", "experiments", "scripts/build.rs", "src", "workloads"];
+pub const PARTS: [&str; 7] =
+    [".cargo", "Cargo.lock", "Cargo.toml", "experiments", "scripts/build.rs", "src", "workloads"];
 
 /// 16 hexadecimal digits over names and contents of all files of [`PARTS`] below `root`.
 ///
@@ -29,8 +29,8 @@ pub fn digest(root: &Path) -> io::Result<String> {
 }
 
 fn collect(path: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
-    // The crates below `src` have links to what is counted already.
-    if path.is_symlink() {
+    // The crates below `src` have links to what is counted already. A copy may lack hidden folders.
+    if path.is_symlink() || path.ends_with(".cargo") && !path.exists() {
         return Ok(());
     }
     if !path.is_dir() {
@@ -65,6 +65,10 @@ mod tests {
         let changed = digest();
         assert_ne!(changed, first);
         fs::rename(dir.path().join("src/deep/a.rs"), dir.path().join("src/deep/b.rs")).unwrap();
-        assert_ne!(digest(), changed);
+        let renamed = digest();
+        assert_ne!(renamed, changed);
+        fs::create_dir(dir.path().join(".cargo")).unwrap();
+        write(".cargo/config.toml", "flags");
+        assert_ne!(digest(), renamed);
     }
 }
