@@ -62,7 +62,7 @@ impl Node {
         Ok(Self { state, thread: Some(thread) })
     }
 
-    /// The resources that the node has used since its start.
+    /// The resources that the node has used since its start, without the CPU of writing back.
     pub(super) fn used(&self) -> NodeResources {
         let state = lock(&self.state);
         let stat = |id: Pid| fs::read_to_string(format!("/proc/self/task/{id}/stat")).ok();
@@ -104,8 +104,11 @@ fn serve(
         link.answer(written)?;
         let puts = usize::try_from(link.received - written).expect("they fit into a buffer");
         let bytes = if plan.durability == Durability::Memory { 0 } else { puts * plan.share_bytes };
-        let is_synced = bytes > 0 && plan.durability == Durability::Sync;
-        file.write(bytes, is_synced)?;
+        let is_synced = match plan.durability {
+            Durability::Sync if bytes > 0 => file.write(bytes, true).map(|()| true)?,
+            Durability::Os => file.write_back(bytes)?,
+            Durability::Sync | Durability::Memory => false,
+        };
         written = link.received;
         {
             let used = &mut lock(state).used;

@@ -43,6 +43,16 @@ fn a_copied_put_is_answered_after_a_majority_has_written_it() {
 }
 
 #[test]
+fn unsynced_bytes_are_sent_to_the_disk_before_they_are_overwritten() {
+    // A share is 1 MiB with its header, and a quarter of a node's file holds four.
+    let value_bytes = 3 * ((1 << 20) - HEADER_BYTES as u64);
+    let trial = TrialConfig { clients: 1, value_bytes, ..trial("disk", "craft") };
+    let nodes = load(FloorKind::Disk, &TrialConfig { durability: "os".to_owned(), ..trial }).nodes;
+    let written: Vec<_> = nodes.iter().map(|node| (node.bytes_written, node.syncs)).collect();
+    assert_eq!(written, [(PUTS << 20, PUTS / 4); 5]);
+}
+
+#[test]
 fn a_put_is_acknowledged_by_a_quorum_and_the_slowest_is_not_flooded() {
     let mut leader = Link::new().unwrap();
     let mut followers = [(); 3].map(|()| Link::new().unwrap());
