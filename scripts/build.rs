@@ -1,4 +1,4 @@
-//! What the program knows of its own build: a digest of its source, and the compiler.
+//! What the program knows of its own build: a digest of its source, the compiler and its flags.
 //!
 //! No commit: that changes without any source, and each commit would build everything anew. A run
 //! compares the digest with the checkout it finds (`src/build_info.rs`).
@@ -24,6 +24,9 @@ fn main() {
     let version = Command::new(rustc).arg("--version").output();
     let version = version.ok().and_then(|output| String::from_utf8(output.stdout).ok());
     if let Some(version) = version {
-        println!("cargo:rustc-env=DISTKV_RUSTC={}", version.trim());
+        // Flags change the speed, and RUSTFLAGS replaces those that the digest covers.
+        let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
+        let compiler = format!("{} {}", version.trim(), flags.replace('\x1f', " "));
+        println!("cargo:rustc-env=DISTKV_RUSTC={}", compiler.trim_end());
     }
 }

@@ -73,6 +73,14 @@ mod tests {
     }
 
     #[test]
+    fn the_flags_of_the_build_are_told_with_its_compiler() {
+        let given = option_env!("CARGO_ENCODED_RUSTFLAGS").or(option_env!("RUSTFLAGS"));
+        let flags = given.unwrap_or("-C relro-level=partial");
+        let compiler = describe().rustc.unwrap();
+        assert!(flags.split([' ', '\x1f']).all(|flag| compiler.contains(flag)), "{compiler}");
+    }
+
+    #[test]
     fn versions_come_from_the_lock_file() {
         assert!(crate_versions(LOCK).contains_key("reed-solomon-simd"));
     }

@@ -20,7 +20,7 @@ pub struct Build {
     pub dirty: bool,
     /// A digest of all sources of the build.
     pub source: Option<String>,
-    /// Version of the compiler.
+    /// Version and flags of the compiler.
     pub rustc: Option<String>,
     /// Versions of the measured crates.
     pub crate_versions: BTreeMap<String, String>,

@@ -59,7 +59,7 @@ pub struct Provenance {
     pub source: Option<String>,
     /// Versions of this crate and of those whose speed matters.
     pub crate_versions: BTreeMap<String, String>,
-    /// Compiler, if known at build time.
+    /// Version and flags of the compiler, if known at build time.
     pub rustc: Option<String>,
     /// Version of the other store that was measured, as its program reports it; missing for our
     /// own.
