@@ -24,6 +24,7 @@ pub mod guard;
 pub mod hosts;
 mod kinds;
 pub mod launch;
+mod machine_times;
 mod measured;
 pub mod metric;
 mod outcome;

@@ -308,7 +308,9 @@ impl PlainTrial<'_> {
         has_faults: bool,
     ) -> Result<Measurement, TrialError> {
         let before = self.tested.used()?;
+        let times = self.tested.machine_times();
         let mut measured = self.phase(phase, config, has_faults)?;
+        measured.numbers.extend(self.tested.machine_times().since(times).numbers());
         let apart = self.tested.settle(Rest::Level)?;
         // With faults or unequal links, nodes may lag behind each other.
         let may_lag = !self.trial.faults.is_empty() || !self.trial.node_rate_shares.is_empty();

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::faults::FaultStep;
+use crate::machine_times::MachineTimes;
 use crate::remarks;
 use crate::sample::sample;
 use distkv_bench::{MemoryTarget, TargetCompletion, TargetError, TargetOp, TargetOutcome};
@@ -82,6 +83,8 @@ struct FakeStore {
     apart: Option<String>,
     /// Faults and waits, each with the number of operations before it.
     told: Vec<(String, usize)>,
+    /// What each operation adds to the machine's times.
+    ticks: MachineTimes,
 }
 
 impl FakeStore {
@@ -99,7 +102,8 @@ impl FakeStore {
             pending: Vec::new(),
             submitted_count: 0,
         };
-        Self { target, is_broken, leaders, asked_count: 0, apart: None, told: Vec::new() }
+        let (told, ticks) = (Vec::new(), MachineTimes::default());
+        Self { target, is_broken, leaders, asked_count: 0, apart: None, told, ticks }
     }
 }
 
@@ -110,6 +114,13 @@ impl TestedStore for FakeStore {
 
     fn now(&self) -> Instant {
         self.target.now()
+    }
+
+    fn machine_times(&self) -> MachineTimes {
+        let (count, MachineTimes { working, idle, stolen }) =
+            (self.target.submitted_count as u64, self.ticks);
+        // Much was stolen before the trial.
+        MachineTimes { working: count * working, idle: count * idle, stolen: count * stolen + 9999 }
     }
 
     fn set_loading(&mut self, is_loading: bool) {
@@ -361,6 +372,18 @@ fn unplanned_elections_are_counted_and_leave_out_the_leaders_numbers() {
         assert_eq!(run.has_one_leader(), has_one);
         assert_eq!(run.numbers.contains_key(quantity::STAGE_SYNC_US), has_one);
         let remark = elections.map(|_| remarks::ELECTION);
+        assert_eq!(said(&trial, found).first().copied(), remark);
+    }
+}
+
+#[test]
+fn a_run_tells_how_much_of_its_time_the_cores_were_idle_or_stolen() {
+    for (stolen, share, remark) in [(5, 0.05, None), (6, 0.06, Some(remarks::STOLEN))] {
+        let (mut tested, trial) = (FakeStore::new([false, false], &[(0, 1)]), trial(&[]));
+        tested.ticks = MachineTimes { working: 60 - stolen, idle: 40, stolen };
+        let found = outcome(&mut tested, &trial);
+        let numbers = &found.phases[1].numbers;
+        assert_eq!([numbers[quantity::IDLE_SHARE], numbers[quantity::STOLEN_SHARE]], [0.4, share]);
         assert_eq!(said(&trial, found).first().copied(), remark);
     }
 }

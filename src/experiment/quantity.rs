@@ -56,6 +56,10 @@ pub const HEAL_MS: &str = "heal_ms";
 pub const LAG_P99_US: &str = "lag_p99_us";
 /// Number: CPU time of the generator per operation.
 pub const GENERATOR_CPU_US_PER_OP: &str = "generator_cpu_us_per_op";
+/// Number: share of time in which the cores of the first generator's machine had no work, 0 to 1.
+pub const IDLE_SHARE: &str = "idle_share";
+/// Number: share of those cores' time that the host of a virtual machine withheld, 0 to 1.
+pub const STOLEN_SHARE: &str = "stolen_share";
 /// Number: uncertainty of the offsets between the clocks of several generators' hosts.
 pub const CLOCK_WITHIN_MS: &str = "clock_within_ms";
 /// Number: share of lookups in the leader's cache that found the value, 0 to 1.

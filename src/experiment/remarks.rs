@@ -28,6 +28,9 @@ pub const MOST_CLIENTS: &str = "best with the most clients tried";
 /// The load generator took much of the processor time of the machine that it shares with the store.
 pub const BUSY_GENERATOR: &str = "generator took over a quarter of the processor time";
 
+/// The host of this virtual machine gave its cores to other guests for part of the run.
+pub const STOLEN: &str = "over 5 % of CPU time stolen";
+
 /// True if a run completed fewer operations than a store that keeps up with Poisson arrivals would.
 pub fn fell_behind(ops_per_s: f64, seconds: f64, completed: u64) -> bool {
     let due = ops_per_s * seconds;
@@ -52,6 +55,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     // The search doubles the number until it would exceed `clients_max`.
     let is_at_limit =
         config.clients_max > config.clients && 2.0 * found > f64::from(config.clients_max);
+    let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
     let all = [
         (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
         (has(quantity::FAULTS_NOT_DONE), NOT_DONE),
@@ -61,6 +65,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (config.has_slow_disks(), SLOW_DISKS),
         (is_at_limit, MOST_CLIENTS),
         (is_generator_busy(result, run), BUSY_GENERATOR),
+        (stolen > STOLEN_SHARE_MAX, STOLEN),
     ];
     all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, remark)| remark).collect()
 }
@@ -75,6 +80,7 @@ fn is_generator_busy(result: &TrialResult, run: &PhaseResult) -> bool {
 }
 
 const BUSY_SHARE: f64 = 0.25;
+const STOLEN_SHARE_MAX: f64 = 0.05;
 
 #[cfg(test)]
 mod tests {

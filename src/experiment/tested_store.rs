@@ -5,6 +5,7 @@
 
 use super::faults::FaultAction;
 use super::hosts::Generators;
+use super::machine_times::MachineTimes;
 use super::outcome::TrialError;
 use crate::result::NodeResources;
 use distkv_bench::Target;
@@ -26,6 +27,11 @@ pub(super) trait TestedStore {
     /// True if the target's time is virtual.
     fn has_virtual_time(&self) -> bool {
         false
+    }
+
+    /// The time that this machine's cores have spent so far; none of it counts in virtual time.
+    fn machine_times(&self) -> MachineTimes {
+        if self.has_virtual_time() { MachineTimes::default() } else { MachineTimes::now() }
     }
 
     /// The generators on other hosts that load the store together with this process.

@@ -95,7 +95,7 @@ fn parameters(config: &TrialConfig) -> Vec<(String, String)> {
 }
 
 /// Columns for the measurements: the column, the metric, and the divisor of the metric's number.
-const METRICS: [(&str, &str, f64); 35] = [
+const METRICS: [(&str, &str, f64); 37] = [
     ("throughput_ops_per_s", "throughput", 1.0),
     ("capacity_ops_per_s", quantity::CAPACITY_OPS_PER_S, 1.0),
     ("stretches_ops_per_s", quantity::STRETCHES_OPS_PER_S, 1.0),
@@ -131,6 +131,8 @@ const METRICS: [(&str, &str, f64); 35] = [
     ("repair_bytes", quantity::REPAIR_BYTES, 1.0),
     ("generator_late_p99_s", quantity::LAG_P99_US, 1e6),
     ("clients_count", quantity::CLIENTS_COUNT, 1.0),
+    ("idle_share", quantity::IDLE_SHARE, 1.0),
+    ("stolen_share", quantity::STOLEN_SHARE, 1.0),
 ];
 
 fn names() -> Vec<String> {

@@ -12,7 +12,7 @@ pub use super::claims_table::{TOO_FEW, markdown};
 
 use super::metric::Metric;
 use super::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm, holm_levels, stand_together};
-use super::remarks::{UNSTEADY, remarks};
+use super::remarks::{STOLEN, UNSTEADY, remarks};
 use super::result::TrialResult;
 use distkv_experiment::Trial;
 use serde::{Deserialize, Serialize};
@@ -130,6 +130,9 @@ pub struct Decided {
     /// Number of pairs with a trial that was in no steady state: its throughput drifted.
     #[serde(default)]
     pub drifted: usize,
+    /// Number of pairs with a trial from which the machine's host withheld much CPU time.
+    #[serde(default)]
+    pub stolen: usize,
     /// The reason why the claim is undecided.
     pub why: Option<String>,
     /// True if the trials were simulated, in virtual time.
@@ -204,6 +207,7 @@ struct Found {
     simulated: bool,
     left_out: usize,
     drifted: usize,
+    stolen: usize,
 }
 
 /// The values measured at one point of a claim, by repeat.
@@ -234,8 +238,7 @@ impl Claim {
             }
         };
         let (mut pairs, mut slack): (Vec<(f64, f64)>, f64) = (Vec::new(), 0.0);
-        let has_drifted = |one: &Measured<'_>| remarks(one.of).contains(&UNSTEADY);
-        let mut drifted = 0;
+        let mut remarks_of_pairs = Vec::new();
         for (repeat, one) in &above.measured {
             let other = below.as_ref().map(|below| {
                 below.measured.get(repeat).filter(|other| stand_together(one.of, other.of))
@@ -244,12 +247,12 @@ impl Claim {
                 Some(None) => continue,
                 Some(Some(other)) => {
                     pairs.push((one.value, other.value));
-                    drifted += usize::from(has_drifted(one) || has_drifted(other));
+                    remarks_of_pairs.push([remarks(one.of), remarks(other.of)].concat());
                     slack = slack.max(one.slack + other.slack);
                 }
                 None => {
                     pairs.push((one.value, 1.0));
-                    drifted += usize::from(has_drifted(one));
+                    remarks_of_pairs.push(remarks(one.of));
                     slack = slack.max(one.slack);
                 }
             }
@@ -276,7 +279,9 @@ impl Claim {
         let few = few.then(|| ((logs / pairs.len() as f64).exp(), pairs.len()));
         let simulated = above.measured.values().any(|one| one.simulated);
         let tested = Tested::of_bracketed(&pairs, self.threshold, slack);
-        Found { tested, few, why, simulated, left_out, drifted }
+        let [drifted, stolen] = [UNSTEADY, STOLEN]
+            .map(|remark| remarks_of_pairs.iter().filter(|all| all.contains(&remark)).count());
+        Found { tested, few, why, simulated, left_out, drifted, stolen }
     }
 
     /// The values of the trials that match `select`, by repeat. The error names two trials that
@@ -356,6 +361,7 @@ impl Claim {
             pairs: found.tested.map_or(found.few.map_or(0, |few| few.1), |t| t.pairs),
             left_out: found.left_out,
             drifted: found.drifted,
+            stolen: found.stolen,
             why,
             simulated: found.simulated,
         }

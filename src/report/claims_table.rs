@@ -1,6 +1,7 @@
 //! Decided claims as Markdown: findings in one table, checks in another.
 
 use super::claims::{Decided, Verdict};
+use super::remarks::{STOLEN, UNSTEADY};
 use std::fmt::Write as _;
 
 /// Text in place of an interval that says nothing.
@@ -40,11 +41,14 @@ fn measured(row: &Decided) -> String {
         0 => String::new(),
         count => format!("; without {count} of {} repeats", count + row.pairs),
     };
-    let drifted = match row.drifted {
-        0 => String::new(),
-        count => format!("; no steady state in {count} of {} pairs", row.pairs),
-    };
-    ratio + &left_out + &drifted
+    ratio + &left_out + &marked_pairs(row.pairs, row.drifted, row.stolen)
+}
+
+/// The remarks on a claim's pairs of trials, each after a semicolon.
+pub(super) fn marked_pairs(pairs: usize, drifted: usize, stolen: usize) -> String {
+    let marked = [(UNSTEADY, drifted), (STOLEN, stolen)].into_iter().filter(|(_, some)| *some > 0);
+    let texts = marked.map(|(remark, some)| format!("; {remark} in {some} of {pairs} pairs"));
+    texts.collect::<Vec<_>>().concat()
 }
 
 fn verdict(row: &Decided) -> String {

@@ -155,6 +155,8 @@ fn clients_go_on_while_a_balancer_dies_and_comes_back() {
     let later = run.timeline.iter().filter(|point| point.at_ms >= run.events[1].at_ms);
     let count: u64 = later.flat_map(|point| point.operations.values()).sum();
     assert!(count > 0, "nothing goes on after the restart: {:?}", run.timeline);
+    let unused = run.numbers[quantity::IDLE_SHARE] + run.numbers[quantity::STOLEN_SHARE];
+    assert!((0.0..1.0).contains(&unused), "{:?}", run.numbers);
 }
 
 #[test]

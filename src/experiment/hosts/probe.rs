@@ -5,6 +5,7 @@
 //! how many bytes arrived in which time, without those lost on the way.
 
 use super::facts::{HostFacts, LinkFacts};
+use crate::machine_times::MachineTimes;
 use crate::provenance;
 use crate::stats::median;
 use distkv_store::system::free_bytes;
@@ -46,23 +47,15 @@ pub(super) fn facts(dir: &Path, address: IpAddr) -> io::Result<HostFacts> {
 
 /// Cores in use, and the drift between the system's two clocks in milliseconds, over half a second.
 fn watch() -> (f64, f64) {
-    let (wall, steady, busy) = (SystemTime::now(), Instant::now(), busy_ticks());
+    let (wall, steady, times) = (SystemTime::now(), Instant::now(), MachineTimes::now());
     thread::sleep(WATCH_TIME);
     let passed = steady.elapsed().as_secs_f64();
     let by_wall = match SystemTime::now().duration_since(wall) {
         Ok(since) => since.as_secs_f64(),
         Err(error) => -error.duration().as_secs_f64(),
     };
-    let busy = busy_ticks().saturating_sub(busy) as f64 / TICKS_PER_SECOND / passed;
+    let busy = MachineTimes::now().since(times).busy_seconds() / passed;
     (busy, (by_wall - passed).abs() * 1e3)
-}
-
-/// Ticks of all cores since the boot, without those idle or waiting for a disk.
-fn busy_ticks() -> u64 {
-    let stat = fs::read_to_string("/proc/stat").unwrap_or_default();
-    let fields = stat.lines().next().unwrap_or_default().split_whitespace().skip(1);
-    let ticks = fields.take(8).map(|field| field.parse::<u64>().unwrap_or(0));
-    ticks.enumerate().filter(|(place, _)| !matches!(place, 3 | 4)).map(|(_, ticks)| ticks).sum()
 }
 
 fn sync_us(dir: &Path) -> io::Result<f64> {
@@ -220,7 +213,6 @@ const STOP_INTERVAL: Duration = Duration::from_millis(500);
 const WATCH_TIME: Duration = Duration::from_millis(500);
 const SYNCS: usize = 31;
 /// The rate that Linux shows to user space on every architecture that this program is built for.
-const TICKS_PER_SECOND: f64 = 100.0;
 
 #[cfg(test)]
 mod tests {

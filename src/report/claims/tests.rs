@@ -143,6 +143,14 @@ fn a_pair_with_a_trial_that_drifted_is_marked() {
 }
 
 #[test]
+fn a_pair_with_a_trial_whose_cores_were_stolen_is_marked() {
+    let mut five = results(5);
+    five[3].phases[1].numbers.insert(crate::quantity::STOLEN_SHARE.to_owned(), 0.4);
+    let table = markdown(&claims(1.5).decide(&five));
+    assert!(table.contains("); over 5 % of CPU time stolen in 1 of 5 pairs | holds |"), "{table}");
+}
+
+#[test]
 fn every_built_in_claim_names_points_that_the_paper_profile_has() {
     let claims = Claims::built_in().unwrap().claims;
     let findings = claims.iter().filter(|claim| !claim.check).count();

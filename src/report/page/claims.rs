@@ -9,6 +9,7 @@ use super::escaped;
 use super::story::Chapter;
 use crate::caption::number_text;
 use crate::claims::{TOO_FEW, Verdict};
+use crate::claims_table::marked_pairs;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -107,12 +108,11 @@ impl ShownClaim<'_> {
         let threshold = self.text(&["threshold"]);
         let claimed = if threshold.is_empty() { "" } else { ", claimed: " };
         let why = if why.is_empty() { String::new() } else { format!("; {why}") };
-        let count = |key: &str| self.row.get(key).and_then(Value::as_u64).unwrap_or(0);
-        let drifted = match count("drifted") {
-            0 => String::new(),
-            some => format!("; no steady state in {some} of {} pairs", count("pairs")),
-        };
-        format!("{how}: {}{ends}{claimed}{threshold}{why}{drifted}.", number_text(number))
+        let count = |key: &str| usize::try_from(self.row.get(key)?.as_u64()?).ok();
+        let [pairs, drifted, stolen] =
+            ["pairs", "drifted", "stolen"].map(|key| count(key).unwrap_or(0));
+        let marked = marked_pairs(pairs, drifted, stolen);
+        format!("{how}: {}{ends}{claimed}{threshold}{why}{marked}.", number_text(number))
     }
 }
 
@@ -305,13 +305,14 @@ mod tests {
         let text = r#"[
             {"id": "C1", "claim": "harness", "verdict": "holds", "check": true},
             {"id": "T1", "claim": "a", "verdict": "reaches_its_bound", "ratio": 2.5, "p": 1,
-             "corrected": [2.4, 2.6], "threshold": "at least 2", "pairs": 9, "drifted": 2},
+             "corrected": [2.4, 2.6], "threshold": "at least 2", "pairs": 9, "drifted": 2,
+             "stolen": 3},
             {"id": "T2", "claim": "b", "verdict": "holds"}]"#;
         let text = shown_of(Some(text), "").unwrap();
         let tally = text.lines().next().unwrap();
         assert!(tally.contains("holds: 1<") && tally.contains("reaches its bound: 1<"), "{tally}");
         let measured = "Measured: 2.50 (2.40 to 2.60), claimed: at least 2; no steady state in 2 \
-                        of 9 pairs.";
+                        of 9 pairs; over 5 % of CPU time stolen in 3 of 9 pairs.";
         assert!(text.contains(measured), "{text}");
         assert!(text.contains("<a href=\"#e1-figure\">Figure e1-figure</a>"), "{text}");
         let folded = text.find("<details><summary>1 checks of the harness").unwrap();
