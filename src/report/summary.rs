@@ -4,8 +4,11 @@
 use super::caption::{label, sentence};
 use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
+use super::quantity::STOLEN_SHARE;
+use super::remarks::{STOLEN, remarks};
 use super::result::TrialResult;
 use super::{cost_table, findings, model_error, noise_floor};
+use distkv_bench::Phase;
 use distkv_experiment::spec::Experiment;
 use std::fmt::Write as _;
 
@@ -37,6 +40,7 @@ pub fn priced(
     } else {
         " Nodes run on machines of their own.\n"
     });
+    text.push_str(&stolen_time(results));
     let _ = write!(text, "\n{}", findings::list(figures));
     text.push_str(&noise_floor::paragraph(results));
     text.push_str(&model_error::paragraph(results));
@@ -96,6 +100,22 @@ pub fn priced(
     text
 }
 
+/// A warning if the host of a virtual machine withheld its cores from trials that count; else empty.
+pub fn stolen_time(results: &[TrialResult]) -> String {
+    let valid = || results.iter().filter(|result| result.is_valid());
+    let marked = valid().filter(|result| remarks(result).contains(&STOLEN));
+    let share = |of: &TrialResult| of.phase(Phase::Run)?.numbers.get(STOLEN_SHARE).copied();
+    let shares: Vec<f64> = marked.filter_map(share).collect();
+    let Some(most) = shares.iter().copied().reduce(f64::max) else { return String::new() };
+    format!(
+        "\nThe host of this virtual machine was busy: {STOLEN} in {} of {} trials, up to {:.0} %. \
+         That distorts speeds and their ratios. Measure again later, with a new --out.\n",
+        shares.len(),
+        valid().count(),
+        most * 100.0
+    )
+}
+
 /// A line per figure, then the findings.
 pub fn brief(figures: &[FigureData]) -> String {
     let mut text = String::new();
@@ -103,4 +123,23 @@ pub fn brief(figures: &[FigureData]) -> String {
         let _ = writeln!(text, "{}: {}", data.id, sentence(data));
     }
     text + "\n" + &findings::list(figures)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use distkv_experiment::sample::sample;
+    use distkv_experiment::trial::TrialConfig;
+
+    #[test]
+    fn a_run_on_a_busy_host_says_so_before_its_findings() {
+        let results = [0.01, 0.4, 0.2].map(|share| {
+            let mut result = sample("X", 0, TrialConfig::default(), 900);
+            result.phases[1].numbers.insert(STOLEN_SHARE.to_owned(), share);
+            result
+        });
+        let text = markdown(&[], &[], &results, &[]);
+        assert!(text.contains("stolen in 2 of 3 trials, up to 40 %"), "{text}");
+        assert!(!markdown(&[], &[], &results[..1], &[]).contains("stolen"));
+    }
 }
