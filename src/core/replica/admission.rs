@@ -101,12 +101,17 @@ impl Replica {
     }
 
     fn has_foreign_directory(&self) -> bool {
-        2 * self.admission.opposed.count() > self.paxos.judges().count()
+        let opposed = self.admission.opposed;
+        !opposed.is_empty() && 2 * opposed.count() > self.paxos.judges().count()
     }
 
     /// True if this node has other settings than most (rule 18). They do not hear each other, so
     /// its state stands still.
     fn has_other_settings(&self) -> bool {
+        // Nearly always none differs, and this is asked after every input.
+        if self.greetings.different.is_empty() {
+            return false;
+        }
         let judges = self.paxos.judges();
         // This node is one of those that agree with it.
         2 * self.greetings.different.intersection(judges).count() > judges.count() + 1

@@ -30,7 +30,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use thiserror::Error;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{Notify, mpsc, oneshot};
 
 /// The options of a node.
@@ -127,28 +127,30 @@ struct Server {
 
 /// The source of orders to stop, or to write a report.
 pub(super) enum Supervisor {
-    /// Signals, for a node that is a process of its own.
-    Signals { terminate: Signal, interrupt: Signal, report: Signal },
+    /// Signals, for a node that is a process of its own. Each has a task that passes it on: to poll
+    /// all three at every wait would take a tenth of a follower's instructions.
+    Signals(mpsc::Receiver<SignalKind>),
     /// The program, for a node on one of its threads. The node stops when the sender is dropped.
     Program(oneshot::Receiver<()>),
 }
 
 impl Supervisor {
     fn of_system() -> std::io::Result<Self> {
-        Ok(Self::Signals {
-            terminate: signal(SignalKind::terminate())?,
-            interrupt: signal(SignalKind::interrupt())?,
-            report: signal(SignalKind::user_defined1())?,
-        })
+        let (sender, signals) = mpsc::channel(1);
+        for kind in [SignalKind::terminate(), SignalKind::interrupt(), REPORT_SIGNAL] {
+            let (mut signal, sender) = (signal(kind)?, sender.clone());
+            tokio::spawn(async move {
+                while signal.recv().await.is_some() && sender.send(kind).await.is_ok() {}
+            });
+        }
+        Ok(Self::Signals(signals))
     }
 
     async fn next(&mut self) -> Wake {
         match self {
-            Self::Signals { terminate, interrupt, report } => tokio::select! {
-                biased;
-                _ = terminate.recv() => Wake::Stop,
-                _ = interrupt.recv() => Wake::Stop,
-                _ = report.recv() => Wake::Report,
+            Self::Signals(signals) => match signals.recv().await {
+                Some(REPORT_SIGNAL) => Wake::Report,
+                Some(_) | None => Wake::Stop,
             },
             Self::Program(stop) => {
                 // An error only means that the sender was dropped.
@@ -161,7 +163,7 @@ impl Supervisor {
     /// Prints a line if the node is a process of its own. A program with nodes on its threads keeps
     /// standard output for itself.
     fn say(&self, line: std::fmt::Arguments<'_>) {
-        if matches!(self, Self::Signals { .. }) {
+        if matches!(self, Self::Signals(_)) {
             say(std::io::stdout(), line);
         }
     }
@@ -479,6 +481,7 @@ fn data_error(options: &NodeOptions, reason: String) -> NodeError {
     NodeError::Data { node: options.node, dir: options.data_dir.display().to_string(), reason }
 }
 
+const REPORT_SIGNAL: SignalKind = SignalKind::user_defined1();
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const FAR: Duration = Duration::from_secs(3600);
 

@@ -7,7 +7,7 @@
 //! If it refuses their size, the transport makes shorter ones. Both are counted, and neither is an
 //! error.
 
-use super::timer::watch;
+use super::timer::{readable, watch};
 use distkv_core::netem::{CardRoom, Netem};
 use distkv_core::time::Instant;
 use distkv_core::transport::Transmit;
@@ -157,12 +157,12 @@ impl NodeSocket {
         self.local
     }
 
-    /// Waits until there is something to receive.
+    /// Waits until there is something to receive. Only one task may wait at a time.
     ///
     /// # Errors
     /// Only when the runtime shuts down.
     pub async fn readable(&self) -> io::Result<()> {
-        if self.unread.is_empty() { self.io.readable().await.map(drop) } else { Ok(()) }
+        if self.unread.is_empty() { readable(&self.io).await.map(drop) } else { Ok(()) }
     }
 
     /// Waits until queued batches can be sent. Does not return if nothing is queued, or if the

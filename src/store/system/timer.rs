@@ -11,7 +11,7 @@ use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::time::{Duration, Instant};
 use tokio::io::Interest;
-use tokio::io::unix::AsyncFd;
+use tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
 
 /// A timer that can be set again and again.
 #[derive(Debug)]
@@ -47,8 +47,7 @@ impl Timer {
             set_timer(&self.fd, left)?;
             self.set_for = Some(deadline);
         }
-        let mut ready = self.fd.readable().await?;
-        ready.clear_ready();
+        readable(&self.fd).await?.clear_ready();
         self.set_for = None;
         Ok(())
     }
@@ -61,6 +60,12 @@ impl Timer {
 )]
 pub(super) fn watch<F: AsFd + AsRawFd>(fd: F, interest: Interest) -> io::Result<AsyncFd<F>> {
     AsyncFd::with_interest(fd, interest)
+}
+
+/// Waits until a descriptor is readable, for one task at a time. [`AsyncFd::readable`] serves many,
+/// and so enters and leaves a locked list at every wait.
+pub(super) async fn readable<F: AsRawFd>(fd: &AsyncFd<F>) -> io::Result<AsyncFdReadyGuard<'_, F>> {
+    std::future::poll_fn(|context| fd.poll_read_ready(context)).await
 }
 
 /// A timer of the system, for threads without a runtime. It is readable once its time is up.
