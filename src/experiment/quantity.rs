@@ -46,6 +46,9 @@ pub const FIRST_READ_MS: &str = "first_read_ms";
 pub const REPAIR_SECONDS: &str = "repair_seconds";
 /// Sample: bytes that all other nodes sent for the repair of one.
 pub const REPAIR_BYTES: &str = "repair_bytes";
+/// Sample: requests for shards that a repaired node made because a peer was late. Each may add up
+/// to one value to [`REPAIR_BYTES`].
+pub const REPAIR_LATE_COUNT: &str = "repair_late_count";
 /// Sample: staleness of a read, as the time since a newer value was acknowledged.
 pub const STALENESS_MS: &str = "staleness_ms";
 /// Sample: time from a `heal` until every client had an operation succeed that it submitted after

@@ -27,6 +27,7 @@ use std::time::{Duration, Instant};
 struct Repair {
     took: Duration,
     bytes: u64,
+    late_requests: u64,
 }
 
 /// Runs a trial of kind `rejoin` or `replace`, with the cluster's files in `dir`.
@@ -70,6 +71,7 @@ pub(super) fn measure(
     let samples = [
         (quantity::REPAIR_SECONDS.to_owned(), all(|repair| repair.took.as_secs_f64())),
         (quantity::REPAIR_BYTES.to_owned(), all(|repair| repair.bytes as f64)),
+        (quantity::REPAIR_LATE_COUNT.to_owned(), all(|repair| repair.late_requests as f64)),
     ];
     let run = PhaseResult {
         name: Phase::Run.to_string(),
@@ -157,7 +159,9 @@ impl RepairedCluster<'_> {
     ) -> Result<Repair, TrialError> {
         let took = began.elapsed();
         let bytes = self.sent_bytes(node)?.saturating_sub(sent_before);
-        Ok(Repair { took, bytes })
+        let own = self.cluster.reports()?.remove(&node);
+        let late = own.and_then(|mut own| own.resources.counts.remove(LATE_REQUESTS));
+        Ok(Repair { took, bytes, late_requests: late.unwrap_or(0) })
     }
 
     /// Bytes that all nodes but `node` have sent since their start.
@@ -224,6 +228,8 @@ fn wait(deadline: Instant, what: &str) -> Result<(), TrialError> {
     Ok(())
 }
 
+/// The count of a node since its start, with which its repair began.
+const LATE_REQUESTS: &str = "late_shard_requests";
 /// The longest wait for any event.
 const LIMIT: Duration = Duration::from_secs(60);
 /// The wait for one answer; after it the question is repeated.

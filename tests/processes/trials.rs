@@ -111,9 +111,13 @@ fn nodes_that_come_back_or_come_new_are_sent_what_they_lack() {
             (&run.samples[quantity::REPAIR_SECONDS], &run.samples[quantity::REPAIR_BYTES]);
         assert_eq!((seconds.len(), bytes.len()), (2, 2));
         assert!(seconds.iter().all(|seconds| *seconds > 0.0), "{seconds:?}");
-        // Every value once, whole or as k shards, and not much else.
+        // Every value once, whole or as k shards, and not much else. On a busy machine a peer may
+        // be late, and another one is asked in its place.
         let live = 20.0 * 65536.0;
-        assert!(bytes.iter().all(|bytes| (live..live * 1.5).contains(bytes)), "{bytes:?}");
+        for (bytes, late) in bytes.iter().zip(&run.samples[quantity::REPAIR_LATE_COUNT]) {
+            let most = live * 1.5 + late * 65536.0;
+            assert!((live..most).contains(bytes), "{bytes} B, {late} requests for late peers");
+        }
     }
 }
 

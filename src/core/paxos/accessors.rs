@@ -66,4 +66,10 @@ impl Paxos {
     pub fn rebuilt_count(&self) -> u64 {
         self.rebuilt_count
     }
+
+    /// The number of requests for a value's shards that were made because a peer was late. If that
+    /// peer answers after all, each costs at most the value's bytes once more.
+    pub fn late_request_count(&self) -> u64 {
+        self.late_request_count
+    }
 }

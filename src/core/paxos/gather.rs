@@ -230,7 +230,7 @@ impl Paxos {
             let Some(gather) = self.gathers.get(&slot) else { continue };
             let (tries, answered) = (gather.tries, gather.answered);
             self.silent = self.silent.union(gather.unanswered());
-            self.ask(now, slot, true);
+            self.late_request_count += self.ask(now, slot, true);
             if tries >= TRIES_MAX && !self.is_receiving() {
                 self.restore_in_place_of(now, slot, answered);
             }
@@ -241,8 +241,9 @@ impl Paxos {
     /// Asks peers for the missing shards of `slot`. As many new peers as shards are missing are
     /// asked for one shard each; if fewer are left, they are asked for all that they hold. If none
     /// is left, those that sent shards are asked again, once. `is_repeated` means that the resend
-    /// time has passed; in the end all peers are asked for all that they hold.
-    pub(super) fn ask(&mut self, now: Instant, slot: Slot, is_repeated: bool) {
+    /// time has passed; in the end all peers are asked for all that they hold. Returns how many
+    /// peers were asked.
+    pub(super) fn ask(&mut self, now: Instant, slot: Slot, is_repeated: bool) -> u64 {
         let contacts = self.contacts();
         let held = self.acceptor.entries().get(slot).filter(|entry| self.holds_own(entry));
         let held = held.map(|e| e.meta.id).filter(|_| !self.acceptor.doubts().is_faulty(slot));
@@ -253,7 +254,7 @@ impl Paxos {
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => NodeSet::EMPTY,
         };
         let k = usize::from(self.acceptor.rules().code.k());
-        let Some(gather) = self.gathers.get_mut(&slot) else { return };
+        let Some(gather) = self.gathers.get_mut(&slot) else { return 0 };
         let needed = gather.meta.as_ref().map_or(k, |meta| usize::from(meta.code.k()));
         let mut missing = needed.saturating_sub(gather.shards.len()).max(1);
         gather.tries = (gather.tries + u32::from(is_repeated)).min(DOUBLINGS_MAX);
@@ -296,9 +297,10 @@ impl Paxos {
         if !asked.is_empty() {
             gather.patience.note_asked(now);
         }
-        for id in asked {
-            self.wants.entry(id).or_default().push(Want { slot, is_all, held });
+        for id in &asked {
+            self.wants.entry(*id).or_default().push(Want { slot, is_all, held });
         }
+        asked.len() as u64
     }
 
     /// Sends the collected requests, one message per peer.

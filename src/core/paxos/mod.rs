@@ -171,6 +171,7 @@ pub struct Paxos {
     reads: VecDeque<(Slot, ReadPurpose)>,
     outputs: VecDeque<Output>,
     rebuilt_count: u64,
+    late_request_count: u64,
 }
 
 impl Paxos {
@@ -224,6 +225,7 @@ impl Paxos {
             reads: VecDeque::new(),
             outputs: VecDeque::new(),
             rebuilt_count: 0,
+            late_request_count: 0,
             config,
         };
         paxos.reset_election(now);

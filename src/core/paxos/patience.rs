@@ -67,7 +67,7 @@ impl Paxos {
             // A slot that was applied in the usual way meanwhile needs no request.
             if slot > applied || gather.is_for_applied() {
                 self.silent = self.silent.union(unanswered);
-                self.ask(now, slot, false);
+                self.late_request_count += self.ask(now, slot, false);
             }
         }
     }

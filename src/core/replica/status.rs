@@ -64,6 +64,7 @@ impl Replica {
             ("garbage_datagrams", garbage, "Received datagrams that were no messages."),
             ("repaired_values", storage.repaired_count, "Values whose shards were repaired."),
             ("reclaimed_slots", storage.reclaimed_count, ""),
+            ("late_shard_requests", self.paxos.late_request_count(), ""),
             ("cache_hits", cache_hits, ""),
             ("cache_misses", cache_misses, ""),
         ];

@@ -15,6 +15,7 @@ mod long_values;
 mod member_runs;
 mod membership;
 mod model;
+mod patience;
 mod random;
 mod restoring;
 mod shown;

@@ -1,0 +1,38 @@
+//! A gather asks as many peers as it must, and others only in the place of late ones.
+
+use super::super::Message;
+use super::cluster::Cluster;
+use crate::config::Policy;
+use std::cell::RefCell;
+
+/// Lets the leader of 3+2 gather a value for less than a resend time, while its first `lost_count`
+/// requests are lost. Returns all its requests, and those that it counts as made for late peers.
+fn requests(lost_count: usize) -> (usize, u64) {
+    let mut cluster = Cluster::new(Policy::Craft, 3, 5);
+    let leader = cluster.elect();
+    cluster.pass(200, |_| false);
+    let id = cluster.propose(leader, "a", 3000);
+    cluster.pass(200, |_| false);
+    let now = cluster.now;
+    assert!(cluster.paxos_mut(leader).gather_payload(now, id.slot));
+    cluster.drain(leader);
+    let asked = RefCell::new(Vec::new());
+    cluster.pass(200, |flight| {
+        let is_fetch = matches!(flight.message, Message::Fetch { .. });
+        asked.borrow_mut().extend(is_fetch.then_some(flight.to));
+        is_fetch && asked.borrow().len() <= lost_count
+    });
+    let paxos = cluster.paxos_mut(leader);
+    assert_eq!(paxos.poll_gathered().map(|read| read.payload.len()), Some(3000));
+    (asked.into_inner().len(), paxos.late_request_count())
+}
+
+#[test]
+fn peers_that_answer_are_asked_for_the_missing_shards_alone() {
+    assert_eq!(requests(0), (2, 0));
+}
+
+#[test]
+fn one_other_peer_is_asked_in_the_place_of_a_late_one() {
+    assert_eq!(requests(1), (3, 1));
+}
