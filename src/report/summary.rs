@@ -100,7 +100,7 @@ pub fn priced(
     text
 }
 
-/// A warning if the host of a virtual machine withheld its cores from trials that count; else empty.
+/// A warning if the host of a virtual machine withheld its cores from valid trials; else empty.
 pub fn stolen_time(results: &[TrialResult]) -> String {
     let valid = || results.iter().filter(|result| result.is_valid());
     let marked = valid().filter(|result| remarks(result).contains(&STOLEN));

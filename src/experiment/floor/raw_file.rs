@@ -47,9 +47,9 @@ impl RawFile {
         if is_synced { self.file.sync_data() } else { Ok(()) }
     }
 
-    /// Writes `bytes`, which a thread syncs later. True if such a sync began, as one does after each
-    /// quarter of the file. It waits for the one before: bytes that are overwritten in memory would
-    /// never cost the disk anything, while those of a log do.
+    /// Writes `bytes`, which a thread syncs later. True if such a sync began, as one does after
+    /// each quarter of the file. It waits for the one before: bytes that are overwritten in memory
+    /// would never cost the disk anything, while those of a log do.
     pub(super) fn write_back(&mut self, bytes: usize) -> io::Result<bool> {
         self.write(bytes, false)?;
         self.dirty_bytes += bytes;
