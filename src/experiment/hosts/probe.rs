@@ -212,7 +212,6 @@ const BURST_TIME: Duration = Duration::from_millis(100);
 const STOP_INTERVAL: Duration = Duration::from_millis(500);
 const WATCH_TIME: Duration = Duration::from_millis(500);
 const SYNCS: usize = 31;
-/// The rate that Linux shows to user space on every architecture that this program is built for.
 
 #[cfg(test)]
 mod tests {
