@@ -4,6 +4,7 @@
 //! and takes more CPU time, for a reason that none of them can see.
 
 use crate::quantity;
+use distkv_store::system::process::TICKS_PER_SECOND;
 
 /// Ticks of all cores together, each a hundredth of a second.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -53,7 +54,6 @@ impl MachineTimes {
     }
 }
 
-const TICKS_PER_SECOND: f64 = 100.0;
 /// With fewer, one tick is more than 2 % of the time.
 const TICKS_MIN: u64 = 50;
 

@@ -17,6 +17,7 @@ use crate::quantity;
 use crate::result::PhaseResult;
 use distkv_bench::Phase;
 use distkv_core::kv::{Admin, NodeStatus, Role};
+use distkv_core::replica::LATE_SHARD_REQUESTS;
 use distkv_core::rng::Rng;
 use distkv_core::types::{Bytes, Code, NodeId};
 use distkv_store::client::Client;
@@ -159,8 +160,9 @@ impl RepairedCluster<'_> {
     ) -> Result<Repair, TrialError> {
         let took = began.elapsed();
         let bytes = self.sent_bytes(node)?.saturating_sub(sent_before);
+        // The node counts from its start, with which its repair began.
         let own = self.cluster.reports()?.remove(&node);
-        let late = own.and_then(|mut own| own.resources.counts.remove(LATE_REQUESTS));
+        let late = own.and_then(|mut own| own.resources.counts.remove(LATE_SHARD_REQUESTS));
         Ok(Repair { took, bytes, late_requests: late.unwrap_or(0) })
     }
 
@@ -228,8 +230,6 @@ fn wait(deadline: Instant, what: &str) -> Result<(), TrialError> {
     Ok(())
 }
 
-/// The count of a node since its start, with which its repair began.
-const LATE_REQUESTS: &str = "late_shard_requests";
 /// The longest wait for any event.
 const LIMIT: Duration = Duration::from_secs(60);
 /// The wait for one answer; after it the question is repeated.

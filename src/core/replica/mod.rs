@@ -34,7 +34,7 @@ pub use clients::ControlCaller;
 pub use snapshot_contents::SnapshotContents as IndexImage;
 pub use snapshot_contents::{SnapshotContents, encode_index};
 pub use stages::StageTimes;
-pub use status::Counter;
+pub use status::{Counter, LATE_SHARD_REQUESTS};
 
 use crate::coding::Backend;
 use crate::config::{Agreed, ClusterConfig};

@@ -14,6 +14,9 @@ use crate::types::{Ballot, NodeId, Slot, Writer};
 /// counters without such a text are left out.
 pub type Counter = (&'static str, u64, &'static str);
 
+/// The counter of requests for shards that went to another node because the first was late.
+pub const LATE_SHARD_REQUESTS: &str = "late_shard_requests";
+
 impl Replica {
     /// The id of the node.
     #[must_use]
@@ -64,7 +67,7 @@ impl Replica {
             ("garbage_datagrams", garbage, "Received datagrams that were no messages."),
             ("repaired_values", storage.repaired_count, "Values whose shards were repaired."),
             ("reclaimed_slots", storage.reclaimed_count, ""),
-            ("late_shard_requests", self.paxos.late_request_count(), ""),
+            (LATE_SHARD_REQUESTS, self.paxos.late_request_count(), ""),
             ("cache_hits", cache_hits, ""),
             ("cache_misses", cache_misses, ""),
         ];

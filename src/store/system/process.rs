@@ -154,7 +154,7 @@ pub fn entropy() -> std::io::Result<[u8; 32]> {
 }
 
 /// The tick rate that Linux shows to user space on every architecture this builds for.
-const TICKS_PER_SECOND: f64 = 100.0;
+pub const TICKS_PER_SECOND: f64 = 100.0;
 
 #[cfg(test)]
 mod tests {
