@@ -37,6 +37,9 @@ pub(super) struct EtcdTarget {
     is_serializable: bool,
     timeout: Duration,
     cancel: Option<CancelFlag>,
+    /// Operations that the next wait starts. Outside the runtime, each start would cost a system
+    /// call to wake it.
+    submitted: Vec<(usize, Member, TargetOp)>,
     calls: JoinSet<TargetCompletion>,
     timer: Timer,
     // The last field, so that it is dropped after the fields that depend on it.
@@ -60,7 +63,8 @@ impl EtcdTarget {
         endpoints: &[String],
         options: &StoreOptions,
     ) -> Result<Self, Box<dyn std::error::Error>> {
-        let runtime = Builder::new_current_thread().enable_all().build()?;
+        let runtime =
+            Builder::new_current_thread().event_interval(TASKS_A_TURN).enable_all().build()?;
         let (members, leading, timer) = runtime.block_on(async {
             let members =
                 endpoints.iter().map(|at| Member::new(at)).collect::<Result<Vec<_>, _>>()?;
@@ -89,6 +93,7 @@ impl EtcdTarget {
             is_serializable: false,
             timeout: options.timeout,
             cancel: options.cancel.clone(),
+            submitted: Vec::new(),
             calls: JoinSet::new(),
             timer,
             runtime,
@@ -107,14 +112,7 @@ impl Target for EtcdTarget {
         let connections = if is_serializable { &self.members } else { &self.leading };
         let (few, all) = (self.members.len(), connections.len());
         let channel = connections[(client % few + client / (10 * few) * few) % all].channel.clone();
-        let (member, timeout) = (Member { channel, is_serializable }, self.timeout);
-        let call = async move {
-            let ended = tokio::time::timeout(timeout, member.run(op)).await;
-            let ended = ended.unwrap_or(Ok((TargetOutcome::Timeout, None)));
-            let (outcome, served_at) = ended.unwrap_or_else(|status| (failed(&status), None));
-            TargetCompletion { client, outcome, served_at, completed_at: Instant::now() }
-        };
-        self.calls.spawn_on(call, self.runtime.handle());
+        self.submitted.push((client, Member { channel, is_serializable }, op));
     }
 
     fn wait(
@@ -123,8 +121,11 @@ impl Target for EtcdTarget {
         deadline: Instant,
     ) -> Result<(), TargetError> {
         TargetError::check(self.cancel.as_ref())?;
-        let (calls, timer) = (&mut self.calls, &mut self.timer);
+        let Self { submitted, calls, timer, timeout, .. } = self;
         let ended = self.runtime.block_on(async {
+            for (client, member, op) in submitted.drain(..) {
+                calls.spawn(member.complete(client, op, *timeout));
+            }
             // This lets calls make progress even if the deadline has passed.
             tokio::task::yield_now().await;
             loop {
@@ -172,6 +173,14 @@ impl Member {
 
     async fn status(&self) -> Result<StatusResponse, Status> {
         self.unary("/etcdserverpb.Maintenance/Status", StatusRequest {}).await
+    }
+
+    /// Runs the operation of `client`, for at most `timeout`.
+    async fn complete(self, client: usize, op: TargetOp, timeout: Duration) -> TargetCompletion {
+        let ended = tokio::time::timeout(timeout, self.run(op)).await;
+        let ended = ended.unwrap_or(Ok((TargetOutcome::Timeout, None)));
+        let (outcome, served_at) = ended.unwrap_or_else(|status| (failed(&status), None));
+        TargetCompletion { client, outcome, served_at, completed_at: Instant::now() }
     }
 
     async fn run(&self, op: TargetOp) -> Result<Reply, Status> {
@@ -315,6 +324,9 @@ struct WriteResponse {
     header: Option<ResponseHeader>,
 }
 
+/// Tasks that run before the generator sees which calls have ended. Tokio's 61 can take more than
+/// the millisecond by which an operation may start late; far fewer cost etcd throughput.
+const TASKS_A_TURN: u32 = 24;
 const LEADER_CONNECTIONS: usize = 100;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
