@@ -49,10 +49,9 @@ impl Garbage {
 
     /// Takes out the slots up to `floor`.
     pub(super) fn take_up_to(&mut self, floor: Slot) -> Vec<Slot> {
-        let gone = self.0.extract_if(.., |(slot, _)| *slot <= floor);
-        let gone = gone.map(|(slot, _)| slot).collect();
-        self.0.shrink_to_fit();
-        gone
+        // The few that stay are moved. The others keep their memory, since new pages take long.
+        let kept = self.0.extract_if(.., |(slot, _)| *slot > floor).collect();
+        std::mem::replace(&mut self.0, kept).into_iter().map(|(slot, _)| slot).collect()
     }
 }
 

@@ -15,6 +15,7 @@ mod garbage;
 mod greeting;
 mod hearing;
 mod notices;
+mod pace;
 mod reads;
 mod scrub;
 mod sending;
@@ -336,7 +337,7 @@ impl Replica {
         self.stages.persisted(now, ticket);
         self.greetings.persisted(ticket);
         self.paxos.handle_persisted(now, ticket);
-        self.persist_parts();
+        self.snapshots.handle_persisted(now);
         self.advance(now);
     }
 

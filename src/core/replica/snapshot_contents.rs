@@ -100,7 +100,8 @@ impl IndexEncoder {
             let (first, rest) = bytes.split_at(room.min(bytes.len()));
             self.open.extend_from_slice(first);
             if self.open.len() == self.part_bytes {
-                self.parts.push(std::mem::take(&mut self.open).into());
+                let next = Vec::with_capacity(self.part_bytes);
+                self.parts.push(std::mem::replace(&mut self.open, next).into());
             }
             bytes = rest;
         }

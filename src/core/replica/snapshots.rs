@@ -6,6 +6,7 @@
 //! snapshot. A snapshot holds the configuration in force and the whole state, but no shards.
 
 use super::garbage::Garbage;
+use super::pace::{self, Pace};
 use super::snapshot_contents::{IndexEncoder, SnapshotContents};
 use super::{Output, Replica, ReplicaError};
 use crate::config::{Epochs, Limits};
@@ -13,7 +14,7 @@ use crate::kv::{Applied, Entry, Execution, State, StorageStatus};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Paxos;
 use crate::storage::{IndexSnapshot, Recovered, RecoveredEntry};
-use crate::time::{Duration, Instant};
+use crate::time::Instant;
 use crate::types::{Bytes, DecodeError, Record, Slot, ValueMeta};
 use std::collections::{BTreeSet, VecDeque};
 
@@ -28,6 +29,10 @@ pub(super) struct Snapshots {
     encoder: Option<IndexEncoder>,
     /// Parts that are still to be persisted.
     parts: VecDeque<Record>,
+    /// The length of all parts but the last.
+    part_bytes: usize,
+    /// When the next parts are persisted; `None` until a sync has followed those before.
+    write_at: Option<Instant>,
     garbage: Garbage,
     /// The approximate size in the log of the garbage since the last snapshot began.
     garbage_bytes: u64,
@@ -35,12 +40,8 @@ pub(super) struct Snapshots {
     reclaims: VecDeque<(Slot, Vec<Slot>)>,
     /// Slots for the log to drop now, up to a floor.
     dropping: Option<(Slot, Vec<Slot>)>,
-    /// Times of the next step of the encoder, and of the next slots to drop. A million keys at once
-    /// would keep clients waiting.
-    encode_at: Instant,
-    drop_at: Instant,
-    /// The last slot applied before the encoder's last step.
-    applied_at_step: Slot,
+    encode_pace: Pace,
+    drop_pace: Pace,
     reclaimed_count: u64,
     restored_count: u64,
     /// The slots (after the first, up to the second) that were taken over from a peer's snapshot.
@@ -153,10 +154,19 @@ impl Replica {
         }
         if self.snapshots.encoder.is_some() {
             self.continue_snapshot(now);
+        } else if self.snapshots.write_at.is_some_and(|at| at <= now) {
+            self.persist_parts();
         } else if self.is_snapshot_due(now) {
             self.begin_snapshot();
         }
-        self.snapshots.drop_next(now);
+        self.snapshots.drop_next(now, self.state.applied(), self.items_at_once());
+    }
+
+    /// The keys or slots of a step: more if a peer, the node's own recovery or a full disk waits.
+    fn items_at_once(&self) -> u64 {
+        let awaited = self.snapshots.installed.max(self.paxos.wanted_index());
+        let is_hurry = self.is_low || awaited > self.snapshots.durable;
+        if is_hurry { pace::ITEMS_IN_A_HURRY } else { pace::ITEMS_AT_ONCE }
     }
 
     /// Drops all garbage that the durable snapshot covers, although peers that are behind may need
@@ -195,23 +205,18 @@ impl Replica {
         let encoder = IndexEncoder::new(epochs, skipped, &mut self.state, part_bytes);
         self.snapshots.encoder = Some(encoder);
         let applied = self.state.applied();
-        (self.snapshots.begun, self.snapshots.applied_at_step) = (applied, applied);
+        self.snapshots.encode_pace.rest(applied);
+        (self.snapshots.begun, self.snapshots.part_bytes) = (applied, part_bytes);
         self.snapshots.garbage_bytes = 0;
     }
 
     /// Encodes the next keys. After the last one, the parts are persisted a few at a time.
     fn continue_snapshot(&mut self, now: Instant) {
+        let least = (self.state.key_count() / STEPS + 1).min(self.items_at_once());
         let snapshots = &mut self.snapshots;
-        let Some(encoder) = snapshots.encoder.as_mut().filter(|_| snapshots.encode_at <= now)
-        else {
-            return;
-        };
-        snapshots.encode_at = now + STEP_INTERVAL;
-        // Each slot applied since the last step may have added a key to what is left.
-        let added = self.state.applied().0 - snapshots.applied_at_step.0;
-        snapshots.applied_at_step = self.state.applied();
-        let keys_max = (self.state.key_count() / STEPS + 1).min(KEYS_AT_ONCE) + added;
-        let keys_max = usize::try_from(keys_max).unwrap_or(usize::MAX);
+        let Some(encoder) = &mut snapshots.encoder else { return };
+        let keys_max = snapshots.encode_pace.step(now, self.state.applied(), least);
+        let Some(keys_max) = keys_max else { return };
         let Some(parts) = encoder.step(&mut self.state, keys_max) else { return };
         snapshots.encoder = None;
         let slot = snapshots.begun;
@@ -232,12 +237,11 @@ impl Replica {
     }
 
     /// Persists the next parts: few at once, so that a large snapshot does not delay other records.
-    pub(super) fn persist_parts(&mut self) {
+    fn persist_parts(&mut self) {
+        self.snapshots.write_at = None;
         let parts = &mut self.snapshots.parts;
-        if parts.is_empty() {
-            return;
-        }
-        let records: Vec<Record> = parts.drain(..parts.len().min(PARTS_AT_ONCE)).collect();
+        let count = pace::parts_at_once(self.snapshots.part_bytes).min(parts.len());
+        let records: Vec<Record> = parts.drain(..count).collect();
         let is_last = parts.is_empty();
         self.paxos.persist_index(self.snapshots.begun, records, is_last);
     }
@@ -259,7 +263,7 @@ impl Replica {
         let old = std::mem::replace(&mut self.state, contents.state);
         let snapshots = &mut self.snapshots;
         // This node's own snapshot in progress is of an older state. A new one begins at once.
-        snapshots.encoder = None;
+        (snapshots.encoder, snapshots.write_at) = (None, None);
         snapshots.parts.clear();
         snapshots.restored_count += 1;
         snapshots.installed = index.slot;
@@ -325,22 +329,30 @@ impl Snapshots {
 
     /// When the next step is due.
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
-        let encode_at = self.encoder.is_some().then_some(self.encode_at);
-        let drop_at = (!self.reclaims.is_empty()).then_some(self.drop_at);
-        encode_at.into_iter().chain(drop_at).min()
+        let encode_at = self.encoder.is_some().then_some(self.encode_pace.step_at());
+        let drop_at = (!self.reclaims.is_empty()).then_some(self.drop_pace.step_at());
+        [encode_at, self.write_at, drop_at].into_iter().flatten().min()
     }
 
-    /// Takes the next slots for the log to drop.
-    fn drop_next(&mut self, now: Instant) {
-        if self.drop_at > now || self.dropping.is_some() {
-            return;
+    /// Handles the end of a sync, after which the next parts may follow.
+    pub(super) fn handle_persisted(&mut self, now: Instant) {
+        if !self.parts.is_empty() {
+            self.write_at.get_or_insert(now + pace::pause_before(self.part_bytes));
         }
-        if let Some((floor, slots)) = self.reclaims.front_mut() {
-            let mut gone = slots.split_off(slots.len().saturating_sub(SLOTS_AT_ONCE));
+    }
+
+    /// Takes the next slots for the log to drop: `least` or more, if it has so many.
+    fn drop_next(&mut self, now: Instant, applied: Slot, least: u64) {
+        let Some((floor, slots)) = self.reclaims.front_mut() else {
+            return self.drop_pace.rest(applied);
+        };
+        if self.dropping.is_none()
+            && let Some(count) = self.drop_pace.step(now, applied, least)
+        {
+            let mut gone = slots.split_off(slots.len().saturating_sub(count));
             // Neighbours share pages of the log's index.
             gone.sort_unstable();
             self.dropping = Some((*floor, gone));
-            self.drop_at = now + STEP_INTERVAL;
             if slots.is_empty() {
                 self.reclaims.pop_front();
             }
@@ -361,6 +373,7 @@ impl Snapshots {
     pub(super) fn check_invariants(&self) {
         assert!(self.durable <= self.begun, "{} > {}", self.durable, self.begun);
         assert!(self.parts.is_empty() || self.begun > self.durable, "parts of a durable snapshot");
+        assert!(self.write_at.is_none() || !self.parts.is_empty(), "no part is left to write");
     }
 }
 
@@ -385,156 +398,9 @@ const RECORD_BYTES: u64 = 200;
 const SLOTS_MIN: u64 = 16;
 /// Smaller parts would cost more for their records than they hold.
 const PART_BYTES_MIN: usize = 1024;
-const PARTS_AT_ONCE: usize = 4;
-/// A small index is encoded in about so many steps, a large one in steps of so many keys.
+/// A small index is encoded in about so many steps.
 const STEPS: u64 = 50;
-const KEYS_AT_ONCE: u64 = 2000;
-const STEP_INTERVAL: Duration = Duration::from_millis(1);
-/// The log drops so many slots in less than a millisecond.
-const SLOTS_AT_ONCE: usize = 2000;
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::paxos::{self, Message};
-    use crate::replica::encode_index;
-    use crate::replica::testing::{first_of_three, put_values, value_of};
-    use crate::types::{Ballot, ShardSet};
-
-    impl Snapshots {
-        /// Breaks an invariant, to test that it is checked.
-        pub(in crate::replica) fn miscount(&mut self) {
-            self.durable = self.begun.next();
-        }
-    }
-
-    #[test]
-    fn a_disk_that_gets_full_forgets_what_the_last_snapshot_covers() {
-        let mut replica = first_of_three();
-        put_values(&mut replica, 30, 100);
-        (replica.snapshots.begun, replica.snapshots.durable) = (Slot(20), Slot(20));
-        replica.snapshots.garbage.add(Slot(5), 100);
-        replica.snapshots.garbage.add(Slot(25), 100);
-        // A nearly full disk accepts no put that would make another snapshot due.
-        replica.handle_space(Instant::ZERO, true);
-        assert_eq!(replica.snapshots.reclaims, [(Slot(20), vec![Slot(5)])]);
-        assert_eq!(replica.snapshots.garbage.take_up_to(Slot(30)), [Slot(25)]);
-    }
-
-    #[test]
-    fn a_snapshot_ends_however_fast_keys_are_put() {
-        let mut replica = first_of_three();
-        put_values(&mut replica, 30, 100);
-        let (code, mut slot) = (replica.paxos.epoch().code, 30);
-        replica.begin_snapshot();
-        for step in 0..100 {
-            for _ in 0..10 {
-                slot += 1;
-                replica.state.apply(&value_of(slot, code, 100)).expect("a put");
-            }
-            replica.continue_snapshot(Instant::ZERO + STEP_INTERVAL * step);
-        }
-        assert!(replica.snapshots.encoder.is_none());
-    }
-
-    #[test]
-    fn a_snapshot_from_a_peer_ends_the_encoding_of_an_older_one() {
-        let (mut replica, mut peer, now) = (first_of_three(), first_of_three(), Instant::ZERO);
-        put_values(&mut replica, 30, 100);
-        put_values(&mut peer, 40, 100);
-        replica.begin_snapshot();
-        replica.continue_snapshot(now);
-        assert!(replica.snapshots.encoder.is_some(), "no key is left to encode");
-        // The peer has dropped the next slot, and sends its snapshot instead.
-        let (slot, missing, entries) = (Slot(40), vec![Slot(1)], Vec::new());
-        let bytes = encode_index(peer.paxos.applied_epochs(), None, &peer.state);
-        replica.paxos.bar(now, false);
-        for message in [
-            Message::Shards { applied: slot, floor: slot, missing, entries },
-            Message::IndexPart { slot, part: 0, parts: 1, bytes },
-        ] {
-            replica.paxos.handle_message(now, 1, message);
-        }
-        replica.take_in_restored(now);
-        // The older encoding would end here without its other keys, and be stored.
-        let mut stored = Vec::new();
-        for step in 0..100 {
-            let now = now + STEP_INTERVAL * step;
-            replica.advance_snapshots(now);
-            while let Some(output) = replica.paxos.poll_output(now) {
-                let paxos::Output::Persist { records, .. } = output else { continue };
-                for record in records {
-                    let Record::Index { slot, bytes, .. } = record else { continue };
-                    let contents = decode(&IndexSnapshot { slot, bytes });
-                    stored.push(contents.map(|contents| contents.state.applied()));
-                }
-            }
-        }
-        assert_eq!(stored, [Ok(slot)], "one whole snapshot must be stored");
-    }
-
-    #[test]
-    fn many_slots_are_dropped_in_steps_of_a_timer() {
-        let (mut snapshots, mut paxos) = (Snapshots::default(), first_of_three().paxos);
-        let count = 2 * SLOTS_AT_ONCE + 1;
-        snapshots.reclaims.push_back((Slot::ZERO, vec![Slot::ZERO; count]));
-        let (mut now, mut dropped) = (Instant::ZERO, 0);
-        while let Some(due) = snapshots.poll_timeout() {
-            now = now.max(due);
-            snapshots.drop_next(now);
-            snapshots.drop_next(now + STEP_INTERVAL);
-            let Some(Output::Reclaim { slots, is_last, .. }) = snapshots.poll_reclaim(&mut paxos)
-            else {
-                panic!("nothing is dropped at {now:?}");
-            };
-            dropped += slots.len();
-            assert_eq!(is_last, dropped == count);
-            assert!(slots.len() <= SLOTS_AT_ONCE && snapshots.poll_reclaim(&mut paxos).is_none());
-        }
-        assert_eq!(dropped, count);
-    }
-
-    #[test]
-    fn parts_make_the_snapshot_of_the_first_moment() {
-        for part_bytes in [1, 7, 100, 1 << 20] {
-            let mut replica = first_of_three();
-            put_values(&mut replica, 30, 100);
-            let epochs = replica.paxos.applied_epochs();
-            let skipped = Some((Slot(1), Slot(2)));
-            let whole = encode_index(epochs, skipped, &replica.state);
-            let mut encoder = IndexEncoder::new(epochs, skipped, &mut replica.state, part_bytes);
-            let mut slot = 30;
-            let parts = std::iter::from_fn(|| {
-                slot += 1;
-                let value = value_of(slot, replica.paxos.epoch().code, 100);
-                replica.state.apply(&value).expect("a put");
-                Some(encoder.step(&mut replica.state, 3))
-            });
-            assert_eq!(parts.flatten().next().expect("an end").concat(), whole);
-        }
-    }
-
-    #[test]
-    fn a_current_value_whose_record_is_gone_is_a_loss() {
-        let mut replica = first_of_three();
-        put_values(&mut replica, 3, 100);
-        let code = replica.paxos.epoch().code;
-        let bytes = encode_index(replica.paxos.applied_epochs(), None, &replica.state);
-        let restored = |slots: &[u64]| {
-            let entry = |slot: &u64| RecoveredEntry {
-                ballot: Ballot { round: 1, node: 0 },
-                meta: value_of(*slot, code, 100),
-                shards: ShardSet::one(0),
-            };
-            let recovered = Recovered {
-                index: Some(IndexSnapshot { slot: Slot(3), bytes: bytes.clone() }),
-                entries: slots.iter().map(entry).collect(),
-                ..Recovered::default()
-            };
-            let restored = Restored::new(&recovered, &Limits::default()).expect("a state");
-            restored.snapshots.is_repair_outstanding()
-        };
-        assert!(!restored(&[2, 3]), "the session needs no record");
-        assert!(restored(&[3]) && restored(&[]));
-    }
-}
+#[path = "snapshots_tests.rs"]
+mod tests;
