@@ -17,17 +17,23 @@ pub(super) struct KeyIndex {
     /// A table that grows moves all its entries at once, so each has a small share of the keys.
     tables: Vec<HashTable<(StoredKey, Entry)>>,
     order: BTreeSet<StoredKey>,
+    /// The length of all keys together.
+    bytes: usize,
 }
 
 impl Default for KeyIndex {
     fn default() -> Self {
-        Self { tables: vec![HashTable::new(); TABLES], order: BTreeSet::new() }
+        Self { tables: vec![HashTable::new(); TABLES], order: BTreeSet::new(), bytes: 0 }
     }
 }
 
 impl KeyIndex {
     pub(super) fn len(&self) -> usize {
         self.order.len()
+    }
+
+    pub(super) const fn bytes(&self) -> usize {
+        self.bytes
     }
 
     pub(super) fn last(&self) -> Option<&[u8]> {
@@ -58,6 +64,7 @@ impl KeyIndex {
         }
         // The key is copied: it is a slice of a whole message and would keep that in memory.
         let key = StoredKey::new(key);
+        self.bytes += key.len();
         self.order.insert(key.clone());
         table.insert_unique(hash, (key, entry), hash_of);
         None
@@ -70,6 +77,7 @@ impl KeyIndex {
         if table.len() < table.capacity() / 8 {
             table.shrink_to(2 * table.len(), hash_of);
         }
+        self.bytes -= key.len();
         self.order.remove(&key);
         Some(entry)
     }
@@ -91,6 +99,8 @@ impl KeyIndex {
     pub(super) fn check_invariants(&self) {
         let entries: usize = self.tables.iter().map(HashTable::len).sum();
         assert_eq!(entries, self.order.len(), "entries and keys in order");
+        let bytes: usize = self.order.iter().map(|key| key.len()).sum();
+        assert_eq!(bytes, self.bytes, "bytes of keys");
     }
 }
 

@@ -52,6 +52,11 @@ impl State {
         sessions
     }
 
+    /// The length of the keys and their entries in a snapshot of this moment.
+    pub(crate) fn bytes_of_keys(&self) -> usize {
+        self.keys.len() * KEY_BYTES_MIN + self.keys.bytes()
+    }
+
     /// Appends up to `keys_max` more keys of the snapshot that was begun last. False after the last
     /// one.
     pub(crate) fn write_keys(&mut self, to: &mut Writer, keys_max: usize) -> bool {

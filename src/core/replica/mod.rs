@@ -337,7 +337,6 @@ impl Replica {
         self.stages.persisted(now, ticket);
         self.greetings.persisted(ticket);
         self.paxos.handle_persisted(now, ticket);
-        self.snapshots.handle_persisted(now);
         self.advance(now);
     }
 

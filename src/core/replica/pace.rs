@@ -1,4 +1,4 @@
-//! The pace of the work on index snapshots: keys are encoded, parts written and slots dropped.
+//! The pace of the work on index snapshots: keys are encoded, and slots are dropped.
 //!
 //! A node has one thread, and all nodes take their snapshots at the same slots, so every client
 //! waits for this work. It is therefore done in steps that are much shorter than the time between
@@ -37,24 +37,10 @@ impl Pace {
     }
 }
 
-/// The number of parts of `part_bytes` that one sync covers.
-pub(super) fn parts_at_once(part_bytes: usize) -> usize {
-    (WRITTEN_BYTES_MAX / part_bytes.max(1)).clamp(1, PARTS_MAX)
-}
-
-/// The pause between a sync and the write of a part. Without one, a node goes from sync to sync and
-/// reads no datagram.
-pub(super) const fn pause_before(part_bytes: usize) -> Duration {
-    Duration::from_micros(part_bytes as u64 / BYTES_PER_MICROSECOND)
-}
-
 pub(super) const STEP_INTERVAL: Duration = Duration::from_millis(1);
 /// So many keys or slots take about a tenth of [`STEP_INTERVAL`].
 pub(super) const ITEMS_AT_ONCE: u64 = 150;
-/// The step of a node whose work is waited for. It takes about all of [`STEP_INTERVAL`].
+/// The step of work that cannot wait. It takes about all of [`STEP_INTERVAL`].
 pub(super) const ITEMS_IN_A_HURRY: u64 = 2000;
 /// A slot may add a key, and the next snapshot is due after half as many slots as there are keys.
 const ITEMS_PER_SLOT: u64 = 3;
-const WRITTEN_BYTES_MAX: usize = 1 << 20;
-const PARTS_MAX: usize = 4;
-const BYTES_PER_MICROSECOND: u64 = 100;

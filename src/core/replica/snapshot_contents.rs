@@ -6,7 +6,7 @@
 
 use crate::config::Epochs;
 use crate::kv::State;
-use crate::types::{Bytes, DecodeError, Reader, Slot, Writer};
+use crate::types::{Bytes, DecodeError, Reader, Record, Slot, Writer};
 use std::fmt;
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
@@ -44,15 +44,21 @@ fn head(epochs: &Epochs, skipped: Option<(Slot, Slot)>) -> Writer {
     to
 }
 
-/// Encodes the snapshot of one moment a few keys at a time, in parts of equal length.
+/// Encodes the snapshot of one moment a few keys at a time, in parts of equal length. Each part is
+/// given out when it is full, so that no node holds a second copy of its index.
 pub(super) struct IndexEncoder {
+    slot: Slot,
+    /// The length of the whole snapshot, since each part names the number of all.
+    bytes: usize,
     part_bytes: usize,
     digest: Box<Xxh3>,
-    parts: Vec<Bytes>,
+    /// The number of parts that were completed, and those not given out yet.
+    count: u32,
+    complete: Vec<Record>,
     /// The part that is not full yet.
     open: Vec<u8>,
     /// What follows the keys.
-    sessions: Writer,
+    sessions: Vec<Bytes>,
 }
 
 impl IndexEncoder {
@@ -63,32 +69,52 @@ impl IndexEncoder {
         part_bytes: usize,
     ) -> Self {
         let mut to = head(epochs, skipped);
-        let sessions = state.begin_snapshot(&mut to);
-        let (digest, parts, open) = (Box::default(), Vec::new(), Vec::new());
-        let mut encoder = Self { part_bytes, digest, parts, open, sessions };
-        encoder.take(to);
+        let sessions = state.begin_snapshot(&mut to).finish();
+        let first = to.finish();
+        let others: usize = first.iter().chain(&sessions).map(Bytes::len).sum();
+        let bytes = others + state.bytes_of_keys() + DIGEST_BYTES;
+        let mut encoder = Self {
+            slot: state.applied(),
+            bytes,
+            part_bytes,
+            digest: Box::default(),
+            count: 0,
+            complete: Vec::new(),
+            open: Vec::with_capacity(bytes.min(part_bytes)),
+            sessions,
+        };
+        encoder.take(first);
         encoder
     }
 
-    /// Encodes up to `keys_max` keys, and returns all parts after the last one.
-    pub(super) fn step(&mut self, state: &mut State, keys_max: usize) -> Option<Vec<Bytes>> {
-        let mut to = Writer::new();
-        let has_more = state.write_keys(&mut to, keys_max);
-        self.take(to);
-        if has_more {
-            return None;
-        }
-        let sessions = std::mem::take(&mut self.sessions);
-        self.take(sessions);
-        let digest = self.digest.digest();
-        self.append(&digest.to_le_bytes());
-        self.parts.push(std::mem::take(&mut self.open).into());
-        self.parts.retain(|part| !part.is_empty());
-        Some(std::mem::take(&mut self.parts))
+    pub(super) const fn bytes(&self) -> usize {
+        self.bytes
     }
 
-    fn take(&mut self, from: Writer) {
-        for bytes in from.finish() {
+    pub(super) fn parts(&self) -> u32 {
+        u32::try_from(self.bytes.div_ceil(self.part_bytes)).expect("an index is below 4 TiB")
+    }
+
+    pub(super) fn is_done(&self) -> bool {
+        self.count == self.parts()
+    }
+
+    /// Encodes up to `keys_max` keys, and returns the parts that are complete.
+    pub(super) fn step(&mut self, state: &mut State, keys_max: usize) -> Vec<Record> {
+        let mut to = Writer::new();
+        let has_more = state.write_keys(&mut to, keys_max);
+        self.take(to.finish());
+        if !has_more {
+            let sessions = std::mem::take(&mut self.sessions);
+            self.take(sessions);
+            self.append(&self.digest.digest().to_le_bytes());
+        }
+        assert_eq!(self.is_done(), !has_more, "a snapshot has the length that was calculated");
+        std::mem::take(&mut self.complete)
+    }
+
+    fn take(&mut self, from: Vec<Bytes>) {
+        for bytes in from {
             self.digest.update(&bytes);
             self.append(&bytes);
         }
@@ -96,21 +122,34 @@ impl IndexEncoder {
 
     fn append(&mut self, mut bytes: &[u8]) {
         while !bytes.is_empty() {
-            let room = self.part_bytes - self.open.len();
-            let (first, rest) = bytes.split_at(room.min(bytes.len()));
+            let length = self.length_of(self.count);
+            assert!(length > 0, "a snapshot is longer than calculated");
+            let (first, rest) = bytes.split_at((length - self.open.len()).min(bytes.len()));
             self.open.extend_from_slice(first);
-            if self.open.len() == self.part_bytes {
-                let next = Vec::with_capacity(self.part_bytes);
-                self.parts.push(std::mem::replace(&mut self.open, next).into());
+            if self.open.len() == length {
+                let next = Vec::with_capacity(self.length_of(self.count + 1));
+                self.complete.push(Record::Index {
+                    slot: self.slot,
+                    part: self.count,
+                    parts: self.parts(),
+                    bytes: std::mem::replace(&mut self.open, next).into(),
+                    floor: Slot::ZERO,
+                });
+                self.count += 1;
             }
             bytes = rest;
         }
+    }
+
+    /// The length of a part; 0 behind the last one.
+    fn length_of(&self, part: u32) -> usize {
+        self.bytes.saturating_sub(part as usize * self.part_bytes).min(self.part_bytes)
     }
 }
 
 impl fmt::Debug for IndexEncoder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("IndexEncoder").field("parts", &self.parts.len()).finish_non_exhaustive()
+        f.debug_struct("IndexEncoder").field("count", &self.count).finish_non_exhaustive()
     }
 }
 

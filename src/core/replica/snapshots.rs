@@ -15,7 +15,7 @@ use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Paxos;
 use crate::storage::{IndexSnapshot, Recovered, RecoveredEntry};
 use crate::time::Instant;
-use crate::types::{Bytes, DecodeError, Record, Slot, ValueMeta};
+use crate::types::{DecodeError, Slot, ValueMeta};
 use std::collections::{BTreeSet, VecDeque};
 
 /// The snapshots and the garbage of one node.
@@ -25,14 +25,8 @@ pub(super) struct Snapshots {
     durable: Slot,
     /// Slot of the last snapshot begun.
     begun: Slot,
-    /// The snapshot that is being encoded.
+    /// The snapshot that is being encoded and written.
     encoder: Option<IndexEncoder>,
-    /// Parts that are still to be persisted.
-    parts: VecDeque<Record>,
-    /// The length of all parts but the last.
-    part_bytes: usize,
-    /// When the next parts are persisted; `None` until a sync has followed those before.
-    write_at: Option<Instant>,
     garbage: Garbage,
     /// The approximate size in the log of the garbage since the last snapshot began.
     garbage_bytes: u64,
@@ -154,18 +148,19 @@ impl Replica {
         }
         if self.snapshots.encoder.is_some() {
             self.continue_snapshot(now);
-        } else if self.snapshots.write_at.is_some_and(|at| at <= now) {
-            self.persist_parts();
         } else if self.is_snapshot_due(now) {
             self.begin_snapshot();
         }
         self.snapshots.drop_next(now, self.state.applied(), self.items_at_once());
     }
 
-    /// The keys or slots of a step: more if a peer, the node's own recovery or a full disk waits.
+    /// The keys or slots of a step. They are more if a peer, this node's recovery or a full disk
+    /// waits, or if large values become garbage meanwhile.
     fn items_at_once(&self) -> u64 {
-        let awaited = self.snapshots.installed.max(self.paxos.wanted_index());
-        let is_hurry = self.is_low || awaited > self.snapshots.durable;
+        let snapshots = &self.snapshots;
+        let is_hurry = self.is_low
+            || snapshots.installed.max(self.paxos.wanted_index()) > snapshots.durable
+            || snapshots.garbage_bytes > self.garbage_max() / 2;
         if is_hurry { pace::ITEMS_IN_A_HURRY } else { pace::ITEMS_AT_ONCE }
     }
 
@@ -174,6 +169,13 @@ impl Replica {
     pub(super) fn forget_covered(&mut self) {
         let floor = self.snapshots.durable.min(self.state.applied());
         self.snapshots.forget(floor);
+    }
+
+    /// The bytes of garbage that make a snapshot due.
+    fn garbage_max(&self) -> u64 {
+        let live_bytes = self.state.live_bytes() / self.parts_of_value();
+        let index_bytes = self.state.key_count() * RECORD_BYTES;
+        self.config.cluster.limits.garbage_bytes.max(live_bytes + index_bytes)
     }
 
     fn is_snapshot_due(&self, now: Instant) -> bool {
@@ -186,14 +188,11 @@ impl Replica {
             return false;
         }
         let since = applied.0 - snapshots.begun.0;
-        let k = self.parts_of_value();
         let keys = self.state.key_count();
         let index_bytes = keys * RECORD_BYTES;
-        let live_bytes = self.state.live_bytes() / k + index_bytes;
-        let garbage_max = limits.garbage_bytes.max(live_bytes);
         let is_wanted = since >= limits.snapshot_slots.max(keys / 2)
             || self.paxos.wanted_index() > snapshots.begun
-            || (since >= SLOTS_MIN && snapshots.garbage_bytes >= garbage_max)
+            || (since >= SLOTS_MIN && snapshots.garbage_bytes >= self.garbage_max())
             || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.is_empty())
             || (since > 0 && self.is_low && snapshots.garbage_bytes > index_bytes);
         is_wanted && !self.paxos.is_serving_index(now)
@@ -203,24 +202,7 @@ impl Replica {
         let (epochs, skipped) = (self.paxos.applied_epochs(), self.snapshots.skipped);
         let part_bytes = self.config.cluster.limits.page_bytes.max(PART_BYTES_MIN);
         let encoder = IndexEncoder::new(epochs, skipped, &mut self.state, part_bytes);
-        self.snapshots.encoder = Some(encoder);
-        let applied = self.state.applied();
-        self.snapshots.encode_pace.rest(applied);
-        (self.snapshots.begun, self.snapshots.part_bytes) = (applied, part_bytes);
-        self.snapshots.garbage_bytes = 0;
-    }
-
-    /// Encodes the next keys. After the last one, the parts are persisted a few at a time.
-    fn continue_snapshot(&mut self, now: Instant) {
-        let least = (self.state.key_count() / STEPS + 1).min(self.items_at_once());
-        let snapshots = &mut self.snapshots;
-        let Some(encoder) = &mut snapshots.encoder else { return };
-        let keys_max = snapshots.encode_pace.step(now, self.state.applied(), least);
-        let Some(keys_max) = keys_max else { return };
-        let Some(parts) = encoder.step(&mut self.state, keys_max) else { return };
-        snapshots.encoder = None;
-        let slot = snapshots.begun;
-        let bytes: usize = parts.iter().map(Bytes::len).sum();
+        let (slot, bytes, count) = (self.state.applied(), encoder.bytes(), encoder.parts());
         let large_bytes = self.config.cluster.limits.index_bytes;
         if bytes >= large_bytes {
             self.notices.push_back(format!(
@@ -228,22 +210,22 @@ impl Replica {
                  over (limits.index_bytes = {large_bytes} is the size from which this is reported)"
             ));
         }
-        let count = u32::try_from(parts.len()).unwrap_or(u32::MAX);
         self.trace(|| format!("index snapshot of {slot}: {count} parts"));
-        let record =
-            |(part, bytes)| Record::Index { slot, part, parts: count, bytes, floor: Slot::ZERO };
-        self.snapshots.parts = (0..).zip(parts).map(record).collect();
-        self.persist_parts();
+        let snapshots = &mut self.snapshots;
+        (snapshots.encoder, snapshots.begun, snapshots.garbage_bytes) = (Some(encoder), slot, 0);
+        snapshots.encode_pace.rest(slot);
     }
 
-    /// Persists the next parts: few at once, so that a large snapshot does not delay other records.
-    fn persist_parts(&mut self) {
-        self.snapshots.write_at = None;
-        let parts = &mut self.snapshots.parts;
-        let count = pace::parts_at_once(self.snapshots.part_bytes).min(parts.len());
-        let records: Vec<Record> = parts.drain(..count).collect();
-        let is_last = parts.is_empty();
-        self.paxos.persist_index(self.snapshots.begun, records, is_last);
+    /// Encodes the next keys, and persists the parts that they fill.
+    fn continue_snapshot(&mut self, now: Instant) {
+        let least = (self.state.key_count() / STEPS + 1).min(self.items_at_once());
+        let snapshots = &mut self.snapshots;
+        let Some(encoder) = &mut snapshots.encoder else { return };
+        let keys_max = snapshots.encode_pace.step(now, self.state.applied(), least);
+        let Some(keys_max) = keys_max else { return };
+        let records = encoder.step(&mut self.state, keys_max);
+        let is_last = snapshots.encoder.take_if(|encoder| encoder.is_done()).is_some();
+        self.paxos.persist_index(snapshots.begun, records, is_last);
     }
 
     /// Installs an index snapshot from a peer.
@@ -263,8 +245,7 @@ impl Replica {
         let old = std::mem::replace(&mut self.state, contents.state);
         let snapshots = &mut self.snapshots;
         // This node's own snapshot in progress is of an older state. A new one begins at once.
-        (snapshots.encoder, snapshots.write_at) = (None, None);
-        snapshots.parts.clear();
+        snapshots.encoder = None;
         snapshots.restored_count += 1;
         snapshots.installed = index.slot;
         let low = snapshots.skipped.map_or(before, |(low, _)| low.min(before));
@@ -331,14 +312,7 @@ impl Snapshots {
     pub(super) fn poll_timeout(&self) -> Option<Instant> {
         let encode_at = self.encoder.is_some().then_some(self.encode_pace.step_at());
         let drop_at = (!self.reclaims.is_empty()).then_some(self.drop_pace.step_at());
-        [encode_at, self.write_at, drop_at].into_iter().flatten().min()
-    }
-
-    /// Handles the end of a sync, after which the next parts may follow.
-    pub(super) fn handle_persisted(&mut self, now: Instant) {
-        if !self.parts.is_empty() {
-            self.write_at.get_or_insert(now + pace::pause_before(self.part_bytes));
-        }
+        encode_at.into_iter().chain(drop_at).min()
     }
 
     /// Takes the next slots for the log to drop: `least` or more, if it has so many.
@@ -372,8 +346,7 @@ impl Snapshots {
 
     pub(super) fn check_invariants(&self) {
         assert!(self.durable <= self.begun, "{} > {}", self.durable, self.begun);
-        assert!(self.parts.is_empty() || self.begun > self.durable, "parts of a durable snapshot");
-        assert!(self.write_at.is_none() || !self.parts.is_empty(), "no part is left to write");
+        assert!(self.encoder.is_none() || self.begun > self.durable, "a durable one is encoded");
     }
 }
 

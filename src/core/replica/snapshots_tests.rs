@@ -6,7 +6,7 @@ use crate::replica::encode_index;
 use crate::replica::pace::{ITEMS_AT_ONCE, STEP_INTERVAL};
 use crate::replica::testing::{first_of_three, put_values, value_of};
 use crate::time::Duration;
-use crate::types::{Ballot, ShardSet};
+use crate::types::{Ballot, Record, ShardSet};
 
 impl Snapshots {
     /// Breaks an invariant, to test that it is checked.
@@ -96,26 +96,22 @@ fn a_snapshot_ends_before_the_next_is_due_however_large_the_batches_are() {
     assert!(replica.snapshots.encoder.is_none());
 }
 
-/// When an idle node with 100,000 keys writes how many bytes of their snapshot. Its syncs take no
-/// time.
+/// When an idle node with 100,000 keys writes how many bytes of their snapshot.
 fn writes_of_a_snapshot(prepare: fn(&mut Replica)) -> Vec<(Duration, usize)> {
     let (mut replica, mut now) = (first_of_three(), Instant::ZERO);
     put_values(&mut replica, 100_000, 100);
-    prepare(&mut replica);
     replica.begin_snapshot();
+    prepare(&mut replica);
     let mut writes = Vec::new();
     while let Some(due) = replica.snapshots.poll_timeout() {
         now = now.max(due);
         replica.advance_snapshots(now);
         while let Some(output) = replica.paxos.poll_output(now) {
-            let paxos::Output::Persist { ticket, records } = output else { continue };
+            let paxos::Output::Persist { records, .. } = output else { continue };
             let bytes = records.iter().map(|record| {
                 if let Record::Index { bytes, .. } = record { bytes.len() } else { 0 }
             });
             writes.push((now.since(Instant::ZERO), bytes.sum()));
-            if !replica.snapshots.parts.is_empty() {
-                replica.handle_persisted(now, ticket);
-            }
         }
     }
     writes.retain(|(_, bytes)| *bytes > 0);
@@ -125,17 +121,18 @@ fn writes_of_a_snapshot(prepare: fn(&mut Replica)) -> Vec<(Duration, usize)> {
 }
 
 #[test]
-fn a_snapshot_is_encoded_in_short_steps_and_written_with_pauses() {
+fn a_snapshot_is_encoded_in_short_steps_and_each_part_is_written_when_it_is_full() {
     let writes = writes_of_a_snapshot(|_| {});
-    assert!(writes[0].0 >= STEP_INTERVAL * 500, "over 200 keys a step: {writes:?}");
     assert!(writes.len() == 3 && writes.iter().all(|(_, bytes)| *bytes <= 1 << 20), "{writes:?}");
-    let has_pauses = writes.windows(2).all(|two| two[1].0 >= two[0].0 + STEP_INTERVAL * 10);
-    assert!(has_pauses, "{writes:?}");
+    // A part has 37,000 of these keys.
+    let least = STEP_INTERVAL * 200;
+    assert!(writes[0].0 >= least && writes[1].0 >= writes[0].0 + least, "{writes:?}");
 }
 
 #[test]
-fn a_snapshot_that_is_waited_for_is_encoded_in_long_steps() {
-    let reasons: [fn(&mut Replica); 3] = [
+fn a_snapshot_that_cannot_wait_is_encoded_in_long_steps() {
+    let reasons: [fn(&mut Replica); 4] = [
+        |replica| replica.snapshots.garbage_bytes = 40 << 20,
         |replica| replica.is_low = true,
         |replica| replica.snapshots.installed = Slot(1),
         |replica| {
@@ -147,7 +144,7 @@ fn a_snapshot_that_is_waited_for_is_encoded_in_long_steps() {
     ];
     for reason in reasons {
         let writes = writes_of_a_snapshot(reason);
-        assert!(writes[0].0 <= STEP_INTERVAL * 50, "{writes:?}");
+        assert!(writes[2].0 <= STEP_INTERVAL * 50, "{writes:?}");
     }
 }
 
@@ -194,13 +191,19 @@ fn parts_make_the_snapshot_of_the_first_moment() {
         let whole = encode_index(epochs, skipped, &replica.state);
         let mut encoder = IndexEncoder::new(epochs, skipped, &mut replica.state, part_bytes);
         let mut slot = 30;
-        let parts = std::iter::from_fn(|| {
+        let mut records = Vec::new();
+        while !encoder.is_done() {
             slot += 1;
             let value = value_of(slot, replica.paxos.epoch().code, 100);
             replica.state.apply(&value).expect("a put");
-            Some(encoder.step(&mut replica.state, 3))
+            records.extend(encoder.step(&mut replica.state, 3));
+        }
+        let parts = u32::try_from(whole.chunks(part_bytes).len()).expect("few");
+        let expected = (0..).zip(whole.chunks(part_bytes)).map(|(part, bytes)| {
+            let (slot, floor, bytes) = (Slot(30), Slot::ZERO, whole.slice_ref(bytes));
+            Record::Index { slot, part, parts, bytes, floor }
         });
-        assert_eq!(parts.flatten().next().expect("an end").concat(), whole);
+        assert_eq!(records, expected.collect::<Vec<_>>());
     }
 }
 
