@@ -49,7 +49,7 @@ impl Garbage {
 
     /// Takes out the slots up to `floor`.
     pub(super) fn take_up_to(&mut self, floor: Slot) -> Vec<Slot> {
-        // The few that stay are moved. The others keep their memory, since new pages take long.
+        // Only the few slots that stay are copied, because faults of new pages would stall clients.
         let kept = self.0.extract_if(.., |(slot, _)| *slot > floor).collect();
         std::mem::replace(&mut self.0, kept).into_iter().map(|(slot, _)| slot).collect()
     }

@@ -1,8 +1,8 @@
 //! The pace of the work on index snapshots: keys are encoded, and slots are dropped.
 //!
-//! A node has one thread, and all nodes take their snapshots at the same slots, so every client
-//! waits for this work. It is therefore done in steps that are much shorter than the time between
-//! them, and that grow with the applied slots, so that the work keeps up with any load.
+//! A node has one thread, and all nodes take their snapshots at about the same time, so every
+//! client waits for this work. It is therefore done in short steps. The steps grow with the applied
+//! slots, so that the work keeps up with any load.
 
 use crate::time::{Duration, Instant};
 use crate::types::Slot;
@@ -42,5 +42,6 @@ pub(super) const STEP_INTERVAL: Duration = Duration::from_millis(1);
 pub(super) const ITEMS_AT_ONCE: u64 = 150;
 /// The step of work that cannot wait. It takes about all of [`STEP_INTERVAL`].
 pub(super) const ITEMS_IN_A_HURRY: u64 = 2000;
-/// A slot may add a key, and the next snapshot is due after half as many slots as there are keys.
+/// One is for the key that a slot may add. Two more end the work before the next snapshot, which is
+/// due after half as many slots as there are keys.
 const ITEMS_PER_SLOT: u64 = 3;

@@ -52,8 +52,9 @@ pub(super) struct IndexEncoder {
     bytes: usize,
     part_bytes: usize,
     digest: Box<Xxh3>,
-    /// The number of parts that were completed, and those not given out yet.
+    /// The number of complete parts.
     count: u32,
+    /// The complete parts that were not given out yet.
     complete: Vec<Record>,
     /// The part that is not full yet.
     open: Vec<u8>,
