@@ -96,8 +96,8 @@ impl ClientMachine {
         match state {
             OperationState::Queued => {}
             OperationState::Sent { member, at, .. } if now < at + self.config.attempt_timeout => {
-                self.doubt_silent(now, member, at);
-                let next = now + self.config.cluster.timing.election();
+                let next = now + self.config.cluster.timing.election() / DOUBTS_PER_ELECTION;
+                self.doubt_silent(now, member, at, next);
                 self.set_timer(token, next.min(at + self.config.attempt_timeout));
             }
             // A request that takes longer than the timeout on a slow link would never arrive if it
@@ -116,10 +116,12 @@ impl ClientMachine {
     }
 
     /// Asks another member who leads, if `member` has been silent since `at` and is taken for the
-    /// leader: others elect a new one long before an attempt is given up.
-    fn doubt_silent(&mut self, now: Instant, member: usize, at: Instant) {
+    /// leader: others elect a new one long before an attempt is given up. The election may not be
+    /// over, so the question may be repeated from `next` on.
+    fn doubt_silent(&mut self, now: Instant, member: usize, at: Instant, next: Instant) {
         if member == self.guess && self.health[member].heard <= at {
             self.refresh(now, self.next_after(now, member));
+            self.refresh_at = self.refresh_at.min(next);
         }
     }
 
@@ -250,3 +252,5 @@ impl ClientMachine {
 
 /// Number of refusals after which an operation makes the machine ask for the members.
 const REFRESH_REFUSALS: u32 = 3;
+/// So many times in an election timeout, the machine asks who leads in place of a silent leader.
+const DOUBTS_PER_ELECTION: u32 = 4;

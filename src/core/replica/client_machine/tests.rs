@@ -3,11 +3,12 @@
 #![allow(clippy::wildcard_enum_match_arm)]
 
 mod anew;
+mod failover;
 mod spread;
 
 use super::*;
 use crate::config::{Member, Policy};
-use crate::kv::{MemberStatus, Outcome, Refusal, Request, Row};
+use crate::kv::{MemberStatus, NodeStatus, Outcome, Refusal, Request, Row};
 use crate::netem::{LinkConfig, Netem, NetemConfig};
 use crate::types::{Bytes, Code};
 use std::collections::BTreeMap;
@@ -30,6 +31,8 @@ struct ScriptedCluster {
     nodes: Vec<Option<Transport>>,
     leader: usize,
     hint: Option<u8>,
+    /// The status that every node gives, with `hint` as its leader; `None` if they give none.
+    status: Option<NodeStatus>,
     manner: Manner,
     slot: u64,
     rows: BTreeMap<Bytes, (u64, Bytes)>,
@@ -66,6 +69,7 @@ impl ScriptedCluster {
             nodes: (0..3).map(node).collect(),
             leader: 1,
             hint: Some(1),
+            status: None,
             manner: Manner::Serves,
             slot: 0,
             rows: BTreeMap::new(),
@@ -187,6 +191,9 @@ impl ScriptedCluster {
             } else {
                 Outcome::NotFound
             });
+        }
+        if let Some(status) = self.status.clone().filter(|_| request.op == Op::Status) {
+            return Some(Outcome::Status(NodeStatus { leader: self.hint, ..status }.into()));
         }
         if id != self.leader {
             return Some(Outcome::Refused(Refusal::NotLeader { leader: self.hint }));
@@ -322,33 +329,6 @@ fn a_write_is_applied_once_whatever_the_network_loses() {
         let is_done = |outcome: &&ClientOutcome| matches!(outcome, ClientOutcome::Done(_));
         assert_eq!(outcomes.iter().filter(is_done).count(), 100, "seed {seed}");
         assert_eq!(cluster.applied, 100, "seed {seed}: a retry was applied again");
-    }
-}
-
-#[test]
-fn a_dead_leader_is_left_and_its_writes_are_applied_once() {
-    for seed in 0..10 {
-        let mut cluster = ScriptedCluster::new(seed, 8, 0.0);
-        for session in 0..8 {
-            cluster.put(session, "k", "before");
-        }
-        assert_eq!(cluster.finish().len(), 8);
-        cluster.manner = Manner::Silent;
-        for session in 0..8 {
-            cluster.put(session, "k", "during");
-        }
-        cluster.run_for(Duration::from_millis(5));
-        cluster.nodes[1] = None;
-        // Followers name the dead leader for some time.
-        cluster.run_for(Duration::from_millis(800));
-        (cluster.leader, cluster.hint, cluster.manner) = (2, Some(2), Manner::Serves);
-        let started = cluster.now;
-        let outcomes = cluster.finish();
-        let is_done = |outcome: &ClientOutcome| matches!(outcome, ClientOutcome::Done(_));
-        assert!(outcomes.iter().all(is_done), "seed {seed}: {outcomes:?}");
-        assert_eq!(cluster.applied, 16, "seed {seed}");
-        let took = cluster.now.since(started);
-        assert!(took < Duration::from_millis(2500), "seed {seed}: {took:?} to find the new leader");
     }
 }
 
