@@ -62,7 +62,8 @@ pub(super) struct Leader {
 /// What the leader knows of one node. It has an entry for itself: alive, with its own applied slot.
 #[derive(Clone, Debug)]
 pub(super) struct PeerState {
-    /// The time at which it was last heard, or at which this leadership began.
+    /// The time at which it was last heard, or at which this leadership began, plus the time that
+    /// this node has stood still since.
     pub(super) heard: Instant,
     /// True if it has promised this ballot or answered this leader.
     pub(super) has_spoken: bool,
@@ -393,6 +394,11 @@ impl Paxos {
         let Role::Leader(leader) = &mut self.role else { return };
         if now < leader.heartbeat_at {
             return;
+        }
+        // Followers only answer, so they were not silent while this node was too late to ask.
+        let late = now.since(leader.heartbeat_at);
+        for peer in leader.peers.values_mut() {
+            peer.heard = now.min(peer.heard + late);
         }
         leader.heartbeat_at = now + timing.heartbeat();
         leader.is_heartbeat_due = true;

@@ -501,3 +501,19 @@ fn a_node_far_behind_leaves_the_lead_to_one_that_has_everything() {
         assert!(next.is_some_and(|next| next != behind), "{policy}, {nodes} nodes: {next:?}");
     }
 }
+
+#[test]
+fn a_leader_that_stood_still_counts_only_the_silence_while_it_ran() {
+    for (setup, is_cut_off) in setups().into_iter().flat_map(|one| [(one, false), (one, true)]) {
+        let mut cluster = Cluster::new(setup.0, setup.1, setup.2);
+        let leader = cluster.elect();
+        cluster.pass(300, |_| false);
+        // Its timer comes three election timeouts late, and before those of the others.
+        cluster.tick_for(&[leader], 1200);
+        assert_eq!(cluster.leader(), Some(leader), "{setup:?}");
+        assert!(cluster.paxos(leader).peers().iter().all(|peer| peer.is_alive), "{setup:?}");
+        cluster.settle(|_| is_cut_off);
+        cluster.pass(400, |_| is_cut_off);
+        assert_eq!(cluster.leader(), (!is_cut_off).then_some(leader), "{setup:?}");
+    }
+}
