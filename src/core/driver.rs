@@ -218,6 +218,7 @@ impl<D: Disk> NodeDriver<D> {
 
     fn drain(&mut self, network: &mut impl Network) -> Result<(), LogError> {
         self.hold(network);
+        let mut announced_count = 0;
         while let Some(output) = self.replica.poll_output(network.now()) {
             match output {
                 Output::Transmit(transmit) => {
@@ -236,6 +237,10 @@ impl<D: Disk> NodeDriver<D> {
                     self.appended = Some(ticket);
                 }
                 Output::Read { ticket, slot } => {
+                    announced_count = match announced_count {
+                        0 => self.announce_reads(),
+                        count => count - 1,
+                    };
                     // A slot that cannot be read is damaged, and the replica repairs it.
                     let stored = self.log.read(slot)?;
                     self.replica.handle_read(network.now(), ticket, stored);
@@ -258,6 +263,16 @@ impl<D: Disk> NodeDriver<D> {
             }
         }
         Ok(())
+    }
+
+    /// Announces the reads that follow the present one, and returns their number. The node waits
+    /// for each read, so the disk would otherwise work on only one at a time.
+    fn announce_reads(&mut self) -> usize {
+        let slots = self.replica.next_reads();
+        for slot in &slots {
+            self.log.read_ahead(*slot);
+        }
+        slots.len()
     }
 
     /// Lets the replica send only as much as the card accepts.
@@ -309,7 +324,7 @@ const QUICK_SYNC: Duration = Duration::from_millis(2);
 const SPACE_CHECK_BYTES: usize = 8 << 20;
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use crate::config::{ClusterConfig, Member, Policy};
     use crate::replica::ReplicaConfig;
@@ -318,12 +333,12 @@ mod tests {
     use crate::types::{Ballot, Code, NodeId};
     use std::sync::Arc;
 
-    /// A network that loses everything.
-    struct Nowhere;
+    /// A network that loses everything, at one moment.
+    pub(crate) struct Nowhere(pub(crate) Instant);
 
     impl Network for Nowhere {
         fn now(&self) -> Instant {
-            Instant::ZERO
+            self.0
         }
 
         fn room(&mut self) -> CardRoom {
@@ -365,21 +380,21 @@ mod tests {
             driver.appended_size = SyncSize { values, bytes };
         };
         append(&mut driver, 1, 1, QUICK_BYTES_MIN);
-        driver.turn(&mut Nowhere).unwrap();
+        driver.turn(&mut Nowhere(Instant::ZERO)).unwrap();
         assert!(driver.syncing().is_some() && driver.is_sync_small());
         append(&mut driver, 2, VALUES_MIN, QUICK_BYTES_MIN);
-        driver.turn(&mut Nowhere).unwrap();
+        driver.turn(&mut Nowhere(Instant::ZERO)).unwrap();
         assert!(driver.is_sync_small(), "the first sync runs still");
         driver.end_sync(|| Instant::ZERO).unwrap();
-        driver.turn(&mut Nowhere).unwrap();
+        driver.turn(&mut Nowhere(Instant::ZERO)).unwrap();
         assert!(driver.syncing().is_some() && !driver.is_sync_small());
         driver.end_sync(|| Instant::ZERO).unwrap();
         append(&mut driver, 3, VALUES_MIN, 1);
-        driver.turn(&mut Nowhere).unwrap();
+        driver.turn(&mut Nowhere(Instant::ZERO)).unwrap();
         assert!(driver.is_sync_small(), "the node follows");
         driver.end_sync(|| Instant::ZERO + QUICK_SYNC).unwrap();
         append(&mut driver, 4, VALUES_MIN, 1);
-        driver.turn(&mut Nowhere).unwrap();
+        driver.turn(&mut Nowhere(Instant::ZERO)).unwrap();
         assert!(!driver.is_sync_small(), "the disk is slow");
     }
 }

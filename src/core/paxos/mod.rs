@@ -370,6 +370,13 @@ impl Paxos {
         self.acceptor.next_chosen()
     }
 
+    /// The slots that are read after that of the oldest unanswered [`Output::Read`], as far as they
+    /// are known.
+    pub(crate) fn next_reads(&self) -> impl Iterator<Item = Slot> {
+        let asked = self.reads.iter().skip(1).map(|(slot, _)| *slot);
+        asked.chain(self.servings.next_slots())
+    }
+
     /// The number of records that the driver has not taken yet.
     pub(crate) fn unwritten_count(&self) -> usize {
         self.effects.unwritten_count()

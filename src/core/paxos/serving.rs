@@ -37,6 +37,11 @@ impl Servings {
         self.requests.len()
     }
 
+    /// The requested slots behind the one for which the log is being read.
+    pub(super) fn next_slots(&self) -> impl Iterator<Item = Slot> {
+        self.requests.iter().flat_map(|serving| &serving.wants).skip(1).map(|want| want.slot)
+    }
+
     /// The number of requested slots that are not applied here yet.
     pub(super) fn pending_count(&self) -> usize {
         self.pending.len()

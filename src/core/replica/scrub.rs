@@ -7,7 +7,7 @@
 //! direct reads would find it.
 
 use super::Replica;
-use crate::kv::StorageStatus;
+use crate::kv::{Entry, StorageStatus};
 use crate::storage::StoredValue;
 use crate::time::{Duration, Instant};
 use crate::types::Slot;
@@ -122,15 +122,8 @@ impl Replica {
         }
         self.take_repaired();
         self.try_waiting(now);
-        let limits = &self.config.cluster.limits;
-        let rate = if self.snapshots.is_repair_outstanding() {
-            limits.repair_bytes_per_second
-        } else {
-            limits.scrub_bytes_per_second
-        };
-        let k = self.parts_of_value();
         let (mut spent, mut is_end) = (0, false);
-        let budget = (rate / TICKS_PER_SECOND).max(1);
+        let budget = self.scrub_budget();
         let give_up_at = now + self.config.cluster.timing.resend() * GIVE_UP_RESENDS;
         while spent < budget && self.scrub.open.len() < OPEN_MAX {
             let next = self.state.after(self.scrub.cursor.as_deref()).next();
@@ -139,10 +132,7 @@ impl Replica {
                 break;
             };
             let key: Box<[u8]> = key.into();
-            // Most values from a peer's snapshot must be gathered, which costs k shards.
-            let payload_bytes = u64::from(entry.payload_bytes);
-            let is_fetched = self.is_skipped(entry.version);
-            spent += if is_fetched { payload_bytes } else { payload_bytes / k } + VALUE_BYTES;
+            spent += self.scrub_cost(entry);
             self.scrub.cursor = Some(key.clone());
             self.scrub.seen += 1;
             // A pass that was begun anew may meet values still in progress.
@@ -162,6 +152,39 @@ impl Replica {
         if is_end && self.scrub.open.is_empty() {
             self.end_pass(now);
         }
+    }
+
+    /// The bytes that one tick may spend.
+    fn scrub_budget(&self) -> u64 {
+        let limits = &self.config.cluster.limits;
+        let rate = if self.snapshots.is_repair_outstanding() {
+            limits.repair_bytes_per_second
+        } else {
+            limits.scrub_bytes_per_second
+        };
+        (rate / TICKS_PER_SECOND).max(1)
+    }
+
+    /// The bytes that the visit of a value spends.
+    fn scrub_cost(&self, entry: Entry) -> u64 {
+        // Most values from a peer's snapshot must be gathered, which costs k shards.
+        let parts = if self.is_skipped(entry.version) { 1 } else { self.parts_of_value() };
+        u64::from(entry.payload_bytes) / parts + VALUE_BYTES
+    }
+
+    /// The slots that this tick still reads, and those of the next tick. The disk fetches these in
+    /// the pause, while the node serves clients: they are old, and rarely in the system's cache.
+    pub(super) fn next_scrub_reads(&self) -> Vec<Slot> {
+        let mut slots = Vec::from(self.scrub.to_read.clone());
+        let mut left = self.scrub_budget();
+        for (_, entry) in self.state.after(self.scrub.cursor.as_deref()).take(OPEN_MAX) {
+            slots.push(entry.version);
+            left = left.saturating_sub(self.scrub_cost(entry));
+            if left == 0 {
+                break;
+            }
+        }
+        slots
     }
 
     fn end_pass(&mut self, now: Instant) {

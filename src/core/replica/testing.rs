@@ -28,9 +28,14 @@ pub(super) fn first_of_five_coded() -> Replica {
     first_of(Policy::Craft, 3, 5)
 }
 
+/// The node of a new cluster of one.
+pub(super) fn only_node() -> Replica {
+    first_of(Policy::Replicate, 1, 1)
+}
+
 /// The leader of a cluster of one node.
 pub(super) fn leader_alone() -> (Instant, Replica) {
-    let (mut now, mut replica) = (Instant::ZERO, first_of(Policy::Replicate, 1, 1));
+    let (mut now, mut replica) = (Instant::ZERO, only_node());
     while !replica.is_leader() {
         while let Some(output) = replica.poll_output(now) {
             if let Output::Persist { ticket, .. } = output {

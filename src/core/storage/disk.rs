@@ -46,6 +46,10 @@ pub trait Disk {
     /// `read`.
     fn read_at(&mut self, name: &str, offset: u64, bytes: usize) -> Result<Bytes, DiskError>;
 
+    /// Announces a read, so that the device can fetch its bytes meanwhile. It does not wait for
+    /// them, and errors are left to the read.
+    fn read_ahead(&mut self, _name: &str, _offset: u64, _bytes: usize) {}
+
     /// Makes everything written to `name` durable (fdatasync).
     ///
     /// # Errors

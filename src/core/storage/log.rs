@@ -185,6 +185,14 @@ impl<D: Disk> Log<D> {
         }
     }
 
+    /// Announces a [`Self::read`] of `slot`, which then waits less for the disk, or not at all.
+    pub fn read_ahead(&mut self, slot: Slot) {
+        match &mut self.backing {
+            Backing::Disk(log) => log.read_ahead(slot),
+            Backing::Memory { .. } => {}
+        }
+    }
+
     /// One part (from 0) of the latest complete index snapshot, and the number of parts. `None` if
     /// that snapshot is not of `slot`, or the part is damaged.
     ///

@@ -36,6 +36,8 @@ pub use error::{LogError, OpenError};
 pub use identity::Identity;
 pub use log::{Log, LogUsage, identity_of};
 pub use options::LogOptions;
+#[cfg(test)]
+pub(crate) use sim_disk::Access;
 pub use sim_disk::{DiskStats, SimDisk, TripKind};
 pub use slow_syncs::{SlowSyncs, SyncDelays};
 pub use stored::{DoubtBounds, IndexSnapshot, Recovered, RecoveredEntry, StoredValue};

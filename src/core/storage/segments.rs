@@ -171,6 +171,12 @@ impl<D: Disk> SegmentLog<D> {
         }))
     }
 
+    pub(super) fn read_ahead(&mut self, slot: Slot) {
+        for &RecordPlace { segment, offset, bytes, .. } in self.index.places(slot) {
+            self.disk.read_ahead(&file_name(segment), offset.into(), bytes as usize);
+        }
+    }
+
     pub(super) fn usage(&self) -> LogUsage {
         let sum = |of: fn(&Segment) -> u64| self.segments.values().map(of).sum::<u64>();
         let record_bytes = sum(|segment| segment.record_bytes);

@@ -45,9 +45,19 @@ struct State {
     has_tripped: bool,
     is_unreadable: bool,
     bytes_read: u64,
+    #[cfg(test)]
+    accesses: Vec<Access>,
     stats: DiskStats,
     /// The file that is being synced, and how many of its unsynced writes that covers.
     syncing: Option<(String, usize)>,
+}
+
+/// A read, or its announcement, by offset.
+#[cfg(test)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    Announced(u64),
+    Read(u64),
 }
 
 /// The operation at which the disk fails. All later ones fail, too, until a crash or a power cut.
@@ -160,6 +170,12 @@ impl SimDisk {
     #[must_use]
     pub fn bytes_read(&self) -> u64 {
         self.0.borrow().bytes_read
+    }
+
+    /// The reads and announcements since the last call.
+    #[cfg(test)]
+    pub(crate) fn take_accesses(&self) -> Vec<Access> {
+        std::mem::take(&mut self.0.borrow_mut().accesses)
     }
 
     /// True if every read fails.
@@ -395,7 +411,14 @@ impl Disk for SimDisk {
         }
         let read = file.read(index(offset), bytes);
         state.bytes_read += read.len() as u64;
+        #[cfg(test)]
+        state.accesses.push(Access::Read(offset));
         Ok(Bytes::from(read))
+    }
+
+    #[cfg(test)]
+    fn read_ahead(&mut self, _name: &str, offset: u64, _bytes: usize) {
+        self.0.borrow_mut().accesses.push(Access::Announced(offset));
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {

@@ -10,9 +10,11 @@ use super::space;
 use super::syncing::{FileSync, Syncer, Syncing};
 use distkv_core::storage::{Disk, DiskError, FileInfo, SyncDelays};
 use distkv_core::types::Bytes;
+use rustix::fs::{Advice, fadvise};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
+use std::num::NonZeroU64;
 use std::ops::Range;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
@@ -321,6 +323,13 @@ impl Disk for FileDisk {
         }
         buffer.truncate(filled);
         Ok(Bytes::from(buffer))
+    }
+
+    fn read_ahead(&mut self, name: &str, offset: u64, bytes: usize) {
+        // Without a length, the advice would cover the rest of the file.
+        if let (Ok(handle), bytes @ Some(_)) = (self.handle(name), NonZeroU64::new(bytes as u64)) {
+            let _ = fadvise(&handle.file, offset, bytes, Advice::WillNeed);
+        }
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {

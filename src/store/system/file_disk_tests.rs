@@ -261,3 +261,34 @@ fn a_log_in_reused_files_has_a_secret_of_its_own_and_opens_again() {
     });
     assert_ne!(secrets[0], secrets[1]);
 }
+
+/// The bytes that this thread has had fetched from devices; 0 if the system does not count them.
+fn fetched_bytes() -> u64 {
+    let counts = std::fs::read_to_string("/proc/thread-self/io").unwrap_or_default();
+    let count = counts.lines().find_map(|line| line.strip_prefix("read_bytes: "));
+    count.map_or(0, |count| count.parse().unwrap())
+}
+
+#[test]
+fn an_announced_read_fetches_what_the_read_itself_would() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut disk = FileDisk::open(directory.path()).unwrap();
+    disk.replace("file", &vec![7; 1 << 20]).unwrap();
+    // Announcements that are of no use do no harm.
+    disk.read_ahead("missing", 0, 100);
+    disk.read_ahead("file", 2 << 20, 100);
+    let mut fetched = |is_announced: bool| {
+        let file = std::fs::File::open(directory.path().join("file")).unwrap();
+        rustix::fs::fadvise(file, 0, None, rustix::fs::Advice::DontNeed).unwrap();
+        let before = fetched_bytes();
+        if is_announced {
+            disk.read_ahead("file", 500_000, 100);
+        }
+        let early = fetched_bytes() - before;
+        assert_eq!(disk.read_at("file", 500_000, 100).unwrap(), [7; 100].as_slice());
+        (early > 0, fetched_bytes() - before > 0)
+    };
+    // A file system in memory fetches nothing either way.
+    let (_, is_fetched) = fetched(false);
+    assert_eq!(fetched(true), (is_fetched, is_fetched));
+}

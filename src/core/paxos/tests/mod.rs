@@ -18,4 +18,5 @@ mod model;
 mod patience;
 mod random;
 mod restoring;
+mod serving;
 mod shown;
