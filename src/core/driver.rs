@@ -237,12 +237,12 @@ impl<D: Disk> NodeDriver<D> {
                     self.appended = Some(ticket);
                 }
                 Output::Read { ticket, slot } => {
+                    // A slot that cannot be read is damaged, and the replica repairs it.
+                    let stored = self.log.read(slot)?;
                     announced_count = match announced_count {
                         0 => self.announce_reads(),
                         count => count - 1,
                     };
-                    // A slot that cannot be read is damaged, and the replica repairs it.
-                    let stored = self.log.read(slot)?;
                     self.replica.handle_read(network.now(), ticket, stored);
                 }
                 Output::ReadIndex { slot, part } => {
@@ -265,10 +265,9 @@ impl<D: Disk> NodeDriver<D> {
         Ok(())
     }
 
-    /// Announces the reads that follow the present one, and returns their number. The node waits
-    /// for each read, so the disk would otherwise work on only one at a time.
+    /// Announces the reads that follow the present one, and returns their number.
     fn announce_reads(&mut self) -> usize {
-        let slots = self.replica.next_reads();
+        let slots = self.replica.reads_to_announce(self.log.disk_mut().has_missed_cache());
         for slot in &slots {
             self.log.read_ahead(*slot);
         }

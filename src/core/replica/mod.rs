@@ -16,8 +16,7 @@ mod greeting;
 mod hearing;
 mod notices;
 mod pace;
-#[cfg(test)]
-mod read_ahead_tests;
+mod read_ahead;
 mod reads;
 mod scrub;
 mod sending;
@@ -440,13 +439,6 @@ impl Replica {
         // These reads follow the records: the scrub would take a record that is not written yet for
         // lost.
         self.scrub.poll_read().map(|slot| self.read(slot, LogReader::Scrub))
-    }
-
-    /// The slots that are probably read after that of the last [`Output::Read`], if that one is not
-    /// answered yet.
-    pub(crate) fn next_reads(&self) -> Vec<Slot> {
-        let is_scrub = matches!(self.read_tickets.back(), Some((_, _, LogReader::Scrub)));
-        if is_scrub { self.next_scrub_reads() } else { self.paxos.next_reads().collect() }
     }
 
     /// Sets how many bytes the driver can send now. Further datagrams wait, and small ones go

@@ -50,6 +50,11 @@ pub trait Disk {
     /// them, and errors are left to the read.
     fn read_ahead(&mut self, _name: &str, _offset: u64, _bytes: usize) {}
 
+    /// True if the last read had to wait for the device; false if that is unknown.
+    fn has_missed_cache(&self) -> bool {
+        false
+    }
+
     /// Makes everything written to `name` durable (fdatasync).
     ///
     /// # Errors

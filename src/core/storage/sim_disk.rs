@@ -47,6 +47,8 @@ struct State {
     bytes_read: u64,
     #[cfg(test)]
     accesses: Vec<Access>,
+    #[cfg(test)]
+    is_uncached: bool,
     stats: DiskStats,
     /// The file that is being synced, and how many of its unsynced writes that covers.
     syncing: Option<(String, usize)>,
@@ -170,6 +172,12 @@ impl SimDisk {
     #[must_use]
     pub fn bytes_read(&self) -> u64 {
         self.0.borrow().bytes_read
+    }
+
+    /// Sets whether reads miss the operating system's cache.
+    #[cfg(test)]
+    pub(crate) fn set_uncached(&self, is_uncached: bool) {
+        self.0.borrow_mut().is_uncached = is_uncached;
     }
 
     /// The reads and announcements since the last call.
@@ -419,6 +427,11 @@ impl Disk for SimDisk {
     #[cfg(test)]
     fn read_ahead(&mut self, _name: &str, offset: u64, _bytes: usize) {
         self.0.borrow_mut().accesses.push(Access::Announced(offset));
+    }
+
+    #[cfg(test)]
+    fn has_missed_cache(&self) -> bool {
+        self.0.borrow().is_uncached
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {

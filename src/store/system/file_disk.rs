@@ -10,13 +10,11 @@ use super::space;
 use super::syncing::{FileSync, Syncer, Syncing};
 use distkv_core::storage::{Disk, DiskError, FileInfo, SyncDelays};
 use distkv_core::types::Bytes;
-use rustix::fs::{Advice, fadvise};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
-use std::num::NonZeroU64;
 use std::ops::Range;
-use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -29,6 +27,7 @@ pub struct FileDisk {
     open: BTreeMap<String, Handle>,
     zero_ahead_bytes: u64,
     uses: u64,
+    has_missed_cache: bool,
     freeing: Freeing,
     /// The free space and when it was asked for, if it was plenty.
     plenty: Option<(Instant, u64)>,
@@ -92,6 +91,7 @@ impl FileDisk {
             open: BTreeMap::new(),
             zero_ahead_bytes: ZERO_AHEAD_BYTES,
             uses: 0,
+            has_missed_cache: false,
             freeing: Freeing::default(),
             plenty: None,
             syncing: None,
@@ -310,26 +310,20 @@ impl Disk for FileDisk {
     }
 
     fn read_at(&mut self, name: &str, offset: u64, bytes: usize) -> Result<Bytes, DiskError> {
-        let mut buffer = vec![0; bytes];
-        let handle = self.handle(name)?;
-        let mut filled = 0;
-        while filled < bytes {
-            match handle.file.read_at(&mut buffer[filled..], offset + filled as u64) {
-                Ok(0) => break,
-                Ok(count) => filled += count,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(self.error(name, "read", &error)),
-            }
-        }
-        buffer.truncate(filled);
-        Ok(Bytes::from(buffer))
+        let read = self.handle(name)?.read(offset, bytes);
+        let (bytes, has_missed_cache) = read.map_err(|error| self.error(name, "read", &error))?;
+        self.has_missed_cache = has_missed_cache;
+        Ok(bytes)
     }
 
     fn read_ahead(&mut self, name: &str, offset: u64, bytes: usize) {
-        // Without a length, the advice would cover the rest of the file.
-        if let (Ok(handle), bytes @ Some(_)) = (self.handle(name), NonZeroU64::new(bytes as u64)) {
-            let _ = fadvise(&handle.file, offset, bytes, Advice::WillNeed);
+        if let Ok(file) = self.handle(name) {
+            file.read_ahead(offset, bytes);
         }
+    }
+
+    fn has_missed_cache(&self) -> bool {
+        self.has_missed_cache
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {

@@ -292,3 +292,25 @@ fn an_announced_read_fetches_what_the_read_itself_would() {
     let (_, is_fetched) = fetched(false);
     assert_eq!(fetched(true), (is_fetched, is_fetched));
 }
+
+#[test]
+fn a_read_is_whole_and_tells_whether_it_has_missed_the_cache() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut disk = FileDisk::open(directory.path()).unwrap();
+    let contents: Vec<u8> = (0..16 << 20).map(|at: u32| (at % 251) as u8).collect();
+    disk.replace("file", &contents).unwrap();
+    let file = std::fs::File::open(directory.path().join("file")).unwrap();
+    let mut byte = [0];
+    let probe = &mut [std::io::IoSliceMut::new(&mut byte)];
+    let is_told = rustix::io::preadv2(&file, probe, 0, rustix::io::ReadWriteFlags::NOWAIT).is_ok();
+    // All of the file is evicted, then its second half. It is too long to arrive within one call.
+    for evicted_from in [0, 8 << 20] {
+        rustix::fs::fadvise(&file, evicted_from, None, rustix::fs::Advice::DontNeed).unwrap();
+        let before = fetched_bytes();
+        assert!(disk.read_at("file", 9, 32 << 20).unwrap() == contents[9..]);
+        let is_fetched = fetched_bytes() > before;
+        assert!(disk.has_missed_cache() || !(is_told && is_fetched), "from {evicted_from}");
+        assert!(disk.read_at("file", (16 << 20) - 9, 100).unwrap() == contents[(16 << 20) - 9..]);
+        assert!(!disk.has_missed_cache(), "the end of a file is no miss");
+    }
+}

@@ -1,13 +1,15 @@
-//! Writing to one file of the log so that its syncs are short.
+//! One file of the log: its reads, and writes that keep its syncs short.
 //!
 //! A sync of bytes that the file has never held costs a write of metadata, and a sync of overwritten
 //! bytes does not. A reused file has old bytes to overwrite. In a new one, zeroes are written ahead
 //! of small batches; large batches gain nothing from that.
 
 use distkv_core::types::Bytes;
-use rustix::io::{pwritev, retry_on_intr};
+use rustix::fs::{Advice, fadvise};
+use rustix::io::{Errno, ReadWriteFlags, preadv2, pwritev, retry_on_intr};
 use std::fs::File;
-use std::io::{self, IoSlice};
+use std::io::{self, IoSlice, IoSliceMut};
+use std::num::NonZeroU64;
 use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
@@ -58,6 +60,35 @@ impl SegmentFile {
             at += written as u64;
         }
         Ok(())
+    }
+
+    /// Reads `bytes` from `offset` on, or up to the end. True if they were not all in the system's
+    /// cache; some file systems do not tell.
+    pub(super) fn read(&self, offset: u64, bytes: usize) -> io::Result<(Bytes, bool)> {
+        let mut buffer = vec![0; bytes];
+        let whole = &mut [IoSliceMut::new(&mut buffer)];
+        // Real errors come again in the loop.
+        let cached = preadv2(&self.file, whole, offset, ReadWriteFlags::NOWAIT);
+        let mut filled = cached.unwrap_or(0);
+        while filled < bytes {
+            match self.file.read_at(&mut buffer[filled..], offset + filled as u64) {
+                Ok(0) => break,
+                Ok(count) => filled += count,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
+        buffer.truncate(filled);
+        let has_missed = cached.map_or_else(|error| error == Errno::AGAIN, |count| count < filled);
+        Ok((Bytes::from(buffer), has_missed))
+    }
+
+    /// Lets the system fetch `bytes` from `offset` on into its cache.
+    pub(super) fn read_ahead(&self, offset: u64, bytes: usize) {
+        // Without a length, the advice would cover the rest of the file.
+        if let length @ Some(_) = NonZeroU64::new(bytes as u64) {
+            let _ = fadvise(&self.file, offset, length, Advice::WillNeed);
+        }
     }
 
     /// Cuts the file durably.
