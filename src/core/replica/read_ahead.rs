@@ -7,8 +7,8 @@ use super::{LogReader, Replica};
 use crate::types::Slot;
 
 impl Replica {
-    /// The slots that are read after the unanswered read, if announcing them pays. For clients and
-    /// peers it pays only if that read `has_missed_cache`: it slows cached reads by a tenth.
+    /// The slots that are read after the unanswered read. Announcements slow cached reads by a
+    /// tenth, so those for clients and peers are made only if that read `has_missed_cache`.
     pub(crate) fn reads_to_announce(&self, has_missed_cache: bool) -> Vec<Slot> {
         match self.read_tickets.back() {
             Some((_, _, LogReader::Scrub)) => self.next_scrub_reads(),

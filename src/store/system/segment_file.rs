@@ -67,7 +67,7 @@ impl SegmentFile {
     pub(super) fn read(&self, offset: u64, bytes: usize) -> io::Result<(Bytes, bool)> {
         let mut buffer = vec![0; bytes];
         let whole = &mut [IoSliceMut::new(&mut buffer)];
-        // Real errors come again in the loop.
+        // The loop below meets a real error again, and reports it.
         let cached = preadv2(&self.file, whole, offset, ReadWriteFlags::NOWAIT);
         let mut filled = cached.unwrap_or(0);
         while filled < bytes {
