@@ -221,10 +221,7 @@ impl<D: Disk> NodeDriver<D> {
         let mut announced_count = 0;
         while let Some(output) = self.replica.poll_output(network.now()) {
             match output {
-                Output::Transmit(transmit) => {
-                    network.send(transmit);
-                    self.hold(network);
-                }
+                Output::Transmit(transmit) => self.send(network, transmit),
                 Output::Persist { ticket, records } => {
                     for record in &records {
                         let bytes = record_bytes(record);
@@ -237,6 +234,7 @@ impl<D: Disk> NodeDriver<D> {
                     self.appended = Some(ticket);
                 }
                 Output::Read { ticket, slot } => {
+                    self.ask_ahead(network);
                     // A slot that cannot be read is damaged, and the replica repairs it.
                     let stored = self.log.read(slot)?;
                     announced_count = match announced_count {
@@ -263,6 +261,21 @@ impl<D: Disk> NodeDriver<D> {
             }
         }
         Ok(())
+    }
+
+    fn send(&mut self, network: &mut impl Network, transmit: Transmit) {
+        network.send(transmit);
+        self.hold(network);
+    }
+
+    /// Sends what peers can work on while this node reads its log.
+    fn ask_ahead(&mut self, network: &mut impl Network) {
+        let now = network.now();
+        if self.replica.ask_ahead(now, |slot| self.log.held_bytes(slot)) {
+            while let Some(transmit) = self.replica.poll_transmit(now) {
+                self.send(network, transmit);
+            }
+        }
     }
 
     /// Announces the reads that follow the present one, and returns their number.
@@ -323,7 +336,7 @@ const QUICK_SYNC: Duration = Duration::from_millis(2);
 const SPACE_CHECK_BYTES: usize = 8 << 20;
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
     use crate::config::{ClusterConfig, Member, Policy};
     use crate::replica::ReplicaConfig;
@@ -333,7 +346,7 @@ pub(crate) mod tests {
     use std::sync::Arc;
 
     /// A network that loses everything, at one moment.
-    pub(crate) struct Nowhere(pub(crate) Instant);
+    struct Nowhere(Instant);
 
     impl Network for Nowhere {
         fn now(&self) -> Instant {

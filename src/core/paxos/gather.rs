@@ -5,11 +5,13 @@
 //! hand. Only applied slots are served, so everything gathered is chosen. Digests verify each
 //! shard, and the payload after decoding.
 
+mod asking;
+
 use super::acceptor::{AcceptedSlot, is_sound};
-use super::message::{Message, ShardedValue, Want};
+use super::message::ShardedValue;
 use super::patience::Patience;
 use super::policy::{due, wanted};
-use super::{MemberStanding, Paxos, ReadPurpose, Role};
+use super::{MemberStanding, Paxos, ReadPurpose};
 use crate::mutant::{Rule, enforced};
 use crate::storage::StoredValue;
 use crate::time::Instant;
@@ -35,7 +37,7 @@ pub(super) struct Gather {
     try_again_at: Instant,
     /// The number of repeated requests. Each one waits longer, to spare a slow link.
     tries: u32,
-    /// True while the own log is read, which comes first.
+    /// True until the own log has answered. Shards of peers count only from then on.
     is_local: bool,
 }
 
@@ -165,8 +167,9 @@ impl Paxos {
             gather.meta = Some(stored.meta);
             gather.shards = stored.shards.into_iter().map(|s| (s.index, s)).collect();
         }
+        let expected_count = gather.unanswered().count() as usize;
         if !self.try_finish(now, slot) {
-            self.ask(now, slot, false);
+            self.ask_beside(now, slot, false, expected_count);
         }
     }
 
@@ -236,78 +239,6 @@ impl Paxos {
             }
         }
         self.catch_up(now);
-    }
-
-    /// Asks peers for the missing shards of `slot`. As many new peers as shards are missing are
-    /// asked for one shard each; if fewer are left, they are asked for all that they hold. If none
-    /// is left, those that sent shards are asked again, once. `is_repeated` means that the resend
-    /// time has passed; in the end all peers are asked for all that they hold. Returns how many
-    /// peers were asked.
-    pub(super) fn ask(&mut self, now: Instant, slot: Slot, is_repeated: bool) -> u64 {
-        let contacts = self.contacts();
-        let held = self.acceptor.entries().get(slot).filter(|entry| self.holds_own(entry));
-        let held = held.map(|e| e.meta.id).filter(|_| !self.acceptor.doubts().is_faulty(slot));
-        let dead: NodeSet = match &self.role {
-            Role::Leader(leader) => {
-                leader.peers.iter().filter(|(_, peer)| !peer.is_alive).map(|(id, _)| *id).collect()
-            }
-            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => NodeSet::EMPTY,
-        };
-        let k = usize::from(self.acceptor.rules().code.k());
-        let Some(gather) = self.gathers.get_mut(&slot) else { return 0 };
-        let needed = gather.meta.as_ref().map_or(k, |meta| usize::from(meta.code.k()));
-        let mut missing = needed.saturating_sub(gather.shards.len()).max(1);
-        gather.tries = (gather.tries + u32::from(is_repeated)).min(DOUBLINGS_MAX);
-        let is_nobody_left = contacts.without(gather.asked).is_empty();
-        let is_everybody = is_repeated && (gather.tries > 1 || is_nobody_left);
-        if is_everybody {
-            (gather.asked, gather.answered) = (NodeSet::EMPTY, NodeSet::EMPTY);
-            missing = usize::MAX;
-        }
-        gather.try_again_at = now + self.config.timing.resend() * (1 << gather.tries);
-        // The leader comes first, because it has applied most; then the ids after the own one,
-        // which spreads load. Silent peers come last, or each value would wait for them again.
-        let leader = self.leader.map(|ballot| ballot.owner().0).filter(|id| contacts.contains(*id));
-        let (before, after): (Vec<u8>, Vec<u8>) = contacts.iter().partition(|id| *id < self.own);
-        let others = after.into_iter().chain(before).filter(|id| Some(*id) != leader);
-        let mut order: Vec<u8> = leader.into_iter().chain(others).collect();
-        // A repair asks the leader last, because clients depend on the leader.
-        let is_spared = |id: u8| gather.repair.is_some() && Some(id) == leader;
-        order.sort_by_key(|id| (self.silent.contains(*id), is_spared(*id)));
-        let is_left = |id: &&u8| !gather.asked.contains(**id) && !dead.contains(**id);
-        let left = order.iter().filter(is_left).filter(|id| !self.silent.contains(**id)).count();
-        let is_all = is_everybody || left < missing;
-        if left == 0 && !is_everybody && !gather.has_asked_givers {
-            // No other peer answers. Those that sent one shard may hold more, and are asked once;
-            // then the resend time decides.
-            gather.has_asked_givers = !gather.givers.is_empty();
-            gather.asked = gather.asked.without(gather.givers);
-        }
-        let held = if gather.is_for_applied() { None } else { held };
-        let mut asked = Vec::new();
-        for id in order {
-            let is_dead = dead.contains(id);
-            if missing == 0 || gather.asked.contains(id) || (is_dead && !is_everybody) {
-                continue;
-            }
-            gather.asked.insert(id);
-            missing -= 1;
-            asked.push(id);
-        }
-        if !asked.is_empty() {
-            gather.patience.note_asked(now);
-        }
-        for id in &asked {
-            self.wants.entry(*id).or_default().push(Want { slot, is_all, held });
-        }
-        asked.len() as u64
-    }
-
-    /// Sends the collected requests, one message per peer.
-    pub(super) fn flush_gathers(&mut self) {
-        while let Some((to, wants)) = self.wants.pop_first() {
-            self.send(to, Message::Fetch { wants });
-        }
     }
 
     pub(super) fn handle_shards(
@@ -528,5 +459,3 @@ impl Gather {
 
 /// The number of requests in vain after which an index snapshot takes the place of a value.
 const TRIES_MAX: u32 = 3;
-/// The most doublings of the resend time between repeated requests.
-const DOUBLINGS_MAX: u32 = 5;

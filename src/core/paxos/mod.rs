@@ -335,10 +335,8 @@ impl Paxos {
         self.advance_change(now);
         // Effects that wait for no record are released at once.
         self.release_durable(now);
-        self.flush_leader(now);
         self.serve_pending_wants(now);
-        self.flush_gathers();
-        if let Some((to, message)) = self.effects.ready.pop_front() {
+        if let Some((to, message)) = self.poll_message(now) {
             return Some(Output::Send { to, message });
         }
         if let Some(output) = self.pop_output() {
@@ -346,6 +344,13 @@ impl Paxos {
         }
         let (ticket, records) = self.effects.take_batch(self.acceptor.applied)?;
         Some(Output::Persist { ticket, records })
+    }
+
+    /// Returns the next message with its receiver, even if other outputs wait before it.
+    pub(crate) fn poll_message(&mut self, now: Instant) -> Option<(u8, Message)> {
+        self.flush_leader(now);
+        self.flush_gathers();
+        self.effects.ready.pop_front()
     }
 
     /// Takes the next output. The records of a slot go out before a read of it; otherwise the log

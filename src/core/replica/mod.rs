@@ -353,6 +353,7 @@ impl Replica {
     pub fn handle_read(&mut self, now: Instant, ticket: ReadTicket, stored: Option<StoredValue>) {
         let Some((expected, slot, reader)) = self.read_tickets.pop_front() else { return };
         assert_eq!(ticket, expected, "reads are answered in order");
+        self.reads.begun.clear();
         // Up to the floor, the log may hold values that were never chosen. Only the state knows the
         // chosen ones.
         let floor = self.paxos.floor();
@@ -426,9 +427,7 @@ impl Replica {
             // They may have chosen a value.
             self.advance(now);
         }
-        if self.room_bytes > 0
-            && let Some(transmit) = self.transport.poll_transmit_within(now, self.room_bytes)
-        {
+        if let Some(transmit) = self.poll_transmit(now) {
             return Some(Output::Transmit(transmit));
         }
         let ticket = self.batch.as_ref().map(|(ticket, _)| *ticket);

@@ -15,7 +15,7 @@ use crate::kv::{Entry, Op, Outcome, Refusal, Request, Row};
 use crate::mutant::{Rule, enforced};
 use crate::time::Instant;
 use crate::types::{Bytes, ReadMode, Slot};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 /// The reads in progress.
 #[derive(Debug, Default)]
@@ -31,8 +31,10 @@ pub(super) struct Reads {
     tick_at: Option<Instant>,
     /// The open reads that wait for the value of each slot.
     by_slot: BTreeMap<Slot, Vec<u64>>,
-    /// Slots in `by_slot` whose values are not being gathered yet.
-    to_gather: BTreeSet<Slot>,
+    /// Slots in `by_slot` whose values are not being gathered yet, with the lengths of these.
+    to_gather: BTreeMap<Slot, usize>,
+    /// The same for the gathers that have begun since the log was last read.
+    pub(super) begun: Vec<(Slot, usize)>,
 }
 
 #[derive(Debug)]
@@ -130,11 +132,10 @@ impl Replica {
             self.cache.insert(gathered.slot, gathered.payload.clone());
             self.take_value(now, gathered.slot, &gathered.payload);
         }
-        while let Some(&slot) = self.reads.to_gather.first() {
-            if !self.paxos.gather_payload(now, slot) {
-                break;
-            }
-            self.reads.to_gather.pop_first();
+        while let Some(next) = self.reads.to_gather.first_entry()
+            && self.paxos.gather_payload(now, *next.key())
+        {
+            self.reads.begun.push(next.remove_entry());
         }
     }
 
@@ -259,7 +260,7 @@ impl Replica {
         self.reads.next_open += 1;
         for row in open.rows.iter().filter(|row| row.value.is_none()) {
             self.reads.by_slot.entry(row.version).or_default().push(id);
-            self.reads.to_gather.insert(row.version);
+            self.reads.to_gather.insert(row.version, row.bytes - row.key.len() - ROW_BYTES);
         }
         self.reads.tick_at = Some(self.reads.tick_at.map_or(retry_at, |at| at.min(retry_at)));
         self.reads.open_bytes = open_bytes;
@@ -386,7 +387,7 @@ impl Reads {
         assert_eq!(bytes, self.open_bytes, "bytes of open reads");
         let is_within = bytes <= limits.reading_bytes || self.open.len() == 1;
         assert!(is_within, "open reads over their bound");
-        for slot in &self.to_gather {
+        for slot in self.to_gather.keys() {
             assert!(self.by_slot.contains_key(slot), "no open read needs {slot}");
         }
         for (slot, waiting) in &self.by_slot {

@@ -172,10 +172,13 @@ impl Replica {
         u64::from(entry.payload_bytes) / parts + VALUE_BYTES
     }
 
-    /// The slots that this tick still reads, and those of the next tick. The disk fetches these in
-    /// the pause, while the node serves clients: they are old, and rarely in the system's cache.
-    pub(super) fn next_scrub_reads(&self) -> Vec<Slot> {
-        let mut slots = Vec::from(self.scrub.to_read.clone());
+    /// The slots of the next tick, behind those that this one still reads if `has_missed_cache`.
+    /// The disk fetches them in the pause: they are old, and rarely in the system's cache.
+    pub(super) fn next_scrub_reads(&self, has_missed_cache: bool) -> Vec<Slot> {
+        let mut slots = Vec::new();
+        if has_missed_cache {
+            slots.extend(&self.scrub.to_read);
+        }
         let mut left = self.scrub_budget();
         for (_, entry) in self.state.after(self.scrub.cursor.as_deref()).take(OPEN_MAX) {
             slots.push(entry.version);

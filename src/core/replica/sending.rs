@@ -13,6 +13,7 @@
 use super::Replica;
 use crate::paxos::{Envelope, Message};
 use crate::time::{Duration, Instant};
+use crate::transport::Transmit;
 use crate::types::NODES_MAX;
 use std::net::SocketAddr;
 
@@ -21,6 +22,14 @@ impl Replica {
     /// for the network. Later datagrams are shorter, and their contents are sent again.
     pub fn handle_refused(&mut self, to: SocketAddr, bytes: usize) {
         self.transport.handle_refused(to, bytes);
+    }
+
+    /// The next datagrams that the driver has room for.
+    pub(crate) fn poll_transmit(&mut self, now: Instant) -> Option<Transmit> {
+        if self.room_bytes == 0 {
+            return None;
+        }
+        self.transport.poll_transmit_within(now, self.room_bytes)
     }
 
     pub(super) fn send(&mut self, now: Instant, to: u8, message: Message) {

@@ -49,19 +49,28 @@ pub(super) fn leader_alone() -> (Instant, Replica) {
 }
 
 fn first_of(policy: Policy, k: u8, nodes: u8) -> Replica {
+    member_of(cluster_of(policy, k, nodes), 0)
+}
+
+/// The file of a cluster whose nodes have the ids from 0 on.
+pub(super) fn cluster_of(policy: Policy, k: u8, nodes: u8) -> ClusterConfig {
     let members = (0..nodes).map(|id| Member { id: NodeId(id), address: address(id) }).collect();
     let code = Code::new(k, nodes - k).expect("a code");
-    let cluster = ClusterConfig::new(1, policy, code, members).expect("a cluster");
+    ClusterConfig::new(1, policy, code, members).expect("a cluster")
+}
+
+/// Node `id` of a new cluster.
+pub(super) fn member_of(cluster: ClusterConfig, id: u8) -> Replica {
     let config = ReplicaConfig {
         cluster: Arc::new(cluster),
-        node: NodeId(0),
+        node: NodeId(id),
         transport: TransportConfig::default(),
         seal: None,
         is_traced: false,
         is_observed: false,
     };
     let recovered = Recovered { boot: 1, incarnation: 7, ..Recovered::default() };
-    Replica::new(config, recovered, Instant::ZERO, 1).expect("a replica")
+    Replica::new(config, recovered, Instant::ZERO, 1 + u64::from(id)).expect("a replica")
 }
 
 /// Changes the limits of `replica`.

@@ -185,6 +185,16 @@ impl<D: Disk> Log<D> {
         }
     }
 
+    /// The shard bytes in the records of `slot`, which are known without a read.
+    pub(crate) fn held_bytes(&self, slot: Slot) -> usize {
+        match &self.backing {
+            Backing::Disk(log) => {
+                log.index.places(slot).iter().map(|place| place.body_bytes as usize).sum()
+            }
+            Backing::Memory { log, .. } => log.held_bytes(slot),
+        }
+    }
+
     /// Announces a [`Self::read`] of `slot`, which then waits less for the disk, or not at all.
     pub fn read_ahead(&mut self, slot: Slot) {
         match &mut self.backing {

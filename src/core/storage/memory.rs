@@ -57,6 +57,11 @@ impl MemoryLog {
         self.values.get(&slot).cloned()
     }
 
+    pub(super) fn held_bytes(&self, slot: Slot) -> usize {
+        let shards = self.values.get(&slot).into_iter().flat_map(|value| &value.shards);
+        shards.map(|shard| shard.bytes.len()).sum()
+    }
+
     pub(super) fn read_index_part(&self, slot: Slot, part: u32) -> Option<(u32, Bytes)> {
         let (latest, parts) = &self.index;
         let count = u32::try_from(parts.len()).ok()?;

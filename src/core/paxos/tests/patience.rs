@@ -6,8 +6,9 @@ use crate::config::Policy;
 use std::cell::RefCell;
 
 /// Lets the leader of 3+2 gather a value for less than a resend time, while its first `lost_count`
-/// requests are lost. Returns all its requests, and those that it counts as made for late peers.
-fn requests(lost_count: usize) -> (usize, u64) {
+/// requests are lost. With `held_bytes` it asks ahead, in the belief that its log has so many.
+/// Returns all its requests, and those that it counts as made for late peers.
+fn requests(lost_count: usize, held_bytes: Option<usize>) -> (usize, u64) {
     let mut cluster = Cluster::new(Policy::Craft, 3, 5);
     let leader = cluster.elect();
     cluster.pass(200, |_| false);
@@ -15,6 +16,9 @@ fn requests(lost_count: usize) -> (usize, u64) {
     cluster.pass(200, |_| false);
     let now = cluster.now;
     assert!(cluster.paxos_mut(leader).gather_payload(now, id.slot));
+    if let Some(held_bytes) = held_bytes {
+        cluster.paxos_mut(leader).ask_ahead(now, id.slot, 3000, held_bytes);
+    }
     cluster.drain(leader);
     let asked = RefCell::new(Vec::new());
     cluster.pass(200, |flight| {
@@ -29,10 +33,17 @@ fn requests(lost_count: usize) -> (usize, u64) {
 
 #[test]
 fn peers_that_answer_are_asked_for_the_missing_shards_alone() {
-    assert_eq!(requests(0), (2, 0));
+    assert_eq!(requests(0, None), (2, 0));
 }
 
 #[test]
 fn one_other_peer_is_asked_in_the_place_of_a_late_one() {
-    assert_eq!(requests(1), (3, 1));
+    assert_eq!([requests(1, None), requests(1, Some(1000))], [(3, 1); 2]);
+}
+
+#[test]
+fn the_own_shard_completes_the_requests_that_were_made_ahead_of_it() {
+    // The log has 1000 bytes. A higher guess is made up for at once, and a lower one costs a shard.
+    let asked = [3000, 2000, 1000, 0].map(|held_bytes| requests(0, Some(held_bytes)));
+    assert_eq!(asked, [(2, 0), (2, 0), (2, 0), (3, 0)]);
 }
