@@ -25,13 +25,15 @@ pub fn narrow(seed: u64) -> Scenario {
     scenario
 }
 
-/// Clients change their addresses again and again.
+/// A client changes its address after many datagrams. A node that took it for a new one would count
+/// from the start, and the client would drop as many of its answers as duplicates.
 pub fn wandering(seed: u64) -> Scenario {
-    let moves = |at: u64| {
-        let client = usize::try_from(at % 3).unwrap();
-        (500 + at * 300, Fault::ClientMoves { client })
-    };
-    with(seed, Policy::Craft, &(0..10).map(moves).collect::<Vec<_>>())
+    let mut scenario = with(seed, Policy::Craft, &[(3500, Fault::ClientMoves { client: 0 })]);
+    (scenario.client_count, scenario.operations_per_client) = (1, 3000);
+    (scenario.link.delay_ms, scenario.link.jitter_ms) = (0.2, 0.1);
+    scenario.think_time = Duration::from_millis(1);
+    scenario.sync_time = Duration::from_micros(200);
+    scenario
 }
 
 /// Clients end without a word and others begin, while nodes have few places for them.
