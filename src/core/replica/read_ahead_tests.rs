@@ -4,6 +4,7 @@ use crate::config::{ClusterConfig, Policy};
 use crate::driver::{Network, NodeDriver, NodeDriverConfig};
 use crate::kv::{Op, Read, Request};
 use crate::netem::CardRoom;
+use crate::replica::Output;
 use crate::replica::testing::{address, cluster_of, key_of, member_of, value_of};
 use crate::storage::{Access, Log, LogOptions, SimDisk};
 use crate::time::{Duration, Instant};
@@ -64,7 +65,8 @@ impl Cluster {
     /// A cluster with values of `value_bytes` in the slots from 2 to `last`.
     fn with_values(config: &ClusterConfig, last: u64, value_bytes: usize) -> Self {
         let start = |id: NodeId| {
-            let options = LogOptions { cluster: 1, node: id, ..LogOptions::default() };
+            let durability = config.durability.parse().unwrap();
+            let options = LogOptions { cluster: 1, node: id, durability, ..LogOptions::default() };
             let (log, _) = Log::open(SimDisk::new(), options, 1).unwrap();
             let bounds =
                 NodeDriverConfig { reserve_bytes: 0, space_interval: Duration::from_secs(1) };
@@ -189,6 +191,27 @@ fn a_node_asks_for_the_shards_that_it_lacks_before_it_reads_its_own() {
         assert_eq!(reads(&steps).len(), 3 * (1 + lacking), "no shard is read needlessly");
         assert!((2..=4).all(|slot| cluster.nodes[id].replica.cache.holds(Slot(slot))));
     }
+}
+
+#[test]
+fn a_log_in_memory_knows_what_it_lacks_too() {
+    let config = ClusterConfig { durability: "memory".into(), ..cluster_of(Policy::Hybrid, 3, 5) };
+    for (value_bytes, steps) in [(1000, &[Step::ToClient][..]), (10_000, &[Step::ToPeer; 2])] {
+        let mut cluster = Cluster::with_values(&config, 2, value_bytes);
+        cluster.get(cluster.leader, 2, ReadMode::Eventual);
+        assert_eq!(cluster.turn(cluster.leader), steps);
+    }
+}
+
+#[test]
+fn nothing_piles_up_under_a_driver_that_does_not_ask_ahead() {
+    let mut cluster = Cluster::alone(2, 10, false);
+    cluster.get(0, 2, ReadMode::Eventual);
+    let replica = &mut cluster.nodes[0].replica;
+    let Some(Output::Read { ticket, .. }) = replica.poll_output(cluster.now) else { panic!() };
+    assert_eq!(replica.reads.begun, [(Slot(2), 10)]);
+    replica.handle_read(cluster.now, ticket, None);
+    assert_eq!(replica.reads.begun, []);
 }
 
 #[test]

@@ -1,9 +1,13 @@
 //! A gather asks as many peers as it must, and others only in the place of late ones.
 
 use super::super::Message;
-use super::cluster::Cluster;
+use super::cluster::{Cluster, Flight};
 use crate::config::Policy;
 use std::cell::RefCell;
+
+fn is_fetch(flight: &Flight) -> bool {
+    matches!(flight.message, Message::Fetch { .. })
+}
 
 /// Lets the leader of 3+2 gather a value for less than a resend time, while its first `lost_count`
 /// requests are lost. With `held_bytes` it asks ahead, in the belief that its log has so many.
@@ -20,11 +24,12 @@ fn requests(lost_count: usize, held_bytes: Option<usize>) -> (usize, u64) {
         cluster.paxos_mut(leader).ask_ahead(now, id.slot, 3000, held_bytes);
     }
     cluster.drain(leader);
+    let at_once = cluster.flights.iter().filter(|flight| is_fetch(flight)).count();
+    assert!(at_once >= 2, "{at_once} requests leave at once, so it takes a second round trip");
     let asked = RefCell::new(Vec::new());
     cluster.pass(200, |flight| {
-        let is_fetch = matches!(flight.message, Message::Fetch { .. });
-        asked.borrow_mut().extend(is_fetch.then_some(flight.to));
-        is_fetch && asked.borrow().len() <= lost_count
+        asked.borrow_mut().extend(is_fetch(flight).then_some(flight.to));
+        is_fetch(flight) && asked.borrow().len() <= lost_count
     });
     let paxos = cluster.paxos_mut(leader);
     assert_eq!(paxos.poll_gathered().map(|read| read.payload.len()), Some(3000));
