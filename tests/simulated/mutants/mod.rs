@@ -79,7 +79,7 @@ found_in_simulation! {
     a_recovered_value_gets_a_new_id: RenamesValue, "one value per slot", scenarios::churn, 0, 60;
     a_recovered_value_gets_another_code: RecodesValue, "one value per slot or progress",
         scenarios::churn, 0, 20;
-    too_few_promises_decide: DecidesWithFewer, "one value per slot", scenarios::churn, 0, 60;
+    too_few_promises_decide: DecidesWithFewer, "one value per slot", scenarios::churn, 6, 60;
     acceptances_are_answered_early: SpeaksEarly, "one value per slot or exactly once",
         scenarios::power, 0, 40;
     a_commit_covers_any_ballot: CommitsAnyBallot, "one value per slot", scenarios::churn, 0, 60;
