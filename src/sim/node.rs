@@ -396,6 +396,9 @@ impl SimNode {
             output.received.0 += 1;
             output.received.1 += bytes.len() as u64;
             running.driver.replica.handle_datagram(now, from, &bytes);
+            if running.driver.replica.is_batch_full() {
+                break;
+            }
         }
         if running.driver.replica.poll_timeout().is_some_and(|at| at <= now) {
             running.driver.replica.handle_timeout(now);

@@ -44,7 +44,8 @@ pub(super) struct Writes {
     /// Accepted writes that are not yet proposed, because the window is full.
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
-    /// Writes answered since the driver last took an output.
+    /// Payload proposed, and writes answered, since the driver last took an output.
+    pub(super) proposed_bytes: usize,
     pub(super) answered_count: usize,
 }
 
@@ -194,6 +195,7 @@ impl Replica {
         let Some(id) = self.paxos.propose(now, command.encode(), &payload) else { return };
         let encode = Duration::from_nanos(self.paxos.coding_times().encode_nanos - encoded);
         self.stages.proposed(id.slot, (arrived, now), encode);
+        self.writes.proposed_bytes += payload.len();
         self.writes.known.insert(caller.name(), Some(id.slot));
         self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
     }
@@ -412,7 +414,7 @@ mod tests {
     use super::*;
     use crate::kv::Read;
     use crate::replica::testing::{address, key_of, leader_alone, put_values, set_limits};
-    use crate::replica::{BATCH_ANSWERS, Output};
+    use crate::replica::{BATCH_ANSWERS, BATCH_BYTES, Output};
 
     impl Writes {
         /// Breaks an invariant, to test that it is checked.
@@ -469,6 +471,21 @@ mod tests {
             is_full
         };
         assert_eq!([answer(BATCH_ANSWERS - 1), answer(BATCH_ANSWERS)], [false, true]);
+    }
+
+    #[test]
+    fn a_batch_is_full_after_a_few_large_values_until_the_driver_has_taken_them() {
+        let (now, mut replica) = leader_alone();
+        for sequence in 1..=4 {
+            assert!(!replica.is_batch_full());
+            let op = Op::Put { key: key_of(1), value: vec![7; BATCH_BYTES / 4].into() };
+            let read = Read::default();
+            let request = Request { session: 99, sequence, answered_below: 0, read, op };
+            replica.handle_request(now, address(9), request);
+        }
+        assert!(replica.is_batch_full());
+        while replica.poll_output(now).is_some() {}
+        assert!(!replica.is_batch_full());
     }
 
     #[test]

@@ -330,6 +330,7 @@ impl Replica {
     #[must_use]
     pub fn is_batch_full(&self) -> bool {
         self.is_leader() && self.paxos.unwritten_count() >= BATCH_RECORDS
+            || self.writes.proposed_bytes >= BATCH_BYTES
             || self.writes.answered_count >= BATCH_ANSWERS
     }
 
@@ -396,7 +397,7 @@ impl Replica {
     /// The next output, or `None`. Datagrams come before records, so that the other nodes work
     /// while this one syncs. The scrub's reads come last.
     pub fn poll_output(&mut self, now: Instant) -> Option<Output> {
-        self.writes.answered_count = 0;
+        (self.writes.proposed_bytes, self.writes.answered_count) = (0, 0);
         if let Some(line) = self.traces.pop_front() {
             return Some(Output::Trace(line));
         }
@@ -534,5 +535,7 @@ impl Replica {
 
 /// So many values share a sync at little cost each, and take the leader about two milliseconds.
 const BATCH_RECORDS: usize = 256;
+/// So many bytes keep a disk busy for several times the fixed cost of a sync.
+const BATCH_BYTES: usize = 1 << 20;
 /// So many answers take a client about a millisecond.
 const BATCH_ANSWERS: usize = 128;
