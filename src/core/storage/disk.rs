@@ -1,7 +1,7 @@
 //! The interface between the log and a disk: named files in one directory, read and written at
 //! offsets.
 //!
-//! An implementation has no paths, no caches and no retries, and reports the first error. After a
+//! An implementation has no paths and no retries, and reports the first error. After a
 //! failed write or sync the log stops; unreadable data counts as damage. Creating, reusing,
 //! deleting, truncating and replacing a file are durable when they return. Bytes written with
 //! [`Disk::write_at`] are durable only after [`Disk::sync`] of that file.

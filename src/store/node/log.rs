@@ -1,6 +1,6 @@
 //! Opens a node's log with the settings of the cluster file.
 
-use super::tables::{log_options, slow_syncs};
+use super::tables::{has_direct_writes, log_options, slow_syncs};
 use crate::system::FileDisk;
 use distkv_core::config::ClusterConfig;
 use distkv_core::storage::{Disk as _, Durability, Log, Recovered};
@@ -29,11 +29,34 @@ pub(super) fn open(
 ) -> Result<(Log<FileDisk>, Recovered), String> {
     let options = log_options(cluster, node).map_err(|error| error.to_string())?;
     let slow = slow_syncs(cluster).map_err(|error| error.to_string())?;
+    let is_direct = has_direct_writes(cluster).map_err(|error| error.to_string())?;
     let disk = FileDisk::open(dir).map_err(|error| error.to_string())?;
-    let mut disk = disk.with_delays(slow.of_node(node, cluster.cluster));
+    let mut disk =
+        disk.with_direct_writes(is_direct).with_delays(slow.of_node(node, cluster.cluster));
     if options.durability == Durability::Os && disk.machine_boot().is_none() {
         let file = "/proc/sys/kernel/random/boot_id";
         return Err(format!("durability os must read {file}: allow that, or choose sync"));
     }
     Log::open(disk, options, super::process::random_u64()).map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_writes_wait_for_their_sync_unless_the_cluster_file_rules_that_out() {
+        let cases =
+            [("", true), ("storage.direct_writes = false", false), ("durability = 'os'", false)];
+        for (setting, is_held) in cases {
+            let node = "[[node]]\nid = 0\naddress = '127.0.0.1:7400'";
+            let text = format!("policy = 'replicate'\ncode = '1+0'\n{setting}\n{node}");
+            let (cluster, dir) =
+                (ClusterConfig::from_toml(&text).unwrap(), tempfile::tempdir().unwrap());
+            let (mut log, _) = open(&cluster, NodeId(0), dir.path()).unwrap();
+            log.disk_mut().create("a", 32 << 20).unwrap();
+            log.disk_mut().write_at("a", 0, &[vec![7; 32 << 20].into()]).unwrap();
+            assert_eq!(std::fs::read(dir.path().join("a")).unwrap()[0] == 0, is_held, "{setting}");
+        }
+    }
 }

@@ -3,6 +3,7 @@
 //! Space is reserved when a file is created, so that a full disk shows before anything is written.
 //! The space of deleted files is freed later, but before a disk counts as full.
 
+use super::direct::{CacheCredit, total_bytes};
 use super::freeing::Freeing;
 use super::process::entropy;
 use super::segment_file::SegmentFile;
@@ -13,7 +14,6 @@ use distkv_core::types::Bytes;
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
-use std::ops::Range;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -26,6 +26,8 @@ pub struct FileDisk {
     directory: PathBuf,
     open: BTreeMap<String, Handle>,
     zero_ahead_bytes: u64,
+    /// `None` if all writes go through the system's cache.
+    credit: Option<CacheCredit>,
     uses: u64,
     has_missed_cache: bool,
     freeing: Freeing,
@@ -90,6 +92,7 @@ impl FileDisk {
             directory: directory.to_owned(),
             open: BTreeMap::new(),
             zero_ahead_bytes: ZERO_AHEAD_BYTES,
+            credit: None,
             uses: 0,
             has_missed_cache: false,
             freeing: Freeing::default(),
@@ -132,6 +135,14 @@ impl FileDisk {
         self
     }
 
+    /// Lets large appends bypass the system's cache while little is read. They reach the system only
+    /// with the next sync, so [`Disk::write_back_steadily`] ends this.
+    #[must_use]
+    pub fn with_direct_writes(mut self, is_allowed: bool) -> Self {
+        self.credit = is_allowed.then_some(CacheCredit::FULL);
+        self
+    }
+
     /// Makes every sync longer by a delay drawn from `delays`.
     #[must_use]
     pub fn with_delays(mut self, delays: SyncDelays) -> Self {
@@ -156,7 +167,8 @@ impl FileDisk {
         if !self.open.contains_key(name) {
             let path = self.directory.join(name);
             let file = OpenOptions::new().read(true).write(true).open(path);
-            self.keep(name, file.map_err(|error| self.error(name, "open", &error))?, None);
+            let file = file.map_err(|error| self.error(name, "open", &error))?;
+            self.keep(name, SegmentFile::opened(file));
         }
         self.uses += 1;
         let handle = self.open.get_mut(name).expect("inserted when it was not there");
@@ -164,14 +176,15 @@ impl FileDisk {
         Ok(&mut handle.file)
     }
 
-    fn keep(&mut self, name: &str, file: File, ahead: Option<Range<u64>>) {
+    fn keep(&mut self, name: &str, file: SegmentFile) {
         if self.open.len() >= OPEN_FILES_MAX {
-            let oldest = self.open.iter().min_by_key(|(_, handle)| handle.used);
+            let settled = self.open.iter().filter(|(_, handle)| handle.file.is_settled());
+            let oldest = settled.min_by_key(|(_, handle)| handle.used);
             if let Some(name) = oldest.map(|(name, _)| name.clone()) {
                 self.open.remove(&name);
             }
         }
-        let handle = Handle { file: SegmentFile::new(file, ahead), used: self.uses };
+        let handle = Handle { file, used: self.uses };
         self.open.insert(name.to_owned(), handle);
     }
 
@@ -191,8 +204,14 @@ impl FileDisk {
             let _ = fs::remove_file(self.directory.join(name));
             return Err(self.error(name, "reserve space", &error));
         }
-        self.keep(name, file, Some(0..old_bytes));
+        self.keep(name, SegmentFile::created(file, old_bytes, bytes));
         Ok(())
+    }
+
+    /// Hands all bytes of `name` to the system. A failure is one of writing, never damage.
+    fn settle(&mut self, name: &str) -> Result<(), DiskError> {
+        let settled = self.open.get_mut(name).map_or(Ok(()), |handle| handle.file.settle());
+        settled.map_err(|error| self.error(name, "write", &error))
     }
 
     fn unlink(&mut self, name: &str) -> io::Result<()> {
@@ -252,7 +271,7 @@ impl WriteBack {
         if self.bytes >= WRITE_BACK_BYTES
             && let Ok(file) = file.try_clone()
         {
-            self.begin(FileSync { file: Arc::new(file), delay: Duration::ZERO });
+            self.begin(FileSync { file: Arc::new(file), write: None, delay: Duration::ZERO });
         }
         Ok(())
     }
@@ -285,6 +304,7 @@ impl Disk for FileDisk {
             self.delete(old)?;
             return self.create(name, bytes);
         };
+        self.settle(old)?;
         self.open.remove(old);
         let open = || OpenOptions::new().read(true).write(true).open(&to);
         let file = self.with_space(|| fs::rename(&from, &to)).and_then(|()| open());
@@ -293,26 +313,36 @@ impl Disk for FileDisk {
     }
 
     fn write_at(&mut self, name: &str, offset: u64, parts: &[Bytes]) -> Result<(), DiskError> {
-        let zero_ahead = self.zero_ahead_bytes;
-        let result = self.handle(name)?.write(offset, parts, zero_ahead);
+        let (bytes, zero_ahead) = (total_bytes(parts), self.zero_ahead_bytes);
+        let is_direct = self.credit.as_mut().is_some_and(|credit| credit.count_write(bytes));
+        let file = self.handle(name)?;
+        // Behind a direct write, a usual one would have to wait for the device.
+        if (is_direct || !file.is_settled()) && file.hold(offset, parts) {
+            return Ok(());
+        }
+        let result = file.write(offset, parts, zero_ahead);
         result.map_err(|error| self.error(name, "write", &error))?;
         let Some(back) = &mut self.write_back else { return Ok(()) };
         let Some(handle) = self.open.get(name) else { return Ok(()) };
-        let result =
-            back.count(parts.iter().map(|part| part.len() as u64).sum(), &handle.file.file);
+        let result = back.count(bytes, &handle.file.file);
         result.map_err(|error| self.error(name, "fdatasync", &error))
     }
 
     fn write_back_steadily(&mut self) {
+        self.credit = None;
         // If the system has no thread left, the kernel alone decides when to write.
         let syncer = Syncer::start(Arc::default()).ok();
         self.write_back = syncer.map(|syncer| WriteBack { syncer, bytes: 0, is_syncing: false });
     }
 
     fn read_at(&mut self, name: &str, offset: u64, bytes: usize) -> Result<Bytes, DiskError> {
+        self.settle(name)?;
         let read = self.handle(name)?.read(offset, bytes);
         let (bytes, has_missed_cache) = read.map_err(|error| self.error(name, "read", &error))?;
         self.has_missed_cache = has_missed_cache;
+        if let Some(credit) = &mut self.credit {
+            credit.count_read(bytes.len() as u64);
+        }
         Ok(bytes)
     }
 
@@ -335,9 +365,11 @@ impl Disk for FileDisk {
         // The system reports an error to only one of two syncs.
         let written_back = self.write_back.as_mut().map_or(Ok(()), WriteBack::finish);
         written_back.map_err(|error| self.error(name, "fdatasync", &error))?;
-        let file = Arc::clone(&self.handle(name)?.file);
+        let handle = self.handle(name)?;
+        let (file, write) = (Arc::clone(&handle.file), handle.take_held());
+        let write = write.map_err(|error| self.error(name, "write", &error))?;
         let delay = self.delays.as_mut().map_or(Duration::ZERO, SyncDelays::draw);
-        self.syncing = Some((name.to_owned(), Syncing::Begun(FileSync { file, delay })));
+        self.syncing = Some((name.to_owned(), Syncing::Begun(FileSync { file, write, delay })));
         Ok(())
     }
 

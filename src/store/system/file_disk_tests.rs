@@ -183,7 +183,7 @@ fn many_written_bytes_are_written_back_and_no_write_waits_for_that() {
     let begin = |disk: &mut FileDisk, file: &str, seconds| {
         let file = std::sync::Arc::new(std::fs::File::open(file).unwrap());
         let delay = std::time::Duration::from_secs(seconds);
-        disk.write_back.as_mut().unwrap().begin(FileSync { file, delay });
+        disk.write_back.as_mut().unwrap().begin(FileSync { file, write: None, delay });
     };
     begin(&mut disk, "/dev/null", 0);
     assert!(disk.sync("a").is_err());

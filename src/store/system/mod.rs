@@ -2,6 +2,7 @@
 
 pub mod clock;
 pub mod control;
+mod direct;
 mod file_disk;
 mod freeing;
 pub mod keys;

@@ -1,5 +1,6 @@
 //! A thread that syncs files while the node does other work.
 
+use super::direct::DirectWrite;
 use std::fs::File;
 use std::io;
 use std::sync::Arc;
@@ -11,6 +12,8 @@ use tokio::sync::Notify;
 #[derive(Clone, Debug)]
 pub(super) struct FileSync {
     pub(super) file: Arc<File>,
+    /// The write that precedes the sync.
+    pub(super) write: Option<Arc<DirectWrite>>,
     /// Added to the duration of the sync, for an emulated slow disk.
     pub(super) delay: Duration,
 }
@@ -19,6 +22,7 @@ impl FileSync {
     /// Blocks until the file is durable and the delay has passed. Closes this handle then, because
     /// the last handle of a deleted file frees its space.
     pub(super) fn run(self) -> io::Result<()> {
+        self.write.map_or(Ok(()), |write| write.finish(&self.file))?;
         self.file.sync_data()?;
         if !self.delay.is_zero() {
             std::thread::sleep(self.delay);

@@ -2,8 +2,8 @@
 //!
 //! `[transport]` is a [`TransportConfig`], whose `cluster_id` is the cluster's. `[netem]` is a
 //! [`NetemConfig`] with the additional keys `seed` and `allow_control`. `[storage]` has
-//! [`LogOptions`], the node's `reserve_bytes` and `sync_thread`, and `slow_syncs` for emulated slow
-//! disks.
+//! [`LogOptions`], the node's `reserve_bytes`, `direct_writes` and `sync_thread`, and `slow_syncs`
+//! for emulated slow disks.
 
 use super::keys::{KeyFileError, key_path, read_key_file};
 use super::names::look_up_member;
@@ -86,6 +86,7 @@ pub fn check(cluster: &ClusterConfig) -> Result<(), TableError> {
     netem_config(cluster)?;
     is_netem_control_allowed(cluster)?;
     reserve_bytes(cluster)?;
+    has_direct_writes(cluster)?;
     log_options(cluster, cluster.members[0].id)?;
     slow_syncs(cluster)?;
     sync_thread(cluster, cluster.members[0].address)?;
@@ -100,7 +101,7 @@ pub fn check(cluster: &ClusterConfig) -> Result<(), TableError> {
 /// # Errors
 /// [`TableError`] for an unknown key, an impossible size or an unknown durability.
 pub(crate) fn log_options(cluster: &ClusterConfig, node: NodeId) -> Result<LogOptions, TableError> {
-    let others = ["reserve_bytes", SLOW_SYNCS, SyncThread::KEY];
+    let others = ["reserve_bytes", SLOW_SYNCS, SyncThread::KEY, DIRECT_WRITES];
     let mut options: LogOptions = parse(cluster, "storage", &others)?;
     options.cluster = cluster.cluster;
     options.node = node;
@@ -266,12 +267,24 @@ pub fn netem_config(cluster: &ClusterConfig) -> Result<Option<(NetemConfig, u64)
 /// # Errors
 /// [`TableError`] if `allow_control` is neither true nor false.
 pub fn is_netem_control_allowed(cluster: &ClusterConfig) -> Result<bool, TableError> {
-    let table = cluster.tables.get("netem").and_then(toml::Value::as_table);
-    let Some(value) = table.and_then(|table| table.get(ALLOW_CONTROL)) else { return Ok(false) };
-    value.as_bool().ok_or_else(|| TableError {
-        table: "netem",
-        problem: format!("{ALLOW_CONTROL} = {value} must be true or false"),
-    })
+    Ok(flag(cluster, "netem", ALLOW_CONTROL)?.unwrap_or(false))
+}
+
+/// True if large writes of the log may bypass the system's cache.
+pub(crate) fn has_direct_writes(cluster: &ClusterConfig) -> Result<bool, TableError> {
+    Ok(flag(cluster, "storage", DIRECT_WRITES)?.unwrap_or(true))
+}
+
+fn flag(
+    cluster: &ClusterConfig,
+    table: &'static str,
+    key: &str,
+) -> Result<Option<bool>, TableError> {
+    let Some(value) = cluster.tables.get(table).and_then(|table| table.get(key)) else {
+        return Ok(None);
+    };
+    let problem = format!("{key} = {value} must be true or false");
+    value.as_bool().map(Some).ok_or(TableError { table, problem })
 }
 
 /// Lets clients change the emulated network at run time.
@@ -333,6 +346,8 @@ fn natural(
 }
 
 const ALLOW_CONTROL: &str = "allow_control";
+/// The key of the `[storage]` table that lets large writes bypass the system's cache.
+pub const DIRECT_WRITES: &str = "direct_writes";
 /// The header of IPv6 is longer than that of IPv4 by these bytes.
 const IPV6_MORE_BYTES: usize = 20;
 /// Room for deletes and elections: two segments of the default length, and a margin.
@@ -376,6 +391,16 @@ mod tests {
         let (netem, seed) = netem_config(&full).unwrap().unwrap();
         assert_eq!((netem.link.loss, seed), (0.1, 5));
         assert_eq!(reserve_bytes(&full).unwrap(), 9);
+    }
+
+    #[test]
+    fn direct_writes_are_allowed_unless_the_file_says_otherwise() {
+        let set = |value: &str| cluster(&format!("[storage]\ndirect_writes = {value}"));
+        check(&set("false")).unwrap();
+        let allowed = [cluster(""), set("false")].map(|of| has_direct_writes(&of).unwrap());
+        assert_eq!(allowed, [true, false]);
+        let error = check(&set("0")).unwrap_err().to_string();
+        assert!(error.contains("direct_writes = 0 must be true or false"), "{error}");
     }
 
     #[test]
