@@ -99,6 +99,9 @@ pub(super) fn cluster_config(
         let setting = toml::Value::try_from(trial.sync_thread).map_err(failed)?;
         storage.insert(SyncThread::KEY.to_owned(), setting);
     }
+    if !trial.direct_writes {
+        storage.insert(tables::DIRECT_WRITES.to_owned(), false.into());
+    }
     config.tables.insert("storage".to_owned(), toml::Value::Table(storage));
     tables::check(&config).map_err(failed)?;
     Ok(config)

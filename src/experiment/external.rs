@@ -80,6 +80,7 @@ impl TrialConfig {
         self.policy = if is_floor { format!("{store} {code}") } else { store.clone() };
         (self.cache_bytes, self.leader_copy) = (blank.cache_bytes, blank.leader_copy);
         (self.transport, self.sync_thread) = (blank.transport, blank.sync_thread);
+        self.direct_writes = blank.direct_writes;
     }
 
     /// The reason why the trial is impossible with its store, if so.

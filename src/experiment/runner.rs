@@ -119,11 +119,12 @@ fn comparison_group(trial: &Trial) -> String {
 }
 
 /// Parameters whose values are compared with each other.
-const COMPARED: [&str; 12] = [
+const COMPARED: [&str; 13] = [
     "backend",
     "balancers",
     "code",
     "connections",
+    "direct_writes",
     "front",
     "label",
     "leader_copy",

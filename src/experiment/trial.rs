@@ -136,6 +136,9 @@ pub struct TrialConfig {
     /// The syncs that a node hands to its disk's thread.
     #[serde(skip_serializing_if = "is_zero")]
     pub sync_thread: SyncThread,
+    /// True if large writes of a real node's log may bypass the system's cache.
+    #[serde(skip_serializing_if = "is_true")]
+    pub direct_writes: bool,
     /// Niceness of the store's processes, 0 to 19, so that the generator beside them is not late.
     #[serde(skip_serializing_if = "is_zero")]
     pub nice: u8,
@@ -159,6 +162,10 @@ pub struct TrialConfig {
 #[allow(clippy::trivially_copy_pass_by_ref)] // As serde calls it.
 fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
+}
+
+const fn is_true(flag: &bool) -> bool {
+    *flag
 }
 
 impl Default for TrialConfig {
@@ -208,6 +215,7 @@ impl Default for TrialConfig {
             segment_bytes: 64 << 20,
             garbage_bytes: 0,
             sync_thread: SyncThread::Auto,
+            direct_writes: true,
             nice: 0,
             warmup_ms: 300,
             duration_ms: 1500,
@@ -237,6 +245,7 @@ impl TrialConfig {
             "nice": self.nice,
             "garbage_bytes": self.garbage_bytes,
             "sync_thread": self.sync_thread,
+            "direct_writes": self.direct_writes,
             "leader_copy": self.leader_copy,
             "failed_nodes_return": self.failed_nodes_return,
             "transport": self.transport,

@@ -59,6 +59,7 @@ pub const STORY: [(&str, &[&str]); 4] = [
             "E1-data",
             "E1-growth",
             "E1-cores",
+            "E1-direct",
             "S2",
             "S3",
             "S4",

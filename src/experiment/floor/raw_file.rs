@@ -1,4 +1,5 @@
-//! The fastest durable way to write, against which logs and clusters are held.
+//! The fastest durable way to write through the system's cache, against which logs and clusters are
+//! held. Direct writes of large batches are up to a tenth faster.
 
 use std::fs::File;
 use std::io;
