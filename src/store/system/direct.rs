@@ -89,6 +89,7 @@ impl Appends {
     pub(super) fn take(&mut self, file: &File) -> io::Result<Option<Arc<DirectWrite>>> {
         self.latest.as_ref().map_or(Ok(()), |write| write.finish(file))?;
         self.latest = self.held_from().map(|offset| {
+            assert_eq!(offset % BLOCK_BYTES as u64, 0, "a direct write begins within a block");
             let parts = Mutex::new(std::mem::take(&mut self.held));
             Arc::new(DirectWrite { offset, parts, result: OnceLock::new() })
         });
