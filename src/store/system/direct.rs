@@ -1,6 +1,6 @@
 //! Appends that bypass the system's cache (`O_DIRECT`).
 //!
-//! Filling the cache and writing it back take a fifth of a node's time with large values. A direct
+//! New pages of the cache and their write-back cost a node much time with large values. A direct
 //! write waits for the device, though, so its bytes are held until the next sync, and written by the
 //! thread that syncs. It covers whole blocks: it repeats the start of its first block, and ends with
 //! zeroes.
@@ -85,7 +85,7 @@ impl Appends {
         before
     }
 
-    /// Waits for the latest write, and makes the next one of the held bytes.
+    /// Waits for the latest write, and turns the held bytes into the next one.
     pub(super) fn take(&mut self, file: &File) -> io::Result<Option<Arc<DirectWrite>>> {
         self.latest.as_ref().map_or(Ok(()), |write| write.finish(file))?;
         self.latest = self.held_from().map(|offset| {
@@ -113,7 +113,7 @@ impl Appends {
     }
 }
 
-/// A write that the first thread to need it does, while others wait.
+/// A write that happens once. The first thread that needs it writes, and other threads wait.
 #[derive(Debug)]
 pub(super) struct DirectWrite {
     offset: u64,
@@ -174,7 +174,7 @@ pub(super) fn total_bytes(parts: &[Bytes]) -> u64 {
 
 /// The block size of usual file systems.
 pub(super) const BLOCK_BYTES: usize = 4096;
-/// Two of a leader's batches fit with their heads, and take one request to the device.
+/// Two of a leader's batches fit with their heads, and take one system call.
 const BUFFER_BYTES: usize = 2304 << 10;
 /// Smaller batches gain at most a tenth, and the first reads of their many values would lose more.
 const DIRECT_BYTES_MIN: u64 = 128 << 10;
