@@ -348,7 +348,7 @@ pub fn identity_of<D: Disk>(disk: &mut D) -> Result<Option<Identity>, OpenError>
     Ok(IdentityFile::read(disk)?.map(|file| file.identity))
 }
 
-/// Fewest bytes examined in a step, because beginning a scan has a fixed cost.
+/// Fewest bytes examined in a step, because each read has a fixed cost.
 const COMPACT_BYTES_MIN: u64 = 64 << 10;
 /// Most bytes examined in a step, so that none delays the node for long.
 const COMPACT_BYTES_MAX: u64 = 4 << 20;

@@ -8,6 +8,7 @@
 
 mod disk;
 mod doubts;
+mod emptying;
 mod error;
 mod identity;
 mod index;

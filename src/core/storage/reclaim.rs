@@ -3,19 +3,17 @@
 //!
 //! The caller must obey rule 14 and name only slots up to a floor that a durable index snapshot
 //! covers. Invariants: the floor is durable before a segment that it emptied is deleted; a record
-//! is copied whole, with its ballot and any damage, and only if it is not above the floor, so that
-//! the order of records of an open slot never changes; a segment is deleted only when all records
-//! copied from it are durable.
+//! is copied only if it is not above the floor, so that the order of records of an open slot never
+//! changes; a segment is deleted only when all records copied from it are durable.
 //!
 //! If the disk is short of space, every segment with many dead records is emptied at once: there
 //! are no new writes that the work could be spread over.
 
 use super::disk::Disk;
+use super::emptying::Emptying;
 use super::error::LogError;
-use super::index::RecordPlace;
 use super::options::SEGMENT_BYTES_MIN;
-use super::record::{Body, Contents, EncodedRecord, Kind};
-use super::scan::Scanned;
+use super::record::EncodedRecord;
 use super::segments::{Segment, SegmentLog};
 use crate::types::Slot;
 
@@ -25,13 +23,6 @@ pub(super) struct FreeSpace {
     /// Free bytes; `None` if unknown.
     free_bytes: Option<u64>,
     pub is_short: bool,
-}
-
-/// A segment that is being emptied, and the offset reached.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Emptying {
-    segment: u32,
-    at: u32,
 }
 
 impl<D: Disk> SegmentLog<D> {
@@ -157,46 +148,15 @@ impl<D: Disk> SegmentLog<D> {
     }
 
     fn empty_some(&mut self, budget_bytes: u64, room: FreeSpace) -> Result<u64, LogError> {
-        let next = self.emptying.or_else(|| self.emptiest(room));
-        let Some(Emptying { segment, at }) = next else { return Ok(0) };
-        let Some(end) = self.segments.get(&segment).map(|segment| segment.end) else {
-            self.emptying = None;
-            return Ok(0);
-        };
-        if !self.segments.get(&segment).is_some_and(|segment| self.has_room_for(segment, room)) {
+        // All records of the segment may have been dropped since the last step.
+        let open = self.emptying.take().filter(|of| self.segments.contains_key(&of.segment));
+        self.emptying = open.or_else(|| self.emptiest(room));
+        let segment = self.emptying.as_ref().and_then(|of| self.segments.get(&of.segment));
+        if !segment.is_some_and(|segment| self.has_room_for(segment, room)) {
             return Ok(0);
         }
-        let mut scanner = self.scan(segment, end).from(at).ending_after(budget_bytes);
-        let mut found = Vec::new();
-        let mut is_over = false;
-        let mut has_damage = false;
-        while !is_over && u64::from(scanner.at() - at) < budget_bytes {
-            match scanner.next()? {
-                Scanned::Record { offset, contents: Contents::Accept(head), .. } => {
-                    found.push((head.meta.slot(), offset));
-                }
-                Scanned::Record { .. } => {}
-                Scanned::DamagedHead { .. } | Scanned::Gap { .. } => has_damage = true,
-                Scanned::End => is_over = true,
-            }
-        }
-        let next = scanner.at();
-        // The damage is new since the start. Whoever reads the slot will find it; here the segment
-        // is only kept.
-        if has_damage && let Some(segment) = self.segments.get_mut(&segment) {
-            segment.is_damaged = true;
-        }
-        for (slot, offset) in found {
-            let is_here = |place: &&RecordPlace| place.segment == segment && place.offset == offset;
-            if let Some(place) = self.index.places(slot).iter().find(is_here).copied() {
-                let is_copied = self.copy(slot, place)?;
-                if !is_copied && let Some(segment) = self.segments.get_mut(&segment) {
-                    segment.is_damaged = true;
-                }
-            }
-        }
-        self.emptying = (!is_over).then_some(Emptying { segment, at: next });
-        Ok(u64::from(next - at).max(1))
+        self.copy_announced()?;
+        Ok(self.announce_next(budget_bytes).max(1))
     }
 
     /// The sealed segment with the smallest live share, if the log exceeds its size bound and
@@ -228,7 +188,7 @@ impl<D: Disk> SegmentLog<D> {
             .iter()
             .filter(may_go)
             .min_by_key(|(_, segment)| part(segment))
-            .map(|(number, _)| Emptying { segment: *number, at: 0 })
+            .map(|(number, segment)| Emptying::new(*number, segment))
     }
 
     /// True if there is space for a second copy of the segment's live records until it is deleted.
@@ -236,29 +196,6 @@ impl<D: Disk> SegmentLog<D> {
     fn has_room_for(&self, segment: &Segment, room: FreeSpace) -> bool {
         let least = u64::from(self.options.segment_bytes / 2) + 2 * segment.record_bytes;
         room.free_bytes.is_none_or(|free| free >= least)
-    }
-
-    /// Copies one record as it is on the disk. Returns false if it cannot be read.
-    fn copy(&mut self, slot: Slot, from: RecordPlace) -> Result<bool, LogError> {
-        let Some((prefix, head, body)) = self.raw(from)? else { return Ok(false) };
-        let body_bytes = prefix.body_bytes as usize;
-        if body_bytes > body.len() {
-            return Ok(false);
-        }
-        let encoded = EncodedRecord {
-            kind: Kind::Accept,
-            slot,
-            head: head.into(),
-            body: Body::Bytes(body.slice(..body_bytes)),
-            body_bytes: body_bytes as u64,
-        };
-        let to = self.place(&encoded)?;
-        if let Some(segment) = self.segments.get_mut(&from.segment) {
-            segment.remove(from);
-        }
-        self.note(slot, to);
-        self.index.replace(slot, from, to);
-        Ok(true)
     }
 }
 

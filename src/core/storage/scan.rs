@@ -58,24 +58,6 @@ impl<'a, D: Disk> Scanner<'a, D> {
         Self { disk, binding, name, segment, limit, at, scan_bytes, window_from, window, lost }
     }
 
-    /// Continues the scan at `at`, where a record must begin.
-    pub(super) fn from(mut self, at: u32) -> Self {
-        self.at = at;
-        self
-    }
-
-    /// Limits the read-ahead, for a scan that ends after about `bytes`.
-    pub(super) fn ending_after(mut self, bytes: u64) -> Self {
-        let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
-        self.scan_bytes = self.scan_bytes.min(bytes.saturating_add(LAST_HEAD_BYTES));
-        self
-    }
-
-    /// The offset of the next item.
-    pub(super) const fn at(&self) -> u32 {
-        self.at
-    }
-
     /// The next item.
     pub(super) fn next(&mut self) -> Result<Scanned, DiskError> {
         if self.at >= self.limit {
@@ -219,8 +201,6 @@ pub(super) const fn is_spare(kind: Kind) -> bool {
     }
 }
 
-/// Room for the prefix and the head of a usual record that begins just before the end of a scan.
-const LAST_HEAD_BYTES: usize = 4096;
 #[expect(clippy::cast_possible_truncation, reason = "a small constant")]
 const PREFIX: u32 = PREFIX_BYTES as u32;
 #[expect(clippy::cast_possible_truncation, reason = "a small constant")]

@@ -6,13 +6,13 @@
 //! written <= cursor`. After a failed write or sync the log answers nothing.
 
 use super::disk::{Disk, DiskError};
+use super::emptying::{Emptying, SlotRuns};
 use super::error::LogError;
 use super::index::{RecordPlace, SlotEntry, SlotIndex, ValuePart};
 use super::index_snapshots::IndexSnapshots;
 use super::log::LogUsage;
 use super::options::LogOptions;
 use super::readable;
-use super::reclaim::Emptying;
 use super::record::{
     AcceptHead, Binding, Contents, EncodedRecord, IndexHead, Kind, LogState, PREFIX_BYTES, Prefix,
     ShardInfo, WriteBuffer, decode_head,
@@ -22,6 +22,7 @@ use super::stored::{DoubtBounds, StoredValue};
 use crate::types::{Bytes, NODES_MAX, Record, Shard, ShardSet, Slot};
 use bytes::BytesMut;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// The log on a disk.
 #[derive(Debug)]
@@ -64,7 +65,7 @@ pub(super) struct SegmentLog<D> {
 }
 
 /// One segment file.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Segment {
     /// Offset of the end of its records; set when the next segment is started.
     pub end: u32,
@@ -76,6 +77,7 @@ pub(super) struct Segment {
     pub payload_bytes: u64,
     /// Size of needed parts of index snapshots.
     pub snapshot_bytes: u64,
+    pub slots: SlotRuns,
     /// The highest slot of its records.
     pub last_slot: Slot,
     /// True if the segment is damaged. It is then kept until no slot is in doubt.
@@ -87,6 +89,7 @@ impl Segment {
         self.records += 1;
         self.record_bytes += u64::from(place.bytes);
         self.payload_bytes += u64::from(place.body_bytes);
+        self.slots.push(slot);
         self.last_slot = self.last_slot.max(slot);
     }
 
@@ -190,7 +193,8 @@ impl<D: Disk> SegmentLog<D> {
             allocated_bytes: sum(|segment| segment.allocated_bytes) + self.spare_bytes.unwrap_or(0),
             segments: self.segments.len() as u64,
             slots: self.index.slots() as u64,
-            index_bytes: self.index.memory_bytes() as u64,
+            index_bytes: self.index.memory_bytes() as u64
+                + sum(|of| of.slots.memory_bytes() as u64),
             bytes_written: self.bytes_written,
             syncs: self.syncs,
         }
@@ -235,30 +239,25 @@ impl<D: Disk> SegmentLog<D> {
         if place.segment == self.current && place.offset + place.bytes > self.written {
             self.flush()?;
         }
-        let Some((prefix, head, body)) = self.raw(place)? else { return Ok(None) };
+        let record = self.read_segment(place.segment, place.offset..place.offset + place.bytes)?;
+        let Some((prefix, head, body)) = self.split(place, &record) else { return Ok(None) };
         Ok(decode_head(&prefix, head).ok().map(|contents| (contents, body)))
     }
 
-    /// Reads a written record: its prefix, its head, and its padded body; `None` if the file is
-    /// missing, or the prefix or the head is damaged.
-    pub(super) fn raw(
-        &mut self,
-        place: RecordPlace,
-    ) -> Result<Option<(Prefix, Bytes, Bytes)>, LogError> {
-        let name = file_name(place.segment);
-        let (offset, bytes) = (place.offset.into(), place.bytes as usize);
-        let record = match readable::read_at(&mut self.disk, &name, offset, bytes) {
-            Err(DiskError::Missing { .. }) => return Ok(None),
-            read => read?.bytes,
-        };
-        let bound = self.binding.place(place.segment, place.offset);
-        let Some(prefix) = Prefix::decode(&record, bound) else { return Ok(None) };
-        let head_end = PREFIX_BYTES + prefix.head_bytes as usize;
-        if head_end > record.len() || !prefix.matches(&record[PREFIX_BYTES..head_end]) {
-            return Ok(None);
+    /// Reads written bytes; none if the file is missing.
+    pub(super) fn read_segment(&mut self, segment: u32, at: Range<u32>) -> Result<Bytes, LogError> {
+        match readable::read_at(&mut self.disk, &file_name(segment), at.start.into(), at.len()) {
+            Err(DiskError::Missing { .. }) => Ok(Bytes::new()),
+            read => Ok(read?.bytes),
         }
-        let head = record.slice(PREFIX_BYTES..head_end);
-        Ok(Some((prefix, head, record.slice(head_end..))))
+    }
+
+    /// The prefix, the head and the padded body of a record; `None` if prefix or head is damaged.
+    pub(super) fn split(&self, at: RecordPlace, record: &Bytes) -> Option<(Prefix, Bytes, Bytes)> {
+        let prefix = Prefix::decode(record, self.binding.place(at.segment, at.offset))?;
+        let head = PREFIX_BYTES..PREFIX_BYTES + prefix.head_bytes as usize;
+        let is_intact = prefix.matches(record.get(head.clone())?);
+        is_intact.then(|| (prefix, record.slice(head.clone()), record.slice(head.end..)))
     }
 
     fn append_one(&mut self, record: &Record) -> Result<(), LogError> {

@@ -3,6 +3,7 @@
 mod crash;
 mod damage;
 mod doubts;
+mod emptying;
 mod golden;
 mod reclaim;
 mod reuse;
