@@ -1,10 +1,11 @@
-//! An index from slots to records. It takes 16 bytes per slot, in pages of 256, and more only for
-//! slots whose value is spread over several records.
+//! An index from slots to records. It takes about 17 bytes for a new slot, and under 200 for an old
+//! one whose neighbours are all dropped. A value that is spread over several records takes more.
 //!
 //! It knows places, not contents. [`SlotEntry`] decides which records belong to a slot's value, in
 //! the same way for appending and for replaying: a record with the same value id joins (rule 2), and
 //! one with another id replaces the value if its ballot is not lower.
 
+use super::index_page::{PAGE_SLOTS, Page};
 use super::record::AcceptHead;
 use crate::mutant::{Mutant, breaks};
 use crate::types::{Ballot, ShardSet, Slot, ValueMeta};
@@ -83,18 +84,18 @@ impl SlotEntry {
 /// The index from slots to places.
 #[derive(Debug, Default)]
 pub(super) struct SlotIndex {
-    pages: BTreeMap<u64, Box<Page>>,
+    pages: BTreeMap<u64, Page>,
+    /// The capacity of all pages.
+    capacity: usize,
     spread: BTreeMap<Slot, Vec<RecordPlace>>,
     slots: usize,
 }
-
-type Page = [RecordPlace; PAGE_SLOTS];
 
 impl SlotIndex {
     /// The places of a slot's records, oldest first; empty without a value.
     pub(super) fn places(&self, slot: Slot) -> &[RecordPlace] {
         let (page, at) = position(slot);
-        match self.pages.get(&page).map(|page| &page[at]) {
+        match self.pages.get(&page).map(|page| page.get(at)) {
             None | Some(&NONE) => &[],
             Some(&SPREAD) => self.spread.get(&slot).map_or(&[], Vec::as_slice),
             Some(place) => std::slice::from_ref(place),
@@ -103,15 +104,21 @@ impl SlotIndex {
 
     /// Sets the places of a slot's records.
     pub(super) fn set(&mut self, slot: Slot, parts: &[ValuePart]) {
-        let (page, at) = position(slot);
-        let page = self.pages.entry(page).or_insert_with(|| Box::new([NONE; PAGE_SLOTS]));
-        let old = page[at];
-        page[at] = match parts {
+        let place = match parts {
             [] => NONE,
             [one] => one.place,
             [..] => SPREAD,
         };
-        self.slots += usize::from(page[at] != NONE);
+        let (number, at) = position(slot);
+        let page = self.pages.entry(number).or_default();
+        self.capacity -= page.capacity();
+        let old = page.replace(at, place);
+        if page.is_empty() {
+            self.pages.remove(&number);
+        } else {
+            self.capacity += page.capacity();
+        }
+        self.slots += usize::from(place != NONE);
         self.slots -= usize::from(old != NONE);
         if parts.len() > 1 {
             self.spread.insert(slot, parts.iter().map(|part| part.place).collect());
@@ -124,27 +131,12 @@ impl SlotIndex {
     pub(super) fn replace(&mut self, slot: Slot, from: RecordPlace, to: RecordPlace) {
         let (page, at) = position(slot);
         let Some(page) = self.pages.get_mut(&page) else { return };
-        if page[at] == from {
-            page[at] = to;
+        if *page.get(at) == from {
+            page.replace(at, to);
         } else if let Some(places) = self.spread.get_mut(&slot) {
             for place in places.iter_mut().filter(|place| **place == from) {
                 *place = to;
             }
-        }
-    }
-
-    /// Frees the empty pages of slots below `floor`.
-    pub(super) fn trim(&mut self, floor: Slot) {
-        let (end, _) = position(floor);
-        let is_empty = |page: &Page| page.iter().all(|place| *place == NONE);
-        let empty: Vec<u64> = self
-            .pages
-            .range(..end)
-            .filter(|(_, page)| is_empty(page))
-            .map(|(number, _)| *number)
-            .collect();
-        for number in empty {
-            self.pages.remove(&number);
         }
     }
 
@@ -160,16 +152,60 @@ impl SlotIndex {
             .values()
             .map(|places| 48 + places.capacity() * size_of::<RecordPlace>())
             .sum();
-        self.pages.len() * (size_of::<Page>() + 24) + spread
+        // A tree of ascending keys has half-empty nodes.
+        let tree = 2 * self.pages.len() * (size_of::<u64>() + size_of::<Page>());
+        tree + self.capacity * size_of::<RecordPlace>() + spread
     }
 }
 
-fn position(slot: Slot) -> (u64, usize) {
-    let at = usize::try_from(slot.0 % PAGE_SLOTS as u64).expect("below PAGE_SLOTS");
-    (slot.0 / PAGE_SLOTS as u64, at)
+const fn position(slot: Slot) -> (u64, u64) {
+    (slot.0 / PAGE_SLOTS, slot.0 % PAGE_SLOTS)
 }
 
-const PAGE_SLOTS: usize = 256;
 /// Segments are numbered from 1, so neither of these is a real place.
-const NONE: RecordPlace = RecordPlace { segment: 0, offset: 0, bytes: 0, body_bytes: 0 };
+pub(super) const NONE: RecordPlace = RecordPlace { segment: 0, offset: 0, bytes: 0, body_bytes: 0 };
 const SPREAD: RecordPlace = RecordPlace { segment: 0, offset: 1, bytes: 0, body_bytes: 0 };
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rng::Rng;
+
+    fn part(segment: u32, offset: u32) -> ValuePart {
+        let place = RecordPlace { segment, offset, ..NONE };
+        ValuePart { place, ballot: Ballot { round: 1, node: 0 }, shards: ShardSet::EMPTY }
+    }
+
+    #[test]
+    fn it_answers_like_a_map_while_its_pages_fill_and_empty() {
+        let (mut index, mut map, mut rng) = (SlotIndex::default(), BTreeMap::new(), Rng::new(1));
+        for step in 0..20_000 {
+            let slot = Slot(rng.below(2 * PAGE_SLOTS));
+            let is_set = rng.chance([1.0, 0.2, 0.6, 0.0][step as usize / 2500 % 4]);
+            let count = if is_set { 1 + u32::from(rng.chance(0.1)) } else { 0 };
+            let mut parts: Vec<_> = (1..=count).map(|segment| part(segment, step)).collect();
+            index.set(slot, &parts);
+            if let Some(moved) = parts.last_mut().filter(|_| rng.chance(0.3)) {
+                index.replace(slot, moved.place, part(9, step).place);
+                *moved = part(9, step);
+            }
+            map.insert(slot, parts.iter().map(|part| part.place).collect::<Vec<_>>());
+            assert!(map.iter().all(|(slot, places)| index.places(*slot) == places), "{step}");
+            assert_eq!(index.slots(), map.values().filter(|places| !places.is_empty()).count());
+        }
+        assert_eq!((index.slots(), index.memory_bytes()), (0, 0));
+    }
+
+    #[test]
+    fn its_memory_follows_the_live_slots_however_many_were_dropped_between_them() {
+        for (distance, bytes_max) in [(1, 17), (10, 42), (250, 200), (5000, 200)] {
+            let mut index = SlotIndex::default();
+            (0..100_000).for_each(|slot| index.set(Slot(slot), &[part(1, 0)]));
+            for slot in (0..100_000).filter(|slot| slot % distance != 0) {
+                index.set(Slot(slot), &[]);
+            }
+            let bytes = index.memory_bytes() / index.slots();
+            assert!((16..=bytes_max).contains(&bytes), "{bytes} B for every {distance}th slot");
+        }
+    }
+}

@@ -12,6 +12,7 @@ mod emptying;
 mod error;
 mod identity;
 mod index;
+mod index_page;
 mod index_snapshots;
 mod log;
 mod memory;

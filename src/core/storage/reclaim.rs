@@ -53,7 +53,6 @@ impl<D: Disk> SegmentLog<D> {
         is_sound: bool,
     ) -> Result<(), LogError> {
         self.drop_slots(floor, slots)?;
-        self.index.trim(floor);
         if is_sound {
             for segment in self.segments.values_mut() {
                 segment.is_damaged = false;
