@@ -9,6 +9,7 @@ use super::process::entropy;
 use super::segment_file::SegmentFile;
 use super::space;
 use super::syncing::{FileSync, Syncer, Syncing};
+use super::write_back::WriteBack;
 use distkv_core::storage::{Disk, DiskError, FileInfo, SyncDelays};
 use distkv_core::types::Bytes;
 use std::collections::BTreeMap;
@@ -47,18 +48,6 @@ struct Handle {
     file: SegmentFile,
     /// When it was last used, as a count of all uses. The file idle for longest is closed first.
     used: u64,
-}
-
-/// Syncs that no write waits for, one at a time. Without them, dirty pages pile up until the kernel
-/// stops the writer, or until a segment ends.
-#[derive(Debug)]
-struct WriteBack {
-    /// A thread of its own, because the results of the disk's other one belong to the log's syncs.
-    syncer: Syncer,
-    /// Bytes written since the last sync began.
-    bytes: u64,
-    /// True from the begin of a sync until its result is taken.
-    is_syncing: bool,
 }
 
 impl FileDisk {
@@ -257,37 +246,6 @@ impl FileDisk {
     }
 }
 
-impl WriteBack {
-    /// Counts `bytes` written to `file`, and begins a sync if they are many and none runs. Returns
-    /// the error of the last one.
-    fn count(&mut self, bytes: u64, file: &File) -> io::Result<()> {
-        self.bytes += bytes;
-        if self.is_syncing {
-            let Some(result) = self.syncer.poll() else { return Ok(()) };
-            self.is_syncing = false;
-            result?;
-        }
-        // Without a free descriptor, the next write tries again.
-        if self.bytes >= WRITE_BACK_BYTES
-            && let Ok(file) = file.try_clone()
-        {
-            self.begin(FileSync { file: Arc::new(file), write: None, delay: Duration::ZERO });
-        }
-        Ok(())
-    }
-
-    fn begin(&mut self, sync: FileSync) {
-        self.bytes = 0;
-        self.is_syncing = true;
-        self.syncer.take(&mut Syncing::Begun(sync));
-    }
-
-    /// Waits for the last sync, unless its result was taken.
-    fn finish(&mut self) -> io::Result<()> {
-        if std::mem::take(&mut self.is_syncing) { self.syncer.wait() } else { Ok(()) }
-    }
-}
-
 impl Disk for FileDisk {
     fn create(&mut self, name: &str, bytes: u64) -> Result<(), DiskError> {
         let path = self.directory.join(name);
@@ -331,8 +289,7 @@ impl Disk for FileDisk {
     fn write_back_steadily(&mut self) {
         self.credit = None;
         // If the system has no thread left, the kernel alone decides when to write.
-        let syncer = Syncer::start(Arc::default()).ok();
-        self.write_back = syncer.map(|syncer| WriteBack { syncer, bytes: 0, is_syncing: false });
+        self.write_back = WriteBack::start().ok();
     }
 
     fn read_at(&mut self, name: &str, offset: u64, bytes: usize) -> Result<Bytes, DiskError> {
@@ -490,8 +447,6 @@ const OPEN_FILES_MAX: usize = 256;
 /// Small, because all nodes of a cluster reach the end of their zeroes together, and every client
 /// waits while they write more: 4 MiB take five nodes on one disk 10 to 20 ms.
 const ZERO_AHEAD_BYTES: u64 = 256 << 10;
-/// So few that the sync at the end of a segment is short, and so many that syncs stay rare.
-const WRITE_BACK_BYTES: u64 = 4 << 20;
 /// With so much free space, an answer of the system is good enough for [`PLENTY_LASTS`].
 const PLENTY_BYTES: u64 = 16 << 30;
 const PLENTY_LASTS: Duration = Duration::from_millis(100);

@@ -1,6 +1,7 @@
 //! Tests of the log on real files.
 
-use super::{Disk as _, DiskError, FileDisk, FileSync, WRITE_BACK_BYTES};
+use super::{Disk as _, DiskError, FileDisk, FileSync};
+use crate::system::write_back::{BACKLOG_BYTES_MAX, WRITE_BACK_BYTES};
 use distkv_core::storage::{Durability, Log, LogOptions, OpenError, Recovered};
 use distkv_core::types::{
     Ballot, Bytes, Code, Digest, Epoch, NodeId, Protection, Record, Shard, Slot, ValueId, ValueMeta,
@@ -165,13 +166,13 @@ fn a_sync_on_another_thread_says_when_it_has_ended() {
 }
 
 #[test]
-fn many_written_bytes_are_written_back_and_no_write_waits_for_that() {
+fn many_written_bytes_are_written_back_and_a_write_waits_only_behind_a_backlog() {
     let directory = tempfile::tempdir().unwrap();
     let mut disk = FileDisk::open(directory.path()).unwrap();
     disk.create("a", 1 << 20).unwrap();
     disk.write_back_steadily();
-    let part = [Bytes::from(vec![7; 1 << 20])];
-    let writes = WRITE_BACK_BYTES >> 20;
+    let part = [Bytes::from(vec![7; 1 << 18])];
+    let writes = WRITE_BACK_BYTES >> 18;
     for _ in 0..writes {
         assert!(!disk.write_back.as_ref().unwrap().is_syncing);
         disk.write_at("a", 0, &part).unwrap();
@@ -198,13 +199,20 @@ fn many_written_bytes_are_written_back_and_no_write_waits_for_that() {
     disk.sync("a").unwrap();
 
     let slow = directory.path().join("a");
+    begin(&mut disk, slow.to_str().unwrap(), 1);
+    for _ in 0..=BACKLOG_BYTES_MAX >> 18 {
+        disk.write_at("a", 0, &part).unwrap();
+        assert!(disk.write_back.as_ref().unwrap().bytes <= BACKLOG_BYTES_MAX);
+    }
+    disk.sync("a").unwrap();
+
     begin(&mut disk, slow.to_str().unwrap(), 3600);
-    for _ in 0..2 * writes {
+    for _ in 0..BACKLOG_BYTES_MAX >> 18 {
         disk.write_at("a", 0, &part).unwrap();
     }
     let back = disk.write_back.as_ref().unwrap();
     assert!(back.is_syncing);
-    assert_eq!(back.bytes, 2 * WRITE_BACK_BYTES);
+    assert_eq!(back.bytes, BACKLOG_BYTES_MAX);
 }
 
 #[test]

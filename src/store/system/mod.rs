@@ -15,6 +15,7 @@ mod syncing;
 pub mod tables;
 pub mod text;
 pub mod timer;
+mod write_back;
 
 pub use file_disk::{FileDisk, replace_file};
 pub use space::free_bytes;
