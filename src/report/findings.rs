@@ -60,6 +60,7 @@ pub const STORY: [(&str, &[&str]); 4] = [
             "E1-growth",
             "E1-cores",
             "E1-direct",
+            "E1-compaction",
             "S2",
             "S3",
             "S4",
