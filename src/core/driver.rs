@@ -128,7 +128,7 @@ impl<D: Disk> NodeDriver<D> {
             self.end_sync(|| network.now())?;
         }
         if std::mem::take(&mut self.is_compaction_due) {
-            // At most as much is moved as was written, so that nobody waits for long.
+            // The work is in proportion to what was written, so that nobody waits for long.
             self.log.compact_in_step()?;
         }
         Ok(())

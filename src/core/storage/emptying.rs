@@ -104,7 +104,7 @@ impl<D: Disk> SegmentLog<D> {
     pub(super) fn announce_next(&mut self, budget_bytes: u64) -> u64 {
         let Some(emptying) = &mut self.emptying else { return 0 };
         let (number, mut examined) = (emptying.segment, 0);
-        while examined < budget_bytes.max(1)
+        while examined < budget_bytes
             && let Some(slot) = emptying.slots.next().map(Slot)
         {
             examined += emptying.dead_bytes_per_slot;

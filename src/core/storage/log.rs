@@ -255,8 +255,9 @@ impl<D: Disk> Log<D> {
     }
 
     /// Moves live records together if the log exceeds `space_multiple` times its live size, and
-    /// examines about `budget_bytes` for that. Moved records are appended, and need a sync like any
-    /// other. Returns the number of bytes examined; 0 if there is nothing to do.
+    /// examines about `budget_bytes` for that. The next call moves what this one has found. Moved
+    /// records are appended, and need a sync like any other. Returns the number of bytes examined; 0
+    /// if there is nothing to do.
     ///
     /// # Errors
     /// [`LogError`]; the log is then poisoned.
@@ -267,18 +268,18 @@ impl<D: Disk> Log<D> {
         }
     }
 
-    /// Calls [`Self::compact`] for about as many bytes as were written since the last call. The log
-    /// thus keeps its size bound, and each written byte is copied at most about once more.
+    /// Calls [`Self::compact`] so that it frees a little more than was appended since the last
+    /// call. A log above its size bound thus returns to it while it is written.
     ///
     /// # Errors
     /// [`LogError`]; the log is then poisoned.
     pub fn compact_in_step(&mut self) -> Result<u64, LogError> {
         let Backing::Disk(log) = &self.backing else { return Ok(0) };
-        let written = log.bytes_written;
-        let budget = (written - self.compacted_at).clamp(COMPACT_BYTES_MIN, COMPACT_BYTES_MAX);
-        let looked_at = self.compact(budget);
-        self.compacted_at = written;
-        looked_at
+        // Copies count as written, because examining their originals freed nothing.
+        let written = log.bytes_written - self.compacted_at;
+        self.compacted_at = log.bytes_written;
+        let budget = written + written / COMPACT_SURPLUS_DIVISOR;
+        self.compact(budget.clamp(COMPACT_BYTES_MIN, COMPACT_BYTES_MAX))
     }
 
     /// The space that the log uses.
@@ -348,7 +349,9 @@ pub fn identity_of<D: Disk>(disk: &mut D) -> Result<Option<Identity>, OpenError>
     Ok(IdentityFile::read(disk)?.map(|file| file.identity))
 }
 
+/// Steps examine an eighth more than is written. Twice as much costs a tenth of large puts.
+const COMPACT_SURPLUS_DIVISOR: u64 = 8;
 /// Fewest bytes examined in a step, because each read has a fixed cost.
 const COMPACT_BYTES_MIN: u64 = 64 << 10;
 /// Most bytes examined in a step, so that none delays the node for long.
-const COMPACT_BYTES_MAX: u64 = 4 << 20;
+const COMPACT_BYTES_MAX: u64 = 8 << 20;

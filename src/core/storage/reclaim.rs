@@ -104,9 +104,9 @@ impl<D: Disk> SegmentLog<D> {
         opened
     }
 
-    /// Copies live records out of the emptiest segment if the log exceeds its size bound, and
-    /// examines about `budget_bytes` for that; out of several segments if space is short. Returns
-    /// the number of bytes examined; 0 if there is nothing to do.
+    /// Copies live records out of the emptiest segments if the log exceeds its size bound, and
+    /// examines about `budget_bytes` for that; more if space is short. Returns the number of bytes
+    /// examined; 0 if there is nothing to do.
     pub(super) fn compact(&mut self, budget_bytes: u64) -> Result<u64, LogError> {
         self.check_alive()?;
         let result = self.work_off(budget_bytes);
@@ -114,25 +114,25 @@ impl<D: Disk> SegmentLog<D> {
         result
     }
 
-    fn work_off(&mut self, budget_bytes: u64) -> Result<u64, LogError> {
-        let room = self.room()?;
-        if !room.is_short {
-            return self.empty_some(budget_bytes, room);
+    fn work_off(&mut self, mut budget_bytes: u64) -> Result<u64, LogError> {
+        let mut room = self.room()?;
+        let is_short = room.is_short;
+        if is_short {
+            self.delete_spare()?;
+            (budget_bytes, room) = (budget_bytes.max(SHORT_BUDGET_BYTES), self.room()?);
         }
-        self.delete_spare()?;
-        let budget_bytes = budget_bytes.max(SHORT_BUDGET_BYTES);
         let mut looked_at = 0;
         while looked_at < budget_bytes {
-            let room = self.room()?;
             let step = self.empty_some(budget_bytes - looked_at, room)?;
             if step == 0 {
                 break;
             }
             looked_at += step;
-            if self.emptying.is_none() {
+            if is_short && self.emptying.is_none() {
                 // The next segment's live records need the space of this one.
                 self.roll_when_worth_it()?;
             }
+            room = self.room()?;
         }
         Ok(looked_at)
     }

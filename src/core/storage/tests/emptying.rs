@@ -40,16 +40,20 @@ fn compact(log: &mut Log<SimDisk>) {
 fn large_dead_records_are_not_read_but_count_for_the_pace() {
     for is_restarted in [false, true] {
         let disk = SimDisk::new();
-        let (mut log, live) = sparse(&disk, 20_000, is_restarted);
+        let (mut log, live) = sparse(&disk, 5000, is_restarted);
+        // These records are in other segments, and must not be read either.
+        for slot in &live {
+            log.append(&[accept(slot.0, (1, 1), &[1], 5000)]).and_then(|()| log.sync()).unwrap();
+        }
         let (read_before, before) = (disk.bytes_read(), log.usage());
-        let steps: Vec<u64> = (0..100).map(|_| log.compact(STEP_BYTES).unwrap()).collect();
+        let steps: Vec<u64> = (0..50).map(|_| log.compact(STEP_BYTES).unwrap()).collect();
         log.sync().unwrap();
         let (read, examined) = (disk.bytes_read() - read_before, steps.iter().sum::<u64>());
         let written = log.usage().bytes_written - before.bytes_written;
         assert!(read > 0 && read <= written, "{read} B were read to copy {written} B");
         assert!((9 * read..11 * read).contains(&examined), "{read} B in {examined} B");
         assert!(steps.iter().all(|bytes| *bytes < 2 * STEP_BYTES), "{steps:?}");
-        assert!(live.iter().all(|slot| indexes(&mut log, slot.0) == [0]));
+        assert!(live.iter().all(|slot| indexes(&mut log, slot.0) == [0, 1]));
     }
 }
 
@@ -130,4 +134,39 @@ fn slots_in_any_order_and_with_several_records_are_copied_whole_and_once() {
     assert!(segment_files(&mut disk).unwrap().len() <= 5);
     let mut log = open(&disk);
     assert!((10..=3000).step_by(10).all(|slot| indexes(&mut log, slot) == [0, 1, 2]));
+}
+
+#[test]
+fn steps_keep_up_with_large_batches_and_make_up_for_a_late_start() {
+    // A batch is a fifth of a segment, or three segments.
+    for batch_slots in [10, 150] {
+        let mut log = open(&SimDisk::new());
+        for slot in 1..=9000 {
+            log.append(&[accept(slot, (1, 1), &[0], 20_000)]).unwrap();
+            // No segment dies by itself.
+            if slot % 50 != 0 {
+                log.drop_slots(Slot(slot), &[Slot(slot)]).unwrap();
+            }
+            if slot % batch_slots == 0 && slot > 900 {
+                log.sync().and_then(|()| log.compact_in_step()).unwrap();
+            }
+        }
+        let usage = log.usage();
+        // Beside the bound's two segments, there are the current one, the spare, and a batch.
+        let bound = 2 * usage.record_bytes + (4 << 20) + batch_slots * 20_000;
+        assert!(usage.allocated_bytes <= bound, "batches of {batch_slots}: {usage:?}");
+    }
+}
+
+#[test]
+fn steps_free_a_little_more_than_is_appended() {
+    let (mut log, _) = sparse(&SimDisk::new(), 1000, false);
+    let step = |slot: u64| {
+        log.append(&[accept(slot, (1, 1), &[0], 90_000)]).unwrap();
+        log.sync().and_then(|()| log.compact_in_step()).unwrap()
+    };
+    // The first steps are longer, after all the writes that made this log.
+    let examined: u64 = (30_000..30_020).map(step).skip(10).sum();
+    let freed = examined * 9 / 10;
+    assert!((1_000_000..1_050_000).contains(&freed), "{freed} B for ten values of 90,000 B");
 }
