@@ -1,8 +1,8 @@
 //! Emptying a segment: its live records are copied to the end of the log, a few in each step.
 //!
-//! The index tells where they lie, so the dead records, which are most, are not read. A step
-//! announces the reads of the next one, because old records are rarely in the system's cache and
-//! every client would wait for the device.
+//! The index has their places, so dead records are read only in short gaps between live ones. A
+//! step announces the reads of the next one, because old records are rarely in the system's cache
+//! and every client would wait for the device.
 //!
 //! Invariants: a segment lists the slot of each of its live records; a record is copied whole, with
 //! its ballot and any damage, and only while the index names it.
@@ -15,7 +15,8 @@ use super::segments::{Segment, SegmentLog, file_name};
 use crate::types::{Bytes, Slot};
 use std::ops::{Range, RangeInclusive};
 
-/// The slots of a segment's records, dead ones included, as runs of consecutive slots.
+/// The slots of a segment's records, dead ones included, as runs of consecutive slots. They keep
+/// the order of their appends, so that neighbours in the file can share a read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct SlotRuns(Vec<(u64, u64)>);
 

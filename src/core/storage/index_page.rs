@@ -1,7 +1,7 @@
 //! The places of neighbouring slots, in memory that shrinks as they are dropped.
 //!
-//! Old pages keep only the values of rarely written keys. Pages of a fixed size would therefore
-//! grow with the number of writes, not of values.
+//! Old pages keep only the values of rarely written keys. With pages of a fixed size, the index
+//! would grow with the number of writes, not of values.
 //!
 //! Invariants: the n-th place belongs to the n-th listed slot; at least half of the places are used.
 

@@ -209,16 +209,12 @@ const SHORT_BUDGET_BYTES: u64 = 32 << 20;
 
 #[cfg(test)]
 mod tests {
+    use crate::storage::tests::emptying::open;
     use crate::storage::tests::{accept, indexes, options};
     use crate::storage::{Log, LogOptions, SimDisk};
     use crate::types::Slot;
 
     const VALUE_BYTES: usize = 20_000;
-
-    fn open(disk: &SimDisk) -> Log<SimDisk> {
-        let options = LogOptions { segment_bytes: 1 << 20, ..options() };
-        Log::open(disk.clone(), options, 1).unwrap().0
-    }
 
     #[test]
     fn a_full_disk_has_room_again_when_half_of_each_segment_is_dead() {

@@ -7,7 +7,7 @@ use crate::types::Slot;
 
 const STEP_BYTES: u64 = 100_000;
 
-fn open(disk: &SimDisk) -> Log<SimDisk> {
+pub(in crate::storage) fn open(disk: &SimDisk) -> Log<SimDisk> {
     let options = LogOptions { segment_bytes: 1 << 20, ..options() };
     Log::open(disk.clone(), options, 1).unwrap().0
 }

@@ -3,7 +3,7 @@
 mod crash;
 mod damage;
 mod doubts;
-mod emptying;
+pub(super) mod emptying;
 mod golden;
 mod reclaim;
 mod reuse;
