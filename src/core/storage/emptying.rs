@@ -11,7 +11,8 @@ use super::disk::Disk;
 use super::error::LogError;
 use super::index::RecordPlace;
 use super::record::{Body, EncodedRecord, Kind};
-use super::segments::{Segment, SegmentLog, file_name};
+use super::segment_table::Segment;
+use super::segments::{SegmentLog, file_name};
 use crate::types::{Bytes, Slot};
 use std::ops::{Range, RangeInclusive};
 
@@ -121,9 +122,7 @@ impl<D: Disk> SegmentLog<D> {
             self.emptying = None;
             // Whoever reads the slot of a record that stayed will find its damage. Here the segment
             // is only set aside, so that others get their turn.
-            if let Some(segment) = self.segments.get_mut(&number) {
-                segment.is_damaged |= segment.records > 0;
-            }
+            self.segments.change(number, |segment| segment.is_damaged |= segment.records > 0);
         }
         examined
     }
@@ -143,10 +142,8 @@ impl<D: Disk> SegmentLog<D> {
             body_bytes: body_bytes as u64,
         };
         let to = self.place(&encoded)?;
-        if let Some(segment) = self.segments.get_mut(&from.segment) {
-            segment.remove(from);
-        }
-        self.note(slot, to);
+        self.segments.drop_record(from);
+        self.segments.add_record(slot, to);
         self.index.replace(slot, from, to);
         Ok(())
     }

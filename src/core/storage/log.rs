@@ -337,7 +337,7 @@ impl<D: Disk> Log<D> {
     #[doc(hidden)]
     pub fn miscount(&mut self) {
         let Backing::Disk(log) = &mut self.backing else { panic!("it has a disk") };
-        log.segments.values_mut().for_each(|segment| segment.snapshot_bytes += 1);
+        log.segments.change(log.current, |segment| segment.snapshot_bytes += 1);
     }
 }
 

@@ -23,6 +23,7 @@ mod record;
 mod recovery;
 mod rolling;
 mod scan;
+mod segment_table;
 mod segments;
 mod sim_disk;
 mod slow_syncs;

@@ -14,7 +14,8 @@ use super::emptying::Emptying;
 use super::error::LogError;
 use super::options::SEGMENT_BYTES_MIN;
 use super::record::EncodedRecord;
-use super::segments::{Segment, SegmentLog};
+use super::segment_table::Segment;
+use super::segments::SegmentLog;
 use crate::types::Slot;
 
 /// The free space on the disk.
@@ -32,9 +33,7 @@ impl<D: Disk> SegmentLog<D> {
         for slot in slots {
             assert!(*slot <= floor, "{slot} is above the floor {floor}");
             for place in self.index.places(*slot) {
-                if let Some(segment) = self.segments.get_mut(&place.segment) {
-                    segment.remove(*place);
-                }
+                self.segments.drop_record(*place);
             }
             self.index.set(*slot, &[]);
         }
@@ -54,9 +53,7 @@ impl<D: Disk> SegmentLog<D> {
     ) -> Result<(), LogError> {
         self.drop_slots(floor, slots)?;
         if is_sound {
-            for segment in self.segments.values_mut() {
-                segment.is_damaged = false;
-            }
+            self.segments.forget_damage();
         }
         let told = if is_sound { self.settle() } else { Ok(()) };
         let result = told.and_then(|()| self.roll_when_worth_it()).and_then(|()| {

@@ -16,7 +16,8 @@ use super::readable;
 use super::record::{AcceptHead, Contents, IndexHead, LogState, OPENING};
 use super::rolling::SPARE;
 use super::scan::{Scanned, is_spare};
-use super::segments::{Segment, SegmentLog, file_name, segment_files};
+use super::segment_table::Segment;
+use super::segments::{SegmentLog, file_name, segment_files};
 use super::stored::{DoubtBounds, IndexSnapshot, Recovered, RecoveredEntry};
 use crate::mutant::{Mutant, breaks};
 use crate::types::{ShardSet, Slot};
@@ -43,9 +44,7 @@ pub(super) fn recover<D: Disk>(log: &mut SegmentLog<D>) -> Result<Recovered, Log
         log.segments.insert(number, segment);
         let is_end_known = ends.is_complete || Some(number) == ends.last;
         let has_damage = replay.segment(log, number, end, is_end_known)?;
-        if let Some(segment) = log.segments.get_mut(&number) {
-            segment.is_damaged = has_damage;
-        }
+        log.segments.change(number, |segment| segment.is_damaged = has_damage);
     }
     install(log, &replay);
     log.doubt = replay.doubts.open(log.reach, log.state.promised);
@@ -369,9 +368,7 @@ fn install<D: Disk>(log: &mut SegmentLog<D>, replay: &Replay) {
     for (slot, entry) in &replay.entries {
         log.index.set(*slot, &entry.parts);
         for part in &entry.parts {
-            if let Some(segment) = log.segments.get_mut(&part.place.segment) {
-                segment.add(*slot, part.place);
-            }
+            log.segments.add_record(*slot, part.place);
         }
     }
     for (head, place) in &replay.index_parts {

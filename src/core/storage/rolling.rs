@@ -12,7 +12,8 @@ use super::disk::{Disk, DiskError};
 use super::error::LogError;
 use super::options::SEGMENT_BYTES_MIN;
 use super::record::EncodedRecord;
-use super::segments::{Segment, SegmentLog, file_name};
+use super::segment_table::Segment;
+use super::segments::{SegmentLog, file_name};
 use crate::types::Slot;
 
 /// The file of a dead segment. It has no segment's name, so that no recovery takes it for the log.
@@ -24,7 +25,9 @@ impl<D: Disk> SegmentLog<D> {
     pub(super) fn open_segment(&mut self, record_bytes: u64) -> Result<(), LogError> {
         let dead = self.segments.iter().filter(|(_, segment)| segment.is_dead());
         let mut dead: Vec<(u32, u64)> = dead.map(|(n, of)| (*n, of.allocated_bytes)).collect();
-        self.segments.retain(|_, segment| !segment.is_dead());
+        for (number, _) in &dead {
+            self.segments.remove(*number);
+        }
         self.state.segments = self.segments.iter().map(|(n, s)| (*n, s.end)).collect();
         let opening = EncodedRecord::state(&self.state, true);
         let copies = [opening.clone(), EncodedRecord::filler(self.known_reach()), opening];
@@ -76,10 +79,9 @@ impl<D: Disk> SegmentLog<D> {
         self.flush()?;
         self.sync_file()?;
         let (current, end) = (self.current, self.cursor);
-        let Some(segment) = self.segments.get_mut(&current) else { return Ok(()) };
-        segment.end = end;
-        if segment.allocated_bytes > u64::from(end) + GIVEN_BACK_BYTES_MIN {
-            segment.allocated_bytes = u64::from(end);
+        self.segments.change(current, |segment| segment.end = end);
+        if u64::from(self.capacity) > u64::from(end) + GIVEN_BACK_BYTES_MIN {
+            self.segments.change(current, |segment| segment.allocated_bytes = end.into());
             self.disk.truncate(&file_name(current), end.into())?;
         }
         Ok(())

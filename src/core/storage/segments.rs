@@ -6,7 +6,7 @@
 //! written <= cursor`. After a failed write or sync the log answers nothing.
 
 use super::disk::{Disk, DiskError};
-use super::emptying::{Emptying, SlotRuns};
+use super::emptying::Emptying;
 use super::error::LogError;
 use super::index::{RecordPlace, SlotEntry, SlotIndex, ValuePart};
 use super::index_snapshots::IndexSnapshots;
@@ -18,6 +18,7 @@ use super::record::{
     ShardInfo, WriteBuffer, decode_head,
 };
 use super::scan::Scanner;
+use super::segment_table::SegmentTable;
 use super::stored::{DoubtBounds, StoredValue};
 use crate::types::{Bytes, NODES_MAX, Record, Shard, ShardSet, Slot};
 use bytes::BytesMut;
@@ -32,7 +33,7 @@ pub(super) struct SegmentLog<D> {
     pub binding: Binding,
     /// The state that each new segment repeats. Its list of segments is built when it is written.
     pub state: LogState,
-    pub segments: BTreeMap<u32, Segment>,
+    pub segments: SegmentTable,
     /// The highest accepted slot.
     pub reach: Slot,
     /// Set if lost records may have been of later slots.
@@ -64,47 +65,6 @@ pub(super) struct SegmentLog<D> {
     pub syncs: u64,
 }
 
-/// One segment file.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Segment {
-    /// Offset of the end of its records; set when the next segment is started.
-    pub end: u32,
-    /// Length of its file.
-    pub allocated_bytes: u64,
-    /// Number of records that slots still need.
-    pub records: u64,
-    pub record_bytes: u64,
-    pub payload_bytes: u64,
-    /// Size of needed parts of index snapshots.
-    pub snapshot_bytes: u64,
-    pub slots: SlotRuns,
-    /// The highest slot of its records.
-    pub last_slot: Slot,
-    /// True if the segment is damaged. It is then kept until no slot is in doubt.
-    pub is_damaged: bool,
-}
-
-impl Segment {
-    pub(super) fn add(&mut self, slot: Slot, place: RecordPlace) {
-        self.records += 1;
-        self.record_bytes += u64::from(place.bytes);
-        self.payload_bytes += u64::from(place.body_bytes);
-        self.slots.push(slot);
-        self.last_slot = self.last_slot.max(slot);
-    }
-
-    pub(super) fn remove(&mut self, place: RecordPlace) {
-        self.records = self.records.saturating_sub(1);
-        self.record_bytes = self.record_bytes.saturating_sub(u64::from(place.bytes));
-        self.payload_bytes = self.payload_bytes.saturating_sub(u64::from(place.body_bytes));
-    }
-
-    /// True if nothing in the segment is needed.
-    pub(super) const fn is_dead(&self) -> bool {
-        self.records == 0 && self.snapshot_bytes == 0 && !self.is_damaged
-    }
-}
-
 impl<D: Disk> SegmentLog<D> {
     /// A log without segments; call [`Self::open_segment`] next.
     pub(super) fn new(disk: D, options: LogOptions, binding: Binding) -> Self {
@@ -113,7 +73,7 @@ impl<D: Disk> SegmentLog<D> {
             options,
             binding,
             state: LogState::default(),
-            segments: BTreeMap::new(),
+            segments: SegmentTable::default(),
             reach: Slot::ZERO,
             doubt: None,
             index: SlotIndex::default(),
@@ -181,22 +141,14 @@ impl<D: Disk> SegmentLog<D> {
     }
 
     pub(super) fn usage(&self) -> LogUsage {
-        let sum = |of: fn(&Segment) -> u64| self.segments.values().map(of).sum::<u64>();
-        let record_bytes = sum(|segment| segment.record_bytes);
-        let snapshot_bytes = sum(|segment| segment.snapshot_bytes);
-        let all = sum(|segment| segment.end.into()) + u64::from(self.cursor);
+        let usage = self.segments.usage(self.cursor);
         LogUsage {
-            payload_bytes: sum(|segment| segment.payload_bytes),
-            record_bytes,
-            snapshot_bytes,
-            dead_bytes: all.saturating_sub(record_bytes + snapshot_bytes),
-            allocated_bytes: sum(|segment| segment.allocated_bytes) + self.spare_bytes.unwrap_or(0),
-            segments: self.segments.len() as u64,
+            allocated_bytes: usage.allocated_bytes + self.spare_bytes.unwrap_or(0),
             slots: self.index.slots() as u64,
-            index_bytes: self.index.memory_bytes() as u64
-                + sum(|of| of.slots.memory_bytes() as u64),
+            index_bytes: usage.index_bytes + self.index.memory_bytes() as u64,
             bytes_written: self.bytes_written,
             syncs: self.syncs,
+            ..usage
         }
     }
 
@@ -216,8 +168,8 @@ impl<D: Disk> SegmentLog<D> {
         );
         assert!(self.segments.contains_key(&self.current), "the current segment is known");
         let held: u64 = self.index_snapshots.places().map(|place| u64::from(place.bytes)).sum();
-        let counted: u64 = self.segments.values().map(|segment| segment.snapshot_bytes).sum();
-        assert_eq!(held, counted, "bytes of index snapshots");
+        assert_eq!(held, self.usage().snapshot_bytes, "bytes of index snapshots");
+        self.segments.check_invariants();
     }
 
     /// Reads a value's record as it is on the disk; `None` if it is damaged.
@@ -282,7 +234,7 @@ impl<D: Disk> SegmentLog<D> {
                 let place = self.place_new(record)?;
                 let set = shards.iter().map(|shard| shard.index).collect();
                 let part = ValuePart { place, ballot: *ballot, shards: set };
-                self.note(meta.slot(), place);
+                self.segments.add_record(meta.slot(), place);
                 let Some(old) = old else {
                     self.index.set(meta.slot(), &[part]);
                     return Ok(());
@@ -291,9 +243,7 @@ impl<D: Disk> SegmentLog<D> {
                     AcceptHead { ballot: *ballot, meta: meta.clone(), shards: shard_list(shards) };
                 let (entry, dropped) = SlotEntry::joined(Some(old), &head, part);
                 for part in &dropped {
-                    if let Some(segment) = self.segments.get_mut(&part.place.segment) {
-                        segment.remove(part.place);
-                    }
+                    self.segments.drop_record(part.place);
                 }
                 self.index.set(meta.slot(), &entry.parts);
                 Ok(())
@@ -320,21 +270,13 @@ impl<D: Disk> SegmentLog<D> {
         }
     }
 
-    /// Records the place of a value's record.
-    pub(super) fn note(&mut self, slot: Slot, place: RecordPlace) {
-        let segment = self.segments.get_mut(&place.segment);
-        segment.expect("records are placed in known segments").add(slot, place);
-    }
-
     /// Records a part of an index snapshot, and releases the parts that it replaces.
     pub(super) fn keep_index_part(&mut self, head: &IndexHead, place: RecordPlace) {
-        if let Some(segment) = self.segments.get_mut(&place.segment) {
-            segment.snapshot_bytes += u64::from(place.bytes);
-        }
+        self.segments
+            .change(place.segment, |segment| segment.snapshot_bytes += u64::from(place.bytes));
         for gone in self.index_snapshots.add(head, place) {
-            if let Some(segment) = self.segments.get_mut(&gone.segment) {
-                segment.snapshot_bytes -= u64::from(gone.bytes);
-            }
+            self.segments
+                .change(gone.segment, |segment| segment.snapshot_bytes -= u64::from(gone.bytes));
         }
     }
 
