@@ -3,41 +3,68 @@
 //! The latest garbage stays, so that a node that is a little behind catches up slot by slot. It is
 //! bounded in slots and in bytes: beyond the size of the live values, an index snapshot and a
 //! repair cost that node less.
+//!
+//! Values are superseded in any order, but the log drops neighbouring slots several times as fast
+//! as scattered ones. So slots are sorted in short runs, which are merged while they are dropped.
+//! A snapshot then needs no pass over all slots either, for which every client would wait.
 
 use crate::config::Limits;
 use crate::kv::State;
 use crate::types::Slot;
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::binary_heap::PeekMut;
+use std::collections::{BTreeSet, BinaryHeap, VecDeque};
 
-/// Slots that are garbage and not yet dropped, with the lengths of their payloads.
+/// A slot and the length of its payload.
+type SizedSlot = (Slot, u32);
+
+/// Slots that are garbage and not yet dropped.
 #[derive(Debug, Default)]
-pub(super) struct Garbage(Vec<(Slot, u32)>);
+pub(super) struct Garbage {
+    /// Each is ascending, and not empty.
+    runs: Vec<Vec<SizedSlot>>,
+    unsorted: Vec<SizedSlot>,
+}
 
 impl Garbage {
     pub(super) fn add(&mut self, slot: Slot, payload_bytes: u32) {
-        self.0.push((slot, payload_bytes));
+        self.unsorted.push((slot, payload_bytes));
+        if self.unsorted.len() >= RUN_SLOTS {
+            self.end_run();
+        }
+    }
+
+    fn end_run(&mut self) {
+        if !self.unsorted.is_empty() {
+            self.unsorted.sort_unstable_by_key(|(slot, _)| *slot);
+            self.runs.push(std::mem::take(&mut self.unsorted));
+        }
     }
 
     /// Adds the `candidates`. No slot that is `current` is added or stays.
     pub(super) fn add_except(
         &mut self,
-        candidates: impl Iterator<Item = (Slot, u32)>,
+        candidates: impl Iterator<Item = SizedSlot>,
         current: &BTreeSet<Slot>,
     ) {
-        let is_garbage = |(slot, _): &(Slot, u32)| !current.contains(slot);
-        self.0.retain(is_garbage);
-        self.0.extend(candidates.filter(is_garbage));
+        let Self { runs, unsorted } = std::mem::take(self);
+        let all = runs.into_iter().flatten().chain(unsorted).chain(candidates);
+        for (slot, payload_bytes) in all.filter(|(slot, _)| !current.contains(slot)) {
+            self.add(slot, payload_bytes);
+        }
     }
 
     pub(super) const fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.runs.is_empty() && self.unsorted.is_empty()
     }
 
     /// The lowest floor that leaves no more garbage in the log than `limits` allow.
     pub(super) fn floor(&self, state: &State, limits: &Limits) -> Slot {
         let by_count = Slot(state.applied().0.saturating_sub(limits.kept_slots));
         let bytes_max = KEPT_BYTES_MIN.max(limits.garbage_bytes).max(state.live_bytes());
-        let mut above: Vec<_> = self.0.iter().filter(|(slot, _)| *slot > by_count).collect();
+        let is_above = |(slot, _): &&SizedSlot| *slot > by_count;
+        let sorted = self.runs.iter().flat_map(|run| run.iter().rev().take_while(is_above));
+        let mut above: Vec<_> = sorted.chain(self.unsorted.iter().filter(is_above)).collect();
         above.sort_unstable();
         let mut kept_bytes = 0;
         let too_much = above.into_iter().rev().find(|(_, bytes)| {
@@ -48,13 +75,44 @@ impl Garbage {
     }
 
     /// Takes out the slots up to `floor`.
-    pub(super) fn take_up_to(&mut self, floor: Slot) -> Vec<Slot> {
-        // Only the few slots that stay are copied, because faults of new pages would stall clients.
-        let kept = self.0.extract_if(.., |(slot, _)| *slot > floor).collect();
-        std::mem::replace(&mut self.0, kept).into_iter().map(|(slot, _)| slot).collect()
+    pub(super) fn take_up_to(&mut self, floor: Slot) -> AscendingSlots {
+        self.end_run();
+        let mut runs = std::mem::take(&mut self.runs);
+        for run in &mut runs {
+            while let Some((slot, payload_bytes)) = run.pop_if(|(slot, _)| *slot > floor) {
+                self.add(slot, payload_bytes);
+            }
+        }
+        runs.retain(|run| !run.is_empty());
+        AscendingSlots(runs.into_iter().map(|run| Reverse(run.into())).collect())
     }
 }
 
+/// The slots of runs that are not empty.
+#[derive(Debug)]
+pub(super) struct AscendingSlots(BinaryHeap<Reverse<VecDeque<SizedSlot>>>);
+
+impl AscendingSlots {
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+impl Iterator for AscendingSlots {
+    type Item = Slot;
+
+    fn next(&mut self) -> Option<Slot> {
+        let mut lowest = self.0.peek_mut()?;
+        let (slot, _) = lowest.0.pop_front()?;
+        if lowest.0.is_empty() {
+            PeekMut::pop(lowest);
+        }
+        Some(slot)
+    }
+}
+
+/// Sorting so many slots takes a small part of a sync's time.
+const RUN_SLOTS: usize = 4096;
 /// Four times what the transport queues for a peer by default: a node that is merely slow needs no
 /// snapshot.
 const KEPT_BYTES_MIN: u64 = 256 << 20;
@@ -76,8 +134,25 @@ mod tests {
         let mut replica = first_of_three();
         put_values(&mut replica, 5000, live_bytes);
         // Values are superseded in any order.
-        let garbage = (0..5000).map(|at| (Slot(at * 7 % 5000 + 1), payload_bytes));
-        Garbage(garbage.collect()).floor(&replica.state, limits).0
+        let mut garbage = Garbage::default();
+        (0..5000).for_each(|at| garbage.add(Slot(at * 7 % 5000 + 1), payload_bytes));
+        garbage.floor(&replica.state, limits).0
+    }
+
+    #[test]
+    fn slots_of_any_order_come_out_ascending_and_once_unless_they_are_current() {
+        let mut garbage = Garbage::default();
+        (0..20_000).for_each(|at| garbage.add(Slot(at * 7919 % 20_000 + 1), 0));
+        let current: BTreeSet<Slot> = (0..30_000).step_by(10).map(Slot).collect();
+        garbage.add_except((20_001..=21_000).map(|slot| (Slot(slot), 0)), &current);
+        assert!(garbage.unsorted.len() < RUN_SLOTS, "too much is left to sort at once");
+        for (first, floor) in [(1, 0), (1, 1), (2, 9001), (9002, 20_998), (20_999, 21_000)] {
+            assert!(!garbage.is_empty());
+            let expected = (first..=floor).map(Slot).filter(|slot| !current.contains(slot));
+            let mut taken = garbage.take_up_to(Slot(floor));
+            assert!(taken.by_ref().eq(expected) && taken.is_empty(), "up to {floor}");
+        }
+        assert!(garbage.is_empty());
     }
 
     #[test]

@@ -5,7 +5,7 @@
 //! drop garbage at or below the floor, which is never above the slot of the latest durable
 //! snapshot. A snapshot holds the configuration in force and the whole state, but no shards.
 
-use super::garbage::Garbage;
+use super::garbage::{AscendingSlots, Garbage};
 use super::pace::{self, Pace};
 use super::snapshot_contents::{IndexEncoder, SnapshotContents};
 use super::{Output, Replica, ReplicaError};
@@ -31,7 +31,7 @@ pub(super) struct Snapshots {
     /// The approximate size in the log of the garbage since the last snapshot began.
     garbage_bytes: u64,
     /// Floors with slots for the log to drop.
-    reclaims: VecDeque<(Slot, Vec<Slot>)>,
+    reclaims: VecDeque<(Slot, AscendingSlots)>,
     /// Slots for the log to drop now, up to a floor.
     dropping: Option<(Slot, Vec<Slot>)>,
     encode_pace: Pace,
@@ -323,10 +323,7 @@ impl Snapshots {
         if self.dropping.is_none()
             && let Some(count) = self.drop_pace.step(now, applied, least)
         {
-            let mut gone = slots.split_off(slots.len().saturating_sub(count));
-            // Neighbours share pages of the log's index.
-            gone.sort_unstable();
-            self.dropping = Some((*floor, gone));
+            self.dropping = Some((*floor, slots.take(count).collect()));
             if slots.is_empty() {
                 self.reclaims.pop_front();
             }

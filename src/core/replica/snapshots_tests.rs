@@ -24,8 +24,10 @@ fn a_disk_that_gets_full_forgets_what_the_last_snapshot_covers() {
     replica.snapshots.garbage.add(Slot(25), 100);
     // A nearly full disk accepts no put that would make another snapshot due.
     replica.handle_space(Instant::ZERO, true);
-    assert_eq!(replica.snapshots.reclaims, [(Slot(20), vec![Slot(5)])]);
-    assert_eq!(replica.snapshots.garbage.take_up_to(Slot(30)), [Slot(25)]);
+    let reclaims = replica.snapshots.reclaims.drain(..);
+    let reclaims: Vec<(_, Vec<_>)> = reclaims.map(|(floor, of)| (floor, of.collect())).collect();
+    assert_eq!(reclaims, [(Slot(20), vec![Slot(5)])]);
+    assert!(replica.snapshots.garbage.take_up_to(Slot(30)).eq([Slot(25)]));
 }
 
 #[test]
@@ -153,7 +155,8 @@ fn steps_of_dropping(load: u64) -> Vec<u64> {
     let (mut snapshots, mut paxos) = (Snapshots::default(), first_of_three().paxos);
     let (mut now, mut applied, mut steps) = (Instant::ZERO, Slot(50_000), Vec::new());
     snapshots.drop_next(now, applied, ITEMS_AT_ONCE);
-    snapshots.reclaims.push_back((Slot::ZERO, vec![Slot::ZERO; 10_000]));
+    (0..10_000).for_each(|_| snapshots.garbage.add(Slot::ZERO, 0));
+    snapshots.reclaims.push_back((Slot::ZERO, snapshots.garbage.take_up_to(Slot::ZERO)));
     while let Some(due) = snapshots.poll_timeout() {
         (now, applied) = (now.max(due), Slot(applied.0 + load));
         snapshots.drop_next(now, applied, ITEMS_AT_ONCE);
