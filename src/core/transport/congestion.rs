@@ -15,6 +15,8 @@ use crate::transport::config::TransportConfig;
 
 /// Timers are not reliable below this.
 const GRANULARITY: Duration = Duration::from_millis(1);
+/// After shorter pauses of pacing, each datagram would cost a timer and a system call of its own.
+const PAUSE_MIN: Duration = Duration::from_micros(250);
 
 /// An estimate of the round trip.
 #[derive(Clone, Debug)]
@@ -152,23 +154,13 @@ impl Congestion {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pacer {
     full_at: Instant,
+    resume_at: Instant,
 }
 
 impl Pacer {
     /// When the next datagram may be sent; `None` for now.
-    pub fn blocked_until(
-        &self,
-        now: Instant,
-        rtt: &Rtt,
-        window_bytes: usize,
-        config: &TransportConfig,
-    ) -> Option<Instant> {
-        if !is_paced(rtt, config) {
-            return None;
-        }
-        let burst = span(rtt, 16 * config.datagram_bytes, window_bytes).max(GRANULARITY);
-        let debt = self.full_at.since(now);
-        (debt > burst).then(|| now + (debt - burst))
+    pub fn blocked_until(&self, now: Instant) -> Option<Instant> {
+        (now < self.resume_at).then_some(self.resume_at)
     }
 
     pub fn on_sent(
@@ -179,8 +171,14 @@ impl Pacer {
         window_bytes: usize,
         config: &TransportConfig,
     ) {
-        if is_paced(rtt, config) {
-            self.full_at = self.full_at.max(now) + span(rtt, bytes, window_bytes);
+        if !is_paced(rtt, config) {
+            return;
+        }
+        self.full_at = self.full_at.max(now) + span(rtt, bytes, window_bytes);
+        let burst = span(rtt, 16 * config.datagram_bytes, window_bytes).max(GRANULARITY);
+        let debt = self.full_at.since(now);
+        if debt > burst {
+            self.resume_at = now + (debt - burst).max(PAUSE_MIN);
         }
     }
 }
@@ -198,6 +196,22 @@ fn span(rtt: &Rtt, bytes: usize, window_bytes: usize) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_fast_pace_is_kept_with_batches_of_datagrams() {
+        let (config, mut rtt) = (TransportConfig::default(), Rtt::new(Duration::ZERO));
+        rtt.sample(Duration::from_millis(5), Duration::ZERO);
+        let (mut pacer, mut now, mut pauses) = (Pacer::default(), Instant::ZERO, 0);
+        for _ in 0..10_000 {
+            if let Some(until) = pacer.blocked_until(now) {
+                (now, pauses) = (until, pauses + 1);
+            }
+            pacer.on_sent(now, 8000, &rtt, 4_000_000, &config);
+        }
+        // 80 MB at 1 GB/s, of which the first millisecond is a burst.
+        assert!((78..80).contains(&now.since(Instant::ZERO).as_millis()), "{now:?}");
+        assert!(pauses < 10_000 / 16, "{pauses} pauses");
+    }
 
     #[test]
     fn window_stays_between_floor_and_maximum_and_falls_once_per_round_trip() {

@@ -454,7 +454,7 @@ impl Peer {
         let has_data = (fits || self.probes > 0) && self.outbox.has_sendable();
         self.paced_until = None;
         if has_data && self.probes == 0 {
-            self.paced_until = self.pacer.blocked_until(now, &self.rtt, window_bytes, config);
+            self.paced_until = self.pacer.blocked_until(now);
         }
         let has_data = has_data && self.paced_until.is_none();
         if !has_data && !self.inbox.is_ack_due(now) {
