@@ -7,7 +7,7 @@
 
 use crate::config::SyncThread;
 use crate::netem::CardRoom;
-use crate::replica::{Output, Replica, Ticket};
+use crate::replica::{BATCH_BYTES, Output, Replica, Ticket};
 use crate::resources::{NODE, NodeResources};
 use crate::storage::{Disk, Log, LogError};
 use crate::time::{Duration, Instant};
@@ -85,9 +85,9 @@ impl<D: Disk> NodeDriver<D> {
             config,
             sync_thread: SyncThread::Auto,
             appended: None,
-            appended_size: SyncSize { values: 0, bytes: 0 },
+            appended_size: SyncSize::EMPTY,
             syncing: None,
-            syncing_size: SyncSize { values: 0, bytes: 0 },
+            syncing_size: SyncSize::EMPTY,
             sync_began: now,
             sync_took: Duration::ZERO,
             held_until: None,
@@ -151,7 +151,12 @@ impl<D: Disk> NodeDriver<D> {
             SyncThread::Auto | SyncThread::OwnCores => !self.replica.is_leader(),
             SyncThread::SharedCores => true,
         };
-        let SyncSize { values, bytes } = self.syncing_size;
+        let SyncSize { values, bytes, payload_bytes } = self.syncing_size;
+        // One large value can end a batch. A leader that waited for it would take in the next one
+        // too late, and every value would have a sync of its own.
+        if self.replica.is_leader() && (bytes >= QUICK_BYTES_MIN || payload_bytes >= BATCH_BYTES) {
+            return false;
+        }
         let is_quick = self.sync_took < QUICK_SYNC && bytes < QUICK_BYTES_MIN;
         bytes < BYTES_MIN && (values < VALUES_MIN || may_wait && is_quick)
     }
@@ -224,11 +229,8 @@ impl<D: Disk> NodeDriver<D> {
                 Output::Transmit(transmit) => self.send(network, transmit),
                 Output::Persist { ticket, records } => {
                     for record in &records {
-                        let bytes = record_bytes(record);
-                        self.unchecked_bytes += bytes;
-                        self.appended_size.bytes += bytes;
-                        self.appended_size.values +=
-                            usize::from(matches!(record, Record::Accept { .. }));
+                        self.unchecked_bytes += record_bytes(record);
+                        self.appended_size.add(record);
                     }
                     self.log.append(&records)?;
                     self.appended = Some(ticket);
@@ -323,6 +325,20 @@ struct SyncSize {
     values: usize,
     /// Bytes of shards and index snapshots.
     bytes: usize,
+    /// The length of the whole values.
+    payload_bytes: usize,
+}
+
+impl SyncSize {
+    const EMPTY: Self = Self { values: 0, bytes: 0, payload_bytes: 0 };
+
+    fn add(&mut self, record: &Record) {
+        self.bytes += record_bytes(record);
+        if let Record::Accept { meta, .. } = record {
+            self.values += 1;
+            self.payload_bytes += meta.payload_bytes as usize;
+        }
+    }
 }
 
 /// Below so many values a sync is small, unless it has so many bytes.
@@ -338,12 +354,9 @@ const SPACE_CHECK_BYTES: usize = 8 << 20;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::{ClusterConfig, Member, Policy};
-    use crate::replica::ReplicaConfig;
+    use crate::replica::testing::{first_of_three, leader_alone, value_of};
     use crate::storage::{LogOptions, SimDisk};
-    use crate::transport::TransportConfig;
-    use crate::types::{Ballot, Code, NodeId};
-    use std::sync::Arc;
+    use crate::types::{Ballot, Code};
 
     /// A network that loses everything, at one moment.
     struct Nowhere(Instant);
@@ -366,30 +379,41 @@ mod tests {
         fn trace(&mut self, _line: String) {}
     }
 
+    fn driver_of(replica: Replica) -> NodeDriver<SimDisk> {
+        let (log, _) = Log::open(SimDisk::new(), LogOptions::default(), 1).unwrap();
+        let bounds = NodeDriverConfig { reserve_bytes: 0, space_interval: Duration::from_secs(1) };
+        NodeDriver::new(replica, log, bounds, Instant::ZERO)
+    }
+
+    #[test]
+    fn a_leader_does_not_wait_for_the_sync_of_a_few_large_values() {
+        // The length of a value, k, the number of values, and whether a leader waits.
+        for (bytes, k, count, waits) in [
+            (1 << 20, 5, 1, false),
+            (512 << 10, 5, 2, false),
+            (256 << 10, 1, 1, false),
+            (256 << 10, 3, 2, true),
+        ] {
+            let meta = value_of(2, Code::new(k, 2).unwrap(), bytes);
+            let record = Record::Accept { ballot: Ballot::ZERO, meta, shards: Vec::new() };
+            for (replica, waits) in [(leader_alone().1, waits), (first_of_three(), true)] {
+                let mut driver = driver_of(replica).with_sync_thread(SyncThread::SharedCores);
+                (0..count).for_each(|_| driver.syncing_size.add(&record));
+                driver.syncing_size.bytes = count * bytes as usize / usize::from(k);
+                assert_eq!(driver.is_sync_small(), waits, "{count} of {bytes} B, k = {k}");
+            }
+        }
+    }
+
     #[test]
     fn values_appended_during_a_sync_count_for_the_next() {
-        let member = |id: u8| Member { id: NodeId(id), address: ([10, 0, 0, id + 1], 7000).into() };
-        let (code, members) = (Code::new(1, 2).unwrap(), (0..3).map(member).collect());
-        let cluster = ClusterConfig::new(1, Policy::Replicate, code, members).unwrap();
-        let options = LogOptions { cluster: 1, ..LogOptions::default() };
-        let (log, recovered) = Log::open(SimDisk::new(), options, 1).unwrap();
-        let config = ReplicaConfig {
-            cluster: Arc::new(cluster),
-            node: NodeId(0),
-            transport: TransportConfig { cluster_id: 1, ..TransportConfig::default() },
-            seal: None,
-            is_traced: false,
-            is_observed: false,
-        };
-        let replica = Replica::new(config, recovered, Instant::ZERO, 1).unwrap();
-        let bounds = NodeDriverConfig { reserve_bytes: 0, space_interval: Duration::from_secs(1) };
-        let mut driver = NodeDriver::new(replica, log, bounds, Instant::ZERO);
+        let mut driver = driver_of(first_of_three());
         // What the replica would have asked for.
         let append = |driver: &mut NodeDriver<SimDisk>, round: u64, values, bytes| {
             let ballot = Ballot { round, node: 1 };
             driver.log.append(&[Record::Promise { ballot }]).unwrap();
             driver.appended = Some(Ticket(0));
-            driver.appended_size = SyncSize { values, bytes };
+            driver.appended_size = SyncSize { values, bytes, payload_bytes: bytes };
         };
         append(&mut driver, 1, 1, QUICK_BYTES_MIN);
         driver.turn(&mut Nowhere(Instant::ZERO)).unwrap();

@@ -536,6 +536,6 @@ impl Replica {
 /// So many values share a sync at little cost each, and take the leader about two milliseconds.
 const BATCH_RECORDS: usize = 256;
 /// So many bytes keep a disk busy for several times the fixed cost of a sync.
-const BATCH_BYTES: usize = 1 << 20;
+pub(crate) const BATCH_BYTES: usize = 1 << 20;
 /// So many answers take a client about a millisecond.
 const BATCH_ANSWERS: usize = 128;

@@ -19,7 +19,7 @@ pub(super) fn address(id: u8) -> SocketAddr {
 }
 
 /// Node 0 of a new cluster of three with full copies.
-pub(super) fn first_of_three() -> Replica {
+pub(crate) fn first_of_three() -> Replica {
     first_of(Policy::Replicate, 1, 3)
 }
 
@@ -34,7 +34,7 @@ pub(super) fn only_node() -> Replica {
 }
 
 /// The leader of a cluster of one node.
-pub(super) fn leader_alone() -> (Instant, Replica) {
+pub(crate) fn leader_alone() -> (Instant, Replica) {
     let (mut now, mut replica) = (Instant::ZERO, only_node());
     while !replica.is_leader() {
         while let Some(output) = replica.poll_output(now) {
@@ -124,7 +124,7 @@ pub(super) fn put_values(replica: &mut Replica, last: u64, payload_bytes: u32) {
 }
 
 /// The value that [`put_values`] applies in `slot`.
-pub(super) fn value_of(slot: u64, code: Code, payload_bytes: u32) -> ValueMeta {
+pub(crate) fn value_of(slot: u64, code: Code, payload_bytes: u32) -> ValueMeta {
     let (session, operation) = match slot {
         1 => (0, Operation::OpenSession(Bounds { sessions: 9, session_window: 64 })),
         _ => (1, Operation::Put { key: key_of(slot) }),
