@@ -66,6 +66,21 @@ pub enum Op {
 }
 
 impl Op {
+    /// The length of the value that it writes.
+    pub(crate) fn value_bytes(&self) -> usize {
+        match self {
+            Self::Put { value, .. } | Self::CompareAndSet { value, .. } => value.len(),
+            Self::OpenSession
+            | Self::Get { .. }
+            | Self::Delete { .. }
+            | Self::CompareAndDelete { .. }
+            | Self::Scan { .. }
+            | Self::Status
+            | Self::Admin(_)
+            | Self::Control { .. } => 0,
+        }
+    }
+
     /// True if the operation may change the value of a key.
     #[must_use]
     pub const fn is_write(&self) -> bool {

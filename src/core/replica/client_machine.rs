@@ -16,11 +16,13 @@
 //! `limits.session_window`. Source: RIFL (Lee et al., SOSP'15) for the window of results.
 
 mod attempts;
+mod backlog;
 mod health;
 mod members;
 mod operation;
 mod replies;
 mod session;
+mod starting;
 mod stats;
 #[cfg(test)]
 mod tests;
@@ -37,6 +39,7 @@ use crate::transport::seal::SealConfig;
 use crate::transport::{PeerStats, TransportStats};
 use crate::transport::{Transmit, Transport, TransportConfig, TransportEvent};
 use crate::types::{Bytes, NodeId, ReadMode, Slot};
+use backlog::Backlog;
 use hashlink::LinkedHashMap;
 use health::NodeHealth;
 use operation::{OperationState, PendingOperation};
@@ -125,6 +128,10 @@ pub struct ClientMachine {
     /// Draws the first sequence of each session.
     beginnings: Rng,
     sessions: Vec<ClientSession>,
+    large_writes: Backlog,
+    large_reads: Backlog,
+    /// The length that a read is expected to return: a moving average of the last answers.
+    read_bytes: usize,
     /// In the order of their tokens.
     operations: LinkedHashMap<Token, PendingOperation, FxBuildHasher>,
     /// Operations by the (session, sequence) that a reply names. Holds everything sent at least
@@ -164,13 +171,20 @@ impl ClientMachine {
         let (transport, seal) = (config.transport.clone(), config.seal.clone());
         let transport = Transport::with_seal(transport, local_epoch, rng.next_u64(), seal);
         let members = config.cluster.members.clone();
-        let count = members.len();
+        let (count, limits) = (members.len(), &config.cluster.limits);
         let guess = usize::try_from(rng.below(count as u64)).unwrap_or(0);
         Self {
             transport,
             rng,
             beginnings: Rng::new(!seed ^ local_epoch.rotate_left(32)),
             sessions: (0..config.sessions).map(|_| ClientSession::default()).collect(),
+            // Values that add up to this fit the leader's slots in flight, or its queue.
+            large_writes: Backlog::new(limits.waiting_bytes.max(limits.in_flight_bytes)),
+            // A node's queue to this client also has answers that are not acknowledged yet.
+            large_reads: Backlog::new(
+                limits.reading_bytes.min(config.transport.max_send_bytes_per_peer / 2),
+            ),
+            read_bytes: 0,
             operations: LinkedHashMap::default(),
             by_request: LinkedHashMap::default(),
             timers: BTreeSet::new(),
@@ -388,75 +402,13 @@ impl ClientMachine {
             outstanding[operation.session] += usize::from(is_callers);
         }
         self.check_health();
+        self.large_writes.check_invariants();
+        self.large_reads.check_invariants();
         assert_eq!(self.timers.len(), self.operations.len(), "one timer per operation");
         assert_eq!(named, self.by_request.len(), "requests without an operation");
         for (index, session) in self.sessions.iter().enumerate() {
             session.check_invariants(index, window);
             assert_eq!(outstanding[index], session.outstanding, "operations of session {index}");
-        }
-    }
-
-    fn admit(
-        &mut self,
-        now: Instant,
-        mut operation: PendingOperation,
-    ) -> Result<Token, SubmitError> {
-        let (index, sessions) = (operation.session, self.sessions.len());
-        let Some(session) = self.sessions.get_mut(index) else {
-            return Err(SubmitError::NoSession { index, sessions });
-        };
-        if session.outstanding >= self.config.cluster.limits.session_window {
-            return Err(SubmitError::WindowFull { index, outstanding: session.outstanding });
-        }
-        session.outstanding += 1;
-        self.stats.submitted += 1;
-        operation.seen = session.seen;
-        let deadline = operation.deadline().unwrap_or(now);
-        let needs_session = operation.is_write();
-        let token = self.insert(operation);
-        if needs_session {
-            self.sessions[index].waiting.push_back(token);
-            self.set_timer(token, deadline);
-            self.start_waiting(now, index);
-        } else {
-            self.start_attempt(now, token);
-        }
-        Ok(token)
-    }
-
-    fn insert(&mut self, operation: PendingOperation) -> Token {
-        let token = Token(self.next_token);
-        self.next_token += 1;
-        self.operations.insert(token, operation);
-        token
-    }
-
-    /// Sends the waiting operations of a session, as far as its window allows. Opens the session
-    /// first.
-    fn start_waiting(&mut self, now: Instant, index: usize) {
-        let window = self.config.cluster.limits.session_window as u64;
-        loop {
-            let session = &mut self.sessions[index];
-            if session.waiting.is_empty() {
-                return;
-            }
-            let Some(id) = session.id else {
-                if session.opening.is_none() {
-                    let operation =
-                        PendingOperation::new(index, Op::OpenSession, None, Instant::ZERO);
-                    let token = self.insert(operation);
-                    self.sessions[index].opening = Some(token);
-                    self.start_attempt(now, token);
-                }
-                return;
-            };
-            let Some(sequence) = session.take_sequence(window) else { return };
-            let Some(token) = session.waiting.pop_front() else { return };
-            if let Some(operation) = self.operations.get_mut(&token) {
-                operation.request = Some((id, sequence));
-            }
-            self.by_request.insert((id, sequence), token);
-            self.start_attempt(now, token);
         }
     }
 
@@ -499,6 +451,7 @@ impl ClientMachine {
         let session_index = operation.session;
         self.completions.push_back(Completion { session_index, token, served_at, outcome });
         self.start_waiting(now, session_index);
+        self.free_room(now, token, operation.deadline());
     }
 
     fn forget(&mut self, token: Token) -> Option<PendingOperation> {

@@ -153,7 +153,7 @@ impl Replica {
         if takes_space && self.paxos.is_space_low() {
             return self.refuse(now, caller, Refusal::DiskFull);
         }
-        let value_bytes = value_bytes(&request.op);
+        let value_bytes = request.op.value_bytes();
         if self.writes.waiting.is_empty() && self.paxos.can_propose(value_bytes) {
             return self.propose(now, Waiting { arrived: now, caller, request });
         }
@@ -285,7 +285,7 @@ impl Replica {
     /// Proposes waiting writes while there is room.
     pub(super) fn propose_waiting(&mut self, now: Instant) {
         while let Some(waiting) = self.writes.waiting.front() {
-            let value_bytes = value_bytes(&waiting.request.op);
+            let value_bytes = waiting.request.op.value_bytes();
             if !self.paxos.can_propose(value_bytes) {
                 break;
             }
@@ -358,9 +358,12 @@ impl Replica {
     pub(super) fn reply(&mut self, now: Instant, to: Caller, served_at: Slot, outcome: Outcome) {
         let Caller { address, session, sequence } = to;
         let response = Response { session, sequence, served_at, outcome };
-        // A client whose queue is full does not read now. It will ask again.
         if let Err(error) = self.transport.send(now, address, &response.encode()) {
             self.trace(|| format!("no answer to {address}: {error}"));
+            // A client without an answer asks again only after its timeout. A refusal may still fit.
+            if matches!(response.outcome, Outcome::Value { .. } | Outcome::Rows(_)) {
+                self.refuse(now, to, Refusal::Busy);
+            }
         }
     }
 }
@@ -369,7 +372,7 @@ impl Writes {
     pub(super) fn check_invariants(&self, limits: &Limits) {
         assert!(self.waiting.len() <= limits.waiting_requests, "too many waiting requests");
         assert!(self.waiting_bytes <= limits.waiting_bytes, "waiting requests over their bytes");
-        let bytes: usize = self.waiting.iter().map(|w| value_bytes(&w.request.op)).sum();
+        let bytes: usize = self.waiting.iter().map(|w| w.request.op.value_bytes()).sum();
         assert_eq!(bytes, self.waiting_bytes, "bytes of waiting requests");
         for (slot, proposed) in self.proposed.iter() {
             assert_eq!(slot, proposed.id.slot, "misfiled write");
@@ -383,20 +386,6 @@ impl Writes {
 const NO_OPERATOR: &str = "only operators change this cluster, and your key file has no \
      operators' key: have one made with 'distkv keys --operator-of cluster.keys operator.keys' \
      where the nodes' key file is, and name it in your cluster file (key_file)";
-
-fn value_bytes(op: &Op) -> usize {
-    match op {
-        Op::Put { value, .. } | Op::CompareAndSet { value, .. } => value.len(),
-        Op::OpenSession
-        | Op::Get { .. }
-        | Op::Delete { .. }
-        | Op::CompareAndDelete { .. }
-        | Op::Scan { .. }
-        | Op::Status
-        | Op::Admin(_)
-        | Op::Control { .. } => 0,
-    }
-}
 
 fn outcome_of(applied: Applied) -> Outcome {
     match applied {

@@ -15,6 +15,8 @@ use crate::kv::{Entry, Op, Outcome, Refusal, Request, Row};
 use crate::mutant::{Rule, enforced};
 use crate::time::Instant;
 use crate::types::{Bytes, ReadMode, Slot};
+use hashlink::LinkedHashMap;
+use rustc_hash::FxBuildHasher;
 use std::collections::{BTreeMap, VecDeque};
 
 /// The reads in progress.
@@ -31,8 +33,9 @@ pub(super) struct Reads {
     tick_at: Option<Instant>,
     /// The open reads that wait for the value of each slot.
     by_slot: BTreeMap<Slot, Vec<u64>>,
-    /// Slots in `by_slot` whose values are not being gathered yet, with the lengths of these.
-    to_gather: BTreeMap<Slot, usize>,
+    /// Slots in `by_slot` whose values are not being gathered yet, with the lengths of these. They
+    /// keep the order of their arrival, or reads of low slots would starve the others.
+    to_gather: LinkedHashMap<Slot, usize, FxBuildHasher>,
     /// The same for the gathers that have begun since the log was last read.
     pub(super) begun: Vec<(Slot, usize)>,
 }
@@ -132,10 +135,10 @@ impl Replica {
             self.cache.insert(gathered.slot, gathered.payload.clone());
             self.take_value(now, gathered.slot, &gathered.payload);
         }
-        while let Some(next) = self.reads.to_gather.first_entry()
-            && self.paxos.gather_payload(now, *next.key())
+        while let Some((slot, _)) = self.reads.to_gather.front()
+            && self.paxos.gather_payload(now, *slot)
         {
-            self.reads.begun.push(next.remove_entry());
+            self.reads.begun.extend(self.reads.to_gather.pop_front());
         }
     }
 
@@ -260,7 +263,8 @@ impl Replica {
         self.reads.next_open += 1;
         for row in open.rows.iter().filter(|row| row.value.is_none()) {
             self.reads.by_slot.entry(row.version).or_default().push(id);
-            self.reads.to_gather.insert(row.version, row.bytes - row.key.len() - ROW_BYTES);
+            // Unlike `insert`, this leaves a slot in its place.
+            self.reads.to_gather.replace(row.version, row.bytes - row.key.len() - ROW_BYTES);
         }
         self.reads.tick_at = Some(self.reads.tick_at.map_or(retry_at, |at| at.min(retry_at)));
         self.reads.open_bytes = open_bytes;
@@ -413,96 +417,5 @@ const GIVE_UP_RESENDS: u32 = 8;
 mod early_tests;
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::kv::Read;
-    use crate::replica::testing::{
-        address, answers, client_side, first_of_three, key_of, put_values, set_limits,
-    };
-    use crate::storage::Recovered;
-
-    impl Reads {
-        /// Breaks an invariant, to test that it is checked.
-        pub(in crate::replica) fn miscount(&mut self) {
-            self.open_bytes += 1;
-        }
-    }
-
-    /// Reads the key that `slot` wrote. Returns true if the read is open, false if it was refused.
-    fn get(replica: &mut Replica, slot: u64) -> bool {
-        let before = replica.reads.open.len();
-        let caller = Caller { address: address(9), session: 1, sequence: slot };
-        let give_up_at = replica.read_give_up_at(Instant::ZERO);
-        replica.serve(Instant::ZERO, caller, Op::Get { key: key_of(slot) }, give_up_at);
-        replica.reads.check_invariants(&replica.config.cluster.limits);
-        replica.reads.open.len() > before
-    }
-
-    #[test]
-    fn values_that_reads_wait_for_are_bounded() {
-        let mut replica = first_of_three();
-        set_limits(&mut replica, |limits| limits.reading_bytes = 35_000);
-        put_values(&mut replica, 9, 10_000);
-        let opened = (2..=6).filter(|slot| get(&mut replica, *slot)).count();
-        assert_eq!(opened, 3, "a fourth would be over the bound");
-
-        // An answered read frees its space.
-        replica.take_value(Instant::ZERO, Slot(2), &Bytes::from(vec![0; 10_000]));
-        assert!(get(&mut replica, 5));
-        assert!(!get(&mut replica, 6));
-
-        // A read larger than the bound is served when no other is open.
-        let open: Vec<u64> = replica.reads.open.keys().copied().collect();
-        for id in open {
-            replica.close(id);
-        }
-        set_limits(&mut replica, |limits| limits.reading_bytes = 5_000);
-        assert!(get(&mut replica, 7));
-        assert!(!get(&mut replica, 8));
-    }
-
-    #[test]
-    fn an_eventual_read_is_refused_behind_and_where_nobody_has_the_value() {
-        let mut replica = first_of_three();
-        put_values(&mut replica, 3, 100);
-        let (from, mut side) = (address(9), client_side());
-        let mut sequence = 0;
-        let mut ask = |replica: &mut Replica, at_least: u64| {
-            sequence += 1;
-            let read = Read { mode: ReadMode::Eventual, at_least: Slot(at_least) };
-            let op = Op::Get { key: key_of(2) };
-            let request = Request { session: 1, sequence, answered_below: 0, read, op };
-            replica.handle_request(Instant::ZERO, from, request);
-            answers(replica, Instant::ZERO, &mut side, from)
-        };
-        let refused: Vec<Outcome> =
-            ask(&mut replica, 4).into_iter().map(|answer| answer.outcome).collect();
-        assert_eq!(refused, [Outcome::Refused(Refusal::Behind)], "its client has seen more");
-
-        // The state has the key, but no node can supply a shard of the value.
-        assert!(ask(&mut replica, 3).is_empty(), "it is looked for");
-        let give_up_at = replica.read_give_up_at(Instant::ZERO);
-        replica.tick_reads(Instant::ZERO + give_up_at.since(Instant::ZERO) / 2);
-        assert!(answers(&mut replica, Instant::ZERO, &mut side, from).is_empty(), "not before");
-        replica.tick_reads(give_up_at);
-        let refused = answers(&mut replica, give_up_at, &mut side, from);
-        let outcomes: Vec<&Outcome> = refused.iter().map(|answer| &answer.outcome).collect();
-        assert_eq!(outcomes, [&Outcome::Refused(Refusal::Unavailable)]);
-    }
-
-    #[test]
-    fn a_node_that_has_lost_its_state_is_behind() {
-        let recovered =
-            Recovered { boot: 2, incarnation: 7, floor: Slot(9), ..Recovered::default() };
-        let config = first_of_three().config.clone();
-        let mut replica = Replica::new(config, recovered, Instant::ZERO, 1).unwrap();
-        let (from, mut side) = (address(9), client_side());
-        let read = Read { mode: ReadMode::Eventual, ..Read::default() };
-        let op = Op::Get { key: key_of(2) };
-        let request = Request { session: 1, sequence: 1, answered_below: 0, read, op };
-        replica.handle_request(Instant::ZERO, from, request);
-        let answers = answers(&mut replica, Instant::ZERO, &mut side, from);
-        let outcomes: Vec<&Outcome> = answers.iter().map(|answer| &answer.outcome).collect();
-        assert_eq!(outcomes, [&Outcome::Refused(Refusal::Behind)]);
-    }
-}
+#[path = "reads_tests.rs"]
+mod tests;

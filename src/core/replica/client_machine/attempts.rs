@@ -94,7 +94,7 @@ impl ClientMachine {
         }
         let state = operation.state;
         match state {
-            OperationState::Queued => {}
+            OperationState::Held | OperationState::Queued => {}
             OperationState::Sent { member, at, .. } if now < at + self.config.attempt_timeout => {
                 let next = now + self.config.cluster.timing.election() / DOUBTS_PER_ELECTION;
                 self.doubt_silent(now, member, at, next);
@@ -197,6 +197,7 @@ impl ClientMachine {
             self.forget(token);
             return;
         }
+        let was_busy = operation.last_refusal == Some(Refusal::Busy);
         if let Some(member) = operation.fixed_member
             && self.health[member].trial == Some(token)
         {
@@ -208,7 +209,10 @@ impl ClientMachine {
                 self.refresh(now, self.guess);
             }
         }
-        self.start_attempt(now, token);
+        // Reads may have been sent before any answer showed how large they are.
+        if !(was_busy && self.hold(now, token)) {
+            self.start_attempt(now, token);
+        }
     }
 
     /// Chooses another member than `member` to ask next, preferably one that answers.
@@ -237,10 +241,7 @@ impl ClientMachine {
         let Some(lost) = self.place_at(peer) else { return };
         self.suspect(now, lost, suspected_until);
         self.move_on_from(now, lost);
-        let is_lost = |operation: &PendingOperation| match operation.state {
-            OperationState::Sent { member, .. } => member == lost,
-            OperationState::Queued | OperationState::Waiting => false,
-        };
+        let is_lost = |operation: &PendingOperation| operation.state.member() == Some(lost);
         let affected = self.operations.iter().filter(|(_, operation)| is_lost(operation));
         let affected: Vec<Token> = affected.map(|(token, _)| *token).collect();
         for token in affected {

@@ -36,6 +36,8 @@ pub enum ClientOutcome {
 /// The state of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OperationState {
+    /// It waits in a backlog.
+    Held,
     /// It waits in the queue of its session.
     Queued,
     /// An attempt is in flight to a member.
@@ -49,7 +51,7 @@ impl OperationState {
     pub(super) const fn member(self) -> Option<usize> {
         match self {
             Self::Sent { member, .. } => Some(member),
-            Self::Queued | Self::Waiting => None,
+            Self::Held | Self::Queued | Self::Waiting => None,
         }
     }
 }
@@ -124,8 +126,11 @@ impl PendingOperation {
     /// True if an answer served at `slot` shows that the cluster was set up anew. A linearizable
     /// read reflects everything seen before it began.
     pub(super) fn is_of_another_cluster(&self, slot: Slot) -> bool {
-        let is_read = matches!(self.op, Op::Get { .. } | Op::Scan { .. });
-        is_read && self.read_mode == ReadMode::Linearizable && slot < self.seen
+        self.is_read() && self.read_mode == ReadMode::Linearizable && slot < self.seen
+    }
+
+    pub(super) const fn is_read(&self) -> bool {
+        matches!(self.op, Op::Get { .. } | Op::Scan { .. })
     }
 
     /// True if the operation changes the state, so the cluster must recognize a retry by its
@@ -142,7 +147,7 @@ impl PendingOperation {
 
     /// True if any node can answer it.
     pub(super) fn is_anywhere(&self) -> bool {
-        self.read_mode == ReadMode::Eventual && matches!(self.op, Op::Get { .. } | Op::Scan { .. })
+        self.read_mode == ReadMode::Eventual && self.is_read()
     }
 
     /// True for the machine's own request to open a session.
@@ -161,6 +166,7 @@ impl PendingOperation {
         match self.last_refusal {
             _ if self.is_uncertain && self.has_effect() => ClientOutcome::Unknown,
             Some(refusal) => ClientOutcome::Failed(refusal),
+            None if self.state == OperationState::Held => ClientOutcome::Failed(Refusal::Busy),
             None if self.is_write() => {
                 // It was never sent, because no session could be opened.
                 ClientOutcome::Failed(Refusal::NotLeader { leader: None })

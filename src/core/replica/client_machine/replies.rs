@@ -75,6 +75,9 @@ impl ClientMachine {
             }
         }
         let index = operation.session;
+        if operation.is_read() {
+            self.note_read_bytes(&outcome);
+        }
         if let Outcome::Status(status) = &outcome {
             self.learn_members(now, status);
         }
@@ -115,6 +118,11 @@ impl ClientMachine {
             }
             Refusal::Busy | Refusal::Unavailable | Refusal::Behind => {
                 self.stats.refusals += 1;
+                if refusal == Refusal::Unavailable && operation.is_read() {
+                    // Reads of values that cannot be rebuilt must not keep the others waiting.
+                    let deadline = operation.deadline();
+                    self.free_room(now, token, deadline);
+                }
                 self.back_off(now, token);
             }
             Refusal::SessionUnknown => self.handle_session_unknown(now, token),
@@ -220,10 +228,6 @@ impl ClientMachine {
         }
         self.by_request.remove(&request);
         operation.request = None;
-        operation.state = OperationState::Queued;
-        let deadline = operation.deadline().unwrap_or(now);
-        self.sessions[index].waiting.push_back(token);
-        self.set_timer(token, deadline);
-        self.start_waiting(now, index);
+        self.start(now, token);
     }
 }

@@ -3,6 +3,7 @@
 #![allow(clippy::wildcard_enum_match_arm)]
 
 mod anew;
+mod backlog;
 mod failover;
 mod spread;
 

@@ -1,0 +1,78 @@
+//! Operations on large values that wait in the client until a node has room for them.
+//!
+//! A node refuses a write only after all of its value has arrived, and a read perhaps after it has
+//! gathered the value. Retries would repeat that work, and their growing pauses would let newer
+//! operations pass older ones for seconds.
+//!
+//! Invariant: the started values are within the bound, or there is only one. A node can still be
+//! busy with the operations of other machines.
+
+use super::operation::Token;
+use crate::time::{Duration, Instant};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The deadline and the token of an operation.
+type Name = (Instant, Token);
+
+/// The large writes or the large reads that have not ended.
+#[derive(Debug, Default)]
+pub(super) struct Backlog {
+    held: BTreeSet<Name>,
+    /// With the lengths of their values.
+    started: BTreeMap<Name, usize>,
+    started_bytes: usize,
+    bytes_max: usize,
+}
+
+impl Backlog {
+    pub(super) fn new(bytes_max: usize) -> Self {
+        Self { bytes_max, ..Self::default() }
+    }
+
+    /// Holds an operation until [`Self::start_next`] returns it. False if it need not wait: it has
+    /// its room already, or is cheap to repeat.
+    pub(super) fn hold(&mut self, name: Name, value_bytes: usize) -> bool {
+        let is_held = value_bytes > SMALL_BYTES_MAX && !self.started.contains_key(&name);
+        if is_held {
+            self.held.insert(name);
+        }
+        is_held
+    }
+
+    /// The oldest operation, if there is room for it. Those with less than half of their `timeout`
+    /// left come last: under lasting overload, all would otherwise start too late to be answered.
+    pub(super) fn start_next(
+        &mut self,
+        now: Instant,
+        timeout: Duration,
+        value_bytes: impl Fn(Token) -> usize,
+    ) -> Option<Token> {
+        let newest = self.held.last().filter(|(deadline, _)| *deadline > now)?;
+        let mut timely = self.held.range((now + timeout / 2, Token(0))..);
+        let name = *timely.next().unwrap_or(newest);
+        let bytes = value_bytes(name.1);
+        if !self.started.is_empty() && self.started_bytes + bytes > self.bytes_max {
+            return None;
+        }
+        self.held.remove(&name);
+        self.started.insert(name, bytes);
+        self.started_bytes += bytes;
+        Some(name.1)
+    }
+
+    /// Forgets an operation. False if it was not here.
+    pub(super) fn end(&mut self, name: Name) -> bool {
+        let started = self.started.remove(&name);
+        self.started_bytes -= started.unwrap_or(0);
+        started.is_some() || self.held.remove(&name)
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert_eq!(self.started.values().sum::<usize>(), self.started_bytes, "started bytes");
+        let is_within = self.started_bytes <= self.bytes_max || self.started.len() == 1;
+        assert!(is_within, "started values over their bound");
+    }
+}
+
+/// By default, the leader's queue has so many bytes for each of its places.
+const SMALL_BYTES_MAX: usize = 8 << 10;
