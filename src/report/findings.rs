@@ -61,6 +61,7 @@ pub const STORY: [(&str, &[&str]); 4] = [
             "E1-cores",
             "E1-direct",
             "E1-compaction",
+            "E1-large",
             "S2",
             "S3",
             "S4",
