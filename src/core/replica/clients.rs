@@ -360,7 +360,7 @@ impl Replica {
         let response = Response { session, sequence, served_at, outcome };
         if let Err(error) = self.transport.send(now, address, &response.encode()) {
             self.trace(|| format!("no answer to {address}: {error}"));
-            // A client without an answer asks again only after its timeout. A refusal may still fit.
+            // Without an answer the client would wait for its timeout. A refusal may still fit.
             if matches!(response.outcome, Outcome::Value { .. } | Outcome::Rows(_)) {
                 self.refuse(now, to, Refusal::Busy);
             }
