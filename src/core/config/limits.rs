@@ -21,7 +21,8 @@ pub struct Limits {
     /// A node accepts values at most this far above its last applied slot, which bounds its
     /// promises.
     pub accept_ahead_slots: u64,
-    /// Payload bytes proposed and not yet chosen (one value may exceed it alone).
+    /// Payload bytes proposed and not yet chosen (one value may exceed it alone). Gathers have
+    /// about the same bound.
     pub in_flight_bytes: usize,
     /// Writes that wait for a free slot, and reads that wait to be answered; beyond that, clients
     /// are told `busy`.
@@ -75,7 +76,7 @@ impl Default for Limits {
             waiting_bytes: 32 << 20,
             reading_bytes: 128 << 20,
             cache_bytes: 16 << 20,
-            gathers: 32,
+            gathers: 1024,
             scan_rows: 1000,
             page_bytes: 1 << 20,
             promise_bytes: 1 << 30,

@@ -6,6 +6,9 @@
 //! shard, and the payload after decoding.
 
 mod asking;
+mod table;
+
+pub(super) use table::{GatherLoad, Gathers, VALUES_MIN};
 
 use super::acceptor::{AcceptedSlot, is_sound};
 use super::message::ShardedValue;
@@ -24,6 +27,8 @@ pub(super) struct Gather {
     wants_payload: bool,
     /// Set if the value is applied and this node lacks shards of it.
     repair: Option<Repair>,
+    /// The length of the payload, as far as the read or repair knows it.
+    payload_bytes: usize,
     meta: Option<ValueMeta>,
     shards: BTreeMap<u8, Shard>,
     /// The peers that were asked.
@@ -62,31 +67,29 @@ impl Paxos {
     /// Starts to gather the payload of an applied slot, which [`Self::poll_gathered`] returns.
     /// False if too many gathers are under way; the caller then asks again later.
     pub fn gather_payload(&mut self, now: Instant, slot: Slot) -> bool {
+        self.gather_sized(now, slot, 0)
+    }
+
+    /// As [`Self::gather_payload`], within the bound on bytes too.
+    pub(crate) fn gather_sized(&mut self, now: Instant, slot: Slot, payload_bytes: usize) -> bool {
         assert!(slot <= self.acceptor.applied, "{slot} is not applied");
-        let is_full = self.gathers_for_applied() >= self.limits().gathers;
-        if let Some(gather) = self.gathers.get_mut(&slot) {
-            // A gather that only served catching up now counts among those for applied slots.
-            let has_capacity = !is_full || gather.is_for_applied();
-            gather.wants_payload |= has_capacity;
-            return has_capacity;
-        }
-        if is_full {
+        if !self.gathers.has_room(slot, false, self.limits()) {
             return false;
         }
-        self.gathers.insert(slot, Gather::new(now, true));
-        self.read(slot, ReadPurpose::Gather);
+        let gather = self.gathers.remove(slot).unwrap_or_else(|| {
+            self.read(slot, ReadPurpose::Gather);
+            Gather { is_local: true, ..Gather::new(now) }
+        });
+        self.gathers.insert(slot, Gather { wants_payload: true, payload_bytes, ..gather });
         true
     }
 
     /// Ends the gather of `slot` for a read that has given up.
     pub fn cancel_gather(&mut self, slot: Slot) {
         if slot <= self.acceptor.applied
-            && let Some(gather) = self.gathers.get_mut(&slot)
+            && let Some(gather) = self.gathers.remove(slot).filter(|g| g.repair.is_some())
         {
-            gather.wants_payload = false;
-            if gather.repair.is_none() {
-                self.gathers.remove(&slot);
-            }
+            self.gathers.insert(slot, Gather { wants_payload: false, ..gather });
         }
     }
 
@@ -108,29 +111,29 @@ impl Paxos {
         stored: Option<StoredValue>,
         is_unknown: bool,
     ) -> bool {
+        self.repair_sized(now, (slot, 0), stored, is_unknown)
+    }
+
+    /// As [`Self::repair`], within the bound on bytes too.
+    pub(crate) fn repair_sized(
+        &mut self,
+        now: Instant,
+        (slot, payload_bytes): (Slot, usize),
+        stored: Option<StoredValue>,
+        is_unknown: bool,
+    ) -> bool {
         assert!(slot <= self.acceptor.applied, "{slot} is not applied");
-        if self.home(Epoch(0)).is_none() {
+        if self.home(Epoch(0)).is_none() || !self.gathers.has_room(slot, true, self.limits()) {
             return false;
         }
         let damaged = stored.as_ref().map_or(ShardSet::EMPTY, |stored| stored.damaged);
         let repair = Some(Repair { damaged, is_unknown });
-        let is_full = self.gathers_for_applied() >= self.limits().gathers;
-        if let Some(gather) = self.gathers.get_mut(&slot) {
-            if is_full && !gather.is_for_applied() {
-                return false;
-            }
-            gather.repair = repair;
-            return true;
+        let is_new = self.gathers.get(slot).is_none();
+        let gather = self.gathers.remove(slot).unwrap_or_else(|| Gather::new(now));
+        self.gathers.insert(slot, Gather { repair, payload_bytes, ..gather });
+        if is_new {
+            self.continue_gather(now, slot, stored);
         }
-        // Repairs may use only some of the places, because reads come first.
-        let repairs = self.gathers.values().filter(|gather| gather.repair.is_some()).count();
-        if is_full || repairs >= (self.limits().gathers / 4).max(1) {
-            return false;
-        }
-        let mut gather = Gather::new(now, false);
-        gather.repair = repair;
-        self.gathers.insert(slot, gather);
-        self.continue_gather(now, slot, stored);
         true
     }
 
@@ -141,11 +144,8 @@ impl Paxos {
 
     /// Ends the repair of `slot`, whose value is superseded.
     pub fn cancel_repair(&mut self, slot: Slot) {
-        if let Some(gather) = self.gathers.get_mut(&slot) {
-            gather.repair = None;
-            if !gather.wants_payload {
-                self.gathers.remove(&slot);
-            }
+        if let Some(gather) = self.gathers.remove(slot).filter(|gather| gather.wants_payload) {
+            self.gathers.insert(slot, Gather { repair: None, ..gather });
         }
     }
 
@@ -161,7 +161,7 @@ impl Paxos {
         slot: Slot,
         stored: Option<StoredValue>,
     ) {
-        let Some(gather) = self.gathers.get_mut(&slot) else { return };
+        let Some(gather) = self.gathers.get_mut(slot) else { return };
         gather.is_local = false;
         if let Some(stored) = stored {
             gather.meta = Some(stored.meta);
@@ -171,11 +171,6 @@ impl Paxos {
         if !self.try_finish(now, slot) {
             self.ask_beside(now, slot, false, expected_count);
         }
-    }
-
-    /// The number of gathers for which reads or repairs wait.
-    pub(super) fn gathers_for_applied(&self) -> usize {
-        self.gathers.values().filter(|gather| gather.is_for_applied()).count()
     }
 
     /// Ends the gathers that have all shards and waited for a configuration to be applied.
@@ -188,7 +183,7 @@ impl Paxos {
             |gather: &Gather| gather.meta.as_ref().is_some_and(|meta| meta.epoch <= rules.epoch);
         let complete = self.gathers.iter().filter(|(_, g)| !g.is_local && g.has_all());
         let complete = complete.filter(|(_, gather)| is_known(gather));
-        let complete: Vec<Slot> = complete.map(|(slot, _)| *slot).collect();
+        let complete: Vec<Slot> = complete.map(|(slot, _)| slot).collect();
         for slot in complete {
             self.try_finish(now, slot);
         }
@@ -209,28 +204,42 @@ impl Paxos {
         self.catching_up.at = now + self.config.timing.resend();
         let is_stuck = self.catching_up.is_new || applied == self.catching_up.applied_at_tick;
         if is_behind && is_stuck {
-            self.catching_up.until = self.missed_until();
+            self.catching_up.begin(self.missed_until());
         }
         self.catching_up.is_new &= !is_behind;
         self.catching_up.applied_at_tick = applied;
-        // Slots that were applied in the usual way meanwhile need no gather any more.
-        self.gathers.retain(|slot, gather| gather.is_for_applied() || *slot > applied);
+        self.gathers.end_missed(applied);
         self.tick_restore(now);
         // The members that this node knows may have been replaced. The new ones can help it.
         let is_in_vain = self.standing() != MemberStanding::Unknown
-            && self.gathers.values().any(|gather| gather.tries > 1);
+            && self.gathers.iter().any(|(_, gather)| gather.tries > 1);
         if self.home(Epoch(0)).is_none() || is_in_vain {
             self.probe();
         }
+        self.ask_again(now);
+        self.catch_up(now);
+    }
+
+    /// Repeats overdue requests.
+    fn ask_again(&mut self, now: Instant) {
         let overdue: Vec<Slot> = self
             .gathers
             .iter()
             .filter(|(_, gather)| !gather.is_local && gather.try_again_at <= now)
-            .filter(|(_, gather)| !gather.has_all())
-            .map(|(slot, _)| *slot)
+            .filter(|(_, gather)| !gather.has_all() && !self.is_queued_at_peers(now, gather))
+            .map(|(slot, _)| slot)
             .collect();
+        let mut missed_count = 0;
         for slot in overdue {
-            let Some(gather) = self.gathers.get(&slot) else { continue };
+            let Some(gather) = self.gathers.get(slot) else { continue };
+            if !gather.is_for_applied() {
+                missed_count += 1;
+                if missed_count > self.missed_max() {
+                    // The values are longer than was expected. This one is gathered in its turn.
+                    self.gathers.remove(slot);
+                    continue;
+                }
+            }
             let (tries, answered) = (gather.tries, gather.answered);
             self.silent = self.silent.union(gather.unanswered());
             self.late_request_count += self.ask(now, slot, true);
@@ -238,7 +247,6 @@ impl Paxos {
                 self.restore_in_place_of(now, slot, answered);
             }
         }
-        self.catch_up(now);
     }
 
     pub(super) fn handle_shards(
@@ -256,10 +264,11 @@ impl Paxos {
         let told = sent.chain(missing.iter().map(|slot| (*slot, false)));
         let least = self.least_patience();
         for (slot, has_shards) in told {
-            if let Some(gather) = self.gathers.get_mut(&slot) {
+            if let Some(gather) = self.gathers.get_mut(slot) {
                 gather.answered.insert(from);
                 if has_shards {
                     gather.patience.note_answered(now, least);
+                    self.last_answers.insert(from, gather.patience.answer(now));
                 }
             }
         }
@@ -272,7 +281,7 @@ impl Paxos {
             self.start_restore(now, from, floor.min(applied).max(next));
         }
         for slot in missing {
-            if self.gathers.contains_key(slot) {
+            if self.gathers.get(*slot).is_some() {
                 self.ask(now, *slot, false);
             }
         }
@@ -281,7 +290,7 @@ impl Paxos {
 
     fn take_shards(&mut self, now: Instant, from: u8, value: ShardedValue) {
         let slot = value.meta.slot();
-        let Some(gather) = self.gathers.get_mut(&slot) else { return };
+        let Some(gather) = self.gathers.get_mut(slot) else { return };
         if gather.is_local {
             return;
         }
@@ -296,6 +305,9 @@ impl Paxos {
             self.trace(|| format!("{slot} from n{from}: damaged shards"));
             self.ask(now, slot, false);
             return;
+        }
+        if gather.meta.is_none() && !gather.is_for_applied() {
+            self.catching_up.note_length(value.meta.payload_bytes as usize, &self.config.limits);
         }
         gather.givers.insert(from);
         gather.meta.get_or_insert(value.meta);
@@ -314,14 +326,14 @@ impl Paxos {
 
     /// Ends the gather of `slot` if that is possible now. True if it has ended.
     fn try_finish(&mut self, now: Instant, slot: Slot) -> bool {
-        let Some(gather) = self.gathers.get(&slot) else { return true };
+        let Some(gather) = self.gathers.get(slot) else { return true };
         let Some(meta) = gather.meta.clone() else { return false };
         if self.is_overtaken(meta.id) {
             // A later ballot has chosen this value. The slot is applied soon, and what this leader
             // proposed there would then count as chosen (rule 10).
             self.step_down(now, "another ballot has chosen");
         }
-        let Some(gather) = self.gathers.get(&slot) else { return true };
+        let Some(gather) = self.gathers.get(slot) else { return true };
         let is_held = self
             .acceptor
             .entries()
@@ -336,7 +348,7 @@ impl Paxos {
             return false;
         }
         if is_held && !wants_payload && repair.is_none() {
-            self.gathers.remove(&slot);
+            self.gathers.remove(slot);
             self.acceptor.learn_chosen(slot);
             self.advance_commit();
             return true;
@@ -353,7 +365,7 @@ impl Paxos {
         let Some(payload) = payload else {
             // The shards match their own digests, but the payload does not match the value's. All
             // shards are dropped, and every peer is asked again.
-            if let Some(gather) = self.gathers.get_mut(&slot) {
+            if let Some(gather) = self.gathers.get_mut(slot) {
                 gather.shards.clear();
                 gather.asked = NodeSet::EMPTY;
             }
@@ -361,8 +373,11 @@ impl Paxos {
             return false;
         };
         let is_rebuilt = meta.code.k() > 1 && !gather.givers.is_empty();
-        self.gathers.remove(&slot);
+        self.gathers.remove(slot);
         self.rebuilt_count += u64::from(is_rebuilt);
+        if !wants_payload && meta.payload_bytes > 0 {
+            self.catching_up.k = Some(meta.code.k());
+        }
         if slot > self.acceptor.applied {
             self.keep(meta, &payload);
         } else if let Some(repair) = repair {
@@ -439,10 +454,11 @@ impl Gather {
         })
     }
 
-    pub(super) fn new(now: Instant, wants_payload: bool) -> Self {
+    pub(super) fn new(now: Instant) -> Self {
         Self {
-            wants_payload,
+            wants_payload: false,
             repair: None,
+            payload_bytes: 0,
             meta: None,
             shards: BTreeMap::new(),
             asked: NodeSet::EMPTY,
@@ -452,7 +468,7 @@ impl Gather {
             patience: Patience::new(now),
             try_again_at: now,
             tries: 0,
-            is_local: wants_payload,
+            is_local: false,
         }
     }
 }

@@ -125,7 +125,7 @@ impl Paxos {
         }
         let others = leader.voters().filter(|(_, peer)| peer.is_able() && !peer.is_low);
         let most = others.map(|(_, peer)| peer.applied.0).max().unwrap_or(0);
-        if most.saturating_sub(applied.0) > self.limits().gathers as u64 {
+        if most.saturating_sub(applied.0) > self.limits().gathers.min(BEHIND_SLOTS_MAX) as u64 {
             self.hand_over(now);
         }
     }
@@ -172,3 +172,6 @@ impl super::leader::Leader {
         self.recovered.is_empty() && applied.next() >= self.next_slot
     }
 }
+
+/// A new leader that lacks more slots hands over, since their values may be large.
+pub(super) const BEHIND_SLOTS_MAX: usize = 32;

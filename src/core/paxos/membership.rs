@@ -481,7 +481,7 @@ impl Paxos {
         self.acceptor.hear_chosen(applied);
         // A node with a place is known to the others, so they answer its requests from now on.
         if !had_place && self.home(Epoch(0)).is_some() {
-            self.catching_up.until = self.acceptor.commit;
+            self.catching_up.begin(self.acceptor.commit);
             self.catch_up(now);
         }
     }

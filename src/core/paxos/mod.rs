@@ -62,10 +62,11 @@ use coders::Coders;
 pub use coders::{CodingTimes, Stopwatch};
 use effects::Effects;
 use election::Elections;
-use gather::Gather;
+use gather::Gathers;
 use leader::Leader;
 use lease::Granted;
 use membership::KnownNodes;
+use patience::LastAnswer;
 use promise::Candidacy;
 use promising::Promising;
 use restore::Restoring;
@@ -156,13 +157,14 @@ pub struct Paxos {
     granted: Granted,
     promising: Promising,
 
-    gathers: BTreeMap<Slot, Gather>,
+    gathers: Gathers,
     gathered: VecDeque<Gathered>,
     repaired: VecDeque<Slot>,
     restoring: Restoring,
     servings: Servings,
     /// Peers that left a request for shards unanswered. An answer takes a peer off this list.
     silent: NodeSet,
+    last_answers: BTreeMap<u8, LastAnswer>,
     /// Slots to fetch, by id of the peer that is asked.
     wants: BTreeMap<u8, Vec<Want>>,
     catching_up: CatchingUp,
@@ -214,12 +216,13 @@ impl Paxos {
             elections: Elections::new(now, seed),
             granted: Granted::at_start(now, config.timing.lease()),
             promising: Promising::default(),
-            gathers: BTreeMap::new(),
+            gathers: Gathers::default(),
             gathered: VecDeque::new(),
             repaired: VecDeque::new(),
             restoring: Restoring::new(base),
             servings: Servings::default(),
             silent: NodeSet::EMPTY,
+            last_answers: BTreeMap::new(),
             wants: BTreeMap::new(),
             catching_up: CatchingUp::new(now),
             reads: VecDeque::new(),
@@ -431,9 +434,7 @@ impl Paxos {
             self.servings.pending_count() <= self.pending_wants_max(),
             "too many requests for what is not applied"
         );
-        let (most, others) = (self.limits().gathers, self.gathers_for_applied());
-        assert!(others <= most, "too many gathers for reads and repairs");
-        assert!(self.gathers.len() - others <= most, "too many gathers of missed slots");
+        self.gathers.check_invariants(self.limits());
     }
 
     fn limits(&self) -> &Limits {

@@ -5,7 +5,8 @@
 //! long before the resend time is over, and the slow one is asked last until it answers. A wrong
 //! guess costs as many extra shards as were missing, or all that the remaining peers hold if those
 //! are fewer. Before any shards have come nothing is known, and the resend time decides: more
-//! requests would only slow down a slow link.
+//! requests would only slow down a slow link. For the same reason no request is repeated while its
+//! peers are still answering earlier ones.
 
 use super::Paxos;
 use super::gather::Gather;
@@ -19,6 +20,13 @@ pub(super) struct Patience {
     lasts: Duration,
     /// The time at which silent peers are given up.
     pub(super) until: Option<Instant>,
+}
+
+/// The times of the last shards from a peer, and of the request for them.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LastAnswer {
+    came_at: Instant,
+    asked_at: Instant,
 }
 
 impl Patience {
@@ -39,9 +47,25 @@ impl Patience {
         self.lasts = self.lasts.max(now.since(self.asked_at) * ANSWER_TIMES + least);
         self.until = Some(self.asked_at + self.lasts);
     }
+
+    /// An answer that has come just now.
+    pub(super) const fn answer(&self, now: Instant) -> LastAnswer {
+        LastAnswer { came_at: now, asked_at: self.asked_at }
+    }
 }
 
 impl Paxos {
+    /// True if all peers that owe `gather` an answer are sending answers to requests that are no
+    /// later. Peers answer in order, so the answer to a later one shows that the request was lost.
+    pub(super) fn is_queued_at_peers(&self, now: Instant, gather: &Gather) -> bool {
+        let is_queued = |peer: u8| match self.last_answers.get(&peer) {
+            Some(last) if last.asked_at > gather.patience.asked_at => false,
+            Some(last) if now.since(last.came_at) < self.config.timing.resend() => true,
+            Some(_) | None => self.is_receiving_answer(peer),
+        };
+        !gather.unanswered().is_empty() && gather.unanswered().iter().all(is_queued)
+    }
+
     /// The least time allowed for an answer, since disks sync and processors are busy.
     pub(super) fn least_patience(&self) -> Duration {
         self.config.timing.resend() / RESEND_PART
@@ -49,7 +73,7 @@ impl Paxos {
 
     /// The time at which [`Self::tick_patience`] is due.
     pub(super) fn patience_timeout(&self) -> Option<Instant> {
-        self.gathers.values().filter_map(Gather::gives_up_at).min()
+        self.gathers.iter().filter_map(|(_, gather)| gather.gives_up_at()).min()
     }
 
     /// Gives up peers whose time has passed, and asks others in their place.
@@ -60,9 +84,9 @@ impl Paxos {
         let is_late = |gather: &Gather| gather.gives_up_at().is_some_and(|at| at <= now);
         let late = self.gathers.iter().filter(|(_, gather)| is_late(gather));
         let late: Vec<(Slot, NodeSet)> =
-            late.map(|(slot, gather)| (*slot, gather.unanswered())).collect();
+            late.map(|(slot, gather)| (slot, gather.unanswered())).collect();
         for (slot, unanswered) in late {
-            let Some(gather) = self.gathers.get_mut(&slot) else { continue };
+            let Some(gather) = self.gathers.get_mut(slot) else { continue };
             gather.patience.until = None;
             // A slot that was applied in the usual way meanwhile needs no request.
             if slot > applied || gather.is_for_applied() {

@@ -124,9 +124,9 @@ impl Paxos {
         self.promising.cancel();
         self.acceptor.install(slot, epochs);
         self.effects.rebase(slot);
-        self.gathers.retain(|other, gather| *other > slot || gather.is_for_applied());
+        self.gathers.end_missed(slot);
         self.trace(|| format!("applied up to {slot} by an index snapshot"));
-        self.catching_up.until = self.acceptor.commit;
+        self.catching_up.begin(self.acceptor.commit);
         true
     }
 

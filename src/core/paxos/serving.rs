@@ -5,6 +5,7 @@
 //! nodes that catch up side by side, each with a shard that the other lacks, would wait for each
 //! other's timers in every slot.
 
+use super::gather::GatherLoad;
 use super::message::{Message, ShardedValue, Want};
 use super::{Paxos, ReadPurpose};
 use crate::storage::StoredValue;
@@ -29,6 +30,8 @@ pub(super) struct Servings {
     requests: VecDeque<Serving>,
     /// Requested slots that are not applied here yet, with the time until which the peer waits.
     pending: BTreeMap<(Slot, u8), (Instant, Want)>,
+    /// The values read for each peer since `requests` was empty.
+    served: BTreeMap<u8, GatherLoad>,
 }
 
 impl Servings {
@@ -67,8 +70,8 @@ impl Servings {
 
 impl Paxos {
     pub(super) fn handle_fetch(&mut self, now: Instant, from: u8, mut wants: Vec<Want>) {
-        // No peer gathers as many slots at once, and a larger request would occupy memory here.
-        wants.truncate(self.wants_max());
+        // A larger request would occupy memory here. The peer asks for the rest again.
+        wants.truncate(WANTS_MAX);
         if self.servings.requests.len() >= self.limits().gathers * 2 {
             // This node is busy. It names no floor, or the peer would ask for a snapshot.
             let (applied, floor) = (self.acceptor.applied, Slot::ZERO);
@@ -99,11 +102,6 @@ impl Paxos {
         }
     }
 
-    /// The most slots in one request. A peer may be configured with more `gathers` than this node.
-    pub(super) fn wants_max(&self) -> usize {
-        self.config.limits.gathers * 8
-    }
-
     /// The most requests, from all peers together, that wait for slots to be applied.
     pub(super) fn pending_wants_max(&self) -> usize {
         self.config.limits.gathers * 4
@@ -121,6 +119,12 @@ impl Paxos {
     /// Reads the next slot of the first request, and sends each page when it is full or complete.
     fn advance_serving(&mut self) {
         while let Some(serving) = self.servings.requests.front_mut() {
+            let served = self.servings.served.get(&serving.to);
+            if served.is_some_and(|served| served.fills_both_rooms(&self.config.limits)) {
+                // The peer has taken large values for small ones, and will ask for fewer. To read
+                // them all would stop this node, and overflow the queue to the peer.
+                serving.wants.clear();
+            }
             let (applied, floor) = (self.acceptor.applied, self.acceptor.floor);
             let page_bytes = self.config.limits.page_bytes;
             while serving.wants.front().is_some_and(|want| want.slot > applied) {
@@ -139,6 +143,7 @@ impl Paxos {
             self.read(slot, ReadPurpose::Serve);
             return;
         }
+        self.servings.served.clear();
     }
 
     /// Handles the log's answer for a slot that a peer wants.
@@ -152,6 +157,8 @@ impl Paxos {
             assert_eq!(want.slot, slot, "reads are answered in order");
             match stored {
                 Some(StoredValue { meta, mut shards, .. }) => {
+                    let served = self.servings.served.entry(serving.to).or_default();
+                    served.add(meta.payload_bytes as usize);
                     let home = self.acceptor.epochs.home(meta.epoch, self.own) % meta.code.n();
                     if want.held == Some(meta.id) {
                         shards.clear();
@@ -189,3 +196,9 @@ impl Serving {
         (self.to, Message::Shards { applied, floor, missing, entries })
     }
 }
+
+/// The most slots that a node asks for in one message. So many fit the shortest limit on messages
+/// that a cluster file may set (rule 15).
+pub(super) const WANTS_PER_MESSAGE: usize = 128;
+/// The most slots that are served of one message.
+pub(super) const WANTS_MAX: usize = 2 * WANTS_PER_MESSAGE;

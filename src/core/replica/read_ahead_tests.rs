@@ -194,6 +194,21 @@ fn a_node_asks_for_the_shards_that_it_lacks_before_it_reads_its_own() {
 }
 
 #[test]
+fn reads_are_gathered_at_once_as_far_as_their_bytes_allow() {
+    let mut config = cluster_of(Policy::Craft, 3, 5);
+    config.limits.in_flight_bytes = 10_000;
+    for (count, value_bytes, at_once) in [(300, 10, 300), (20, 1000, 10), (5, 20_000, 3)] {
+        let mut cluster = Cluster::with_values(&config, count + 1, value_bytes);
+        let (id, mut slots) = (cluster.leader, 2..count + 2);
+        slots.clone().for_each(|slot| cluster.get(id, slot, ReadMode::Eventual));
+        assert_eq!(reads(&cluster.turn(id)).len(), at_once, "{value_bytes} B");
+        cluster.work();
+        cluster.tick();
+        assert!(slots.all(|slot| cluster.nodes[id].replica.cache.holds(Slot(slot))));
+    }
+}
+
+#[test]
 fn a_log_in_memory_knows_what_it_lacks_too() {
     let config = ClusterConfig { durability: "memory".into(), ..cluster_of(Policy::Hybrid, 3, 5) };
     for (value_bytes, steps) in [(1000, &[Step::ToClient][..]), (10_000, &[Step::ToPeer; 2])] {
@@ -225,8 +240,9 @@ fn a_read_is_confirmed_while_the_leader_reads_its_copy() {
 
 #[test]
 fn answers_share_a_datagram_although_their_reads_waited_for_each_other() {
-    let mut cluster = Cluster::alone(101, 10, false);
-    assert!(cluster.nodes[0].replica.config.cluster.limits.gathers < 100);
+    let mut config = cluster_of(Policy::Replicate, 1, 1);
+    config.limits.gathers = 32;
+    let mut cluster = Cluster::with_values(&config, 101, 10);
     (2..=101).for_each(|slot| cluster.get(0, slot, ReadMode::Eventual));
     let steps = cluster.work();
     assert_eq!(steps, [turn(&reads(&steps), &[]), vec![Step::ToClient]].concat());

@@ -135,8 +135,8 @@ impl Replica {
             self.cache.insert(gathered.slot, gathered.payload.clone());
             self.take_value(now, gathered.slot, &gathered.payload);
         }
-        while let Some((slot, _)) = self.reads.to_gather.front()
-            && self.paxos.gather_payload(now, *slot)
+        while let Some((slot, payload_bytes)) = self.reads.to_gather.front()
+            && self.paxos.gather_sized(now, *slot, *payload_bytes)
         {
             self.reads.begun.extend(self.reads.to_gather.pop_front());
         }
@@ -157,6 +157,7 @@ impl Replica {
         let waiting = reads.unconfirmed.len() + reads.open.len() + 2;
         let has_room = waiting <= limits.waiting_requests / 2
             && reads.by_slot.len() < limits.gathers / 2
+            && reads.open_bytes <= limits.in_flight_bytes / 2
             && bytes <= limits.reading_bytes / 2;
         if !has_room || entry.payload_bytes == 0 || self.cache.holds(entry.version) {
             return None;

@@ -54,9 +54,8 @@ impl UnrepairedValues {
 #[derive(Debug)]
 struct ScrubTask {
     key: Box<[u8]>,
+    payload_bytes: u32,
     step: ScrubStep,
-    /// After this time, the value is left for the next pass.
-    give_up_at: Instant,
 }
 
 #[derive(Debug)]
@@ -64,7 +63,11 @@ enum ScrubStep {
     Reading,
     /// Too many values are being gathered; the repair is tried again.
     Waiting(Option<StoredValue>),
-    Repairing,
+    /// After this time, the value is left for the next pass. The wait for room does not count, or
+    /// a value that cannot be rebuilt would keep its neighbours from ever being repaired.
+    Repairing {
+        give_up_at: Instant,
+    },
 }
 
 impl Scrub {
@@ -124,7 +127,6 @@ impl Replica {
         self.try_waiting(now);
         let (mut spent, mut is_end) = (0, false);
         let budget = self.scrub_budget();
-        let give_up_at = now + self.config.cluster.timing.resend() * GIVE_UP_RESENDS;
         while spent < budget && self.scrub.open.len() < OPEN_MAX {
             let next = self.state.after(self.scrub.cursor.as_deref()).next();
             let Some((key, entry)) = next else {
@@ -140,9 +142,8 @@ impl Replica {
                 continue;
             }
             self.scrub.to_read.push_back(entry.version);
-            self.scrub
-                .open
-                .insert(entry.version, ScrubTask { key, step: ScrubStep::Reading, give_up_at });
+            let (payload_bytes, step) = (entry.payload_bytes, ScrubStep::Reading);
+            self.scrub.open.insert(entry.version, ScrubTask { key, payload_bytes, step });
         }
         // The pause grows with the bytes above the budget, after a large value.
         let pause = TICK.as_nanos() * u128::from(spent) / u128::from(budget);
@@ -238,9 +239,9 @@ impl Replica {
         if self.scrub.open.len() >= 2 * OPEN_MAX || self.scrub.open.contains_key(&slot) {
             return;
         }
-        let give_up_at = now + self.config.cluster.timing.resend() * GIVE_UP_RESENDS;
         let (key, step) = (key.as_ref().into(), ScrubStep::Reading);
-        self.scrub.open.insert(slot, ScrubTask { key, step, give_up_at });
+        let payload_bytes = stored.meta.payload_bytes;
+        self.scrub.open.insert(slot, ScrubTask { key, payload_bytes, step });
         self.scrub.to_read.push_back(slot);
         self.scrub.due = self.scrub.due.min(now + TICK);
     }
@@ -258,9 +259,11 @@ impl Replica {
         if is_loss {
             self.snapshots.lost.insert(slot);
         }
-        let step = if self.paxos.repair(now, slot, stored.clone(), is_unknown) {
+        let bytes = self.scrub.open.get(&slot).map_or(0, |task| task.payload_bytes as usize);
+        let step = if self.paxos.repair_sized(now, (slot, bytes), stored.clone(), is_unknown) {
             self.trace(|| format!("{slot}: shards are recorded anew"));
-            ScrubStep::Repairing
+            let give_up_at = now + self.config.cluster.timing.resend() * GIVE_UP_RESENDS;
+            ScrubStep::Repairing { give_up_at }
         } else {
             ScrubStep::Waiting(stored)
         };
@@ -288,7 +291,10 @@ impl Replica {
         }
         // Superseded values need no repair. If other nodes have already applied a newer value, they
         // may have dropped this one, so each repair has a time limit.
-        let late = |(_, task): &(&Slot, &ScrubTask)| task.give_up_at <= now;
+        let late = |(_, task): &(&Slot, &ScrubTask)| match task.step {
+            ScrubStep::Repairing { give_up_at } => give_up_at <= now,
+            ScrubStep::Reading | ScrubStep::Waiting(_) => false,
+        };
         let late: Vec<Slot> = self.scrub.open.iter().filter(late).map(|(slot, _)| *slot).collect();
         let open = self.scrub.open.keys().copied();
         let superseded: Vec<Slot> = open.filter(|slot| !self.is_wanted(*slot)).collect();
@@ -355,141 +361,5 @@ const OPEN_MAX: usize = 64;
 const VALUE_BYTES: u64 = 256;
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::replica::testing::{
-        first_of_five_coded, first_of_three, key_of, put_values, set_limits, value_of,
-    };
-    use crate::replica::{LogReader, Output};
-    use crate::types::{Ballot, Record, ShardSet};
-
-    #[test]
-    fn a_repair_without_keys_ends() {
-        // A snapshot without any key came from a peer. While the repair lasts, the node reports
-        // that it holds nothing durably, and no change of members could be closed.
-        let mut replica = first_of_three();
-        replica.snapshots.skipped = Some((Slot(0), Slot(9)));
-        let due = replica.scrub_timeout().expect("the repair is due");
-        assert!(replica.poll_timeout().is_some_and(|at| at <= due), "no timer for the repair");
-        replica.tick_scrub(due);
-        assert!(!replica.snapshots.is_repair_outstanding());
-    }
-
-    #[test]
-    fn who_has_lost_a_current_value_says_that_it_holds_nothing_until_it_is_back() {
-        let mut replica = first_of_three();
-        set_limits(&mut replica, |limits| limits.scrub_bytes_per_second = 0);
-        put_values(&mut replica, 3, 100);
-        assert!(!replica.snapshots.is_repair_outstanding());
-        replica.snapshots.lost.insert(Slot(2));
-        // In the first pass no node has the value; in the second it is found intact.
-        let give_up_at = Instant::ZERO + Duration::from_secs(4);
-        while replica.snapshots.is_repair_outstanding() {
-            let due = replica.scrub_timeout().expect("it is due although the scrub is off");
-            replica.tick_scrub(due);
-            let is_back = due > give_up_at;
-            while let Some(slot) = replica.scrub.poll_read() {
-                if is_back || slot != Slot(2) {
-                    replica.scrub.open.remove(&slot);
-                }
-            }
-            let passes = replica.scrub.passes;
-            let status = replica.storage_status();
-            let mut named = Vec::new();
-            if passes == 1 {
-                named.push(key_of(2).escape_ascii().to_string());
-            }
-            let told = (status.unrebuilt_count, status.unrebuilt_keys);
-            assert_eq!(told, (named.len() as u64, named));
-            assert_eq!(replica.snapshots.is_repair_outstanding(), passes < 2, "{passes} passes");
-        }
-    }
-
-    #[test]
-    fn damage_that_a_read_meets_is_looked_at_next() {
-        let mut replica = first_of_five_coded();
-        set_limits(&mut replica, |limits| limits.scrub_bytes_per_second = 1);
-        put_values(&mut replica, 3, 100);
-        let code = replica.paxos.epoch().code;
-        let read = |replica: &mut Replica, slot: u64, damaged: ShardSet| {
-            let Output::Read { ticket, .. } = replica.read(Slot(slot), LogReader::Paxos) else {
-                panic!("a read of the log");
-            };
-            let (ballot, meta) = (Ballot { round: 1, node: 0 }, value_of(slot, code, 100));
-            let stored = StoredValue { ballot, meta, shards: Vec::new(), damaged };
-            replica.handle_read(Instant::ZERO, ticket, Some(stored));
-            replica.scrub.poll_read()
-        };
-        assert_eq!(read(&mut replica, 3, ShardSet::EMPTY), None, "nothing is wrong");
-        assert_eq!(read(&mut replica, 2, ShardSet::one(0)), Some(Slot(2)));
-        assert_eq!(read(&mut replica, 2, ShardSet::one(0)), None, "it is being looked at");
-    }
-
-    #[test]
-    fn a_value_is_looked_at_after_its_record_is_written() {
-        let mut replica = first_of_five_coded();
-        put_values(&mut replica, 2, 100);
-        let (ballot, meta) =
-            (Ballot { round: 1, node: 0 }, value_of(2, replica.paxos.epoch().code, 100));
-        replica.paxos.persist(Record::Accept { ballot, meta, shards: Vec::new() });
-        let due = replica.scrub_timeout().expect("a scrub is due");
-        replica.tick_scrub(due);
-        let outputs = std::iter::from_fn(|| replica.poll_output(due));
-        let order: Vec<&str> = outputs
-            .filter_map(|output| match output {
-                Output::Persist { records, .. } if records.iter().any(is_accept) => Some("written"),
-                Output::Read { .. } => Some("read"),
-                Output::Persist { .. }
-                | Output::Transmit(_)
-                | Output::Reclaim { .. }
-                | Output::ReadIndex { .. }
-                | Output::Trace(_)
-                | Output::Control { .. } => None,
-            })
-            .collect();
-        assert_eq!(order, ["written", "read"], "the scrub read an unwritten record");
-    }
-
-    fn is_accept(record: &Record) -> bool {
-        matches!(record, Record::Accept { .. })
-    }
-
-    /// Number of values of 10,000 bytes that are visited in ten seconds, if each read is answered
-    /// at once.
-    fn looked_at(replica: &mut Replica) -> u64 {
-        let (mut count, start) = (0, replica.scrub.due);
-        while let Some(due) = replica.scrub_timeout() {
-            if due >= start + Duration::from_secs(10) {
-                break;
-            }
-            replica.tick_scrub(due);
-            count += std::iter::from_fn(|| replica.scrub.poll_read()).count() as u64;
-            replica.scrub.open.clear();
-        }
-        count
-    }
-
-    #[test]
-    fn repairs_and_scrubs_keep_to_their_rates() {
-        for (mut replica, k) in [(first_of_three(), 1), (first_of_five_coded(), 3)] {
-            put_values(&mut replica, 3000, 10_000);
-            let with = |replica: &mut Replica, repair: u64, scrub: u64| {
-                set_limits(replica, |limits| {
-                    limits.repair_bytes_per_second = repair;
-                    limits.scrub_bytes_per_second = scrub;
-                });
-                replica.scrub.begin_repair(Instant::ZERO);
-                looked_at(replica)
-            };
-            let is_kept = |count: u64, each: u64, rate: u64| {
-                let bytes = count * each / 10;
-                assert!(bytes <= rate * 11 / 10 && bytes >= rate / 2, "{bytes} B/s of {rate}");
-            };
-            // A scrub reads this node's own shard; a repair fetches k shards from others.
-            is_kept(with(&mut replica, 9, 100_000), 10_000 / k, 100_000);
-            is_kept(with(&mut replica, 9, 900_000), 10_000 / k, 900_000);
-            replica.snapshots.skipped = Some((Slot(0), Slot(3000)));
-            is_kept(with(&mut replica, 500_000, 9), 10_000, 500_000);
-        }
-    }
-}
+#[path = "scrub_tests.rs"]
+mod tests;

@@ -18,15 +18,14 @@ impl Replica {
                 let since = address.and_then(|address| self.transport.oldest_sent_at(address));
                 self.paxos.handle_under_way(peer.node, since);
             }
-        } else {
-            let lately = self.config.cluster.timing.resend();
-            let is_sender = |node: &u8| {
-                let address = self.paxos.address(*node);
-                address.is_some_and(|from| self.transport.is_receiving(now, from, lately))
-            };
-            let senders = self.paxos.contacts().iter().filter(is_sender).collect();
-            self.paxos.handle_receiving(senders);
         }
+        let lately = self.config.cluster.timing.resend();
+        let is_sender = |node: &u8| {
+            let address = self.paxos.address(*node);
+            address.is_some_and(|from| self.transport.is_receiving(now, from, lately))
+        };
+        let senders = self.paxos.contacts().iter().filter(is_sender).collect();
+        self.paxos.handle_receiving(senders);
     }
 }
 

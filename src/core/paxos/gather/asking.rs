@@ -1,6 +1,7 @@
 //! Which peers a gather asks for shards, and for how many.
 
 use super::Gather;
+use crate::paxos::serving::WANTS_PER_MESSAGE;
 use crate::paxos::{Message, Paxos, Role, Want};
 use crate::time::Instant;
 use crate::types::{NodeSet, Slot};
@@ -26,7 +27,7 @@ impl Paxos {
         held_bytes: usize,
     ) {
         let is_new = |gather: &Gather| gather.is_local && gather.asked.is_empty();
-        if held_bytes < payload_bytes && self.gathers.get(&slot).is_some_and(is_new) {
+        if held_bytes < payload_bytes && self.gathers.get(slot).is_some_and(is_new) {
             let shard_bytes = self.acceptor.rules().code.shard_bytes(payload_bytes);
             self.ask_beside(now, slot, false, held_bytes / shard_bytes);
         }
@@ -50,9 +51,11 @@ impl Paxos {
             }
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => NodeSet::EMPTY,
         };
-        let k = usize::from(self.acceptor.rules().code.k());
-        let Some(gather) = self.gathers.get_mut(&slot) else { return 0 };
-        let needed = gather.meta.as_ref().map_or(k, |meta| usize::from(meta.code.k()));
+        let is_leader_busy = self.is_leader_busy();
+        let Some(gather) = self.gathers.get_mut(slot) else { return 0 };
+        let like_last = self.catching_up.k.filter(|_| !gather.wants_payload);
+        let k = gather.meta.as_ref().map(|meta| meta.code.k()).or(like_last);
+        let needed = usize::from(k.unwrap_or_else(|| self.acceptor.rules().code.k()));
         let lacking = needed.saturating_sub(gather.shards.len()).max(1);
         let mut missing = lacking.saturating_sub(expected_count);
         if missing == 0 {
@@ -72,8 +75,10 @@ impl Paxos {
         let (before, after): (Vec<u8>, Vec<u8>) = contacts.iter().partition(|id| *id < self.own);
         let others = after.into_iter().chain(before).filter(|id| Some(*id) != leader);
         let mut order: Vec<u8> = leader.into_iter().chain(others).collect();
-        // A repair asks the leader last, because clients depend on the leader.
-        let is_spared = |id: u8| gather.repair.is_some() && Some(id) == leader;
+        // A repair asks the leader last, because clients depend on the leader. So does catching up
+        // under load: a full link of the leader would bring old values no faster than new ones.
+        let can_wait = gather.repair.is_some() || is_leader_busy && !gather.wants_payload;
+        let is_spared = |id: u8| can_wait && Some(id) == leader;
         order.sort_by_key(|id| (self.silent.contains(*id), is_spared(*id)));
         let is_left = |id: &&u8| !gather.asked.contains(**id) && !dead.contains(**id);
         let left = order.iter().filter(is_left).filter(|id| !self.silent.contains(**id)).count();
@@ -104,10 +109,12 @@ impl Paxos {
         asked.len() as u64
     }
 
-    /// Sends the collected requests, one message per peer.
+    /// Sends the collected requests.
     pub(in crate::paxos) fn flush_gathers(&mut self) {
         while let Some((to, wants)) = self.wants.pop_first() {
-            self.send(to, Message::Fetch { wants });
+            for wants in wants.chunks(WANTS_PER_MESSAGE) {
+                self.send(to, Message::Fetch { wants: wants.to_vec() });
+            }
         }
     }
 }

@@ -355,7 +355,7 @@ fn a_newcomer_is_sent_each_value_once_though_it_waited_and_a_node_is_dead() {
     }
 }
 
-/// Has twelve times as many values chosen as are gathered at once, and returns their number.
+/// Has so many values chosen that they are gathered in several round trips, and returns their number.
 fn propose_many(cluster: &mut Cluster, leader: u8) -> usize {
     const COUNT: usize = 400;
     for at in 0..COUNT {

@@ -10,6 +10,7 @@ mod decision;
 mod digests;
 mod elections;
 mod findings;
+mod gathering;
 mod laws;
 mod long_values;
 mod member_runs;

@@ -1,0 +1,115 @@
+//! The gathers under way, and the room for more.
+//!
+//! A gather takes a round trip, as a proposal does, so it has bounds of the same kind: a count for
+//! small values, and bytes for large ones. A small count alone would limit reads and catching up to
+//! a fraction of the rate at which values are chosen.
+
+use super::Gather;
+use crate::config::Limits;
+use crate::types::Slot;
+use std::collections::BTreeMap;
+
+#[derive(Debug, Default)]
+pub(in crate::paxos) struct Gathers {
+    all: BTreeMap<Slot, Gather>,
+    /// Those for reads and repairs, and the repairs among them.
+    for_applied: GatherLoad,
+    repairs: GatherLoad,
+}
+
+/// Some gathers, with the sum of their payloads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::paxos) struct GatherLoad {
+    count: usize,
+    bytes: usize,
+}
+
+impl GatherLoad {
+    pub(in crate::paxos) const fn add(&mut self, payload_bytes: usize) {
+        self.count += 1;
+        self.bytes += payload_bytes;
+    }
+
+    /// True if this fills a node's room for reads and that for catching up, by its bytes.
+    pub(in crate::paxos) const fn fills_both_rooms(self, limits: &Limits) -> bool {
+        self.count / 2 >= VALUES_MIN && self.bytes / 2 >= limits.in_flight_bytes
+    }
+
+    /// True if this is less than the limits divided by `parts`.
+    fn has_room(self, limits: &Limits, parts: usize) -> bool {
+        self.count < (limits.gathers / parts).max(1)
+            && (self.count * parts < VALUES_MIN || self.bytes < limits.in_flight_bytes / parts)
+    }
+}
+
+impl Gathers {
+    pub(in crate::paxos) fn get(&self, slot: Slot) -> Option<&Gather> {
+        self.all.get(&slot)
+    }
+
+    /// A gather must be removed and inserted to change what it is for.
+    pub(in crate::paxos) fn get_mut(&mut self, slot: Slot) -> Option<&mut Gather> {
+        self.all.get_mut(&slot)
+    }
+
+    pub(in crate::paxos) fn iter(&self) -> impl Iterator<Item = (Slot, &Gather)> {
+        self.all.iter().map(|(slot, gather)| (*slot, gather))
+    }
+
+    pub(in crate::paxos) fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    pub(in crate::paxos) fn insert(&mut self, slot: Slot, gather: Gather) {
+        self.loads_of(&gather).for_each(|load| load.add(gather.payload_bytes));
+        assert!(self.all.insert(slot, gather).is_none(), "{slot} is gathered twice");
+    }
+
+    pub(super) fn remove(&mut self, slot: Slot) -> Option<Gather> {
+        let gather = self.all.remove(&slot)?;
+        for load in self.loads_of(&gather) {
+            load.count -= 1;
+            load.bytes -= gather.payload_bytes;
+        }
+        Some(gather)
+    }
+
+    fn loads_of(&mut self, gather: &Gather) -> impl Iterator<Item = &mut GatherLoad> + use<'_> {
+        let for_applied = gather.is_for_applied().then_some(&mut self.for_applied);
+        for_applied.into_iter().chain(gather.repair.is_some().then_some(&mut self.repairs))
+    }
+
+    /// Ends the gathers of missed slots up to `applied`, which have come in another way.
+    pub(in crate::paxos) fn end_missed(&mut self, applied: Slot) {
+        self.all.retain(|slot, gather| gather.is_for_applied() || *slot > applied);
+    }
+
+    /// True if `slot` may be gathered for a read or a repair. Repairs have only a part of the room,
+    /// because reads come first.
+    pub(super) fn has_room(&self, slot: Slot, is_repair: bool, limits: &Limits) -> bool {
+        let (load, parts) =
+            if is_repair { (self.repairs, REPAIR_PARTS) } else { (self.for_applied, 1) };
+        self.get(slot).is_some_and(Gather::is_for_applied)
+            || self.for_applied.count < limits.gathers && load.has_room(limits, parts)
+    }
+
+    pub(in crate::paxos) fn missed_count(&self) -> usize {
+        self.all.len() - self.for_applied.count
+    }
+
+    pub(in crate::paxos) fn check_invariants(&self, limits: &Limits) {
+        let load = |is_counted: fn(&&Gather) -> bool| {
+            let sizes = self.all.values().filter(is_counted).map(|gather| gather.payload_bytes);
+            GatherLoad { count: sizes.clone().count(), bytes: sizes.sum() }
+        };
+        assert_eq!(self.for_applied, load(|gather| gather.is_for_applied()), "load of gathers");
+        assert_eq!(self.repairs, load(|gather| gather.repair.is_some()), "load of repairs");
+        assert!(self.for_applied.count <= limits.gathers, "too many gathers for reads and repairs");
+        assert!(self.missed_count() <= limits.gathers, "too many gathers of missed slots");
+    }
+}
+
+/// So many values of any size are gathered at once: they are read, sent and decoded side by side.
+pub(in crate::paxos) const VALUES_MIN: usize = 3;
+/// Repairs have the room of reads divided by this.
+const REPAIR_PARTS: usize = 4;

@@ -1,0 +1,167 @@
+//! The order, the rates and the end of scrubs and repairs.
+
+use super::*;
+use crate::replica::testing::{
+    first_of_five_coded, first_of_three, key_of, put_values, set_limits, value_of,
+};
+use crate::replica::{LogReader, Output};
+use crate::types::{Ballot, Record, ShardSet};
+
+/// As [`put_values`], but Paxos counts the slots as applied too, so it can repair them.
+fn apply_values(replica: &mut Replica, last: u64, payload_bytes: u32) {
+    put_values(replica, last, payload_bytes);
+    let epochs = replica.paxos.applied_epochs().clone();
+    assert!(replica.paxos.install(Instant::ZERO, Slot(last), epochs));
+}
+
+#[test]
+fn a_repair_without_keys_ends() {
+    // A snapshot without any key came from a peer. While the repair lasts, the node reports
+    // that it holds nothing durably, and no change of members could be closed.
+    let mut replica = first_of_three();
+    replica.snapshots.skipped = Some((Slot(0), Slot(9)));
+    let due = replica.scrub_timeout().expect("the repair is due");
+    assert!(replica.poll_timeout().is_some_and(|at| at <= due), "no timer for the repair");
+    replica.tick_scrub(due);
+    assert!(!replica.snapshots.is_repair_outstanding());
+}
+
+#[test]
+fn who_has_lost_a_current_value_says_that_it_holds_nothing_until_it_is_back() {
+    let mut replica = first_of_three();
+    set_limits(&mut replica, |limits| limits.scrub_bytes_per_second = 0);
+    apply_values(&mut replica, 3, 100);
+    assert!(!replica.snapshots.is_repair_outstanding());
+    replica.snapshots.lost.insert(Slot(2));
+    // In the first pass no node has the value; in the second it is found intact.
+    let give_up_at = Instant::ZERO + Duration::from_secs(4);
+    while replica.snapshots.is_repair_outstanding() {
+        let due = replica.scrub_timeout().expect("it is due although the scrub is off");
+        replica.tick_scrub(due);
+        let is_back = due > give_up_at;
+        while let Some(slot) = replica.scrub.poll_read() {
+            if is_back || slot != Slot(2) {
+                replica.scrub.open.remove(&slot);
+            } else {
+                replica.handle_scrubbed(due, slot, None);
+            }
+        }
+        let passes = replica.scrub.passes;
+        let status = replica.storage_status();
+        let mut named = Vec::new();
+        if passes == 1 {
+            named.push(key_of(2).escape_ascii().to_string());
+        }
+        let told = (status.unrebuilt_count, status.unrebuilt_keys);
+        assert_eq!(told, (named.len() as u64, named));
+        assert_eq!(replica.snapshots.is_repair_outstanding(), passes < 2, "{passes} passes");
+    }
+}
+
+#[test]
+fn values_that_wait_behind_a_lost_one_have_their_turn() {
+    let mut replica = first_of_five_coded();
+    apply_values(&mut replica, 5, 4 << 20);
+    set_limits(&mut replica, |limits| limits.scrub_bytes_per_second = 1 << 30);
+    let mut ticks: BTreeMap<Slot, u32> = BTreeMap::new();
+    while replica.scrub.passes == 0 {
+        let due = replica.scrub_timeout().expect("a scrub is due");
+        replica.tick_scrub(due);
+        while let Some(slot) = replica.scrub.poll_read() {
+            replica.handle_scrubbed(due, slot, None);
+        }
+        let open = replica.scrub.open.iter();
+        let open = open.filter(|(_, task)| matches!(task.step, ScrubStep::Repairing { .. }));
+        assert!(open.clone().count() <= 1, "one such value fills the room");
+        open.for_each(|(slot, _)| *ticks.entry(*slot).or_default() += 1);
+    }
+    assert_eq!(ticks.into_values().collect::<Vec<_>>(), [40; 4]);
+}
+
+#[test]
+fn damage_that_a_read_meets_is_looked_at_next() {
+    let mut replica = first_of_five_coded();
+    set_limits(&mut replica, |limits| limits.scrub_bytes_per_second = 1);
+    put_values(&mut replica, 3, 100);
+    let code = replica.paxos.epoch().code;
+    let read = |replica: &mut Replica, slot: u64, damaged: ShardSet| {
+        let Output::Read { ticket, .. } = replica.read(Slot(slot), LogReader::Paxos) else {
+            panic!("a read of the log");
+        };
+        let (ballot, meta) = (Ballot { round: 1, node: 0 }, value_of(slot, code, 100));
+        let stored = StoredValue { ballot, meta, shards: Vec::new(), damaged };
+        replica.handle_read(Instant::ZERO, ticket, Some(stored));
+        replica.scrub.poll_read()
+    };
+    assert_eq!(read(&mut replica, 3, ShardSet::EMPTY), None, "nothing is wrong");
+    assert_eq!(read(&mut replica, 2, ShardSet::one(0)), Some(Slot(2)));
+    assert_eq!(read(&mut replica, 2, ShardSet::one(0)), None, "it is being looked at");
+}
+
+#[test]
+fn a_value_is_looked_at_after_its_record_is_written() {
+    let mut replica = first_of_five_coded();
+    put_values(&mut replica, 2, 100);
+    let (ballot, meta) =
+        (Ballot { round: 1, node: 0 }, value_of(2, replica.paxos.epoch().code, 100));
+    replica.paxos.persist(Record::Accept { ballot, meta, shards: Vec::new() });
+    let due = replica.scrub_timeout().expect("a scrub is due");
+    replica.tick_scrub(due);
+    let outputs = std::iter::from_fn(|| replica.poll_output(due));
+    let order: Vec<&str> = outputs
+        .filter_map(|output| match output {
+            Output::Persist { records, .. } if records.iter().any(is_accept) => Some("written"),
+            Output::Read { .. } => Some("read"),
+            Output::Persist { .. }
+            | Output::Transmit(_)
+            | Output::Reclaim { .. }
+            | Output::ReadIndex { .. }
+            | Output::Trace(_)
+            | Output::Control { .. } => None,
+        })
+        .collect();
+    assert_eq!(order, ["written", "read"], "the scrub read an unwritten record");
+}
+
+fn is_accept(record: &Record) -> bool {
+    matches!(record, Record::Accept { .. })
+}
+
+/// Number of values of 10,000 bytes that are visited in ten seconds, if each read is answered
+/// at once.
+fn looked_at(replica: &mut Replica) -> u64 {
+    let (mut count, start) = (0, replica.scrub.due);
+    while let Some(due) = replica.scrub_timeout() {
+        if due >= start + Duration::from_secs(10) {
+            break;
+        }
+        replica.tick_scrub(due);
+        count += std::iter::from_fn(|| replica.scrub.poll_read()).count() as u64;
+        replica.scrub.open.clear();
+    }
+    count
+}
+
+#[test]
+fn repairs_and_scrubs_keep_to_their_rates() {
+    for (mut replica, k) in [(first_of_three(), 1), (first_of_five_coded(), 3)] {
+        put_values(&mut replica, 3000, 10_000);
+        let with = |replica: &mut Replica, repair: u64, scrub: u64| {
+            set_limits(replica, |limits| {
+                limits.repair_bytes_per_second = repair;
+                limits.scrub_bytes_per_second = scrub;
+            });
+            replica.scrub.begin_repair(Instant::ZERO);
+            looked_at(replica)
+        };
+        let is_kept = |count: u64, each: u64, rate: u64| {
+            let bytes = count * each / 10;
+            assert!(bytes <= rate * 11 / 10 && bytes >= rate / 2, "{bytes} B/s of {rate}");
+        };
+        // A scrub reads this node's own shard; a repair fetches k shards from others.
+        is_kept(with(&mut replica, 9, 100_000), 10_000 / k, 100_000);
+        is_kept(with(&mut replica, 9, 900_000), 10_000 / k, 900_000);
+        replica.snapshots.skipped = Some((Slot(0), Slot(3000)));
+        is_kept(with(&mut replica, 500_000, 9), 10_000, 500_000);
+    }
+}
