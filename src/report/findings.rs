@@ -89,7 +89,19 @@ pub const STORY: [(&str, &[&str]); 4] = [
     ),
     (
         "What happens under failures?",
-        &["E9", "E9-time", "E10", "E10-repair", "E5", "E13", "E17", "E15", "E16-failures"],
+        &[
+            "E9",
+            "E9-time",
+            "E10",
+            "E10-many",
+            "E10-repair",
+            "E10-return",
+            "E5",
+            "E13",
+            "E17",
+            "E15",
+            "E16-failures",
+        ],
     ),
     ("How is it checked?", &["AA", "S1"]),
 ];
