@@ -28,6 +28,27 @@ impl Default for KeyIndex {
 }
 
 impl KeyIndex {
+    /// The index of ascending `keys` with their `entries`. One table after the other is filled,
+    /// while it is in the processor's cache.
+    pub(super) fn of_ascending(keys: Vec<StoredKey>, entries: Vec<Entry>) -> Self {
+        let mut shares = vec![Vec::new(); TABLES];
+        for (key, entry) in keys.iter().zip(entries) {
+            shares[place_of(key).0].push((key.clone(), entry));
+        }
+        let fill = |share: Vec<(StoredKey, Entry)>| {
+            let mut table = HashTable::with_capacity(share.len());
+            for row in share {
+                table.insert_unique(hash_of(&row), row, hash_of);
+            }
+            table
+        };
+        Self {
+            tables: shares.into_iter().map(fill).collect(),
+            bytes: keys.iter().map(|key| key.len()).sum(),
+            order: keys.into_iter().collect(),
+        }
+    }
+
     pub(super) fn len(&self) -> usize {
         self.order.len()
     }
@@ -36,8 +57,12 @@ impl KeyIndex {
         self.bytes
     }
 
-    pub(super) fn last(&self) -> Option<&[u8]> {
-        self.order.last().map(|key| &**key)
+    /// All entries by ascending version. Unlike [`Self::from`], this searches for no key.
+    pub(super) fn by_version(&self) -> Vec<Entry> {
+        let mut entries = Vec::with_capacity(self.len());
+        entries.extend(self.tables.iter().flatten().map(|(_, entry)| *entry));
+        entries.sort_unstable_by_key(|entry| entry.version);
+        entries
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<Entry> {
@@ -146,8 +171,14 @@ mod tests {
                 let wanted = map.range::<[u8], _>((bound, Bound::Unbounded));
                 assert!(index.from(bound).take(3).eq(wanted.take(3).map(|(k, e)| (&k[..], *e))));
             }
+            if version % 1000 == 500 {
+                let keys = map.keys().map(|key| StoredKey::new(key)).collect();
+                index = KeyIndex::of_ascending(keys, map.values().copied().collect());
+            }
             index.check_invariants();
         }
+        let by_version: BTreeMap<Slot, Entry> = map.values().map(|e| (e.version, *e)).collect();
+        assert!(by_version.into_values().eq(index.by_version()));
         assert_eq!(index.len(), map.len());
     }
 

@@ -7,6 +7,7 @@
 //! A million keys take long enough to stall clients, so a snapshot can be written a few keys at a
 //! time while later slots are applied. The state then remembers what changed keys had before.
 
+use super::key_index::KeyIndex;
 use super::session::Session;
 use super::state::{Applied, Entry, State};
 use super::stored_key::StoredKey;
@@ -89,6 +90,11 @@ impl State {
         true
     }
 
+    /// The entries of all keys by ascending version, to compare a snapshot with a log.
+    pub(crate) fn by_version(&self) -> Vec<Entry> {
+        self.keys.by_version()
+    }
+
     fn write_head(&self, to: &mut Writer) {
         to.u64(self.applied.0);
         to.u64(self.digest);
@@ -119,8 +125,10 @@ impl State {
         state.is_unchecked.set(true);
         state.applied = Slot(from.counter("applied")?);
         state.digest = from.u64("state digest")?;
-        for _ in 0..from.count("keys", KEY_BYTES_MIN)? {
-            let key = from.bytes("key")?;
+        let count = from.count("keys", KEY_BYTES_MIN)?;
+        let (mut keys, mut entries) = (Vec::with_capacity(count), Vec::with_capacity(count));
+        for _ in 0..count {
+            let key = StoredKey::new(&from.bytes("key")?);
             let entry = Entry {
                 version: Slot(from.counter("version")?),
                 payload_bytes: from.u32("payload_bytes")?,
@@ -129,12 +137,14 @@ impl State {
             if entry.version > state.applied {
                 return Err(DecodeError::Invalid { field: "version", value: entry.version.0 });
             }
-            if state.keys.last().is_some_and(|last| *last >= *key) {
+            if keys.last().is_some_and(|last| *last >= key) {
                 return Err(DecodeError::Invalid { field: "key order", value: key.len() as u64 });
             }
             state.live_bytes += key.len() as u64 + u64::from(entry.payload_bytes);
-            state.keys.insert(&key, entry);
+            keys.push(key);
+            entries.push(entry);
         }
+        state.keys = KeyIndex::of_ascending(keys, entries);
         let mut sessions: Vec<(u64, Session)> = Vec::new();
         for _ in 0..from.count("sessions", SESSION_BYTES_MIN)? {
             let id = from.u64("session")?;

@@ -9,11 +9,11 @@
 //! A snapshot then needs no pass over all slots either, for which every client would wait.
 
 use crate::config::Limits;
-use crate::kv::State;
+use crate::kv::{Entry, State};
 use crate::types::Slot;
 use std::cmp::Reverse;
 use std::collections::binary_heap::PeekMut;
-use std::collections::{BTreeSet, BinaryHeap, VecDeque};
+use std::collections::{BinaryHeap, VecDeque};
 
 /// A slot and the length of its payload.
 type SizedSlot = (Slot, u32);
@@ -41,15 +41,16 @@ impl Garbage {
         }
     }
 
-    /// Adds the `candidates`. No slot that is `current` is added or stays.
+    /// Adds the `candidates`. No slot of `current`, which is sorted by version, is added or stays.
     pub(super) fn add_except(
         &mut self,
         candidates: impl Iterator<Item = SizedSlot>,
-        current: &BTreeSet<Slot>,
+        current: &[Entry],
     ) {
         let Self { runs, unsorted } = std::mem::take(self);
         let all = runs.into_iter().flatten().chain(unsorted).chain(candidates);
-        for (slot, payload_bytes) in all.filter(|(slot, _)| !current.contains(slot)) {
+        let is_current = |slot| current.binary_search_by_key(&slot, |entry| entry.version).is_ok();
+        for (slot, payload_bytes) in all.filter(|(slot, _)| !is_current(*slot)) {
             self.add(slot, payload_bytes);
         }
     }
@@ -143,12 +144,13 @@ mod tests {
     fn slots_of_any_order_come_out_ascending_and_once_unless_they_are_current() {
         let mut garbage = Garbage::default();
         (0..20_000).for_each(|at| garbage.add(Slot(at * 7919 % 20_000 + 1), 0));
-        let current: BTreeSet<Slot> = (0..30_000).step_by(10).map(Slot).collect();
+        let entry = |slot| Entry { version: Slot(slot), payload_bytes: 0, fingerprint: 0 };
+        let current: Vec<Entry> = (0..30_000).step_by(10).map(entry).collect();
         garbage.add_except((20_001..=21_000).map(|slot| (Slot(slot), 0)), &current);
         assert!(garbage.unsorted.len() < RUN_SLOTS, "too much is left to sort at once");
         for (first, floor) in [(1, 0), (1, 1), (2, 9001), (9002, 20_998), (20_999, 21_000)] {
             assert!(!garbage.is_empty());
-            let expected = (first..=floor).map(Slot).filter(|slot| !current.contains(slot));
+            let expected = (first..=floor).map(Slot).filter(|slot| slot.0 % 10 != 0);
             let mut taken = garbage.take_up_to(Slot(floor));
             assert!(taken.by_ref().eq(expected) && taken.is_empty(), "up to {floor}");
         }

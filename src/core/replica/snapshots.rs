@@ -13,7 +13,7 @@ use crate::config::{Epochs, Limits};
 use crate::kv::{Applied, Entry, Execution, State, StorageStatus};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Paxos;
-use crate::storage::{IndexSnapshot, Recovered, RecoveredEntry};
+use crate::storage::{IndexSnapshot, Recovered};
 use crate::time::Instant;
 use crate::types::{DecodeError, Slot, ValueMeta};
 use std::collections::{BTreeSet, VecDeque};
@@ -71,23 +71,23 @@ impl Restored {
         // Values that are not current in the state are garbage, or were never chosen. (A node that
         // lost its state has applied nothing and cannot tell, so it keeps everything.)
         let covered = state.applied();
-        let is_other = |entry: &&RecoveredEntry| {
-            entry.meta.slot() <= covered && !state.is_current(&entry.meta)
-        };
-        let others = recovered.entries.iter().filter(is_other);
-        let others = others.map(|entry| (entry.meta.slot(), entry.meta.payload_bytes));
+        let held = recovered.entries.iter().map(|entry| &entry.meta);
+        let held = held.filter(|meta| meta.slot() <= covered);
         // A slot with a current value is kept even if the log holds another value: the scrub
         // restores it.
-        let current: BTreeSet<Slot> = state.after(None).map(|(_, entry)| entry.version).collect();
-        snapshots.garbage.add_except(others, &current);
-        let is_faulty = |slot: &Slot| recovered.faulty.contains(slot);
-        let is_found = |entry: &&RecoveredEntry| state.is_current(&entry.meta);
-        let found = recovered.entries.iter().filter(is_found).map(|entry| entry.meta.slot());
-        snapshots.lost = current;
-        // A slot with a damaged record may have another one, with fewer shards.
-        for slot in found.filter(|slot| !is_faulty(slot)) {
-            snapshots.lost.remove(&slot);
+        let current = state.by_version();
+        let sized = held.clone().map(|meta| (meta.slot(), meta.payload_bytes));
+        snapshots.garbage.add_except(sized, &current);
+        let mut is_found = vec![false; current.len()];
+        for meta in held {
+            if let Ok(at) = current.binary_search_by_key(&meta.slot(), |entry| entry.version) {
+                // A slot with a damaged record may have another one, with fewer shards.
+                is_found[at] = current[at].fingerprint == meta.fingerprint()
+                    && !recovered.faulty.contains(&meta.slot());
+            }
         }
+        let lost = current.iter().zip(is_found).filter(|(_, is_found)| !is_found);
+        snapshots.lost = lost.map(|(entry, _)| entry.version).collect();
         // The log's floor lags, because it becomes durable with the next segment; the snapshot is
         // durable.
         let floor = recovered.floor.max(snapshots.garbage.floor(&state, limits));
@@ -253,9 +253,9 @@ impl Replica {
         // The log's records of these slots may be useless, and formerly current values may be
         // superseded. Only current values are kept.
         let held = (before.0 + 1..=last.0.min(index.slot.0)).map(|slot| (Slot(slot), 0));
-        let held = held.chain(old.after(None).map(|(_, of)| (of.version, of.payload_bytes)));
-        let current: BTreeSet<Slot> =
-            self.state.after(None).map(|(_, entry)| entry.version).collect();
+        let held =
+            held.chain(old.by_version().into_iter().map(|of| (of.version, of.payload_bytes)));
+        let current = self.state.by_version();
         let is_kept = |slot: &Slot| *slot <= before && breaks(Mutant::KeepsReplaced);
         snapshots.garbage.add_except(held.filter(|(slot, _)| !is_kept(slot)), &current);
         self.scrub.begin_repair(now);

@@ -5,6 +5,7 @@ use crate::paxos::{self, Message};
 use crate::replica::encode_index;
 use crate::replica::pace::{ITEMS_AT_ONCE, STEP_INTERVAL};
 use crate::replica::testing::{first_of_three, put_values, value_of};
+use crate::storage::RecoveredEntry;
 use crate::time::Duration;
 use crate::types::{Ballot, Record, ShardSet};
 
@@ -216,20 +217,27 @@ fn a_current_value_whose_record_is_gone_is_a_loss() {
     put_values(&mut replica, 3, 100);
     let code = replica.paxos.epoch().code;
     let bytes = encode_index(replica.paxos.applied_epochs(), None, &replica.state);
-    let restored = |slots: &[u64]| {
-        let entry = |slot: &u64| RecoveredEntry {
+    let lost = |metas: &[&ValueMeta], faulty: &[Slot]| {
+        let entry = |meta: &&ValueMeta| RecoveredEntry {
             ballot: Ballot { round: 1, node: 0 },
-            meta: value_of(*slot, code, 100),
+            meta: (*meta).clone(),
             shards: ShardSet::one(0),
         };
         let recovered = Recovered {
             index: Some(IndexSnapshot { slot: Slot(3), bytes: bytes.clone() }),
-            entries: slots.iter().map(entry).collect(),
+            entries: metas.iter().map(entry).collect(),
+            faulty: faulty.to_vec(),
             ..Recovered::default()
         };
-        let restored = Restored::new(&recovered, &Limits::default()).expect("a state");
-        restored.snapshots.is_repair_outstanding()
+        let Restored { snapshots, .. } = Restored::new(&recovered, &Limits::default()).unwrap();
+        assert_eq!(snapshots.is_repair_outstanding(), !snapshots.lost.is_empty());
+        Vec::from_iter(snapshots.lost)
     };
-    assert!(!restored(&[2, 3]), "the session needs no record");
-    assert!(restored(&[3]) && restored(&[]));
+    let [second, third, mut other] = [2, 3, 3].map(|slot| value_of(slot, code, 100));
+    other.id.origin.round += 1;
+    assert_eq!(lost(&[&second, &third], &[]), [], "the session needs no record");
+    assert_eq!(lost(&[&third], &[]), [Slot(2)]);
+    assert_eq!(lost(&[], &[]), [Slot(2), Slot(3)]);
+    assert_eq!(lost(&[&second, &other], &[]), [Slot(3)], "a value that was never chosen");
+    assert_eq!(lost(&[&second, &third], &[Slot(2)]), [Slot(2)], "a damaged record beside it");
 }
