@@ -125,16 +125,16 @@ impl Paxos {
         if applied >= self.catching_up.until || self.restoring.has_begun() {
             return;
         }
-        let places = self.missed_max().saturating_sub(self.gathers.missed_count());
+        let places = self.limits().gathers.saturating_sub(self.gathers.missed_count());
         let first = applied.next();
         let near = Slot(first.0 + self.limits().accept_ahead_slots / 2);
         let until = self.catching_up.until.min(commit).min(near);
+        // Gathers above a window that has shrunk take no room in it: they may wait for these slots.
         let wanted: Vec<Slot> = (first.0..=until.0)
             .map(Slot)
-            .filter(|slot| {
-                self.gathers.get(*slot).is_none()
-                    && !self.acceptor.entries().get(*slot).is_some_and(|entry| entry.is_chosen)
-            })
+            .filter(|slot| !self.acceptor.entries().get(*slot).is_some_and(|entry| entry.is_chosen))
+            .take(self.missed_max())
+            .filter(|slot| self.gathers.get(*slot).is_none())
             .take(places)
             .collect();
         for slot in wanted {
@@ -144,4 +144,5 @@ impl Paxos {
     }
 }
 
+/// A peer serves so many values at once, however long they are.
 const FIRST_WINDOW: usize = 2 * VALUES_MIN;

@@ -2,7 +2,7 @@
 
 use super::super::Message;
 use super::cluster::{Cluster, Flight};
-use crate::config::Policy;
+use crate::config::{EpochConfig, Policy};
 use crate::time::Duration;
 use crate::types::{Bytes, Slot};
 
@@ -145,6 +145,25 @@ fn large_values_behind_small_ones_are_served_a_few_at_a_time() {
     }
     assert_eq!(all.lag(), 0);
     assert!(asked_count <= 3 * (400 + 2 * 300), "{asked_count} requests");
+}
+
+#[test]
+fn values_that_wait_for_their_epoch_leave_room_for_earlier_ones() {
+    let mut all = Delayed::new(Policy::Craft, 3);
+    all.choose(400, 10);
+    all.choose(100, IN_FLIGHT_BYTES / 10);
+    let hybrid = EpochConfig { policy: Policy::Hybrid, ..all.cluster.config.epoch() };
+    all.cluster.propose_epoch(all.leader, hybrid).unwrap();
+    all.cluster.pass(100, |_| false);
+    all.choose(300, IN_FLIGHT_BYTES / 10);
+    all.cluster.start(all.away);
+    // The window shrinks by the later values, while most of the earlier large ones are lost.
+    all.cluster.pass(600, |flight| {
+        let Message::Shards { entries, .. } = &flight.message else { return false };
+        entries.iter().any(|value| (410..490).contains(&value.meta.slot().0))
+    });
+    all.cluster.pass(3000, |_| false);
+    assert_eq!(all.lag(), 0);
 }
 
 #[test]
