@@ -124,6 +124,25 @@ fn a_node_catches_up_under_load_without_a_pause_and_spares_the_leader() {
 }
 
 #[test]
+fn catching_up_ends_where_the_leader_has_begun_to_send() {
+    let mut all = Delayed::new(Policy::Replicate, 1);
+    all.choose(1000, 30);
+    all.cluster.start(all.away);
+    let (away, mut first_sent) = (all.away, None);
+    for _ in 0..40 {
+        all.propose(1, 30);
+        // One value arrives; the later ones stay on a slow link.
+        all.cluster.flights.retain(|flight| {
+            let Message::Accept { entries, .. } = &flight.message else { return true };
+            let slot = entries.last().map(|value| value.meta.slot()).filter(|_| flight.to == away);
+            slot.is_none_or(|slot| slot == *first_sent.get_or_insert(slot))
+        });
+        all.hop();
+    }
+    assert_eq!(Some(all.cluster.paxos(away).applied()), first_sent);
+}
+
+#[test]
 fn large_values_behind_small_ones_are_served_a_few_at_a_time() {
     let mut all = Delayed::new(Policy::Craft, 3);
     all.choose(400, 10);
