@@ -7,7 +7,7 @@
 //! direct reads would find it.
 
 use super::Replica;
-use crate::kv::{Entry, StorageStatus};
+use crate::kv::{Entry, State, StorageStatus};
 use crate::storage::StoredValue;
 use crate::time::{Duration, Instant};
 use crate::types::Slot;
@@ -21,6 +21,8 @@ pub(super) struct Scrub {
     due: Instant,
     /// The rate allows no further value before this time.
     free_at: Instant,
+    /// When the values in progress are next searched for superseded and late ones.
+    sweep_at: Instant,
     to_read: VecDeque<Slot>,
     /// Values in progress, by slot.
     open: BTreeMap<Slot, ScrubTask>,
@@ -58,6 +60,12 @@ struct ScrubTask {
     step: ScrubStep,
 }
 
+impl ScrubTask {
+    fn is_current(&self, slot: Slot, state: &State) -> bool {
+        state.entry(&self.key).is_some_and(|entry| entry.version == slot)
+    }
+}
+
 #[derive(Debug)]
 enum ScrubStep {
     Reading,
@@ -68,6 +76,11 @@ enum ScrubStep {
     Repairing {
         give_up_at: Instant,
     },
+    /// The time is over, but the repair goes on until this slot is applied. Peers do not serve what
+    /// they know to be superseded, so a node that is behind would take such values for lost.
+    Overdue {
+        chosen: Slot,
+    },
 }
 
 impl Scrub {
@@ -76,6 +89,7 @@ impl Scrub {
             cursor: None,
             due: now + TICK,
             free_at: now,
+            sweep_at: now,
             to_read: VecDeque::new(),
             open: BTreeMap::new(),
             seen: 0,
@@ -94,6 +108,12 @@ impl Scrub {
 
     pub(super) fn poll_read(&mut self) -> Option<Slot> {
         self.to_read.pop_front()
+    }
+
+    /// The number of values that wait for the log or for room among the gathers.
+    fn queued_count(&self) -> usize {
+        let steps = self.open.values().map(|task| &task.step);
+        steps.filter(|step| matches!(step, ScrubStep::Reading | ScrubStep::Waiting(_))).count()
     }
 
     /// Reports the scrub's progress. `keys` is the number of keys while a repair is outstanding.
@@ -124,10 +144,12 @@ impl Replica {
             return;
         }
         self.take_repaired();
+        self.sweep_scrub(now);
         self.try_waiting(now);
         let (mut spent, mut is_end) = (0, false);
         let budget = self.scrub_budget();
-        while spent < budget && self.scrub.open.len() < OPEN_MAX {
+        let mut queued_count = self.scrub.queued_count();
+        while spent < budget && queued_count < QUEUED_MAX {
             let next = self.state.after(self.scrub.cursor.as_deref()).next();
             let Some((key, entry)) = next else {
                 is_end = true;
@@ -142,6 +164,7 @@ impl Replica {
                 continue;
             }
             self.scrub.to_read.push_back(entry.version);
+            queued_count += 1;
             let (payload_bytes, step) = (entry.payload_bytes, ScrubStep::Reading);
             self.scrub.open.insert(entry.version, ScrubTask { key, payload_bytes, step });
         }
@@ -152,6 +175,9 @@ impl Replica {
         self.scrub.due = now + pause.max(TICK);
         if is_end && self.scrub.open.is_empty() {
             self.end_pass(now);
+        } else if spent > 0 && self.snapshots.is_repair_outstanding() {
+            // The next values do not wait for these, or a round trip would set the rate.
+            self.continue_soon(now);
         }
     }
 
@@ -181,7 +207,7 @@ impl Replica {
             slots.extend(&self.scrub.to_read);
         }
         let mut left = self.scrub_budget();
-        for (_, entry) in self.state.after(self.scrub.cursor.as_deref()).take(OPEN_MAX) {
+        for (_, entry) in self.state.after(self.scrub.cursor.as_deref()).take(QUEUED_MAX) {
             slots.push(entry.version);
             left = left.saturating_sub(self.scrub_cost(entry));
             if left == 0 {
@@ -236,7 +262,7 @@ impl Replica {
     pub(super) fn scrub_soon(&mut self, now: Instant, stored: &StoredValue) {
         let slot = stored.meta.slot();
         let Some(key) = self.state.current_key(&stored.meta) else { return };
-        if self.scrub.open.len() >= 2 * OPEN_MAX || self.scrub.open.contains_key(&slot) {
+        if self.scrub.queued_count() >= 2 * QUEUED_MAX || self.scrub.open.contains_key(&slot) {
             return;
         }
         let (key, step) = (key.as_ref().into(), ScrubStep::Reading);
@@ -289,25 +315,29 @@ impl Replica {
                 self.start_repair(now, slot, stored);
             }
         }
-        // Superseded values need no repair. If other nodes have already applied a newer value, they
-        // may have dropped this one, so each repair has a time limit.
-        let late = |(_, task): &(&Slot, &ScrubTask)| match task.step {
-            ScrubStep::Repairing { give_up_at } => give_up_at <= now,
-            ScrubStep::Reading | ScrubStep::Waiting(_) => false,
-        };
-        let late: Vec<Slot> = self.scrub.open.iter().filter(late).map(|(slot, _)| *slot).collect();
-        let open = self.scrub.open.keys().copied();
-        let superseded: Vec<Slot> = open.filter(|slot| !self.is_wanted(*slot)).collect();
-        let Scrub { open, given_up, .. } = &mut self.scrub;
-        for slot in late.iter().filter(|slot| !superseded.contains(slot)) {
-            if let Some(task) = open.get(slot) {
-                given_up.add(&task.key);
+    }
+
+    /// Ends the repairs of superseded values, and those that are in vain.
+    fn sweep_scrub(&mut self, now: Instant) {
+        let Self { scrub, paxos, state, .. } = self;
+        if now < scrub.sweep_at {
+            return;
+        }
+        scrub.sweep_at = now + TICK;
+        scrub.open.retain(|slot, task| {
+            if matches!(task.step, ScrubStep::Repairing { give_up_at } if give_up_at <= now) {
+                task.step = ScrubStep::Overdue { chosen: paxos.commit() };
             }
-        }
-        for slot in superseded.into_iter().chain(late) {
-            self.paxos.cancel_repair(slot);
-            self.scrub.open.remove(&slot);
-        }
+            if task.is_current(*slot, state) {
+                if !matches!(task.step, ScrubStep::Overdue { chosen } if chosen <= state.applied())
+                {
+                    return true;
+                }
+                scrub.given_up.add(&task.key);
+            }
+            paxos.cancel_repair(*slot);
+            false
+        });
     }
 
     /// Begins with the next values as soon as others are repaired.
@@ -339,9 +369,7 @@ impl Replica {
 
     /// True if the value of a slot in progress is still current.
     fn is_wanted(&self, slot: Slot) -> bool {
-        self.scrub.open.get(&slot).is_some_and(|task| {
-            self.state.entry(&task.key).is_some_and(|entry| entry.version == slot)
-        })
+        self.scrub.open.get(&slot).is_some_and(|task| task.is_current(slot, &self.state))
     }
 }
 
@@ -355,8 +383,8 @@ const RETRY_PAUSE: Duration = Duration::from_secs(10);
 const GIVE_UP_RESENDS: u32 = 16;
 /// Number of keys that are reported as not repaired.
 const NAMED_MAX: usize = 8;
-/// Most values in progress at once.
-const OPEN_MAX: usize = 64;
+/// Most values that are read in one step, or wait for room. Gathers have their own bounds.
+const QUEUED_MAX: usize = 64;
 /// Cost of visiting a value, beside its bytes.
 const VALUE_BYTES: u64 = 256;
 

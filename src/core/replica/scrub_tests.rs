@@ -1,11 +1,13 @@
 //! The order, the rates and the end of scrubs and repairs.
 
 use super::*;
+use crate::kv::{Command, Operation};
+use crate::paxos::Message;
 use crate::replica::testing::{
     first_of_five_coded, first_of_three, key_of, put_values, set_limits, value_of,
 };
 use crate::replica::{LogReader, Output};
-use crate::types::{Ballot, Record, ShardSet};
+use crate::types::{Ballot, Record, ShardSet, ValueMeta};
 
 /// As [`put_values`], but Paxos counts the slots as applied too, so it can repair them.
 fn apply_values(replica: &mut Replica, last: u64, payload_bytes: u32) {
@@ -76,6 +78,64 @@ fn values_that_wait_behind_a_lost_one_have_their_turn() {
         open.for_each(|(slot, _)| *ticks.entry(*slot).or_default() += 1);
     }
     assert_eq!(ticks.into_values().collect::<Vec<_>>(), [40; 4]);
+}
+
+/// Lets the scrub work until `millis`. The log has no value, and no peer answers.
+fn repair_until(replica: &mut Replica, millis: u64) {
+    let end = Instant::ZERO + Duration::from_millis(millis);
+    while let Some(due) = replica.scrub_timeout().filter(|due| *due <= end) {
+        replica.tick_scrub(due);
+        assert!(replica.scrub.to_read.len() <= QUEUED_MAX, "a long step stalls the node");
+        while let Some(slot) = replica.scrub.poll_read() {
+            replica.handle_scrubbed(due, slot, None);
+        }
+    }
+}
+
+/// A node that has taken over the slots up to `last` by a snapshot.
+fn restored(last: u64, payload_bytes: u32) -> Replica {
+    let mut replica = first_of_five_coded();
+    apply_values(&mut replica, last, payload_bytes);
+    replica.snapshots.skipped = Some((Slot::ZERO, Slot(last)));
+    replica.scrub.begin_repair(Instant::ZERO);
+    replica.paxos.bar(Instant::ZERO, false);
+    replica
+}
+
+#[test]
+fn a_repair_fills_its_room_before_the_first_answer() {
+    let mut replica = restored(2000, 1000);
+    for (millis, asked_count) in [(0, 64), (5, 192), (20, 256), (1000, 256)] {
+        repair_until(&mut replica, millis);
+        let queued_count = replica.scrub.queued_count();
+        assert_eq!(replica.scrub.open.len() - queued_count, asked_count, "after {millis} ms");
+        assert!(queued_count <= QUEUED_MAX);
+    }
+}
+
+#[test]
+fn a_node_that_is_behind_takes_no_superseded_value_for_lost() {
+    // The missed slot writes the key under repair, or another one.
+    for (key, lost_count) in [(2, 0), (1, 1)] {
+        let mut replica = restored(2, 100);
+        let hear_of = |replica: &mut Replica, applied| {
+            let (floor, missing, entries) = (Slot(2), vec![Slot(2)], Vec::new());
+            let answer = Message::Shards { applied, floor, missing, entries };
+            replica.paxos.handle_message(Instant::ZERO, 1, answer);
+        };
+        hear_of(&mut replica, Slot(3));
+        repair_until(&mut replica, 20_000);
+        assert_eq!((replica.scrub.passes, replica.scrub.given_up.count), (0, 0));
+        // Under load there is always a later slot, which must not put the decision off.
+        hear_of(&mut replica, Slot(9));
+        let operation = Operation::Put { key: key_of(key) };
+        let header = Command { session: 1, sequence: 3, answered_below: 3, operation }.encode();
+        let value = ValueMeta { header, ..value_of(3, replica.paxos.epoch().code, 100) };
+        replica.state.apply(&value).unwrap();
+        repair_until(&mut replica, 20_200);
+        assert_eq!(replica.storage_status().unrebuilt_count, lost_count);
+        assert_eq!(replica.snapshots.is_repair_outstanding(), lost_count > 0);
+    }
 }
 
 #[test]
