@@ -1,6 +1,7 @@
 //! Changes of the members by `distkv admin`: the request, and its progress until the end.
 
 use super::CliError;
+use super::status::newcomer_progress;
 use crate::client::{Client, ClientError};
 use crate::config::{EpochConfig, Policy, default_code};
 use crate::kv::{Admin, NodeStatus, Role};
@@ -85,7 +86,7 @@ fn watch(
     mut led: NodeId,
     patience: Duration,
 ) -> Result<(), CliError> {
-    let mut said = String::new();
+    let (mut said, mut say_at) = (String::new(), Instant::now());
     loop {
         // Only the last leader is asked: a question to all nodes waits for the dead ones.
         let still = client.status(led)?.filter(|status| status.role == Role::Leader);
@@ -100,10 +101,12 @@ fn watch(
         if leader.change.is_none() && !(has_joined && has_left) {
             bail!("cancelled by somebody else: {}", sentence(wanted));
         }
-        let line = progress(&leader, wanted);
-        if line != said {
-            println!("{line}");
-            said = line;
+        if Instant::now() >= say_at || leader.change.is_none() {
+            let line = progress(client, &leader, wanted);
+            if line != said {
+                println!("{line}");
+                (said, say_at) = (line, Instant::now() + SAY_AGAIN);
+            }
         }
         if leader.change.is_none() && leader.settled {
             let members: Vec<String> = leader
@@ -118,7 +121,7 @@ fn watch(
     }
 }
 
-fn progress(leader: &NodeStatus, wanted: &MemberChange) -> String {
+fn progress(client: &mut Client, leader: &NodeStatus, wanted: &MemberChange) -> String {
     if leader.change.is_none() {
         return "members changed; waiting until enough of them have stored this".to_owned();
     }
@@ -129,7 +132,9 @@ fn progress(leader: &NodeStatus, wanted: &MemberChange) -> String {
     let id = NodeId(node);
     match newcomer {
         Some(peer) if peer.alive => {
-            format!("{id} holds {} of {} slots", peer.durable.0, leader.chosen.0)
+            // The change goes on even if this client cannot reach the newcomer.
+            let own = client.status(id).ok().flatten();
+            format!("{id} {}", newcomer_progress(leader, id, own.as_ref()))
         }
         Some(_) | None => format!(
             "{id} does not answer: start it with 'distkv node --id {node} --address {address}', or \
@@ -175,3 +180,4 @@ fn sentence(wanted: &MemberChange) -> String {
 }
 
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
+const SAY_AGAIN: Duration = Duration::from_secs(1);

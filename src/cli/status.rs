@@ -135,10 +135,9 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)]) -> String {
         );
         if let Some(change) = &leader.change {
             let joins = change.joins.map(|newcomer| {
-                let peer = leader.peers.iter().find(|peer| peer.node == newcomer.node);
-                let held = peer.map_or(0, |peer| peer.durable.0);
+                let own = known().find(|status| status.node == newcomer.node);
                 let id = NodeId(newcomer.node);
-                format!(" {id} joins and holds {held} of {} slots;", leader.chosen.0)
+                format!(" {id} joins and {};", newcomer_progress(leader, id, own))
             });
             let leaves = change.leaves.map(|node| format!(" {} leaves;", NodeId(node)));
             let (joins, leaves) = (joins.unwrap_or_default(), leaves.unwrap_or_default());
@@ -236,6 +235,22 @@ fn unrebuilt(status: &NodeStatus) -> String {
         NodeId(status.node),
         unrebuilt_keys.join(", "),
     )
+}
+
+/// How far a newcomer is, in words. The leader counts none of its slots until a repair has ended,
+/// so only the newcomer's `own` status shows that work.
+pub(super) fn newcomer_progress(
+    leader: &NodeStatus,
+    id: NodeId,
+    own: Option<&NodeStatus>,
+) -> String {
+    if let Some(NodeStatus { storage, .. }) = own
+        && (storage.restoring.is_some() || storage.repairing.is_some())
+    {
+        return doing(storage);
+    }
+    let held = leader.peers.iter().find(|peer| peer.node == id.0).map_or(0, |peer| peer.durable.0);
+    format!("holds {held} of {} slots", leader.chosen.0)
 }
 
 /// The present work of a node on its snapshot and shards, in words.
@@ -363,7 +378,11 @@ mod tests {
             remarks(&[(NodeId(0), Some(status(0, Role::Leader, 9))), (NodeId(2), Some(idle))]);
         assert!(text.contains("n2 answers no clients: its output names the cause"), "{text}");
         let repairing = StorageStatus { repairing: Some((3, 9)), ..StorageStatus::default() };
-        assert_eq!(doing(&repairing), "repairs shards, 3 of 9 keys");
+        let mut newcomer = status(1, Role::Follower, 7);
+        let told = |own: &_| newcomer_progress(&status(0, Role::Leader, 9), NodeId(1), Some(own));
+        assert_eq!(told(&newcomer), "holds 1 of 9 slots");
+        newcomer.storage = repairing;
+        assert_eq!(told(&newcomer), "repairs shards, 3 of 9 keys");
         let member = |node| MemberStatus { node, address: "127.0.0.1:7000".parse().unwrap() };
         let (leader, members) = (None, (0..5).map(member).collect());
         let left = NodeStatus { leader, members, ..status(0, Role::Candidate, 9) };
