@@ -7,7 +7,7 @@
 use super::archive::{ArchiveError, ArchiveReader, ArchiveRow, ArchiveWriter};
 use super::blocking::{Client, ClientError, check_bounds};
 use super::driver::ClientDriver;
-use distkv_core::config::ClusterConfig;
+use distkv_core::config::{ClusterConfig, Limits};
 use distkv_core::kv::{Op, Outcome};
 use distkv_core::replica::client_machine::{ClientOutcome, Token};
 use distkv_core::types::Bytes;
@@ -17,10 +17,13 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use thiserror::Error;
 
-/// Rows of one page of an export.
-const PAGE_ROWS: u32 = 200;
-/// Writes that an import has outstanding at a time.
-const OUTSTANDING: usize = 32;
+/// Rows of one page of an export. The cluster's limits may end a page sooner.
+const PAGE_ROWS: u32 = 1000;
+/// The sessions of an import. It has a row of any size under way in each.
+const SESSIONS: usize = 32;
+/// Small rows share their round trips and syncs, so more are under way, within these bounds.
+const ROWS_MAX: usize = 512;
+const BYTES_MAX: usize = 4 << 20;
 /// Attempts to write a row before the import fails.
 const ATTEMPTS: u32 = 5;
 
@@ -176,10 +179,10 @@ pub fn import(
     mut progress: impl FnMut(Carried) -> bool,
 ) -> Result<Carried, CarryError> {
     let mut archive = ArchiveReader::new(from)?;
-    let driver = ClientDriver::new(cluster, OUTSTANDING, timeout).map_err(ClientError::from)?;
+    let driver = ClientDriver::new(cluster, SESSIONS, timeout).map_err(ClientError::from)?;
     let mut writer = RowWriter {
         driver,
-        free: (0..OUTSTANDING).collect(),
+        window: Window::new(&cluster.limits),
         outstanding: BTreeMap::new(),
         to_write: Vec::new(),
         done: Carried::default(),
@@ -192,15 +195,16 @@ pub fn import(
             Ok(next) => next,
             Err(error) => {
                 // The outstanding writes end first, so that the error has the final number of rows.
-                writer.turn(OUTSTANDING, &mut progress)?;
+                writer.write_until(Window::is_empty, &mut progress)?;
                 return Err(error.after(writer.done.rows));
             }
         };
         let Some(ArchiveRow { key, value }) = next else { break };
+        writer.window.add(key.len() + value.len());
         writer.to_write.push(PendingWrite { key: key.into(), value: value.into(), tries: 0 });
-        writer.turn(1, &mut progress)?;
+        writer.write_until(Window::has_room, &mut progress)?;
     }
-    writer.turn(OUTSTANDING, &mut progress)?;
+    writer.write_until(Window::is_empty, &mut progress)?;
     progress(writer.done);
     Ok(writer.done)
 }
@@ -211,9 +215,44 @@ struct PendingWrite {
     tries: u32,
 }
 
+/// The rows that are read and not yet written.
+struct Window {
+    rows: usize,
+    bytes: usize,
+    rows_max: usize,
+    bytes_max: usize,
+}
+
+impl Window {
+    /// Half of the leader's queue is left to other clients.
+    fn new(limits: &Limits) -> Self {
+        let in_sessions = SESSIONS.saturating_mul(limits.session_window);
+        let rows_max = ROWS_MAX.min(in_sessions).min(limits.waiting_requests / 2);
+        Self { rows: 0, bytes: 0, rows_max, bytes_max: BYTES_MAX.min(limits.waiting_bytes / 2) }
+    }
+
+    const fn add(&mut self, bytes: usize) {
+        self.rows += 1;
+        self.bytes += bytes;
+    }
+
+    const fn remove(&mut self, bytes: usize) {
+        self.rows -= 1;
+        self.bytes -= bytes;
+    }
+
+    const fn is_empty(&self) -> bool {
+        self.rows == 0
+    }
+
+    const fn has_room(&self) -> bool {
+        self.rows < SESSIONS || self.rows < self.rows_max && self.bytes < self.bytes_max
+    }
+}
+
 struct RowWriter {
     driver: ClientDriver,
-    free: Vec<usize>,
+    window: Window,
     outstanding: BTreeMap<Token, PendingWrite>,
     /// Rows to write next, including those to retry.
     to_write: Vec<PendingWrite>,
@@ -224,27 +263,25 @@ struct RowWriter {
 }
 
 impl RowWriter {
-    /// Submits the waiting rows, and waits until at least `free` sessions are free. Stops if
-    /// `progress` returns false.
-    fn turn(
+    /// Writes rows until the window `is_ready`. Stops if `progress` returns false.
+    fn write_until(
         &mut self,
-        free: usize,
+        is_ready: fn(&Window) -> bool,
         progress: &mut impl FnMut(Carried) -> bool,
     ) -> Result<(), CarryError> {
         loop {
             if !progress(self.done) {
                 return Err(CarryError::Stopped { rows: self.done.rows });
             }
-            self.submit()?;
-            if self.to_write.is_empty() && self.free.len() >= free {
+            if is_ready(&self.window) {
                 return Ok(());
             }
+            self.submit()?;
             let mut ended = Vec::new();
             let deadline = Instant::now() + Duration::from_millis(200);
             let waited = self.driver.wait(deadline, |completion| ended.push(completion));
             waited.map_err(ClientError::from)?;
             for completion in ended {
-                self.free.push(completion.session_index);
                 if let Some(row) = self.outstanding.remove(&completion.token) {
                     self.take(row, completion.outcome)?;
                 }
@@ -253,10 +290,8 @@ impl RowWriter {
     }
 
     fn submit(&mut self) -> Result<(), CarryError> {
-        while !self.to_write.is_empty()
-            && let Some(session) = self.free.pop()
-            && let Some(row) = self.to_write.pop()
-        {
+        for row in self.to_write.drain(..) {
+            let session = self.driver.machine().idlest_session();
             let (key, value) = (row.key.clone(), row.value.clone());
             let op = if self.is_absent_only {
                 Op::CompareAndSet { key, expected: 0, value }
@@ -270,15 +305,18 @@ impl RowWriter {
     }
 
     fn take(&mut self, mut row: PendingWrite, outcome: ClientOutcome) -> Result<(), CarryError> {
+        let bytes = row.key.len() + row.value.len();
         let source = match outcome {
             ClientOutcome::Done(Outcome::Written { .. }) => {
                 self.done.rows += 1;
-                self.done.bytes += (row.key.len() + row.value.len()) as u64;
+                self.done.bytes += bytes as u64;
+                self.window.remove(bytes);
                 return Ok(());
             }
             // The key exists, perhaps from an earlier attempt whose answer was lost.
             ClientOutcome::Done(Outcome::Mismatch { .. }) => {
                 self.done.skipped += 1;
+                self.window.remove(bytes);
                 return Ok(());
             }
             ClientOutcome::Done(_) => ClientError::WrongAnswer,
@@ -303,4 +341,30 @@ fn name(key: &[u8]) -> String {
     const SHOWN: usize = 64;
     let text = String::from_utf8_lossy(key.get(..SHOWN).unwrap_or(key)).into_owned();
     if key.len() > SHOWN { text + "..." } else { text }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_import_has_many_small_rows_under_way_or_few_large_ones() {
+        let usual = Limits::default;
+        for (limits, row_bytes, rows) in [
+            (usual(), 1 << 10, 512),
+            (usual(), 64 << 10, 64),
+            (usual(), 16 << 20, 32),
+            (Limits { session_window: 2, ..usual() }, 1 << 10, 64),
+            (Limits { waiting_requests: 200, ..usual() }, 1 << 10, 100),
+            (Limits { waiting_bytes: 100 << 10, ..usual() }, 1 << 10, 50),
+        ] {
+            let mut window = Window::new(&limits);
+            while window.has_room() {
+                window.add(row_bytes);
+            }
+            assert_eq!(window.rows, rows, "{row_bytes} B");
+            window.remove(row_bytes);
+            assert!(window.has_room());
+        }
+    }
 }
