@@ -198,7 +198,7 @@ impl SimNode {
             self.arm(armed);
         }
         let incarnation = self.rng.next_u64() | 1;
-        let opened = Log::open(self.disk.clone(), self.log_options(), incarnation);
+        let opened = Log::open_brief(self.disk.clone(), self.log_options(), incarnation);
         let (log, recovered) = match opened {
             Ok(opened) => opened,
             Err(error) => return self.death_of(&StorageError::Open(error)).map(Some),

@@ -13,7 +13,7 @@ use crate::config::{Epochs, Limits};
 use crate::kv::{Applied, Entry, Execution, State, StorageStatus};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Paxos;
-use crate::storage::{IndexSnapshot, Recovered};
+use crate::storage::{IndexSnapshot, Recovered, SettledEntry};
 use crate::time::Instant;
 use crate::types::{DecodeError, Slot, ValueMeta};
 use std::collections::{BTreeSet, VecDeque};
@@ -71,19 +71,19 @@ impl Restored {
         // Values that are not current in the state are garbage, or were never chosen. (A node that
         // lost its state has applied nothing and cannot tell, so it keeps everything.)
         let covered = state.applied();
-        let held = recovered.entries.iter().map(|entry| &entry.meta);
-        let held = held.filter(|meta| meta.slot() <= covered);
+        let later = recovered.entries.iter().map(SettledEntry::from);
+        let held = recovered.settled.iter().copied().chain(later).filter(|of| of.slot <= covered);
         // A slot with a current value is kept even if the log holds another value: the scrub
         // restores it.
         let current = state.by_version();
-        let sized = held.clone().map(|meta| (meta.slot(), meta.payload_bytes));
+        let sized = held.clone().map(|of| (of.slot, of.payload_bytes));
         snapshots.garbage.add_except(sized, &current);
         let mut is_found = vec![false; current.len()];
-        for meta in held {
-            if let Ok(at) = current.binary_search_by_key(&meta.slot(), |entry| entry.version) {
+        for SettledEntry { slot, fingerprint, .. } in held {
+            if let Ok(at) = current.binary_search_by_key(&slot, |entry| entry.version) {
                 // A slot with a damaged record may have another one, with fewer shards.
-                is_found[at] = current[at].fingerprint == meta.fingerprint()
-                    && !recovered.faulty.contains(&meta.slot());
+                is_found[at] =
+                    current[at].fingerprint == fingerprint && !recovered.faulty.contains(&slot);
             }
         }
         let lost = current.iter().zip(is_found).filter(|(_, is_found)| !is_found);

@@ -231,6 +231,12 @@ fn a_current_value_whose_record_is_gone_is_a_loss() {
         };
         let Restored { snapshots, .. } = Restored::new(&recovered, &Limits::default()).unwrap();
         assert_eq!(snapshots.is_repair_outstanding(), !snapshots.lost.is_empty());
+        let settled = recovered.entries.iter().map(SettledEntry::from).collect();
+        let brief = Recovered { settled, entries: Vec::new(), ..recovered };
+        assert_eq!(
+            Restored::new(&brief, &Limits::default()).unwrap().snapshots.lost,
+            snapshots.lost
+        );
         Vec::from_iter(snapshots.lost)
     };
     let [second, third, mut other] = [2, 3, 3].map(|slot| value_of(slot, code, 100));

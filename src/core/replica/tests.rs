@@ -69,7 +69,8 @@ impl Cluster {
             scan_bytes: 64 << 10,
             ..LogOptions::default()
         };
-        let (log, recovered) = Log::open(node.disk.clone(), options, 100 + self.starts).unwrap();
+        let (log, recovered) =
+            Log::open_brief(node.disk.clone(), options, 100 + self.starts).unwrap();
         let config = ReplicaConfig {
             cluster: Arc::new(node.config.clone()),
             node: NodeId(id),

@@ -6,9 +6,8 @@
 //! one with another id replaces the value if its ballot is not lower.
 
 use super::index_page::{PAGE_SLOTS, Page};
-use super::record::AcceptHead;
 use crate::mutant::{Mutant, breaks};
-use crate::types::{Ballot, ShardSet, Slot, ValueMeta};
+use crate::types::{Ballot, ShardSet, Slot, ValueId};
 use std::collections::BTreeMap;
 
 /// The place of a record in the log.
@@ -34,33 +33,30 @@ pub(super) struct ValuePart {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SlotEntry {
     pub ballot: Ballot,
-    pub meta: ValueMeta,
+    pub id: ValueId,
     pub parts: Vec<ValuePart>,
 }
 
 impl SlotEntry {
-    /// The entry after another record, and the records that are no longer needed.
-    pub(super) fn joined(
-        old: Option<Self>,
-        head: &AcceptHead,
-        part: ValuePart,
-    ) -> (Self, Vec<ValuePart>) {
-        let fresh = || Self { ballot: head.ballot, meta: head.meta.clone(), parts: vec![part] };
-        let Some(mut entry) = old else { return (fresh(), Vec::new()) };
-        let is_less = !part.shards.contains_all(entry.shards());
-        if entry.meta.id != head.meta.id || (is_less && breaks(Mutant::ReplacesShards)) {
+    pub(super) fn new(id: ValueId, part: ValuePart) -> Self {
+        Self { ballot: part.ballot, id, parts: vec![part] }
+    }
+
+    /// Takes in a later record, of the value `id`. Returns the records that are no longer needed.
+    pub(super) fn join(&mut self, id: ValueId, part: ValuePart) -> Vec<ValuePart> {
+        let is_less = !part.shards.contains_all(self.shards());
+        if self.id != id || (is_less && breaks(Mutant::ReplacesShards)) {
             // Ballots only grow in the log, so a record at a lower one replaces nothing.
-            if head.ballot < entry.ballot {
-                return (entry, vec![part]);
+            if part.ballot < self.ballot {
+                return vec![part];
             }
-            let dropped = std::mem::take(&mut entry.parts);
-            return (fresh(), dropped);
+            return std::mem::replace(self, Self::new(id, part)).parts;
         }
-        entry.ballot = entry.ballot.max(head.ballot);
-        entry.parts.push(part);
-        let (mut kept, mut dropped) = (Vec::with_capacity(entry.parts.len()), Vec::new());
+        self.ballot = self.ballot.max(part.ballot);
+        self.parts.push(part);
+        let (mut kept, mut dropped) = (Vec::with_capacity(self.parts.len()), Vec::new());
         let mut later = ShardSet::EMPTY;
-        for part in entry.parts.into_iter().rev() {
+        for part in self.parts.drain(..).rev() {
             let is_covered = later.contains_all(part.shards)
                 && kept.iter().any(|k: &ValuePart| k.ballot >= part.ballot);
             if is_covered {
@@ -71,8 +67,8 @@ impl SlotEntry {
             }
         }
         kept.reverse();
-        entry.parts = kept;
-        (entry, dropped)
+        self.parts = kept;
+        dropped
     }
 
     /// The shards that its records name.

@@ -64,9 +64,31 @@ impl<D: Disk> Log<D> {
     /// # Errors
     /// [`OpenError`]; a log of another node, cluster or version is not changed.
     pub fn open(
+        disk: D,
+        options: LogOptions,
+        new_incarnation: u64,
+    ) -> Result<(Self, Recovered), OpenError> {
+        Self::open_with(disk, options, new_incarnation, false)
+    }
+
+    /// As [`Self::open`], but most slots up to the floor come as [`Recovered::settled`]. That is
+    /// all that a node needs of them, and takes a fraction of the memory.
+    ///
+    /// # Errors
+    /// As [`Self::open`].
+    pub fn open_brief(
+        disk: D,
+        options: LogOptions,
+        new_incarnation: u64,
+    ) -> Result<(Self, Recovered), OpenError> {
+        Self::open_with(disk, options, new_incarnation, true)
+    }
+
+    fn open_with(
         mut disk: D,
         options: LogOptions,
         new_incarnation: u64,
+        is_brief: bool,
     ) -> Result<(Self, Recovered), OpenError> {
         if let Some(problem) = options.problem() {
             return Err(OpenError::Options(problem));
@@ -82,7 +104,7 @@ impl<D: Disk> Log<D> {
         }
         let mut file = IdentityFile::take(&mut disk, &options, new_incarnation)?;
         let mut log = SegmentLog::new(disk, options, file.binding());
-        let mut recovered = recover(&mut log)?;
+        let mut recovered = recover(&mut log, is_brief)?;
         file.settle(&mut log.disk, &log.options)?;
         if log.options.durability == Durability::Os {
             log.disk.write_back_steadily();

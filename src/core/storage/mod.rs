@@ -21,6 +21,7 @@ mod readable;
 mod reclaim;
 mod record;
 mod recovery;
+mod replayed;
 mod rolling;
 mod scan;
 mod segment_table;
@@ -43,7 +44,9 @@ pub use options::LogOptions;
 pub(crate) use sim_disk::Access;
 pub use sim_disk::{DiskStats, SimDisk, TripKind};
 pub use slow_syncs::{SlowSyncs, SyncDelays};
-pub use stored::{DoubtBounds, IndexSnapshot, Recovered, RecoveredEntry, StoredValue};
+pub use stored::{
+    DoubtBounds, IndexSnapshot, Recovered, RecoveredEntry, SettledEntry, StoredValue,
+};
 /// The earlier name of [`StoredRecord`].
 pub use survey::StoredRecord as Resting;
 pub use survey::{StoredRecord, survey};

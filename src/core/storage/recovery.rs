@@ -11,26 +11,34 @@
 use super::disk::Disk;
 use super::doubts::Doubts;
 use super::error::LogError;
-use super::index::{RecordPlace, SlotEntry, ValuePart};
+use super::index::{RecordPlace, ValuePart};
 use super::readable;
 use super::record::{AcceptHead, Contents, IndexHead, LogState, OPENING};
+use super::replayed::ReplayedValues;
 use super::rolling::SPARE;
 use super::scan::{Scanned, is_spare};
 use super::segment_table::Segment;
 use super::segments::{SegmentLog, file_name, segment_files};
-use super::stored::{DoubtBounds, IndexSnapshot, Recovered, RecoveredEntry};
+use super::stored::{DoubtBounds, IndexSnapshot, Recovered};
 use crate::mutant::{Mutant, breaks};
-use crate::types::{ShardSet, Slot};
+use crate::types::Slot;
 use bytes::BytesMut;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Recovers the whole log into `log`, which has no segments yet.
-pub(super) fn recover<D: Disk>(log: &mut SegmentLog<D>) -> Result<Recovered, LogError> {
+/// Recovers the whole log into `log`, which has no segments yet. `is_brief` asks for
+/// [`Recovered::settled`].
+pub(super) fn recover<D: Disk>(
+    log: &mut SegmentLog<D>,
+    is_brief: bool,
+) -> Result<Recovered, LogError> {
     log.disk.delete(SPARE)?;
     let mut files = segment_files(&mut log.disk)?;
     log.current = files.last_key_value().map_or(0, |(number, _)| *number);
     let ends = find_ends(log, &mut files)?;
-    let mut replay = Replay::default();
+    let values = ReplayedValues::new(is_brief.then_some(ends.floor));
+    // The floor counts even if its record cannot be read a second time.
+    let state = LogState { floor: ends.floor, ..LogState::default() };
+    let mut replay = Replay { state, values, ..Replay::default() };
     for (&number, &end) in &ends.sealed {
         let Some(&bytes) = files.get(&number) else {
             replay.lose_unknown();
@@ -46,13 +54,14 @@ pub(super) fn recover<D: Disk>(log: &mut SegmentLog<D>) -> Result<Recovered, Log
         let has_damage = replay.segment(log, number, end, is_end_known)?;
         log.segments.change(number, |segment| segment.is_damaged = has_damage);
     }
+    let (settled, entries) = std::mem::take(&mut replay.values).install(log);
     install(log, &replay);
     log.doubt = replay.doubts.open(log.reach, log.state.promised);
     let obsolete = files.keys().copied().filter(|number| !ends.sealed.contains_key(number));
     let obsolete: Vec<String> = obsolete.map(file_name).collect();
     log.open_segment(0)?;
     log.disk.delete_all(&obsolete)?;
-    replay.finish(log)
+    Ok(Recovered { entries, settled, ..replay.finish(log)? })
 }
 
 /// The segments that count, and the ends of their records.
@@ -61,6 +70,8 @@ struct Ends {
     /// If false, only the last segment's end is known, and others may end in zeros.
     is_complete: bool,
     last: Option<u32>,
+    /// The floor at the start of the last segment.
+    floor: Slot,
 }
 
 /// Determines the end of the last segment, makes its records durable, and frees the rest of the
@@ -81,6 +92,7 @@ fn find_ends<D: Disk>(
         log.disk.truncate(&file_name(number), tail.end.into())?;
         files.insert(number, tail.end.into());
         let is_complete = tail.opening.is_some();
+        let floor = tail.opening.as_ref().map_or(Slot::ZERO, |opening| opening.floor);
         let mut sealed = match tail.opening {
             Some(opening) => opening.segments,
             None => files
@@ -89,9 +101,9 @@ fn find_ends<D: Disk>(
                 .collect(),
         };
         sealed.insert(number, tail.end);
-        return Ok(Ends { sealed, is_complete, last: Some(number) });
+        return Ok(Ends { sealed, is_complete, last: Some(number), floor });
     }
-    Ok(Ends { sealed: BTreeMap::new(), is_complete: true, last: None })
+    Ok(Ends { sealed: BTreeMap::new(), is_complete: true, last: None, floor: Slot::ZERO })
 }
 
 /// The last segment at the start.
@@ -175,7 +187,7 @@ fn rewrite<D: Disk>(
 #[derive(Default)]
 struct Replay {
     state: LogState,
-    entries: BTreeMap<Slot, SlotEntry>,
+    values: ReplayedValues,
     doubts: Doubts,
     /// The highest accepted slot.
     reach: Slot,
@@ -243,7 +255,7 @@ impl Replay {
                 self.doubts.see_promise(ballot);
                 self.state.promised = self.state.promised.max(ballot);
             }
-            Contents::Accept(head) => self.accept(place, &head),
+            Contents::Accept(head) => self.accept(place, head),
             Contents::Chosen(slot) => {
                 self.doubts.see_mark(slot);
                 self.state.chosen = self.state.chosen.max(slot);
@@ -263,20 +275,19 @@ impl Replay {
         }
     }
 
-    fn accept(&mut self, place: RecordPlace, head: &AcceptHead) {
+    fn accept(&mut self, place: RecordPlace, head: AcceptHead) {
         // A node that accepts at a ballot also promises it.
         self.state.promised = self.state.promised.max(head.ballot);
         let part = ValuePart { place, ballot: head.ballot, shards: head.shard_set() };
         let slot = head.meta.slot();
         self.reach = self.reach.max(slot);
         self.doubts.see_accept(slot);
-        let (entry, _) = SlotEntry::joined(self.entries.remove(&slot), head, part);
-        self.entries.insert(slot, entry);
+        self.values.add(head.meta, part);
     }
 
     /// Handles a damaged record of `slot`: no older one may replace it (rule 13).
     fn lose(&mut self, slot: Slot) {
-        self.entries.remove(&slot);
+        self.values.remove(slot);
         self.reach = self.reach.max(slot);
         self.doubts.lose(slot);
     }
@@ -285,8 +296,7 @@ impl Replay {
     /// was written, because a chosen slot never accepts another value.
     fn lose_unknown(&mut self) {
         let chosen = self.state.chosen;
-        let replaced = self.entries.split_off(&chosen.next());
-        self.doubts.lose_unknown(chosen, replaced.into_keys());
+        self.doubts.lose_unknown(chosen, self.values.remove_above(chosen).into_iter());
     }
 
     /// Those of `slots` (ascending) that no record after the damage has settled (rule 19).
@@ -306,7 +316,7 @@ impl Replay {
         for slot in slots {
             let is_chosen = slot <= self.state.chosen;
             let is_there =
-                self.entries.contains_key(&slot) && (!is_chosen || self.doubts.is_marked(slot));
+                !log.index.places(slot).is_empty() && (!is_chosen || self.doubts.is_marked(slot));
             let is_settled = is_there && (is_chosen && is_unbroken || has_k_shards(log, slot)?);
             if !is_settled {
                 faulty.push(slot);
@@ -316,7 +326,7 @@ impl Replay {
         Ok(faulty)
     }
 
-    /// Builds the result for the node.
+    /// Builds the result for the node, without the values.
     fn finish<D: Disk>(self, log: &mut SegmentLog<D>) -> Result<Recovered, LogError> {
         let floor = self.state.floor;
         let index = read_index(log)?.filter(|index| index.slot >= floor);
@@ -326,16 +336,11 @@ impl Replay {
         let faulty = self.unsettled(log, slots, base)?;
         let round = self.state.promised.round;
         let doubt = log.doubt.or(too_many.map(|near| DoubtBounds { near, round }));
-        let entry = |entry: SlotEntry| {
-            let shards: ShardSet = entry.shards();
-            RecoveredEntry { ballot: entry.ballot, meta: entry.meta, shards }
-        };
         Ok(Recovered {
             promised: self.state.promised,
             chosen: self.state.chosen.max(covered),
             floor,
             index,
-            entries: self.entries.into_values().map(entry).collect(),
             faulty,
             unknown_damage: doubt.is_some(),
             doubt,
@@ -354,7 +359,7 @@ fn has_k_shards<D: Disk>(log: &mut SegmentLog<D>, slot: Slot) -> Result<bool, Lo
 fn read_index<D: Disk>(log: &mut SegmentLog<D>) -> Result<Option<IndexSnapshot>, LogError> {
     let Some((slot, places)) = log.index_snapshots.latest() else { return Ok(None) };
     let parts = u32::try_from(places.len()).expect("parts are counted in 32 bits");
-    let mut bytes = BytesMut::new();
+    let mut bytes = BytesMut::with_capacity(places.iter().map(|at| at.body_bytes as usize).sum());
     for part in 0..parts {
         let Some((_, body)) = log.read_index_part(slot, part)? else { return Ok(None) };
         bytes.extend_from_slice(&body);
@@ -365,12 +370,6 @@ fn read_index<D: Disk>(log: &mut SegmentLog<D>) -> Result<Option<IndexSnapshot>,
 fn install<D: Disk>(log: &mut SegmentLog<D>, replay: &Replay) {
     log.state = replay.state.clone();
     log.reach = replay.reach.max(replay.state.chosen);
-    for (slot, entry) in &replay.entries {
-        log.index.set(*slot, &entry.parts);
-        for part in &entry.parts {
-            log.segments.add_record(*slot, part.place);
-        }
-    }
     for (head, place) in &replay.index_parts {
         log.keep_index_part(head, *place);
     }

@@ -15,7 +15,7 @@ use super::options::LogOptions;
 use super::readable;
 use super::record::{
     AcceptHead, Binding, Contents, EncodedRecord, IndexHead, Kind, LogState, PREFIX_BYTES, Prefix,
-    ShardInfo, WriteBuffer, decode_head,
+    WriteBuffer, decode_head,
 };
 use super::scan::Scanner;
 use super::segment_table::SegmentTable;
@@ -235,14 +235,11 @@ impl<D: Disk> SegmentLog<D> {
                 let set = shards.iter().map(|shard| shard.index).collect();
                 let part = ValuePart { place, ballot: *ballot, shards: set };
                 self.segments.add_record(meta.slot(), place);
-                let Some(old) = old else {
+                let Some(mut entry) = old else {
                     self.index.set(meta.slot(), &[part]);
                     return Ok(());
                 };
-                let head =
-                    AcceptHead { ballot: *ballot, meta: meta.clone(), shards: shard_list(shards) };
-                let (entry, dropped) = SlotEntry::joined(Some(old), &head, part);
-                for part in &dropped {
+                for part in entry.join(meta.id, part) {
                     self.segments.drop_record(part.place);
                 }
                 self.index.set(meta.slot(), &entry.parts);
@@ -323,12 +320,15 @@ impl<D: Disk> SegmentLog<D> {
         if self.index.places(slot).is_empty() {
             return Ok(None);
         }
-        let mut entry = None;
+        let mut entry: Option<SlotEntry> = None;
         for place in self.index.places(slot).to_vec() {
             let Some((head, _)) = self.load(place)? else { continue };
             let (ballot, shards) = (head.ballot, head.shard_set());
             let part = ValuePart { place, ballot, shards };
-            entry = Some(SlotEntry::joined(entry, &head, part).0);
+            match &mut entry {
+                Some(entry) => drop(entry.join(head.meta.id, part)),
+                None => entry = Some(SlotEntry::new(head.meta.id, part)),
+            }
         }
         Ok(entry)
     }
@@ -396,15 +396,6 @@ impl<D: Disk> SegmentLog<D> {
         }
         Ok(())
     }
-}
-
-fn shard_list(shards: &[Shard]) -> Vec<ShardInfo> {
-    let info = |shard: &Shard| ShardInfo {
-        index: shard.index,
-        digest: shard.digest,
-        bytes: u32::try_from(shard.bytes.len()).expect("bounded by record_bytes_max"),
-    };
-    shards.iter().map(info).collect()
 }
 
 /// Name of a segment's file.

@@ -23,6 +23,9 @@ pub struct Recovered {
     pub index: Option<IndexSnapshot>,
     /// The latest value per slot, slots ascending.
     pub entries: Vec<RecoveredEntry>,
+    /// What [`Log::open_brief`](super::Log::open_brief) leaves out of `entries`: the first slots,
+    /// ascending, none of them above `floor`.
+    pub settled: Vec<SettledEntry>,
     /// Slots with a damaged record: "accepted, faulty" (rule 13).
     pub faulty: Vec<Slot>,
     /// True if damaged records have unknown slots that nothing bounds: every slot above `chosen` is
@@ -63,6 +66,28 @@ pub struct RecoveredEntry {
     pub meta: ValueMeta,
     /// The recorded shards. Their bytes are verified when they are read.
     pub shards: ShardSet,
+}
+
+/// What a node needs of a recovered slot that it will not apply again: enough to compare it with an
+/// index snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SettledEntry {
+    /// The slot of the value.
+    pub slot: Slot,
+    /// The length of its payload.
+    pub payload_bytes: u32,
+    /// Its [`ValueMeta::fingerprint`].
+    pub fingerprint: u32,
+}
+
+impl From<&RecoveredEntry> for SettledEntry {
+    fn from(RecoveredEntry { meta, .. }: &RecoveredEntry) -> Self {
+        Self {
+            slot: meta.slot(),
+            payload_bytes: meta.payload_bytes,
+            fingerprint: meta.fingerprint(),
+        }
+    }
 }
 
 /// A slot's value, read from the log.

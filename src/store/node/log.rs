@@ -37,7 +37,7 @@ pub(super) fn open(
         let file = "/proc/sys/kernel/random/boot_id";
         return Err(format!("durability os must read {file}: allow that, or choose sync"));
     }
-    Log::open(disk, options, super::process::random_u64()).map_err(|error| error.to_string())
+    Log::open_brief(disk, options, super::process::random_u64()).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]

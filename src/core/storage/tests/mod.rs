@@ -25,8 +25,19 @@ pub(super) fn options() -> LogOptions {
 }
 
 pub(super) fn open(disk: &SimDisk) -> (Log<SimDisk>, Recovered) {
-    let (log, recovered) = Log::open(disk.clone(), options(), 99).unwrap();
+    open_with(disk, options())
+}
+
+/// Opens the log, and checks that a node's brief start would find the same.
+fn open_with(disk: &SimDisk, options: LogOptions) -> (Log<SimDisk>, Recovered) {
+    let (brief_log, brief) = Log::open_brief(disk.duplicate(), options.clone(), 99).unwrap();
+    let (log, recovered) = Log::open(disk.clone(), options, 99).unwrap();
     log.check_invariants();
+    assert!(brief.settled.iter().all(|entry| entry.slot <= brief.floor));
+    let (first, rest) = recovered.entries.split_at(brief.settled.len());
+    let (settled, entries) = (first.iter().map(Into::into).collect(), rest.to_vec());
+    assert_eq!(brief, Recovered { settled, entries, ..recovered.clone() });
+    assert_eq!(brief_log.usage(), log.usage());
     (log, recovered)
 }
 

@@ -22,10 +22,7 @@ struct User {
 const SHARD_BYTES: usize = 900;
 
 fn open(disk: &SimDisk) -> (Log<SimDisk>, Recovered) {
-    let options = LogOptions { space_multiple: 1.5, ..options() };
-    let (log, recovered) = Log::open(disk.clone(), options, 99).unwrap();
-    log.check_invariants();
-    (log, recovered)
+    super::open_with(disk, LogOptions { space_multiple: 1.5, ..options() })
 }
 
 /// The key that a slot writes.
@@ -277,4 +274,17 @@ fn without_its_snapshot_a_log_says_so() {
     let (_, recovered) = open(&user.disk);
     assert_eq!(recovered.index, None);
     assert_eq!(recovered.floor, Slot(200));
+}
+
+#[test]
+fn a_node_starts_without_the_headers_of_slots_up_to_the_floor() {
+    let mut user = User::new();
+    (0..600).for_each(|_| user.write(u64::MAX));
+    user.take_snapshot(1);
+    user.reclaim(500);
+    (0..100).for_each(|_| user.write(u64::MAX));
+    user.sync();
+    let (_, brief) = Log::open_brief(user.disk.duplicate(), options(), 99).unwrap();
+    assert_eq!((brief.settled.len(), brief.entries.len()), (500, 200));
+    assert_eq!(open(&user.disk).1.entries.len(), 700);
 }
