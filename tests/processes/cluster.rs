@@ -358,7 +358,7 @@ fn all_rows_go_from_one_cluster_to_another() {
     let old = start(&dir.path().join("old"), Policy::Craft, (3, 2), |_| ());
     let mut driver = ClientDriver::new(old.cluster(), 16, Duration::from_secs(20)).unwrap();
     let mut acknowledged = Acknowledged::new();
-    write(&mut driver, 16, "row", &mut acknowledged, |count| count >= 450);
+    write(&mut driver, 16, "row", &mut acknowledged, |count| count >= 1100);
     let mut client = Client::new(old.cluster(), Duration::from_secs(20)).unwrap();
     for (key, bytes) in [("empty", 0), ("long", 1 << 20), ("longer", 3 << 20)] {
         let version = client.put(key.as_bytes(), Bytes::from(vec![5; bytes])).unwrap();
