@@ -17,8 +17,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use thiserror::Error;
 
-/// Rows of one page of an export. The cluster's limits may end a page sooner.
-const PAGE_ROWS: u32 = 1000;
+/// Rows of one page of an export. Other clients wait while the leader reads one.
+const PAGE_ROWS: u32 = 200;
 /// The sessions of an import. It has a row of any size under way in each.
 const SESSIONS: usize = 32;
 /// Small rows share their round trips and syncs, so more are under way, within these bounds.
