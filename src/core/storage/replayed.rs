@@ -1,7 +1,7 @@
 //! The records of values that a recovery has met, until it knows which of them count.
 //!
-//! A log holds millions of them, and a node should start in about the memory that it runs in. So
-//! they are only listed, in pages that are freed one by one, and settled ones lose their headers.
+//! A log holds millions of them, so they decide how much memory a start needs. They are kept in
+//! pages that are freed one by one, and settled ones lose their headers.
 
 use super::disk::Disk;
 use super::index::{SlotEntry, ValuePart};
@@ -94,5 +94,8 @@ impl ReplayedValues {
 }
 
 const fn page_of(slot: Slot) -> u64 {
-    slot.0 / 256
+    slot.0 / SLOTS_PER_PAGE
 }
+
+/// A damaged record costs a search of one page.
+const SLOTS_PER_PAGE: u64 = 256;
