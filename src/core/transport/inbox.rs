@@ -3,13 +3,12 @@
 //! A message is delivered at most once: its id is remembered in a range, and everything below the
 //! sender's floor counts as seen. Memory is bounded: a datagram with a frame that would exceed a
 //! bound is not acknowledged, so its sender tries again. Its other frames are accepted, and
-//! recognized when they come again. The fragments of a message are written into one buffer. It is
-//! reserved when the first fragment arrives and the window allows it, and only gaps in it are
-//! zeroed.
+//! recognized when they come again.
 
 use crate::time::Instant;
 use crate::transport::config::TransportConfig;
 use crate::transport::outbox::reassembly_charge;
+use crate::transport::partial::Partial;
 use crate::transport::ranges::RangeSet;
 use crate::transport::wire;
 use bytes::Bytes;
@@ -35,14 +34,6 @@ pub(super) enum Taken {
     Refused,
     /// The frame contradicts an earlier one, or exceeds the message limit.
     Invalid,
-}
-
-#[derive(Debug)]
-struct Partial {
-    bytes: Vec<u8>,
-    total: u32,
-    received: RangeSet,
-    received_bytes: u64,
 }
 
 /// Packets that arrived after later ones, so that earlier acknowledgements do not name them.
@@ -187,17 +178,11 @@ impl Inbox {
             }
             self.partial_bytes += charge;
             *total_partial_bytes += charge;
-            vacant.insert(Partial {
-                bytes: Vec::with_capacity(total as usize),
-                total,
-                received: RangeSet::default(),
-                received_bytes: 0,
-            });
+            vacant.insert(Partial::new(total));
         }
         let Some(partial) = self.partial.get_mut(&id) else { return Taken::Refused };
         let taken = partial.write(total, offset, fragment, config);
-        let is_whole = partial.received_bytes == u64::from(partial.total);
-        if !is_whole || matches!(taken, Taken::Refused | Taken::Invalid) {
+        if !partial.is_whole() || matches!(taken, Taken::Refused | Taken::Invalid) {
             return taken;
         }
         if !self.mark_done(id, config) {
@@ -302,10 +287,7 @@ impl Inbox {
         assert!(charged <= config.max_reassembly_bytes_per_peer as u64, "reassembly bound");
         for (id, partial) in &self.partial {
             assert!(!self.done.contains(*id), "message {id} is done and incomplete");
-            assert!(partial.bytes.len() <= partial.total as usize, "message {id} too long");
-            let most = ranges_max(partial.total, config);
-            assert!(partial.received.range_count() <= most, "message {id} is in too many pieces");
-            partial.received.check_invariants();
+            partial.check_invariants(*id, config);
         }
     }
 
@@ -333,48 +315,6 @@ impl Inbox {
         self.partial_bytes -= charge;
         *held -= charge;
         Some(partial)
-    }
-}
-
-/// Most ranges of a message of `total` bytes, so that tracking them costs little beside its
-/// reassembly charge. A fragment that adds no range is always accepted, so a sender that begins
-/// with the oldest one always makes progress.
-fn ranges_max(total: u32, config: &TransportConfig) -> usize {
-    (RANGES_MIN + (total / PIECE_BYTES) as usize).min(config.max_tracked_ranges)
-}
-
-const RANGES_MIN: usize = 16;
-/// Every datagram of a real network holds more than this.
-const PIECE_BYTES: u32 = 1024;
-
-impl Partial {
-    fn write(
-        &mut self,
-        total: u32,
-        offset: u32,
-        fragment: &[u8],
-        config: &TransportConfig,
-    ) -> Taken {
-        if total != self.total {
-            return Taken::Invalid;
-        }
-        let (start, end) = (offset as usize, offset as usize + fragment.len());
-        if self.received.range_count() >= ranges_max(total, config)
-            && self.received.would_add_range(start as u64, end as u64)
-        {
-            return Taken::Refused;
-        }
-        if start == self.bytes.len() {
-            self.bytes.extend_from_slice(fragment);
-        } else {
-            if self.bytes.len() < end {
-                self.bytes.resize(end, 0);
-            }
-            self.bytes[start..end].copy_from_slice(fragment);
-        }
-        let fresh = self.received.insert(start as u64, end as u64);
-        self.received_bytes += fresh;
-        if fresh == 0 { Taken::Duplicate } else { Taken::Partly }
     }
 }
 

@@ -8,7 +8,7 @@
 use crate::time::Instant;
 use crate::transport::SendError;
 use crate::transport::config::TransportConfig;
-use crate::transport::ranges::RangeSet;
+use crate::transport::outgoing::Outgoing;
 use crate::transport::wire;
 use bytes::Bytes;
 use std::collections::VecDeque;
@@ -16,8 +16,6 @@ use std::net::SocketAddr;
 
 /// Reassembly charge of a message beyond its bytes.
 const REASSEMBLY_OVERHEAD_BYTES: u64 = 512;
-/// A fragment smaller than this is not worth its header, unless it is a message's last.
-const MIN_FRAGMENT_BYTES: usize = 256;
 
 /// The contents of a packet, which are sent again if the packet is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,24 +28,6 @@ pub(super) enum Item {
 /// Bytes that a receiver must reserve for an incomplete message of `total` bytes.
 pub(super) fn reassembly_charge(total: u32) -> u64 {
     u64::from(total) + REASSEMBLY_OVERHEAD_BYTES
-}
-
-#[derive(Debug)]
-enum Parts {
-    One(Bytes),
-    Many(Vec<Bytes>),
-}
-
-#[derive(Debug)]
-struct Outgoing {
-    parts: Parts,
-    total: u32,
-    queued_at: Instant,
-    /// Offset of the first unsent byte, for messages larger than a datagram.
-    next_offset: u32,
-    is_large: bool,
-    acked: RangeSet,
-    acked_bytes: u64,
 }
 
 /// The send side of one peer.
@@ -167,21 +147,9 @@ impl Outbox {
         let id = self.next_id();
         let is_large = total_bytes > self.whole_bytes_max;
         if is_large { &mut self.large } else { &mut self.small }.push_back(id);
-        let parts = match parts {
-            [one] => Parts::One(one.clone()),
-            many => Parts::Many(many.iter().filter(|part| !part.is_empty()).cloned().collect()),
-        };
         self.live_count += 1;
         self.live_bytes += total_bytes;
-        self.messages.push_back(Some(Outgoing {
-            parts,
-            total: u32::try_from(total_bytes).expect("bounded by max_message_bytes <= 2^30"),
-            queued_at: now,
-            next_offset: 0,
-            is_large,
-            acked: RangeSet::default(),
-            acked_bytes: 0,
-        }));
+        self.messages.push_back(Some(Outgoing::new(now, parts, total_bytes, is_large)));
         Ok(id)
     }
 
@@ -458,47 +426,6 @@ impl Outbox {
     }
 }
 
-impl Outgoing {
-    fn put_whole(&self, out: &mut Vec<u8>, id: u64, room: usize) -> bool {
-        if self.total as usize + wire::WHOLE_OVERHEAD_BYTES > room {
-            return false;
-        }
-        let length = u16::try_from(self.total).expect("a whole message fits a datagram");
-        wire::put_whole_head(out, id, length);
-        match &self.parts {
-            Parts::One(part) => out.extend_from_slice(part),
-            Parts::Many(parts) => parts.iter().for_each(|part| out.extend_from_slice(part)),
-        }
-        true
-    }
-
-    /// Appends as much of `offset..offset + length` as fits. Returns the number of bytes; 0 if too
-    /// few fit.
-    fn put_fragment(
-        &self,
-        out: &mut Vec<u8>,
-        id: u64,
-        offset: u32,
-        length: u32,
-        room: usize,
-    ) -> u32 {
-        let room = room.saturating_sub(wire::FRAGMENT_OVERHEAD_BYTES).min(usize::from(u16::MAX));
-        let fits = room.min(length as usize);
-        if fits < (length as usize).min(MIN_FRAGMENT_BYTES) || fits == 0 {
-            return 0;
-        }
-        let fits_u16 = u16::try_from(fits).expect("limited to u16::MAX above");
-        wire::put_fragment_head(out, id, self.total, offset, fits_u16);
-        match &self.parts {
-            Parts::One(part) => {
-                out.extend_from_slice(&part[offset as usize..offset as usize + fits]);
-            }
-            Parts::Many(parts) => copy_range(out, parts, offset as usize, fits),
-        }
-        u32::from(fits_u16)
-    }
-}
-
 /// Longest message that is sent in one frame: it fills a datagram, with room for a floor frame.
 const fn whole_limit(datagram_bytes: usize) -> usize {
     datagram_bytes - wire::HEADER_BYTES - wire::WHOLE_OVERHEAD_BYTES - wire::ID_FRAME_BYTES
@@ -512,20 +439,4 @@ fn checked_total(parts: &[Bytes], config: &TransportConfig) -> Result<usize, Sen
 
 fn slot(base: u64, messages: &VecDeque<Option<Outgoing>>, id: u64) -> Option<&Outgoing> {
     messages.get(usize::try_from(id.checked_sub(base)?).ok()?)?.as_ref()
-}
-
-fn copy_range(out: &mut Vec<u8>, parts: &[Bytes], mut offset: usize, mut length: usize) {
-    for part in parts {
-        if offset >= part.len() {
-            offset -= part.len();
-            continue;
-        }
-        let take = length.min(part.len() - offset);
-        out.extend_from_slice(&part[offset..offset + take]);
-        (offset, length) = (0, length - take);
-        if length == 0 {
-            return;
-        }
-    }
-    assert_eq!(length, 0, "the parts are shorter than the message");
 }

@@ -1,0 +1,66 @@
+//! What the user of a transport may ask about messages that are under way.
+
+use super::peer::Peer;
+use super::{MessageId, Transport};
+use crate::time::{Duration, Instant};
+use std::net::SocketAddr;
+
+impl Transport {
+    /// True if a part of the message has never been sent.
+    #[must_use]
+    pub fn is_unsent(&self, to: SocketAddr, id: MessageId) -> bool {
+        self.peer(to).is_some_and(|peer| peer.outbox.is_unsent(id.0))
+    }
+
+    /// True if `to` has acknowledged the message, false if the message may have been dropped
+    /// before, and `None` while it is under way.
+    #[must_use]
+    pub fn has_arrived(&self, to: SocketAddr, id: MessageId) -> Option<bool> {
+        let Some(peer) = self.peer(to) else { return Some(false) };
+        (!peer.outbox.has(id.0)).then(|| !peer.outbox.may_be_dropped(id.0))
+    }
+
+    /// True if the message is still being sent, and `to` has acknowledged something within
+    /// `lately`.
+    #[must_use]
+    pub fn is_sending(
+        &self,
+        now: Instant,
+        to: SocketAddr,
+        id: MessageId,
+        lately: Duration,
+    ) -> bool {
+        let is_going =
+            |peer: &Peer| peer.outbox.has(id.0) && now.since(peer.last_progress) <= lately;
+        self.peer(to).is_some_and(is_going)
+    }
+
+    /// True if less than a quarter of the queue to `to` is taken, and all queues have room for
+    /// another message.
+    #[must_use]
+    pub fn has_room(&self, to: SocketAddr) -> bool {
+        let config = &self.shared.config;
+        let is_free = |peer: &Peer| peer.outbox.live_bytes() <= config.max_send_bytes_per_peer / 4;
+        self.peer(to).is_none_or(is_free)
+            && self.queued_bytes() + config.max_message_bytes <= config.max_send_bytes
+    }
+
+    /// Bytes that are queued or unacknowledged, for all peers.
+    pub(super) fn queued_bytes(&self) -> usize {
+        self.peers.iter().flatten().map(|peer| peer.outbox.live_bytes()).sum()
+    }
+
+    /// When the oldest unacknowledged message to `to` was queued.
+    #[must_use]
+    pub fn oldest_sent_at(&self, to: SocketAddr) -> Option<Instant> {
+        self.peer(to)?.outbox.oldest_queued_at()
+    }
+
+    /// True if a message of several datagrams from `from` is incomplete, and a part of it came
+    /// within `lately`.
+    #[must_use]
+    pub fn is_receiving(&self, now: Instant, from: SocketAddr, lately: Duration) -> bool {
+        let is_coming = |peer: &Peer| peer.held_bytes() > 0 && now.since(peer.last_part) <= lately;
+        self.peer(from).is_some_and(is_coming)
+    }
+}
