@@ -153,8 +153,10 @@ impl<D: Disk> NodeDriver<D> {
         };
         let SyncSize { values, bytes, payload_bytes } = self.syncing_size;
         // One large value can end a batch. A leader that waited for it would take in the next one
-        // too late, and every value would have a sync of its own.
-        if self.replica.is_leader() && (bytes >= QUICK_BYTES_MIN || payload_bytes >= BATCH_BYTES) {
+        // too late, and every value would have a sync of its own. So can a full window or socket,
+        // which stops a client within a message.
+        let is_large = bytes >= QUICK_BYTES_MIN || payload_bytes >= BATCH_BYTES;
+        if self.replica.is_leader() && (is_large || self.replica.is_receiving()) {
             return false;
         }
         let is_quick = self.sync_took < QUICK_SYNC && bytes < QUICK_BYTES_MIN;
@@ -354,7 +356,7 @@ const SPACE_CHECK_BYTES: usize = 8 << 20;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replica::testing::{first_of_three, leader_alone, value_of};
+    use crate::replica::testing::{address, client_side, first_of_three, leader_alone, value_of};
     use crate::storage::{LogOptions, SimDisk};
     use crate::types::{Ballot, Code};
 
@@ -403,6 +405,23 @@ mod tests {
                 assert_eq!(driver.is_sync_small(), waits, "{count} of {bytes} B, k = {k}");
             }
         }
+    }
+
+    #[test]
+    fn a_leader_does_not_wait_for_a_sync_while_a_message_is_arriving() {
+        let (now, replica) = leader_alone();
+        let (mut driver, mut client) = (driver_of(replica), client_side());
+        client.send(now, address(0), &[vec![7; 2000].into()]).unwrap();
+        let waits: Vec<bool> = client
+            .poll_transmit(now)
+            .unwrap()
+            .datagrams()
+            .map(|bytes| {
+                driver.replica.handle_datagram(now, address(9), bytes);
+                driver.is_sync_small()
+            })
+            .collect();
+        assert_eq!(waits, [false, true]);
     }
 
     #[test]

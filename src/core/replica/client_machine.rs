@@ -152,6 +152,8 @@ pub struct ClientMachine {
     /// The machine's own query for the members, and the earliest time for the next one.
     refresh: Option<Token>,
     refresh_at: Instant,
+    /// The machine's own read, which looks for a leader in place of large writes.
+    scout: Option<Token>,
     /// When it asks for the members again although there is no problem.
     renew_at: Instant,
     /// Place of the member to ask next: the leader, as far as known.
@@ -197,6 +199,7 @@ impl ClientMachine {
             health: vec![NodeHealth::default(); count],
             members_epoch: 0,
             refresh: None,
+            scout: None,
             refresh_at: Instant::ZERO,
             renew_at: Instant::ZERO,
             guess,
@@ -398,7 +401,8 @@ impl ClientMachine {
             }
             assert!(operation.session < self.sessions.len(), "{token:?} is of no session");
             let is_trial = self.health.iter().any(|health| health.trial == Some(*token));
-            let is_callers = !operation.is_open() && self.refresh != Some(*token) && !is_trial;
+            let is_own = is_trial || [self.refresh, self.scout].contains(&Some(*token));
+            let is_callers = !operation.is_open() && !is_own;
             outstanding[operation.session] += usize::from(is_callers);
         }
         self.check_health();
@@ -419,20 +423,18 @@ impl ClientMachine {
                     Ok(response) => self.handle_response(now, from, response),
                     Err(_) => self.stats.garbage_messages += 1,
                 },
-                TransportEvent::PeerRestarted { peer } => self.handle_lost_peer(now, peer, now),
-                TransportEvent::Unreachable { peer } => {
-                    let until = now + self.config.attempt_timeout / 2;
-                    self.handle_lost_peer(now, peer, until);
-                }
+                TransportEvent::PeerRestarted { peer } => self.handle_lost_peer(now, peer, true),
+                TransportEvent::Unreachable { peer } => self.handle_lost_peer(now, peer, false),
             }
         }
     }
 
     fn end(&mut self, now: Instant, token: Token, served_at: Slot, outcome: ClientOutcome) {
         let Some(operation) = self.forget(token) else { return };
-        if self.refresh == Some(token) {
-            self.refresh = None;
-            return;
+        for own in [&mut self.refresh, &mut self.scout] {
+            if own.take_if(|own| *own == token).is_some() {
+                return;
+            }
         }
         match &outcome {
             ClientOutcome::Done(_) => self.stats.done += 1,

@@ -7,6 +7,7 @@ use crate::kv::{
 };
 use crate::paxos::{ChangeAnswer, RoleName, SlotWindow};
 use crate::time::{Duration, Instant};
+use crate::transport::HEAD_BYTES;
 use crate::types::{Bytes, NodeId, Slot, ValueId, ValueMeta, pack};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -44,6 +45,8 @@ pub(super) struct Writes {
     /// Accepted writes that are not yet proposed, because the window is full.
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
+    /// The part in values that needed a turn. Short ones must not keep these from getting one.
+    long_bytes: usize,
     /// Payload proposed, and writes answered, since the driver last took an output.
     pub(super) proposed_bytes: usize,
     pub(super) answered_count: usize,
@@ -166,6 +169,7 @@ impl Replica {
         }
         writes.known.insert(name, None);
         writes.waiting_bytes += value_bytes;
+        writes.long_bytes += long_bytes(value_bytes);
         writes.waiting.push_back(Waiting { arrived: now, caller, request });
     }
 
@@ -282,7 +286,7 @@ impl Replica {
         self.refuse(now, caller, refusal);
     }
 
-    /// Proposes waiting writes while there is room.
+    /// Proposes waiting writes while there is room, and lets clients send more.
     pub(super) fn propose_waiting(&mut self, now: Instant) {
         while let Some(waiting) = self.writes.waiting.front() {
             let value_bytes = waiting.request.op.value_bytes();
@@ -291,9 +295,13 @@ impl Replica {
             }
             if let Some(waiting) = self.writes.waiting.pop_front() {
                 self.writes.waiting_bytes -= value_bytes;
+                self.writes.long_bytes -= long_bytes(value_bytes);
                 self.propose(now, waiting);
             }
         }
+        // The other half is for short values, the last turn, and what comes out of turn.
+        let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
+        self.transport.admit(now, half.saturating_sub(self.writes.long_bytes));
     }
 
     /// Executes the chosen slots and answers the clients that wait here.
@@ -374,6 +382,8 @@ impl Writes {
         assert!(self.waiting_bytes <= limits.waiting_bytes, "waiting requests over their bytes");
         let bytes: usize = self.waiting.iter().map(|w| w.request.op.value_bytes()).sum();
         assert_eq!(bytes, self.waiting_bytes, "bytes of waiting requests");
+        let long: usize = self.waiting.iter().map(|w| long_bytes(w.request.op.value_bytes())).sum();
+        assert_eq!(long, self.long_bytes, "bytes of long values");
         for (slot, proposed) in self.proposed.iter() {
             assert_eq!(slot, proposed.id.slot, "misfiled write");
         }
@@ -387,6 +397,10 @@ const NO_OPERATOR: &str = "only operators change this cluster, and your key file
      operators' key: have one made with 'distkv keys --operator-of cluster.keys operator.keys' \
      where the nodes' key file is, and name it in your cluster file (key_file)";
 
+const fn long_bytes(value_bytes: usize) -> usize {
+    if value_bytes > HEAD_BYTES as usize { value_bytes } else { 0 }
+}
+
 fn outcome_of(applied: Applied) -> Outcome {
     match applied {
         Applied::SessionOpened { session } => Outcome::SessionOpened { session },
@@ -399,130 +413,5 @@ fn outcome_of(applied: Applied) -> Outcome {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::kv::Read;
-    use crate::replica::testing::{address, key_of, leader_alone, put_values, set_limits};
-    use crate::replica::{BATCH_ANSWERS, BATCH_BYTES, Output};
-
-    impl Writes {
-        /// Breaks an invariant, to test that it is checked.
-        pub(in crate::replica) fn miscount(&mut self) {
-            self.waiting_bytes += 1;
-        }
-    }
-
-    #[test]
-    fn writes_that_wait_are_bounded_in_number_and_bytes() {
-        let (now, mut replica) = leader_alone();
-        set_limits(&mut replica, |limits| {
-            (limits.waiting_requests, limits.waiting_bytes) = (10, 5000);
-        });
-        let mut sequence = 0;
-        // Nothing is persisted, so the window fills and stays full.
-        let mut put = |replica: &mut Replica, bytes: usize| {
-            sequence += 1;
-            let op =
-                Op::Put { key: Bytes::from_static(b"key"), value: Bytes::from(vec![7; bytes]) };
-            let request =
-                Request { session: 1, sequence, answered_below: 0, read: Read::default(), op };
-            replica.handle_request(now, address(9), request);
-            replica.writes.check_invariants(&replica.config.cluster.limits);
-            replica.writes.waiting.len()
-        };
-        while put(&mut replica, 1) == 0 {}
-        let waiting: Vec<usize> = (0..12).map(|_| put(&mut replica, 1)).collect();
-        assert_eq!(waiting, [2, 3, 4, 5, 6, 7, 8, 9, 10, 10, 10, 10]);
-        assert_eq!(replica.writes.known.len(), replica.writes.proposed.len() + 10);
-
-        set_limits(&mut replica, |limits| limits.waiting_requests = 100);
-        let waiting: Vec<usize> = [3000, 3000, 1500].map(|bytes| put(&mut replica, bytes)).into();
-        assert_eq!(waiting, [11, 11, 12], "the second is over the bytes");
-    }
-
-    #[test]
-    fn a_batch_is_full_after_many_answers_until_the_driver_has_taken_them() {
-        let (now, mut replica) = leader_alone();
-        let mut answer = |count: usize| {
-            for sequence in 1..=count as u64 {
-                let (read, op) = (Read::default(), Op::Delete { key: key_of(1) });
-                let request = Request { session: 99, sequence, answered_below: 0, read, op };
-                replica.handle_request(now, address(9), request);
-            }
-            let mut is_full = false;
-            while let Some(output) = replica.poll_output(now) {
-                if let Output::Persist { ticket, .. } = output {
-                    replica.handle_persisted(now, ticket);
-                    is_full |= replica.is_batch_full();
-                }
-            }
-            assert!(!replica.is_batch_full());
-            is_full
-        };
-        assert_eq!([answer(BATCH_ANSWERS - 1), answer(BATCH_ANSWERS)], [false, true]);
-    }
-
-    #[test]
-    fn a_batch_is_full_after_a_few_large_values_until_the_driver_has_taken_them() {
-        let (now, mut replica) = leader_alone();
-        for sequence in 1..=4 {
-            assert!(!replica.is_batch_full());
-            let op = Op::Put { key: key_of(1), value: vec![7; BATCH_BYTES / 4].into() };
-            let read = Read::default();
-            let request = Request { session: 99, sequence, answered_below: 0, read, op };
-            replica.handle_request(now, address(9), request);
-        }
-        assert!(replica.is_batch_full());
-        while replica.poll_output(now).is_some() {}
-        assert!(!replica.is_batch_full());
-    }
-
-    #[test]
-    fn a_scan_may_begin_behind_the_longest_key() {
-        // An export continues behind the last key of a page, and the successor of the longest key
-        // is one byte longer.
-        let (_, replica) = leader_alone();
-        let longest = replica.config.cluster.limits.key_bytes;
-        let refusal = |op: Op| {
-            let (read, sequence) = (Read::default(), 1);
-            replica.refusal(&Request { session: 1, sequence, answered_below: 0, read, op })
-        };
-        let key = |bytes: usize| Bytes::from(vec![7; bytes]);
-        let scan = |bytes: usize| refusal(Op::Scan { start: key(bytes), limit: 1 });
-        let put = |bytes: usize| refusal(Op::Put { key: key(bytes), value: Bytes::new() });
-        assert_eq!([put(longest), scan(longest), scan(longest + 1)], [None; 3]);
-        assert_eq!([put(longest + 1), scan(longest + 2)], [Some(Refusal::KeyBound); 2]);
-    }
-
-    #[test]
-    fn nothing_is_proposed_in_a_session_that_is_anothers() {
-        let (now, mut replica) = leader_alone();
-        put_values(&mut replica, 5, 1);
-        let mut propose = |sequence: u64| {
-            let op = Op::Delete { key: key_of(2) };
-            let read = Read::default();
-            let request = Request { session: 1, sequence, answered_below: 0, read, op };
-            let before = replica.writes.proposed.len();
-            replica.handle_request(now, address(9), request);
-            replica.writes.proposed.len() - before
-        };
-        assert_eq!([propose(1 << 40), propose(6)], [0, 1]);
-    }
-
-    #[test]
-    fn a_session_that_is_asked_for_again_is_opened_once() {
-        let (now, mut replica) = leader_alone();
-        let mut open = |sequence: u64, from: u8| {
-            let (read, op) = (Read::default(), Op::OpenSession);
-            let request = Request { session: 0, sequence, answered_below: 0, read, op };
-            replica.handle_request(now, address(from), request);
-            replica.writes.proposed.len() + replica.writes.waiting.len()
-        };
-        // Nothing is persisted, so each attempt arrives while the first one is in progress.
-        let before = open(7, 9);
-        assert_eq!(
-            [open(7, 9), open(7, 9), open(8, 9), open(7, 8)].map(|count| count - before),
-            [0, 0, 1, 2]
-        );
-    }
-}
+#[path = "clients_tests.rs"]
+mod tests;

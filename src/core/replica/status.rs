@@ -30,6 +30,23 @@ impl Replica {
         self.transport.stats()
     }
 
+    /// The addresses of the nodes that this one knows as members.
+    #[must_use]
+    pub fn member_addresses(&self) -> &[std::net::SocketAddr] {
+        self.transport.expected()
+    }
+
+    /// True if many client processes are connected.
+    #[must_use]
+    pub fn has_crowd(&self) -> bool {
+        self.transport.has_crowd()
+    }
+
+    /// True if a part of a message has arrived, and its rest has not.
+    pub(crate) const fn is_receiving(&self) -> bool {
+        self.transport.has_partials()
+    }
+
     /// Hits and misses of the cache of decoded values.
     #[must_use]
     pub const fn cache_counts(&self) -> (u64, u64) {

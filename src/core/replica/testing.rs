@@ -14,7 +14,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 /// Address of node `id` in these clusters.
-pub(super) fn address(id: u8) -> SocketAddr {
+pub(crate) fn address(id: u8) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, id], 7000))
 }
 
@@ -81,7 +81,7 @@ pub(super) fn set_limits(replica: &mut Replica, change: impl FnOnce(&mut Limits)
 }
 
 /// The transport of a client of these clusters.
-pub(super) fn client_side() -> Transport {
+pub(crate) fn client_side() -> Transport {
     Transport::new(TransportConfig { cluster_id: 1, ..TransportConfig::default() }, 1, 1)
 }
 

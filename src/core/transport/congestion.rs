@@ -51,6 +51,14 @@ impl Rtt {
         self.smoothed = (self.smoothed * 7 + sample) / 8;
     }
 
+    /// Starts again from the latest sample if that is far shorter: the queue in which the earlier
+    /// ones waited is gone.
+    pub fn forget_queue(&mut self) {
+        if self.latest * 4 < self.smoothed {
+            (self.smoothed, self.variance) = (self.latest, self.latest / 2);
+        }
+    }
+
     /// The measured round trip; `None` before the first sample.
     pub fn measured(&self) -> Option<Duration> {
         self.sampled.then_some(self.smoothed)

@@ -7,12 +7,13 @@
 
 use crate::time::Instant;
 use crate::transport::config::TransportConfig;
+use crate::transport::line::HEAD_BYTES;
 use crate::transport::outbox::reassembly_charge;
 use crate::transport::partial::Partial;
 use crate::transport::ranges::RangeSet;
 use crate::transport::wire;
 use bytes::Bytes;
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 
 /// A packet missing among this many recent ones shows that the path is losing packets.
 const RECENT_PACKETS: u64 = 128;
@@ -55,7 +56,11 @@ pub(super) struct Inbox {
     late: Option<Late>,
     done: RangeSet,
     partial: BTreeMap<u64, Partial>,
+    /// The reassembly charge of these messages at their full lengths.
     partial_bytes: u64,
+    /// Whether the peer should wait for a turn, and whether the last acknowledgement said so.
+    is_paused: bool,
+    has_told_pause: bool,
     unacked_count: usize,
     ack_now: bool,
     /// The last acknowledgement must be sent a second time.
@@ -77,6 +82,11 @@ impl Inbox {
     /// True if the packet was sent after all packets that have arrived.
     pub fn is_newest(&self, number: u64) -> bool {
         self.packets.end().is_none_or(|end| end <= number)
+    }
+
+    /// The packets that were sent after all that have arrived, up to and including this one.
+    pub fn sent_since(&self, number: u64) -> u64 {
+        self.packets.end().map_or(1, |end| number.saturating_add(1).saturating_sub(end))
     }
 
     /// Records a packet whose frames were all accepted. `next_own` is the number of our next
@@ -169,18 +179,24 @@ impl Inbox {
         if self.done.contains(id) {
             return Taken::Duplicate;
         }
-        if let std::collections::btree_map::Entry::Vacant(vacant) = self.partial.entry(id) {
-            let charge = reassembly_charge(total);
-            if self.partial_bytes + charge > config.max_reassembly_bytes_per_peer as u64
-                || *total_partial_bytes + charge > config.max_reassembly_bytes as u64
-            {
-                return Taken::Refused;
+        let (end, is_paused) = (offset as usize + fragment.len(), self.is_paused);
+        let mut reserve =
+            |partial: &mut Partial| partial.reserve(end, is_paused, total_partial_bytes, config);
+        let partial = match self.partial.entry(id) {
+            Entry::Occupied(occupied) => occupied.into_mut(),
+            Entry::Vacant(vacant) => {
+                let (mut partial, charged) =
+                    (Partial::new(total), self.partial_bytes + reassembly_charge(total));
+                if charged > config.max_reassembly_bytes_per_peer as u64 || !reserve(&mut partial) {
+                    return Taken::Refused;
+                }
+                self.partial_bytes = charged;
+                vacant.insert(partial)
             }
-            self.partial_bytes += charge;
-            *total_partial_bytes += charge;
-            vacant.insert(Partial::new(total));
+        };
+        if !reserve(partial) {
+            return Taken::Refused;
         }
-        let Some(partial) = self.partial.get_mut(&id) else { return Taken::Refused };
         let taken = partial.write(total, offset, fragment, config);
         if !partial.is_whole() || matches!(taken, Taken::Refused | Taken::Invalid) {
             return taken;
@@ -215,7 +231,7 @@ impl Inbox {
 
     /// Drops every incomplete message.
     pub fn drop_partials(&mut self, held: &mut u64) {
-        *held -= self.partial_bytes;
+        *held -= self.held_bytes();
         self.partial_bytes = 0;
         self.partial.clear();
     }
@@ -228,6 +244,22 @@ impl Inbox {
 
     pub fn has_partials(&self) -> bool {
         !self.partial.is_empty()
+    }
+
+    pub fn has_partial(&self, id: u64) -> bool {
+        self.partial.contains_key(&id)
+    }
+
+    /// The id and length of the oldest incomplete message that needs a turn.
+    pub fn first_long(&self) -> Option<(u64, usize)> {
+        let (id, partial) = self.partial.iter().find(|(_, partial)| partial.total > HEAD_BYTES)?;
+        Some((*id, partial.total as usize))
+    }
+
+    /// Sets whether acknowledgements tell the peer to wait. The end of a pause is told at once.
+    pub const fn set_paused(&mut self, is_paused: bool) {
+        self.ack_now |= self.has_told_pause && !is_paused;
+        self.is_paused = is_paused;
     }
 
     /// True if an acknowledgement must be sent now, with or without data. On a path without
@@ -262,7 +294,10 @@ impl Inbox {
         let delay = now.since(self.largest_received_at);
         let free = (config.max_reassembly_bytes as u64).saturating_sub(held) + self.partial_bytes;
         let window = free.min(config.max_reassembly_bytes_per_peer as u64);
-        let window = u32::try_from(window).unwrap_or(u32::MAX);
+        // Only a pause is told as 0, because only its end is told without being asked.
+        let window =
+            if self.is_paused { 0 } else { u32::try_from(window.max(1)).unwrap_or(u32::MAX) };
+        self.has_told_pause = self.is_paused;
         let is_whole = wire::put_ack(out, (&self.packets, self.told_below), delay, window, ranges);
         (self.ack_deadline, self.unacked_count) = (None, 0);
         // One acknowledgement answers a whole burst. On a path with losses it is sent twice,
@@ -272,8 +307,9 @@ impl Inbox {
         if is_whole { self.packets.end() } else { Some(0) }
     }
 
-    pub fn partial_bytes(&self) -> u64 {
-        self.partial_bytes
+    /// The memory of the incomplete messages.
+    pub fn held_bytes(&self) -> u64 {
+        self.partial.values().map(Partial::held_bytes).sum()
     }
 
     pub fn check_invariants(&self, config: &TransportConfig) {
@@ -311,9 +347,8 @@ impl Inbox {
 
     fn remove_partial(&mut self, id: u64, held: &mut u64) -> Option<Partial> {
         let partial = self.partial.remove(&id)?;
-        let charge = reassembly_charge(partial.total);
-        self.partial_bytes -= charge;
-        *held -= charge;
+        self.partial_bytes -= reassembly_charge(partial.total);
+        *held -= partial.held_bytes();
         Some(partial)
     }
 }

@@ -20,6 +20,7 @@ mod event;
 mod flight;
 mod inbox;
 mod incarnations;
+mod line;
 mod mtu;
 mod outbox;
 mod outgoing;
@@ -36,12 +37,14 @@ mod wire;
 
 pub use config::{TransportConfig, TransportConfigError};
 pub use event::{SendError, Transmit, TransportEvent};
+pub(crate) use line::HEAD_BYTES;
 pub use stats::{PeerStats, TransportStats};
 
 use crate::rng::Rng;
 use crate::time::{Duration, Instant};
 use crate::types::NODES_MAX;
 use bytes::Bytes;
+use line::Line;
 use peer::Peer;
 use seal::{Party, SEAL_BYTES, Seal, SealConfig, Stranger};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -109,6 +112,7 @@ pub struct Transport {
     /// Peers that may have something to send.
     ready: VecDeque<usize>,
     turn: u8,
+    line: Line,
     timers: BTreeSet<(Instant, usize)>,
     control: VecDeque<(SocketAddr, Vec<u8>)>,
     /// First message id and packet number for new peers: above those of every dropped one.
@@ -153,6 +157,7 @@ impl Transport {
             full_until: Instant::ZERO,
             ready: VecDeque::new(),
             turn: 0,
+            line: Line::default(),
             timers: BTreeSet::new(),
             control: VecDeque::new(),
             first_id: 0,
@@ -370,11 +375,13 @@ impl Transport {
     /// The next timer, for a driver that does not drain `poll_transmit` now.
     #[must_use]
     pub fn next_timer(&self) -> Option<Instant> {
-        self.timers.first().map(|(deadline, _)| *deadline)
+        let peers = self.timers.first().map(|(deadline, _)| *deadline);
+        peers.into_iter().chain(self.line.deadline()).min()
     }
 
     /// Handles every timer that is due.
     pub fn handle_timeout(&mut self, now: Instant) {
+        self.give_turns(now);
         while let Some(&(deadline, at)) = self.timers.first()
             && deadline <= now
         {
@@ -435,6 +442,7 @@ impl Transport {
     /// Panics if a bound is exceeded or an invariant is broken.
     pub fn check_invariants(&self) {
         self.seal.iter().for_each(|seal| seal.check_invariants());
+        self.check_line();
         let config = &self.shared.config;
         // Former members keep their places until they are idle.
         let peers_max = config.max_peers + 2 * usize::from(NODES_MAX);
@@ -476,9 +484,12 @@ impl Transport {
             self.shared.stats.refused_datagrams += 1;
             return;
         };
+        // The pause decides how much memory a new message gets.
+        self.decide_pause(at);
         let epoch = datagram.header.sender_epoch;
         let Some(peer) = self.peers[at].as_deref_mut() else { return };
         peer.party = Some(party);
+        let sent = peer.inbox.sent_since(datagram.header.packet_number);
         match peer.remote_epoch {
             Some(known) if known != epoch => {
                 self.shared.stats.stale_datagrams += 1;
@@ -487,6 +498,7 @@ impl Transport {
             None => peer.meet(now, datagram, &mut self.shared),
             Some(_) => peer.handle_data(now, datagram, &mut self.shared),
         }
+        self.line_up(at, sent);
         self.mark_ready(at);
     }
 }

@@ -8,6 +8,7 @@
 use crate::time::Instant;
 use crate::transport::SendError;
 use crate::transport::config::TransportConfig;
+use crate::transport::line::HEAD_BYTES;
 use crate::transport::outgoing::Outgoing;
 use crate::transport::wire;
 use bytes::Bytes;
@@ -42,9 +43,13 @@ pub(super) struct Outbox {
     small: VecDeque<u64>,
     large: VecDeque<u64>,
     retransmit: VecDeque<Item>,
+    /// Lost ranges that wait for the end of a pause.
+    deferred: VecDeque<Item>,
     /// Reassembly charge of large messages that are partly sent or not completely acknowledged.
     started_bytes: u64,
     peer_window_bytes: u64,
+    /// The peer has said that long messages must wait for a turn.
+    is_paused: bool,
     announced_floor: u64,
     /// Longer messages are sent in fragments.
     whole_bytes_max: usize,
@@ -63,8 +68,10 @@ impl Outbox {
             small: VecDeque::new(),
             large: VecDeque::new(),
             retransmit: VecDeque::new(),
+            deferred: VecDeque::new(),
             started_bytes: 0,
             peer_window_bytes: config.max_reassembly_bytes_per_peer as u64,
+            is_paused: false,
             announced_floor: 0,
             whole_bytes_max: whole_limit(datagram_bytes),
             turn: 0,
@@ -123,8 +130,34 @@ impl Outbox {
         }
     }
 
+    /// Takes the peer's receive window. 0 is a pause, in which the last window bounds the heads.
     pub fn set_peer_window(&mut self, bytes: u32) {
-        self.peer_window_bytes = u64::from(bytes);
+        self.is_paused = bytes == 0;
+        if bytes > 0 {
+            self.peer_window_bytes = u64::from(bytes);
+            return self.retransmit.append(&mut self.deferred);
+        }
+        self.retransmit.retain(|item| {
+            let waits = matches!(item, Item::Range { offset, .. } if *offset >= HEAD_BYTES);
+            self.deferred.extend(waits.then_some(*item));
+            !waits
+        });
+    }
+
+    pub const fn is_paused(&self) -> bool {
+        self.is_paused
+    }
+
+    /// Allows one more byte or lost range, whose acknowledgement will have the present window.
+    pub fn ask_for_turn(&mut self) {
+        if let Some(message) = self.large.front().copied().and_then(|id| self.message(id)) {
+            message.head_end = message.head_end.max(message.next_offset + 1);
+        }
+        while !self.has_sendable()
+            && let Some(item) = self.deferred.pop_front()
+        {
+            self.retransmit.push_back(item);
+        }
     }
 
     /// Queues a message.
@@ -182,6 +215,8 @@ impl Outbox {
         self.small.clear();
         self.large.clear();
         self.retransmit.clear();
+        self.deferred.clear();
+        self.is_paused = false;
         (self.live_count, self.live_bytes, self.started_bytes) = (0, 0, 0);
         dropped
     }
@@ -332,14 +367,16 @@ impl Outbox {
         }
     }
 
-    /// The large message at the front of the queue, if flow control allows more of it.
-    fn next_large(&self) -> Option<u64> {
+    /// The large message at the front of the queue, if flow control allows more of it, and the
+    /// offset up to which it does.
+    fn next_large(&self) -> Option<(u64, u32)> {
         let id = *self.large.front()?;
         let message = slot(self.base_id, &self.messages, id)?;
         let admitted = message.next_offset > 0
             || self.started_bytes == 0
             || self.started_bytes + reassembly_charge(message.total) <= self.peer_window_bytes;
-        admitted.then_some(id)
+        let end = if self.is_paused { message.head_end.min(message.total) } else { message.total };
+        (admitted && message.next_offset < end).then_some((id, end))
     }
 
     fn fill_retransmissions(
@@ -406,11 +443,11 @@ impl Outbox {
     fn fill_large(&mut self, out: &mut Vec<u8>, limit: usize, items: &mut VecDeque<Item>) {
         loop {
             self.skip_stale();
-            let Some(id) = self.next_large() else { return };
+            let Some((id, end)) = self.next_large() else { return };
             let room = limit - out.len();
             let Some(message) = self.message(id) else { return };
             let (offset, total) = (message.next_offset, message.total);
-            let sent = message.put_fragment(out, id, offset, total - offset, room);
+            let sent = message.put_fragment(out, id, offset, end - offset, room);
             if sent == 0 {
                 return;
             }

@@ -1,6 +1,7 @@
 //! One message that is being sent: its bytes, and the frames that carry them.
 
 use crate::time::Instant;
+use crate::transport::line::HEAD_BYTES;
 use crate::transport::ranges::RangeSet;
 use crate::transport::wire;
 use bytes::Bytes;
@@ -21,6 +22,8 @@ pub(super) struct Outgoing {
     pub queued_at: Instant,
     /// Offset of the first unsent byte, for messages larger than a datagram.
     pub next_offset: u32,
+    /// The bytes below this offset may be sent during a pause.
+    pub head_end: u32,
     pub is_large: bool,
     pub acked: RangeSet,
     pub acked_bytes: u64,
@@ -37,6 +40,7 @@ impl Outgoing {
             total: u32::try_from(total_bytes).expect("bounded by max_message_bytes <= 2^30"),
             queued_at: now,
             next_offset: 0,
+            head_end: HEAD_BYTES,
             is_large,
             acked: RangeSet::default(),
             acked_bytes: 0,

@@ -2,12 +2,15 @@
 
 use crate::transport::config::TransportConfig;
 use crate::transport::inbox::Taken;
+use crate::transport::outbox::reassembly_charge;
 use crate::transport::ranges::RangeSet;
 
 #[derive(Debug)]
 pub(super) struct Partial {
     pub bytes: Vec<u8>,
     pub total: u32,
+    /// The part of the buffer that is allocated, and charged to the bound of all peers.
+    reserved: u32,
     received: RangeSet,
     received_bytes: u64,
 }
@@ -26,11 +29,45 @@ const PIECE_BYTES: u32 = 1024;
 impl Partial {
     pub fn new(total: u32) -> Self {
         Self {
-            bytes: Vec::with_capacity(total as usize),
+            bytes: Vec::new(),
+            reserved: 0,
             total,
             received: RangeSet::default(),
             received_bytes: 0,
         }
+    }
+
+    /// The message's share of `held`, the memory of all peers' incomplete messages.
+    pub fn held_bytes(&self) -> u64 {
+        if self.reserved == 0 { 0 } else { reassembly_charge(self.reserved) }
+    }
+
+    /// Makes room for the bytes below `end`. False if `held` would exceed its bound.
+    ///
+    /// A paused sender gets only about what it has sent, so that thousands can wait. Such shares
+    /// leave room for the longest message: otherwise none of them might ever be completed.
+    pub fn reserve(
+        &mut self,
+        end: usize,
+        is_paused: bool,
+        held: &mut u64,
+        config: &TransportConfig,
+    ) -> bool {
+        if end <= self.reserved as usize {
+            return true;
+        }
+        let others = *held - self.held_bytes();
+        let free = config.max_reassembly_bytes as u64 - others;
+        let share = u32::try_from(end.next_power_of_two()).unwrap_or(u32::MAX).min(self.total);
+        let leaves_room = reassembly_charge(share) + config.max_message_bytes as u64 <= free;
+        let wanted = if is_paused && leaves_room { share } else { self.total };
+        if reassembly_charge(wanted) > free {
+            return false;
+        }
+        self.bytes.reserve_exact(wanted as usize - self.bytes.len());
+        self.reserved = wanted;
+        *held = others + self.held_bytes();
+        true
     }
 
     pub fn is_whole(&self) -> bool {
@@ -38,7 +75,7 @@ impl Partial {
     }
 
     pub fn check_invariants(&self, id: u64, config: &TransportConfig) {
-        assert!(self.bytes.len() <= self.total as usize, "message {id} too long");
+        assert!(self.bytes.len() <= self.reserved as usize, "message {id} too long");
         let most = ranges_max(self.total, config);
         assert!(self.received.range_count() <= most, "message {id} is in too many pieces");
         self.received.check_invariants();

@@ -1,27 +1,24 @@
-//! One peer: its outbox, packets in flight, inbox and path estimates, combined into datagrams.
+//! One peer: its outbox, packets in flight, inbox and path estimates, and their timers.
 //!
 //! Invariant: while anything is queued or in flight, `poll_batch` has something to send or
 //! `deadline` names a time. The deadline of an idle peer is its eviction.
+
+mod datagrams;
 
 use crate::time::{Duration, Instant};
 use crate::transport::congestion::{Congestion, Pacer, Rtt};
 use crate::transport::flight::{PacketsInFlight, PathState};
 use crate::transport::inbox::{Arrival, Inbox, Taken};
+use crate::transport::line::{ASK_INTERVAL, Standing};
 use crate::transport::mtu::Mtu;
 use crate::transport::outbox::Outbox;
 use crate::transport::seal::Party;
 use crate::transport::stats::PeerStats;
-use crate::transport::wire::{self, Datagram, Frame, Header, Purpose};
+use crate::transport::wire::{self, Datagram, Frame, Header};
 use crate::transport::{LocalEnd, TransportEvent};
 use std::cell::Cell;
 use std::net::SocketAddr;
 
-/// Most segments in a batch, which is sent by one system call.
-const MAX_BATCH_SEGMENTS: usize = 64;
-/// Most bytes in a batch: the largest UDP payload.
-const MAX_BATCH_BYTES: usize = 65_507;
-/// Largest datagram with only an acknowledgement, which has at most 64 ranges.
-const ACK_BYTES: usize = 320;
 /// Shortest time between two challenges to an address.
 const CHALLENGE_PAUSE: Duration = Duration::from_millis(5);
 
@@ -45,7 +42,8 @@ pub(super) struct Peer {
     pub remote_epoch: Option<u64>,
     pub outbox: Outbox,
     pub in_flight: PacketsInFlight,
-    inbox: Inbox,
+    pub inbox: Inbox,
+    pub standing: Standing,
     rtt: Rtt,
     congestion: Congestion,
     mtu: Mtu,
@@ -53,7 +51,7 @@ pub(super) struct Peer {
     pub challenge: Option<Challenge>,
     last_heard: Instant,
     last_active: Instant,
-    /// Time of the last new acknowledgement, or of the first message queued after a pause.
+    /// Time of the last new acknowledgement, or the end of a time in which none was owed.
     pub last_progress: Instant,
     /// Time of the last fragment received.
     pub last_part: Instant,
@@ -83,6 +81,7 @@ impl Peer {
             outbox: Outbox::new(first_id, mtu.bytes(), &shared.config),
             in_flight: PacketsInFlight::new(first_packet_number),
             inbox: Inbox::default(),
+            standing: Standing::New,
             rtt: Rtt::new(Duration::from_micros(shared.config.initial_rtt_us)),
             congestion: Congestion::new(&shared.config),
             mtu,
@@ -118,7 +117,7 @@ impl Peer {
             is_eliciting |= frame.is_eliciting();
             // The frames behind a refused one are still handled: they may complete a message and
             // free space.
-            is_refused |= !self.handle_frame(now, frame, shared);
+            is_refused |= !self.handle_frame(now, number, frame, shared);
         }
         if is_refused {
             // The packet is not recorded, and so not acknowledged: it will come again.
@@ -196,50 +195,6 @@ impl Peer {
         self.probes > 0 || self.outbox.has_small() || self.inbox.is_ack_due(now)
     }
 
-    /// The next batch: one datagram, and as many more as fit `most_bytes`.
-    pub fn poll_batch(
-        &mut self,
-        now: Instant,
-        most_bytes: usize,
-        shared: &mut LocalEnd,
-    ) -> Option<(Vec<u8>, usize)> {
-        let most_bytes = most_bytes.min(MAX_BATCH_BYTES);
-        let mut out = self.carry.take().unwrap_or_default();
-        let mut segment_bytes = out.len();
-        let mut segments = usize::from(!out.is_empty());
-        // Size of the sealed batch with one more full datagram.
-        let (datagram_bytes, seal_bytes) = (self.mtu.bytes(), shared.seal_bytes);
-        let next_bytes =
-            |bytes: usize, segments: usize| bytes + datagram_bytes + (segments + 1) * seal_bytes;
-        while segments < MAX_BATCH_SEGMENTS
-            && (segments == 0 || next_bytes(out.len(), segments) <= most_bytes)
-        {
-            let start = out.len();
-            if !self.build(now, &mut out, shared) {
-                break;
-            }
-            let bytes = out.len() - start;
-            if segments == 0 {
-                segment_bytes = bytes;
-            } else if bytes > segment_bytes {
-                self.carry = Some(out.split_off(start));
-                break;
-            }
-            segments += 1;
-            if bytes < segment_bytes {
-                break;
-            }
-        }
-        if segments == 0 {
-            (segment_bytes, segments) = (self.build_probe(now, &mut out, shared)?, 1);
-        }
-        self.last_active = now;
-        shared.stats.datagrams_sent += segments as u64;
-        shared.stats.batches_sent += 1;
-        shared.stats.bytes_sent += out.len() as u64;
-        Some((out, segment_bytes))
-    }
-
     /// When [`Self::handle_timeout`] is due.
     pub fn deadline(&self, config: &crate::transport::TransportConfig) -> Instant {
         let silence = self.inbox.has_partials().then(|| self.last_heard + config.give_up() * 2);
@@ -248,6 +203,7 @@ impl Peer {
             self.inbox.ack_deadline(),
             self.in_flight.deadline(&self.rtt, config),
             self.paced_until,
+            self.ask_at(),
             self.mtu.deadline(),
             silence,
             idle,
@@ -260,6 +216,10 @@ impl Peer {
     pub fn handle_timeout(&mut self, now: Instant, shared: &mut LocalEnd) -> bool {
         self.paced_until = None;
         self.mtu.handle_timeout(now);
+        if self.ask_at().is_some_and(|at| at <= now) {
+            self.last_progress = now;
+            self.outbox.ask_for_turn();
+        }
         let mut path = PathState {
             rtt: &mut self.rtt,
             congestion: &mut self.congestion,
@@ -302,7 +262,7 @@ impl Peer {
     }
 
     pub fn held_bytes(&self) -> u64 {
-        self.inbox.partial_bytes()
+        self.inbox.held_bytes()
     }
 
     /// Returns false without any work if nothing has changed since the last check.
@@ -329,12 +289,31 @@ impl Peer {
         (self.is_unreachable && self.in_flight.pto_count > 0).then_some(self.last_heard)
     }
 
+    /// When to ask for a turn again; `None` unless messages wait for nothing else.
+    fn ask_at(&self) -> Option<Instant> {
+        let waits = self.outbox.is_paused() && self.in_flight.is_empty() && !self.outbox.is_empty();
+        waits.then(|| self.last_progress + ASK_INTERVAL)
+    }
+
+    /// Keeps the time in the line from counting as silence of the peer, which owed no answer.
+    fn note_wait(&mut self, now: Instant) {
+        if self.ask_at().is_some() && self.in_flight.pto_count == 0 {
+            self.last_progress = now;
+        }
+    }
+
     fn is_idle(&self) -> bool {
         self.outbox.is_empty() && self.in_flight.is_empty() && self.carry.is_none()
     }
 
-    /// Handles one frame. Returns false if a bound refuses it.
-    fn handle_frame(&mut self, now: Instant, frame: Frame<'_>, shared: &mut LocalEnd) -> bool {
+    /// Handles one frame of the packet `number`. Returns false if a bound refuses it.
+    fn handle_frame(
+        &mut self,
+        now: Instant,
+        number: u64,
+        frame: Frame<'_>,
+        shared: &mut LocalEnd,
+    ) -> bool {
         let taken = match frame {
             Frame::Whole { id, bytes } => {
                 self.inbox.take_whole(id, bytes, &mut shared.held_bytes, &shared.config)
@@ -344,7 +323,7 @@ impl Peer {
                 self.inbox.take_fragment(place, bytes, &mut shared.held_bytes, &shared.config)
             }
             Frame::Ack(ack) => {
-                self.handle_ack(now, &ack, shared);
+                self.handle_ack(now, number, &ack, shared);
                 return true;
             }
             Frame::Floor { id } => {
@@ -371,7 +350,13 @@ impl Peer {
         true
     }
 
-    fn handle_ack(&mut self, now: Instant, ack: &wire::AckFrame<'_>, shared: &mut LocalEnd) {
+    fn handle_ack(
+        &mut self,
+        now: Instant,
+        number: u64,
+        ack: &wire::AckFrame<'_>,
+        shared: &mut LocalEnd,
+    ) {
         let mut path = PathState {
             rtt: &mut self.rtt,
             congestion: &mut self.congestion,
@@ -387,7 +372,15 @@ impl Peer {
         if let Some((own, end)) = outcome.told {
             self.inbox.on_told(own, end);
         }
-        self.outbox.set_peer_window(ack.window_bytes);
+        // A late acknowledgement must not bring back a pause that has ended.
+        if self.inbox.is_newest(number) {
+            self.note_wait(now);
+            if self.outbox.is_paused() && ack.window_bytes > 0 {
+                // The pace and the timeouts of an overload would waste the turn.
+                self.rtt.forget_queue();
+            }
+            self.outbox.set_peer_window(ack.window_bytes);
+        }
         if self.mtu.on_ack(ack.ranges()) {
             self.outbox.set_datagram_bytes(self.mtu.bytes());
         }
@@ -428,82 +421,5 @@ impl Peer {
         if self.mtu.give_way() {
             self.outbox.set_datagram_bytes(self.mtu.bytes());
         }
-    }
-
-    /// Builds a probe for longer datagrams, if they would help and the peer answers. Returns its
-    /// length.
-    fn build_probe(&mut self, now: Instant, out: &mut Vec<u8>, shared: &LocalEnd) -> Option<usize> {
-        let receiver_epoch = self.remote_epoch.filter(|_| self.in_flight.pto_count == 0)?;
-        let bytes = self.mtu.next_probe(now)?;
-        let packet_number = self.in_flight.next_packet_number();
-        let (purpose, sender_epoch) = (Purpose::Data, shared.local_epoch);
-        wire::put_header(out, &Header { purpose, sender_epoch, receiver_epoch, packet_number });
-        wire::put_probe(out, bytes);
-        wire::seal(out, shared.binding);
-        // The probe carries no data, so its loss does not indicate congestion.
-        self.in_flight.on_sent(now, bytes, None, &self.rtt, &shared.config);
-        self.mtu.on_probe_sent(bytes, packet_number, now + self.rtt.pto(0, &shared.config));
-        Some(bytes)
-    }
-
-    /// Appends one datagram with its checksum. Returns false if there is nothing to send now.
-    fn build(&mut self, now: Instant, out: &mut Vec<u8>, shared: &mut LocalEnd) -> bool {
-        let config = &shared.config;
-        let (window_bytes, datagram_bytes) = (self.congestion.window_bytes(), self.mtu.bytes());
-        let fits = self.in_flight.bytes_in_flight() + datagram_bytes <= window_bytes;
-        let has_data = (fits || self.probes > 0) && self.outbox.has_sendable();
-        self.paced_until = None;
-        if has_data && self.probes == 0 {
-            self.paced_until = self.pacer.blocked_until(now);
-        }
-        let has_data = has_data && self.paced_until.is_none();
-        if !has_data && !self.inbox.is_ack_due(now) {
-            return false;
-        }
-        if out.is_empty() {
-            // Data is sent in large batches, acknowledgements in single datagrams. Headers and
-            // padding need room too, or the buffer would be copied when it is nearly full.
-            let frames = self.outbox.live_count() * wire::WHOLE_OVERHEAD_BYTES;
-            let waiting = (self.outbox.live_bytes() + frames) / 8 * 9 + datagram_bytes;
-            out.reserve(if has_data { waiting.min(MAX_BATCH_BYTES) } else { ACK_BYTES });
-        }
-        let start = out.len();
-        let limit = start + datagram_bytes;
-        let header = Header {
-            purpose: Purpose::Data,
-            sender_epoch: shared.local_epoch,
-            receiver_epoch: self.remote_epoch.unwrap_or(0),
-            packet_number: self.in_flight.next_packet_number(),
-        };
-        wire::put_header(out, &header);
-        let tells_below = self.inbox.put_ack(now, out, limit, shared.held_bytes, config);
-        let items_before = self.in_flight.items_mut().len();
-        if has_data {
-            let items = self.in_flight.items_mut();
-            let retransmitted = self.outbox.fill(out, limit, items);
-            shared.stats.bytes_retransmitted += retransmitted as u64;
-        }
-        let has_items = self.in_flight.items_mut().len() > items_before;
-        if !has_items && tells_below.is_none() {
-            out.truncate(start);
-            return false;
-        }
-        // Segments of equal length make long batches: small gaps are padded, but little bandwidth
-        // is wasted.
-        let gap = limit - out.len();
-        if has_items && gap <= datagram_bytes / 16 && self.outbox.has_sendable() {
-            out.resize(limit, 0);
-            self.mtu.want();
-        }
-        let bytes = out.len() - start;
-        if has_items {
-            self.pacer.on_sent(now, bytes, &self.rtt, window_bytes, config);
-            self.probes = self.probes.saturating_sub(1);
-        } else {
-            shared.stats.acks_sent += 1;
-        }
-        self.in_flight.on_sent(now, bytes, tells_below, &self.rtt, &shared.config);
-        wire::seal(&mut out[start..], shared.binding);
-        true
     }
 }

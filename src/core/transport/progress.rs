@@ -35,6 +35,13 @@ impl Transport {
         self.peer(to).is_some_and(is_going)
     }
 
+    /// True if the message has not arrived, and `to` answers but has said to wait for a turn.
+    pub(crate) fn is_in_line(&self, to: SocketAddr, id: MessageId) -> bool {
+        self.peer(to).is_some_and(|peer| {
+            peer.outbox.is_paused() && peer.outbox.has(id.0) && peer.in_flight.pto_count == 0
+        })
+    }
+
     /// True if less than a quarter of the queue to `to` is taken, and all queues have room for
     /// another message.
     #[must_use]
@@ -56,11 +63,16 @@ impl Transport {
         self.peer(to)?.outbox.oldest_queued_at()
     }
 
+    pub(crate) const fn has_partials(&self) -> bool {
+        self.shared.held_bytes > 0
+    }
+
     /// True if a message of several datagrams from `from` is incomplete, and a part of it came
     /// within `lately`.
     #[must_use]
     pub fn is_receiving(&self, now: Instant, from: SocketAddr, lately: Duration) -> bool {
-        let is_coming = |peer: &Peer| peer.held_bytes() > 0 && now.since(peer.last_part) <= lately;
+        let is_coming =
+            |peer: &Peer| peer.inbox.has_partials() && now.since(peer.last_part) <= lately;
         self.peer(from).is_some_and(is_coming)
     }
 }

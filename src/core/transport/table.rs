@@ -26,6 +26,10 @@ impl Transport {
         self.find_members();
     }
 
+    pub(crate) fn expected(&self) -> &[SocketAddr] {
+        &self.expected
+    }
+
     /// Finds the members' places after a change of the table, because every batch asks for them.
     fn find_members(&mut self) {
         self.members = self.member_places().collect();
@@ -203,6 +207,7 @@ impl Transport {
         self.last_found = None;
         self.find_members();
         self.ready.retain(|ready| *ready != at);
+        self.line.remove(at);
         self.free.push(at);
         self.shared.stats.peers_evicted += 1;
     }

@@ -103,7 +103,8 @@ impl Frame<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct AckFrame<'a> {
     pub delay: Duration,
-    /// Bytes of incomplete messages that the receiver accepts from this peer.
+    /// Bytes of incomplete messages that the receiver accepts from this peer. 0 pauses long
+    /// messages; senders of version 0.1.0 then go on with one at a time.
     pub window_bytes: u32,
     pub largest: u64,
     first_length: u32,

@@ -2,11 +2,12 @@
 //! node.
 
 use super::ClientMachine;
+use super::backlog::SMALL_BYTES_MAX;
 use super::operation::{ClientOutcome, OperationState, PendingOperation, Token};
-use crate::kv::{Read, Refusal, Request};
+use crate::kv::{Op, Read, Refusal, Request};
 use crate::time::{Duration, Instant};
 use crate::transport::{MessageId, SendError};
-use crate::types::Slot;
+use crate::types::{Bytes, ReadMode, Slot};
 use std::net::SocketAddr;
 
 impl ClientMachine {
@@ -37,8 +38,7 @@ impl ClientMachine {
                 self.stats.attempts += 1;
                 operation.state = OperationState::Sent { member, message, at: now };
                 self.health[member].begin(now);
-                let silence = self.config.cluster.timing.election();
-                self.set_timer(token, now + self.config.attempt_timeout.min(silence));
+                self.await_answer(now, token);
             }
             Err(SendError::TooLarge { .. }) => {
                 self.end(now, token, Slot::ZERO, ClientOutcome::Failed(Refusal::ValueBound));
@@ -51,6 +51,11 @@ impl ClientMachine {
                 self.back_off(now, token);
             }
         }
+    }
+
+    fn await_answer(&mut self, now: Instant, token: Token) {
+        let silence = self.config.cluster.timing.election();
+        self.set_timer(token, now + self.config.attempt_timeout.min(silence));
     }
 
     /// Schedules another attempt after a wait with jitter, which doubles each time up to its
@@ -95,6 +100,13 @@ impl ClientMachine {
         let state = operation.state;
         match state {
             OperationState::Held | OperationState::Queued => {}
+            // The time of an attempt begins with its turn.
+            OperationState::Sent { member, message, .. }
+                if self.transport.is_in_line(self.members[member].address, message) =>
+            {
+                operation.state = OperationState::Sent { member, message, at: now };
+                self.await_answer(now, token);
+            }
             OperationState::Sent { member, at, .. } if now < at + self.config.attempt_timeout => {
                 let next = now + self.config.cluster.timing.election() / DOUBTS_PER_ELECTION;
                 self.doubt_silent(now, member, at, next);
@@ -197,7 +209,7 @@ impl ClientMachine {
             self.forget(token);
             return;
         }
-        let was_busy = operation.last_refusal == Some(Refusal::Busy);
+        let was_busy = operation.last_refusal == Some(Refusal::Busy) && self.scout != Some(token);
         if let Some(member) = operation.fixed_member
             && self.health[member].trial == Some(token)
         {
@@ -232,20 +244,33 @@ impl ClientMachine {
 
     /// Handles the loss of a peer: its requests go to another one, and hints to it are ignored for
     /// a while.
-    pub(super) fn handle_lost_peer(
-        &mut self,
-        now: Instant,
-        peer: SocketAddr,
-        suspected_until: Instant,
-    ) {
+    pub(super) fn handle_lost_peer(&mut self, now: Instant, peer: SocketAddr, has_restarted: bool) {
         let Some(lost) = self.place_at(peer) else { return };
-        self.suspect(now, lost, suspected_until);
+        let until = if has_restarted { now } else { now + self.config.attempt_timeout / 2 };
+        self.suspect(now, lost, until);
         self.move_on_from(now, lost);
         let is_lost = |operation: &PendingOperation| operation.state.member() == Some(lost);
         let affected = self.operations.iter().filter(|(_, operation)| is_lost(operation));
         let affected: Vec<Token> = affected.map(|(token, _)| *token).collect();
+        let may_lead = !has_restarted && self.leader == Some(lost);
         for token in affected {
-            self.lose_attempt(now, token);
+            if may_lead && self.operations[&token].op.value_bytes() > SMALL_BYTES_MAX {
+                self.send_scout(now);
+            } else {
+                self.lose_attempt(now, token);
+                self.back_off(now, token);
+            }
+        }
+    }
+
+    /// Looks for a leader with an empty read. Large writes stay with the silent one until another
+    /// answers: it may only be overloaded, and followers would receive them just to refuse them.
+    fn send_scout(&mut self, now: Instant) {
+        if self.scout.is_none() {
+            let op = Op::Scan { start: Bytes::new(), limit: 0 };
+            let scout = PendingOperation::new(0, op, None, now + self.config.attempt_timeout);
+            let token = self.insert(scout.reading(ReadMode::Linearizable, None));
+            self.scout = Some(token);
             self.back_off(now, token);
         }
     }

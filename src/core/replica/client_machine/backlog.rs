@@ -75,4 +75,4 @@ impl Backlog {
 }
 
 /// By default, the leader's queue has so many bytes for each of its places.
-const SMALL_BYTES_MAX: usize = 8 << 10;
+pub(super) const SMALL_BYTES_MAX: usize = 8 << 10;

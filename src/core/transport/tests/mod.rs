@@ -1,7 +1,8 @@
-//! Tests of transports on a virtual clock. This file tests delivery; restarts, bounds, paths and
-//! seals have their own.
+//! Tests of transports on a virtual clock. This file tests delivery; restarts, bounds, paths, the
+//! line and seals have their own.
 
 mod bounds;
+mod line;
 mod lives;
 mod paths;
 mod sealed;

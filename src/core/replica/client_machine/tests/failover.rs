@@ -53,3 +53,40 @@ fn a_new_leader_is_found_soon_after_its_election_and_with_few_questions() {
         assert!(cluster.refreshes.iter().sum::<u64>() <= 6, "{:?}", cluster.refreshes);
     }
 }
+
+/// A cluster to whose known leader a large put is about to be sent.
+fn with_large_put() -> ScriptedCluster {
+    let mut cluster = ScriptedCluster::new(1, 1, 0.0);
+    cluster.put(0, "k", "before");
+    cluster.finish();
+    cluster.run_for(Duration::from_secs(3));
+    cluster.put(0, "k", &"v".repeat(1 << 20));
+    cluster
+}
+
+#[test]
+fn a_large_value_goes_only_to_a_node_that_has_answered_as_the_leader() {
+    for next in [1, 2] {
+        let mut cluster = with_large_put();
+        let silent = cluster.nodes[1].take();
+        cluster.run_for(Duration::from_millis(700));
+        cluster.nodes[1] = silent.filter(|_| next == 1);
+        (cluster.leader, cluster.hint) = (next.into(), Some(next));
+        cluster.run_for(Duration::from_millis(600));
+        assert_eq!((cluster.completions.len(), cluster.applied), (1, 2), "n{next} leads");
+        let nodes = cluster.nodes.iter().flatten();
+        let received: u64 = nodes.map(|node| node.stats().bytes_received).sum();
+        assert!(received < 3 << 19, "{received} B, n{next} leads");
+    }
+}
+
+#[test]
+fn a_leader_in_whose_line_a_write_waits_is_not_doubted() {
+    let mut cluster = with_large_put();
+    let attempts = cluster.client.stats().attempts;
+    for (room_bytes, seconds, applied) in [(0, 5, 1), (1, 1, 2)] {
+        cluster.nodes[1].as_mut().unwrap().admit(cluster.now, room_bytes);
+        cluster.run_for(Duration::from_secs(seconds));
+        assert_eq!((cluster.applied, cluster.client.stats().attempts), (applied, attempts));
+    }
+}

@@ -1,0 +1,183 @@
+//! Many clients that send long messages to one node.
+
+use super::*;
+use crate::transport::line::{ASK_INTERVAL, TURN_TIME};
+
+const LONG: usize = 300_000;
+
+/// Clients that the node `A` has met.
+fn crowd(count: u16, link: LinkConfig, config: &TransportConfig, seed: u64) -> TestNetwork {
+    let mut network = TestNetwork::new(link, config, seed);
+    network.node(A).expect(vec![address(B)]);
+    admit(&mut network, 0, Duration::ZERO);
+    for port in CLIENT..CLIENT + count {
+        network.start(port, port.into(), config);
+        network.send(port, A, message(0, 8));
+    }
+    network.run_for(Duration::from_secs(3));
+    network.events.clear();
+    network
+}
+
+fn crowd_nearby(count: u16) -> TestNetwork {
+    crowd(count, lan(), &TransportConfig::for_ethernet(), 1)
+}
+
+/// Lets the clients send a long message each, one after the other, while there is no room.
+fn line_up(network: &mut TestNetwork, count: u16) -> Vec<MessageId> {
+    let send = |number: u16| {
+        let id = network.send(CLIENT + number, A, message(number.into(), LONG));
+        admit(network, 0, Duration::from_millis(2));
+        id
+    };
+    (0..count).map(send).collect()
+}
+
+fn admit(network: &mut TestNetwork, room_bytes: usize, span: Duration) {
+    let now = network.now;
+    network.node(A).admit(now, room_bytes);
+    network.run_for(span);
+}
+
+/// The numbers of the messages that have arrived, in their order.
+fn arrived(network: &TestNetwork) -> Vec<u8> {
+    network.messages(A).iter().map(|bytes| bytes[0]).collect()
+}
+
+#[test]
+fn clients_wait_with_little_traffic_and_memory_and_are_served_in_order() {
+    // Less than half of the messages would fit the bound whole.
+    let config = TransportConfig {
+        max_message_bytes: LONG,
+        max_reassembly_bytes: 11 * LONG,
+        ..TransportConfig::for_ethernet()
+    };
+    let mut network = crowd(30, lan(), &config, 1);
+    line_up(&mut network, 30);
+    network.run_for(2 * config.give_up());
+    let stats = network.node(A).stats();
+    // The first 16 clients were met before there was a crowd, and send a whole window.
+    let most_bytes = 16 * config.initial_window_bytes() + 30 * HEAD_BYTES as usize + LONG / 2;
+    assert!(stats.bytes_received < most_bytes as u64, "{stats:?}");
+    assert_eq!(stats.refused_datagrams, 0);
+    assert!(network.events.values().all(Vec::is_empty), "nothing arrives, nobody is unreachable");
+    admit(&mut network, 1, TURN_TIME);
+    assert_eq!(arrived(&network), (0..30).collect::<Vec<u8>>());
+    check_exactly_once(network.messages(A), &[LONG; 30]);
+}
+
+#[test]
+fn members_and_short_messages_do_not_wait() {
+    let mut network = crowd_nearby(20);
+    line_up(&mut network, 2);
+    network.send(CLIENT, A, message(7, 100));
+    network.send(CLIENT + 2, A, message(8, HEAD_BYTES as usize));
+    network.send(B, A, message(9, LONG));
+    network.run_for(TURN_TIME);
+    assert_eq!(arrived(&network), [7, 8, 9]);
+}
+
+#[test]
+fn a_client_keeps_its_place_for_its_next_message_unless_it_leaves() {
+    let mut network = crowd_nearby(3);
+    let ids = line_up(&mut network, 3);
+    network.node(CLIENT).cancel(address(A), ids[0]);
+    network.node(CLIENT + 1).leave();
+    network.run_for(TURN_TIME);
+    network.send(CLIENT, A, message(7, LONG));
+    network.run_for(TURN_TIME);
+    admit(&mut network, 1, TURN_TIME / 2);
+    assert_eq!(arrived(&network), [7, 2]);
+}
+
+#[test]
+fn a_dead_client_holds_up_the_line_for_one_turn_or_not_at_all_if_it_has_stopped_asking() {
+    for (dead_for, costs) in [(Duration::ZERO, TURN_TIME), (3 * ASK_INTERVAL, Duration::ZERO)] {
+        let mut network = crowd_nearby(2);
+        line_up(&mut network, 2);
+        network.nodes.remove(&address(CLIENT));
+        network.run_for(dead_for);
+        admit(&mut network, 1, costs);
+        assert_eq!(network.message_count(A), 0);
+        network.run_for(TURN_TIME / 4);
+        assert_eq!(arrived(&network), [1]);
+    }
+}
+
+#[test]
+fn a_waiting_client_learns_of_a_turn_that_was_lost_and_of_a_dead_node() {
+    let mut network = crowd_nearby(2);
+    line_up(&mut network, 2);
+    network.path_bytes = 0;
+    admit(&mut network, 1, Duration::ZERO);
+    network.path_bytes = usize::MAX;
+    admit(&mut network, 0, ASK_INTERVAL + TURN_TIME);
+    assert_eq!(arrived(&network), [0]);
+    // The next question is due after 300 ms, and only then is an answer owed.
+    network.nodes.remove(&address(A));
+    for (span, count) in [(ASK_INTERVAL + TURN_TIME, 0), (ASK_INTERVAL, 1)] {
+        network.run_for(span);
+        assert_eq!(
+            network.count(CLIENT + 1, &TransportEvent::Unreachable { peer: address(A) }),
+            count
+        );
+    }
+}
+
+#[test]
+fn heavy_loss_leaves_two_turns_and_good_samples_bring_back_more() {
+    let mut network = crowd_nearby(40);
+    let ids = line_up(&mut network, 40);
+    for number in 0..600 {
+        network.path_bytes = if number % 2 == 0 { 0 } else { usize::MAX };
+        network.send(CLIENT, A, message(0, 8));
+        network.settle();
+    }
+    network.run_for(Duration::from_micros(150));
+    admit(&mut network, usize::MAX, Duration::from_micros(100));
+    let senders = |network: &TestNetwork| {
+        let sends = |(port, id): &(u16, &MessageId)| {
+            let client = &network.nodes[&address(*port)];
+            client.is_unsent(address(A), **id) && !client.is_in_line(address(A), **id)
+        };
+        (CLIENT..).zip(&ids).filter(sends).count()
+    };
+    assert_eq!(senders(&network), 2);
+    network.run_until(TURN_TIME, |network| senders(network) > 5);
+}
+
+#[test]
+fn lost_bytes_wait_for_the_turn_too() {
+    let mut network = crowd_nearby(1);
+    network.path_bytes = 0;
+    network.send(CLIENT, A, message(0, 80_000));
+    network.settle();
+    network.path_bytes = usize::MAX;
+    network.run_for(TURN_TIME);
+    assert!(network.node(A).stats().bytes_received < 2 * u64::from(HEAD_BYTES));
+    admit(&mut network, 1, TURN_TIME);
+    check_exactly_once(network.messages(A), &[80_000]);
+}
+
+#[test]
+fn every_message_arrives_once_over_a_bad_network_while_the_room_changes() {
+    for seed in 0..20 {
+        let mut rng = Rng::new(seed);
+        let loss = [0.0, 0.03, 0.3][seed as usize % 3];
+        let link = LinkConfig { loss, delay_ms: 1.0, jitter_ms: 1.0, ..LinkConfig::default() };
+        let config = TransportConfig {
+            max_message_bytes: LONG,
+            max_reassembly_bytes: 2 * LONG,
+            ..TransportConfig::for_ethernet()
+        };
+        let mut network = crowd(20, link, &config, seed);
+        let sizes = mixed_sizes(&mut rng, 300);
+        for (number, bytes) in (0..).zip(&sizes) {
+            network.send(CLIENT + rng.below(20) as u16, A, message(number, *bytes));
+            let room_bytes = if rng.chance(0.9) { 0 } else { LONG };
+            admit(&mut network, room_bytes, Duration::from_micros(rng.below(1000)));
+        }
+        admit(&mut network, 1, Duration::from_secs(25));
+        check_exactly_once(network.messages(A), &sizes);
+    }
+}
