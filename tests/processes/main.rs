@@ -13,6 +13,7 @@ mod balancers;
 mod check;
 mod client;
 mod cluster;
+mod crowd;
 mod faults;
 mod hosts;
 mod load;

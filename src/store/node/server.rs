@@ -287,6 +287,10 @@ impl Server {
     fn turn(&mut self) -> Result<(), NodeError> {
         self.turns += 1;
         let node = self.options.node;
+        self.socket.separate(self.driver.replica.member_addresses());
+        if self.driver.replica.has_crowd() {
+            self.socket.spread();
+        }
         // The clock is read after each datagram is received, so that none is judged by a time from
         // before a pause. Input behind a full batch waits for the next turn.
         let (clock, replica, control) = (self.clock, &mut self.driver.replica, &self.control);

@@ -7,19 +7,20 @@
 //! If it refuses their size, the transport makes shorter ones. Both are counted, and neither is an
 //! error.
 
-use super::timer::{readable, watch};
+mod inputs;
+
+use super::timer::watch;
 use distkv_core::netem::{CardRoom, Netem};
 use distkv_core::time::Instant;
 use distkv_core::transport::Transmit;
+use inputs::Inputs;
 use quinn_udp::{RecvMeta, UdpSocketState};
-use socket2::{Domain, Protocol, Socket, Type};
 use std::collections::VecDeque;
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
 use std::ops::Range;
-use std::os::fd::{AsFd as _, OwnedFd};
+use std::os::fd::AsFd as _;
 use tokio::io::Interest;
-use tokio::io::unix::AsyncFd;
 
 /// Buffers handed to one system call, each large enough for one train of datagrams from receive
 /// offload.
@@ -80,10 +81,9 @@ pub struct SocketStats {
 /// A bound UDP socket within a tokio runtime.
 #[derive(Debug)]
 pub struct NodeSocket {
-    /// Watched for input only.
-    io: AsyncFd<OwnedFd>,
-    /// The same socket, watched for room only while something is queued. A lasting watch would wake
-    /// the node after every send.
+    inputs: Inputs,
+    /// The common socket, watched for room only while something is queued. A lasting watch would
+    /// wake the node after every send.
     sender: UdpSocket,
     state: UdpSocketState,
     local: SocketAddr,
@@ -121,20 +121,17 @@ impl NodeSocket {
                 SocketError::Open { address, source }
             }
         };
-        let socket = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP))
-            .map_err(explain)?;
-        // Best effort: a smaller buffer costs speed under load, not correctness.
-        let _ = socket.set_recv_buffer_size(config.kernel_buffer_bytes);
-        let _ = socket.set_send_buffer_size(config.kernel_buffer_bytes);
+        let socket = inputs::unbound(address, config.kernel_buffer_bytes).map_err(explain)?;
         socket.bind(&address.into()).map_err(explain)?;
         let state = UdpSocketState::new((&socket).into()).map_err(explain)?;
         let socket = UdpSocket::from(socket);
         let local = socket.local_addr().map_err(explain)?;
         let sender = socket.try_clone().map_err(explain)?;
-        let io = watch(OwnedFd::from(socket), Interest::READABLE).map_err(explain)?;
+        let inputs =
+            Inputs::new(socket.into(), local, config.kernel_buffer_bytes).map_err(explain)?;
         let offload = state.max_gso_segments() > 1;
         Ok(Self {
-            io,
+            inputs,
             sender,
             state,
             local,
@@ -157,12 +154,26 @@ impl NodeSocket {
         self.local
     }
 
+    /// Gives each of `senders`, and nobody else, a receive buffer that others cannot fill.
+    pub fn separate(&mut self, senders: &[SocketAddr]) {
+        self.inputs.separate(senders);
+    }
+
+    /// Spreads all other senders over several receive buffers, if the system grants only small ones.
+    pub fn spread(&mut self) {
+        self.inputs.spread();
+    }
+
     /// Waits until there is something to receive. Only one task may wait at a time.
     ///
     /// # Errors
     /// Only when the runtime shuts down.
     pub async fn readable(&self) -> io::Result<()> {
-        if self.unread.is_empty() { readable(&self.io).await.map(drop) } else { Ok(()) }
+        if self.unread.is_empty() {
+            std::future::poll_fn(|context| self.inputs.poll_readable(context)).await
+        } else {
+            Ok(())
+        }
     }
 
     /// Waits until queued batches can be sent. Does not return if nothing is queued, or if the
@@ -198,7 +209,7 @@ impl NodeSocket {
     /// The others stay for the next call.
     pub fn recv_while(&mut self, mut f: impl FnMut(SocketAddr, &[u8]) -> bool) -> usize {
         let (mut count, mut rounds_left) = (0, self.config.max_recv_rounds);
-        loop {
+        'rounds: loop {
             for at in &mut self.unread {
                 let RecvMeta { addr, len, stride, .. } = self.received[at];
                 let mut goes_on = true;
@@ -208,35 +219,42 @@ impl NodeSocket {
                     count += 1;
                 }
                 if !goes_on {
-                    return count;
+                    break 'rounds;
                 }
             }
             if rounds_left == 0 {
+                break;
+            }
+            if !self.fill_buffers() {
                 return count;
             }
-            rounds_left = if self.fill_buffers() { rounds_left - 1 } else { 0 };
+            rounds_left -= 1;
         }
+        self.inputs.leave_unread();
+        count
     }
 
-    /// Receives with one system call. Returns false if another call is not worthwhile.
+    /// Receives with one system call. Returns false if none was worthwhile.
     fn fill_buffers(&mut self) -> bool {
-        let mut chunks = self.buffers.chunks_exact_mut(RECV_BUFFER_BYTES);
-        let mut slices: [IoSliceMut<'_>; RECV_BUFFERS] =
-            std::array::from_fn(|_| IoSliceMut::new(chunks.next().unwrap_or_default()));
-        let tried = self.io.try_io(Interest::READABLE, |socket| {
-            let found = self.state.recv(socket.into(), &mut slices, &mut self.received)?;
+        self.inputs.read_next(|socket| {
+            let mut chunks = self.buffers.chunks_exact_mut(RECV_BUFFER_BYTES);
+            let mut slices: [IoSliceMut<'_>; RECV_BUFFERS] =
+                std::array::from_fn(|_| IoSliceMut::new(chunks.next().unwrap_or_default()));
+            let found = match self.state.recv(socket.into(), &mut slices, &mut self.received) {
+                Ok(found) => found,
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return false,
+                Err(_) => {
+                    self.stats.recv_errors += 1;
+                    return true;
+                }
+            };
             self.stats.recv_calls += 1;
             self.unread = 0..found;
-            // If not all buffers were used, nothing is left. The runtime must know this to wait for
-            // more. After much, the sender may have more under way: what joins this turn shares its
-            // sync.
+            // If not all buffers were used, nothing is left. After much, the sender may have more
+            // under way: what joins this turn shares its sync.
             let bytes: usize = self.received[..found].iter().map(|meta| meta.len).sum();
-            let is_empty = found < RECV_BUFFERS && bytes < MANY_BYTES;
-            if is_empty { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
-        });
-        let is_empty = matches!(&tried, Err(error) if error.kind() == io::ErrorKind::WouldBlock);
-        self.stats.recv_errors += u64::from(tried.is_err() && !is_empty);
-        !is_empty
+            found == RECV_BUFFERS || bytes >= MANY_BYTES
+        })
     }
 
     /// The bytes that may be sent now. Only a backlog of the emulated network card limits them.
@@ -426,7 +444,7 @@ impl NodeSocket {
             segment_size: (contents.len() > segment_bytes).then_some(segment_bytes),
             src_ip: None,
         };
-        self.state.try_send(self.io.get_ref().into(), &transmit)
+        self.state.try_send((&self.sender).into(), &transmit)
     }
 }
 

@@ -181,3 +181,51 @@ fn datagrams_that_a_turn_leaves_wake_the_next_one() {
         assert_eq!(got, sent);
     });
 }
+
+#[test]
+fn a_separate_sender_is_heard_soon_while_others_overflow_the_socket() {
+    runtime().block_on(async {
+        let config = SocketConfig { kernel_buffer_bytes: 100_000, ..SocketConfig::default() };
+        let mut socket = NodeSocket::bind(any(), config, None).unwrap();
+        let [member, other] = [(); 2].map(|()| UdpSocket::bind(any()).unwrap());
+        let (to, from) = (socket.local_addr(), member.local_addr().unwrap());
+        for (separate, is_heard) in [(vec![to, from], true), (vec![], false)] {
+            socket.separate(&separate);
+            other.send_to(&[0], to).unwrap();
+            socket.readable().await.unwrap();
+            socket.recv_while(|_, _| false);
+            // From here on, the runtime is not asked what is readable, as in a busy node.
+            for sender in std::iter::repeat_n(&other, 2000).chain([&member]) {
+                sender.send_to(&[0], to).unwrap();
+            }
+            let mut senders = Vec::new();
+            while socket.recv_batch(|from, _| senders.push(from)) > 0 {}
+            assert!(senders.len() < 2000, "the socket has overflowed");
+            assert_eq!(senders[..=RECV_BUFFERS].contains(&from), is_heard);
+            let second = NodeSocket::bind(to, SocketConfig::default(), None);
+            assert!(matches!(second, Err(SocketError::AddressInUse { .. })), "{second:?}");
+        }
+    });
+}
+
+#[test]
+fn many_senders_are_spread_over_sockets_only_if_the_system_grants_too_little() {
+    let sockets_used = async |kernel_buffer_bytes| {
+        let config = SocketConfig { kernel_buffer_bytes, ..SocketConfig::default() };
+        let mut socket = NodeSocket::bind(any(), config, None).unwrap();
+        socket.spread();
+        // One system call receives so many from one socket.
+        for sender in [(); RECV_BUFFERS].map(|()| UdpSocket::bind(any()).unwrap()) {
+            sender.send_to(&[0], socket.local_addr()).unwrap();
+        }
+        let mut count = 0;
+        while count < RECV_BUFFERS {
+            let woken = tokio::time::timeout(Duration::from_secs(30), socket.readable()).await;
+            woken.expect("datagrams wait").unwrap();
+            count += socket.recv_batch(|_, _| {});
+        }
+        socket.stats().recv_calls
+    };
+    assert_eq!(runtime().block_on(sockets_used(100_000)), 1);
+    assert!(runtime().block_on(sockets_used(usize::MAX)) > 1);
+}

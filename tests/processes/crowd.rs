@@ -1,0 +1,35 @@
+//! Many clients with a socket each, and more large values than the leader's queue holds.
+
+use super::start::{start, until};
+use distkv::client::Client;
+use distkv::config::Policy;
+use std::time::Duration;
+
+#[test]
+fn a_crowd_stores_its_values_and_members_have_their_own_sockets() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |config| {
+        (config.limits.in_flight_bytes, config.limits.waiting_bytes) = (1 << 20, 2 << 20);
+    });
+    let config = cluster.cluster();
+    std::thread::scope(|scope| {
+        for number in 0..60_u8 {
+            scope.spawn(move || {
+                let mut client = Client::new(config, Duration::from_secs(60)).unwrap();
+                let value = vec![number; 600_000];
+                let version = client.put(&[number], value.clone().into()).unwrap();
+                assert!(
+                    client.get(&[number]).unwrap() == Some((version, value.into())),
+                    "{number}"
+                );
+            });
+        }
+    });
+    // A line of this table has the local and the remote address, in hexadecimal.
+    let [one, other] = [0, 1].map(|rank| config.members[rank].address.port());
+    let pair = format!(":{one:04X} 0100007F:{other:04X}");
+    until("a socket for a member", Duration::from_secs(20), || {
+        std::fs::read_to_string("/proc/net/udp").unwrap().contains(&pair)
+    });
+    assert!(cluster.stop().is_empty());
+}
