@@ -249,6 +249,17 @@ mod tests {
     }
 
     #[test]
+    fn only_a_far_shorter_sample_replaces_the_round_trip() {
+        for (latest_ms, smoothed_ms) in [(8, 8), (240, 380)] {
+            let mut rtt = Rtt::new(Duration::ZERO);
+            rtt.sample(Duration::from_millis(400), Duration::ZERO);
+            rtt.sample(Duration::from_millis(latest_ms), Duration::ZERO);
+            rtt.forget_queue();
+            assert_eq!(rtt.smoothed, Duration::from_millis(smoothed_ms));
+        }
+    }
+
+    #[test]
     fn rtt_follows_its_samples_and_timeout_backs_off_to_its_cap() {
         let config = TransportConfig::default();
         let mut rtt = Rtt::new(Duration::from_millis(30));

@@ -44,6 +44,8 @@ pub(super) struct Peer {
     pub in_flight: PacketsInFlight,
     pub inbox: Inbox,
     pub standing: Standing,
+    /// The packet that told the present receive window.
+    window_packet: u64,
     rtt: Rtt,
     congestion: Congestion,
     mtu: Mtu,
@@ -82,6 +84,7 @@ impl Peer {
             in_flight: PacketsInFlight::new(first_packet_number),
             inbox: Inbox::default(),
             standing: Standing::New,
+            window_packet: 0,
             rtt: Rtt::new(Duration::from_micros(shared.config.initial_rtt_us)),
             congestion: Congestion::new(&shared.config),
             mtu,
@@ -148,6 +151,7 @@ impl Peer {
         self.in_flight.clear();
         self.inbox.clear(&mut shared.held_bytes);
         self.congestion = Congestion::new(&shared.config);
+        self.window_packet = 0;
         self.mtu.look_again();
         self.carry = None;
         self.challenge = None;
@@ -373,7 +377,8 @@ impl Peer {
             self.inbox.on_told(own, end);
         }
         // A late acknowledgement must not bring back a pause that has ended.
-        if self.inbox.is_newest(number) {
+        if number >= self.window_packet {
+            self.window_packet = number;
             self.note_wait(now);
             if self.outbox.is_paused() && ack.window_bytes > 0 {
                 // The pace and the timeouts of an overload would waste the turn.

@@ -181,3 +181,50 @@ fn every_message_arrives_once_over_a_bad_network_while_the_room_changes() {
         check_exactly_once(network.messages(A), &sizes);
     }
 }
+
+#[test]
+fn heads_leave_room_to_complete_a_message() {
+    let config = TransportConfig {
+        max_message_bytes: LONG,
+        max_reassembly_bytes: LONG * 3 / 2,
+        ..TransportConfig::for_ethernet()
+    };
+    let mut network = crowd(40, lan(), &config, 1);
+    for number in 0..20 {
+        network.send(CLIENT + 20 + number, A, message(number.into(), LONG));
+    }
+    network.run_for(TURN_TIME);
+    admit(&mut network, 1, Duration::from_secs(25));
+    check_exactly_once(network.messages(A), &[LONG; 20]);
+}
+
+#[test]
+fn the_window_that_was_told_last_counts_in_any_order_of_arrival() {
+    let mut network = crowd_nearby(1);
+    let id = line_up(&mut network, 1)[0];
+    network.send(CLIENT, A, message(1, 8));
+    network.run_for(Duration::from_micros(200));
+    // A pause, a turn, and a message without a window.
+    let now = network.now;
+    let sent = [0, 1, 1].map(|room_bytes| {
+        network.node(A).admit(now, room_bytes);
+        network.send(A, CLIENT, message(0, 8));
+        network.node(A).poll_transmit(now).unwrap().contents
+    });
+    let waits = [2, 1, 0].map(|at| {
+        network.node(CLIENT).handle_datagram(now, address(A), &sent[at]);
+        network.node(CLIENT).is_in_line(address(A), id)
+    });
+    assert_eq!(waits, [true, false, false]);
+}
+
+#[test]
+fn time_in_the_line_is_not_silence_of_the_node() {
+    let mut network = crowd_nearby(1);
+    line_up(&mut network, 1);
+    network.run_for(ASK_INTERVAL - TURN_TIME);
+    network.path_bytes = 0;
+    network.send(CLIENT, A, message(1, 8));
+    network.run_for(TURN_TIME);
+    assert_eq!(network.count(CLIENT, &TransportEvent::Unreachable { peer: address(A) }), 0);
+}
