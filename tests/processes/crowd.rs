@@ -12,10 +12,13 @@ fn a_crowd_stores_its_values_and_members_have_their_own_sockets() {
         (config.limits.in_flight_bytes, config.limits.waiting_bytes) = (1 << 20, 2 << 20);
     });
     let config = cluster.cluster();
+    let mut clients: Vec<Client> =
+        (0..60).map(|_| Client::new(config, Duration::from_secs(60)).unwrap()).collect();
     std::thread::scope(|scope| {
-        for number in 0..60_u8 {
+        for (number, client) in (0_u8..).zip(&mut clients) {
             scope.spawn(move || {
-                let mut client = Client::new(config, Duration::from_secs(60)).unwrap();
+                // Every node meets the client.
+                client.statuses().unwrap();
                 let value = vec![number; 600_000];
                 let version = client.put(&[number], value.clone().into()).unwrap();
                 assert!(

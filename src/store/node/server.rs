@@ -287,8 +287,9 @@ impl Server {
     fn turn(&mut self) -> Result<(), NodeError> {
         self.turns += 1;
         let node = self.options.node;
-        self.socket.separate(self.driver.replica.member_addresses());
+        // More sockets cost system calls in every round, so only a crowd gets them.
         if self.driver.replica.has_crowd() {
+            self.socket.separate(self.driver.replica.member_addresses());
             self.socket.spread();
         }
         // The clock is read after each datagram is received, so that none is judged by a time from
