@@ -152,9 +152,8 @@ impl<D: Disk> NodeDriver<D> {
             SyncThread::SharedCores => true,
         };
         let SyncSize { values, bytes, payload_bytes } = self.syncing_size;
-        // One large value can end a batch. A leader that waited for it would take in the next one
-        // too late, and every value would have a sync of its own. So can a full window or socket,
-        // which stops a client within a message.
+        // One large value, or a client's full window, can end a batch. A leader that waited would
+        // take in the rest too late, and few values would share each sync.
         let is_large = bytes >= QUICK_BYTES_MIN || payload_bytes >= BATCH_BYTES;
         if self.replica.is_leader() && (is_large || self.replica.is_receiving()) {
             return false;

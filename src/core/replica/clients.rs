@@ -45,7 +45,7 @@ pub(super) struct Writes {
     /// Accepted writes that are not yet proposed, because the window is full.
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
-    /// The part in values that needed a turn. Short ones must not keep these from getting one.
+    /// The bytes of the waiting values that needed a turn. Only these hold back further turns.
     long_bytes: usize,
     /// Payload proposed, and writes answered, since the driver last took an output.
     pub(super) proposed_bytes: usize,

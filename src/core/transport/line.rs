@@ -8,8 +8,6 @@
 //! Invariant: turns are given in the order of the line, and only while those that count leave room.
 //! A turn counts for a short time, so slow or dead senders hold nobody up for long. A lost
 //! acknowledgement costs only time: a paused sender keeps asking. Bytes out of turn are accepted.
-//!
-//! Source: grants by the receiver, as in Homa (Montazeri et al., SIGCOMM'18).
 
 use super::Transport;
 use crate::time::{Duration, Instant};

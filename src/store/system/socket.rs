@@ -36,7 +36,8 @@ pub struct SocketConfig {
     pub kernel_buffer_bytes: usize,
     /// Maximum bytes that wait for the kernel to accept them. Further datagrams are dropped.
     pub max_send_queue_bytes: usize,
-    /// Maximum number of receive calls in one [`NodeSocket::recv_batch`].
+    /// Maximum number of receive calls in one [`NodeSocket::recv_batch`]. Each further receive
+    /// buffer of the kernel adds one.
     pub max_recv_rounds: usize,
 }
 
@@ -208,7 +209,9 @@ impl NodeSocket {
     /// Like [`Self::recv_batch`], but ends with the train of datagrams in which `f` returned false.
     /// The others stay for the next call.
     pub fn recv_while(&mut self, mut f: impl FnMut(SocketAddr, &[u8]) -> bool) -> usize {
-        let (mut count, mut rounds_left) = (0, self.config.max_recv_rounds);
+        // Calls on empty sockets must not use up the bound, or every turn would repeat them.
+        let (mut count, mut rounds_left) =
+            (0, self.config.max_recv_rounds + self.inputs.added_count());
         'rounds: loop {
             for at in &mut self.unread {
                 let RecvMeta { addr, len, stride, .. } = self.received[at];

@@ -64,7 +64,7 @@ pub(super) fn watch<F: AsFd + AsRawFd>(fd: F, interest: Interest) -> io::Result<
 
 /// Waits until a descriptor is readable, for one task at a time. [`AsyncFd::readable`] serves many,
 /// and so enters and leaves a locked list at every wait.
-pub(super) async fn readable<F: AsRawFd>(fd: &AsyncFd<F>) -> io::Result<AsyncFdReadyGuard<'_, F>> {
+async fn readable<F: AsRawFd>(fd: &AsyncFd<F>) -> io::Result<AsyncFdReadyGuard<'_, F>> {
     std::future::poll_fn(|context| fd.poll_read_ready(context)).await
 }
 

@@ -242,8 +242,8 @@ impl ClientMachine {
         others.find(|other| self.health[*other].suspected <= now).unwrap_or(next)
     }
 
-    /// Handles the loss of a peer: its requests go to another one, and hints to it are ignored for
-    /// a while.
+    /// Handles the loss of a peer: its requests go to another one, except large writes at a silent
+    /// leader. Hints to it are ignored for a while.
     pub(super) fn handle_lost_peer(&mut self, now: Instant, peer: SocketAddr, has_restarted: bool) {
         let Some(lost) = self.place_at(peer) else { return };
         let until = if has_restarted { now } else { now + self.config.attempt_timeout / 2 };

@@ -91,6 +91,10 @@ impl Inputs {
         Input::new(socket.into(), sender)
     }
 
+    pub(super) const fn added_count(&self) -> usize {
+        self.all.len() - 1
+    }
+
     pub(super) fn poll_readable(&self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let mut polled = self.all.iter().map(|input| input.io.poll_read_ready(context));
         polled.find(Poll::is_ready).map_or(Poll::Pending, |ready| ready.map_ok(drop))

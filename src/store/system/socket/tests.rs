@@ -229,3 +229,15 @@ fn many_senders_are_spread_over_sockets_only_if_the_system_grants_too_little() {
     assert_eq!(runtime().block_on(sockets_used(100_000)), 1);
     assert!(runtime().block_on(sockets_used(usize::MAX)) > 1);
 }
+
+#[test]
+fn empty_sockets_are_not_read_in_every_turn_however_many_there_are() {
+    runtime().block_on(async {
+        let mut socket = NodeSocket::bind(any(), SocketConfig::default(), None).unwrap();
+        let members = [(); 20].map(|()| UdpSocket::bind(any()).unwrap());
+        socket.separate(&members.each_ref().map(|member| member.local_addr().unwrap()));
+        socket.inputs.leave_unread();
+        socket.recv_batch(|_, _| {});
+        assert!(!socket.fill_buffers());
+    });
+}
