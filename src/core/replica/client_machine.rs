@@ -470,6 +470,11 @@ impl ClientMachine {
         Some(operation)
     }
 
+    /// Lets no acknowledgement wait any longer for a request to carry it.
+    pub fn acknowledge_all(&mut self) {
+        self.transport.acknowledge_all();
+    }
+
     /// Tells the nodes that this client ends, after everything else is sent.
     pub fn leave(&mut self) {
         self.transport.leave();

@@ -46,6 +46,9 @@ pub struct TransportConfig {
     pub max_window_bytes: usize,
     /// Longest time for which an acknowledgement waits for data to carry it.
     pub ack_delay_us: u64,
+    /// The same for short messages on a path that has long lost nothing; 0 for no longer wait. The
+    /// next loss can be repaired that much later. At most half of `max_pto_us` is used.
+    pub lossless_ack_delay_us: u64,
     /// Assumed round trip before the first measurement.
     pub initial_rtt_us: u64,
     /// Shortest retransmission timeout.
@@ -85,6 +88,7 @@ impl Default for TransportConfig {
             min_window_datagrams: 32,
             max_window_bytes: 4 << 20,
             ack_delay_us: 1_000,
+            lossless_ack_delay_us: 25_000,
             initial_rtt_us: 30_000,
             min_pto_us: 2_000,
             max_pto_us: 500_000,
@@ -175,6 +179,11 @@ impl TransportConfig {
 
     pub(super) fn ack_delay(&self) -> Duration {
         Duration::from_micros(self.ack_delay_us)
+    }
+
+    pub(super) fn lossless_ack_delay(&self) -> Duration {
+        let longest = self.lossless_ack_delay_us.min(self.max_pto_us / 2);
+        Duration::from_micros(longest).max(self.ack_delay())
     }
 
     pub(super) fn give_up(&self) -> Duration {

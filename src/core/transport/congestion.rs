@@ -66,7 +66,16 @@ impl Rtt {
 
     /// The retransmission timeout after `backoff` timeouts in a row.
     pub fn pto(&self, backoff: u32, config: &TransportConfig) -> Duration {
-        let held = self.held.max(config.ack_delay());
+        self.timeout(config.ack_delay(), backoff, config)
+    }
+
+    /// The first retransmission timeout on a lossless path.
+    pub fn lossless_pto(&self, config: &TransportConfig) -> Duration {
+        self.timeout(config.lossless_ack_delay(), 0, config)
+    }
+
+    fn timeout(&self, ack_delay: Duration, backoff: u32, config: &TransportConfig) -> Duration {
+        let held = self.held.max(ack_delay);
         let base = self.smoothed + (self.variance * 4).max(GRANULARITY) + held;
         let base = base.max(Duration::from_micros(config.min_pto_us));
         let longest = Duration::from_micros(config.max_pto_us).max(self.smoothed * 2);

@@ -7,10 +7,11 @@
 //! the front moves on. The items of all packets share one queue, which avoids an allocation per
 //! packet.
 
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::transport::config::TransportConfig;
 use crate::transport::congestion::{Congestion, Rtt};
 use crate::transport::delivery_rate::{DeliveryRate, Mark};
+use crate::transport::lossless::Run;
 use crate::transport::mtu::Mtu;
 use crate::transport::outbox::{Item, Outbox};
 use crate::transport::stats::TransportStats;
@@ -73,6 +74,7 @@ pub(super) struct PacketsInFlight {
     bytes_in_flight: usize,
     packets_in_flight: usize,
     largest_acked: Option<u64>,
+    run: Run,
     loss_time: Option<Instant>,
     /// Start of the oldest wait: the first sending while nothing was in flight, the last progress,
     /// or the last timeout.
@@ -95,6 +97,7 @@ impl PacketsInFlight {
             bytes_in_flight: 0,
             packets_in_flight: 0,
             largest_acked: None,
+            run: Run::default(),
             loss_time: None,
             pto_from: Instant::ZERO,
             packet_threshold: MIN_PACKET_THRESHOLD,
@@ -189,6 +192,7 @@ impl PacketsInFlight {
             self.pto_count = 0;
             self.pto_from = now;
         }
+        ack.ranges().for_each(|range| self.run.note(range));
         self.largest_acked = self.largest_acked.max(Some(ack.largest));
         self.detect_losses(now, path, outbox);
         self.pop_resolved(now, path.rtt, path.config);
@@ -200,7 +204,13 @@ impl PacketsInFlight {
         if self.packets_in_flight == 0 {
             return None;
         }
-        Some(self.loss_time.unwrap_or_else(|| self.pto_from + rtt.pto(self.pto_count, config)))
+        // What is sent again is acknowledged soon, so only the first timeout is long.
+        let timeout = if self.pto_count == 0 && self.run.lets_sender_wait() {
+            rtt.lossless_pto(config)
+        } else {
+            rtt.pto(self.pto_count, config)
+        };
+        Some(self.loss_time.unwrap_or(self.pto_from + timeout))
     }
 
     /// Handles a due loss timer or probe timeout. Returns true for a probe timeout.
@@ -307,7 +317,12 @@ impl PacketsInFlight {
         // sample above `give_up` is ignored: the machine was suspended while its clock went on.
         let took = now.since(sent_at);
         if number == ack.largest && took < path.config.give_up() {
-            path.rtt.sample(took, ack.delay);
+            // A delay that a lossless path permits must not lengthen the timeouts after a loss.
+            if self.run.lets_sender_wait() && ack.delay < path.config.lossless_ack_delay() * 2 {
+                path.rtt.sample(took.saturating_sub(ack.delay), Duration::ZERO);
+            } else {
+                path.rtt.sample(took, ack.delay);
+            }
         }
         let packet = &self.packets[at];
         let first = usize::try_from(packet.items_start - self.items_base).unwrap_or(usize::MAX);

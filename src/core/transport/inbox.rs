@@ -8,6 +8,7 @@
 use crate::time::Instant;
 use crate::transport::config::TransportConfig;
 use crate::transport::line::HEAD_BYTES;
+use crate::transport::lossless::Run;
 use crate::transport::outbox::reassembly_charge;
 use crate::transport::partial::Partial;
 use crate::transport::ranges::RangeSet;
@@ -37,6 +38,15 @@ pub(super) enum Taken {
     Invalid,
 }
 
+/// How soon a packet must be acknowledged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Urgency {
+    Never,
+    /// It has only new, whole messages, whose answers can carry the acknowledgement.
+    WithAnswer,
+    Soon,
+}
+
 /// Packets that arrived after later ones, so that earlier acknowledgements do not name them.
 #[derive(Clone, Copy, Debug)]
 struct Late {
@@ -49,6 +59,7 @@ struct Late {
 #[derive(Debug, Default)]
 pub(super) struct Inbox {
     packets: RangeSet,
+    run: Run,
     /// Packets below this number are no longer tracked, and count as duplicates.
     packet_floor: u64,
     /// The peer knows that packets below this number arrived, so they are not acknowledged again.
@@ -96,7 +107,7 @@ impl Inbox {
         now: Instant,
         number: u64,
         next_own: u64,
-        is_eliciting: bool,
+        urgency: Urgency,
         config: &TransportConfig,
     ) {
         let end = self.packets.end();
@@ -114,13 +125,23 @@ impl Inbox {
         {
             self.packet_floor = floor;
         }
-        if is_eliciting {
+        if let Some(newest) = self.packets.descending().next() {
+            self.run.note(newest);
+        }
+        if urgency != Urgency::Never {
             self.unacked_count += 1;
             // Half of the smallest window is left to the sender while it waits.
             let most = config.min_window_datagrams.min(config.initial_window_datagrams) / 2;
             self.ack_now |= !in_order || self.unacked_count >= most.max(2);
-            self.ack_deadline.get_or_insert(now + config.ack_delay());
+            let may_wait = urgency == Urgency::WithAnswer && self.run.lets_receiver_wait();
+            let due = now + if may_wait { config.lossless_ack_delay() } else { config.ack_delay() };
+            self.ack_deadline = Some(self.ack_deadline.map_or(due, |earlier| earlier.min(due)));
         }
+    }
+
+    /// Makes an acknowledgement that waits due now.
+    pub const fn hurry(&mut self) {
+        self.ack_now |= self.ack_deadline.is_some();
     }
 
     /// Acknowledges again, because a duplicate shows that its acknowledgement was lost.
@@ -377,7 +398,7 @@ mod tests {
         let config = TransportConfig::for_ethernet();
         let mut inbox = Inbox::default();
         let take = |inbox: &mut Inbox, number: u64, next_own: u64| {
-            inbox.on_packet(Instant::ZERO, number, next_own, true, &config);
+            inbox.on_packet(Instant::ZERO, number, next_own, Urgency::Soon, &config);
             inbox.check_invariants(&config);
         };
         for number in [0, 2, 4, 6] {
@@ -406,7 +427,7 @@ mod tests {
     fn an_acknowledgement_waits_for_an_answer_unless_the_sender_may_be_waiting_for_it() {
         let (config, now) = (TransportConfig::for_ethernet(), Instant::ZERO);
         let after = |packets: std::ops::Range<u64>, mut inbox: Inbox| {
-            packets.for_each(|number| inbox.on_packet(now, number, 0, true, &config));
+            packets.for_each(|number| inbox.on_packet(now, number, 0, Urgency::Soon, &config));
             inbox
         };
         let half_window = config.min_window_datagrams as u64 / 2;
@@ -429,14 +450,14 @@ mod tests {
         let config = TransportConfig::for_ethernet();
         let mut inbox = Inbox::default();
         for number in 0..config.max_ack_ranges as u64 {
-            inbox.on_packet(Instant::ZERO, 2 * number, 0, true, &config);
+            inbox.on_packet(Instant::ZERO, 2 * number, 0, Urgency::Soon, &config);
         }
         let tells_below = |inbox: &mut Inbox| {
             inbox.ack_now = true;
             inbox.put_ack(Instant::ZERO, &mut Vec::new(), 1400, 0, &config)
         };
         assert_eq!(tells_below(&mut inbox), inbox.packets.end());
-        inbox.on_packet(Instant::ZERO, 2 * config.max_ack_ranges as u64, 0, true, &config);
+        inbox.on_packet(Instant::ZERO, 2 * config.max_ack_ranges as u64, 0, Urgency::Soon, &config);
         assert_eq!(tells_below(&mut inbox), Some(0));
         inbox.on_told(0, 2);
         assert_eq!(tells_below(&mut inbox), inbox.packets.end());

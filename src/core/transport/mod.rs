@@ -21,6 +21,7 @@ mod flight;
 mod inbox;
 mod incarnations;
 mod line;
+mod lossless;
 mod mtu;
 mod outbox;
 mod outgoing;

@@ -8,7 +8,7 @@ mod datagrams;
 use crate::time::{Duration, Instant};
 use crate::transport::congestion::{Congestion, Pacer, Rtt};
 use crate::transport::flight::{PacketsInFlight, PathState};
-use crate::transport::inbox::{Arrival, Inbox, Taken};
+use crate::transport::inbox::{Arrival, Inbox, Taken, Urgency};
 use crate::transport::line::{ASK_INTERVAL, Standing};
 use crate::transport::mtu::Mtu;
 use crate::transport::outbox::Outbox;
@@ -115,12 +115,14 @@ impl Peer {
             }
             return;
         }
-        let (mut is_eliciting, mut is_refused) = (false, false);
+        let (mut urgency, mut is_refused) = (Urgency::Never, false);
+        // The frames behind a refused one are still handled: they may complete a message and free
+        // space.
         for frame in datagram.frames() {
-            is_eliciting |= frame.is_eliciting();
-            // The frames behind a refused one are still handled: they may complete a message and
-            // free space.
-            is_refused |= !self.handle_frame(now, number, frame, shared);
+            match self.handle_frame(now, number, frame, shared) {
+                Some(of_frame) => urgency = urgency.max(of_frame),
+                None => is_refused = true,
+            }
         }
         if is_refused {
             // The packet is not recorded, and so not acknowledged: it will come again.
@@ -128,7 +130,7 @@ impl Peer {
             return;
         }
         let next_own = self.in_flight.next_packet_number();
-        self.inbox.on_packet(now, number, next_own, is_eliciting, &shared.config);
+        self.inbox.on_packet(now, number, next_own, urgency, &shared.config);
     }
 
     /// Handles the peer's first datagram. Packets that have timed out and are not acknowledged by
@@ -310,14 +312,15 @@ impl Peer {
         self.outbox.is_empty() && self.in_flight.is_empty() && self.carry.is_none()
     }
 
-    /// Handles one frame of the packet `number`. Returns false if a bound refuses it.
+    /// Handles one frame of the packet `number`. `None` if a bound refuses it.
     fn handle_frame(
         &mut self,
         now: Instant,
         number: u64,
         frame: Frame<'_>,
         shared: &mut LocalEnd,
-    ) -> bool {
+    ) -> Option<Urgency> {
+        let is_whole = matches!(frame, Frame::Whole { .. });
         let taken = match frame {
             Frame::Whole { id, bytes } => {
                 self.inbox.take_whole(id, bytes, &mut shared.held_bytes, &shared.config)
@@ -328,17 +331,19 @@ impl Peer {
             }
             Frame::Ack(ack) => {
                 self.handle_ack(now, number, &ack, shared);
-                return true;
+                return Some(Urgency::Never);
             }
             Frame::Floor { id } => {
                 self.inbox.on_floor(id, &mut shared.held_bytes);
-                return true;
+                return Some(Urgency::Never);
             }
             Frame::Reset { id } => {
-                return self.inbox.on_reset(id, &mut shared.held_bytes, &shared.config);
+                let is_taken = self.inbox.on_reset(id, &mut shared.held_bytes, &shared.config);
+                return is_taken.then_some(Urgency::Soon);
             }
-            Frame::Ping => return true,
+            Frame::Ping => return Some(Urgency::Soon),
         };
+        let may_wait = is_whole && matches!(taken, Taken::Complete(_));
         match taken {
             Taken::Complete(bytes) => {
                 shared.stats.messages_received += 1;
@@ -349,9 +354,9 @@ impl Peer {
             Taken::Partly => self.last_part = now,
             Taken::Duplicate => shared.stats.duplicate_frames += 1,
             Taken::Invalid => shared.stats.invalid_frames += 1,
-            Taken::Refused => return false,
+            Taken::Refused => return None,
         }
-        true
+        Some(if may_wait { Urgency::WithAnswer } else { Urgency::Soon })
     }
 
     fn handle_ack(

@@ -112,6 +112,12 @@ impl Transport {
         self.peers.iter().position(|peer| peer.as_deref().is_some_and(is_it))
     }
 
+    /// Lets no acknowledgement wait any longer for data to carry it.
+    pub fn acknowledge_all(&mut self) {
+        self.peers.iter_mut().flatten().for_each(|peer| peer.inbox.hurry());
+        (0..self.peers.len()).for_each(|at| self.mark_ready(at));
+    }
+
     /// Tells all peers that this side ends, so that they free its place. Clients call it after
     /// everything else is sent.
     pub fn leave(&mut self) {

@@ -316,16 +316,12 @@ impl Drop for ClientIo {
     /// Acknowledges the last messages, and tells the nodes that the client leaves. Otherwise they
     /// would retransmit to a closed port, and keep an entry for the client meanwhile.
     fn drop(&mut self) {
-        let then = self.clock.now() + LEAVE;
-        self.machine.handle_timeout(then);
-        self.send(then);
+        self.machine.acknowledge_all();
+        self.send(self.clock.now());
         self.machine.leave();
-        self.send(then);
+        self.send(self.clock.now());
     }
 }
-
-/// Longer than the transport holds back an acknowledgement.
-const LEAVE: Duration = Duration::from_millis(2);
 
 #[cfg(test)]
 mod tests {

@@ -1,11 +1,12 @@
 //! Tests of transports on a virtual clock. This file tests delivery; restarts, bounds, paths, the
-//! line and seals have their own.
+//! line, seals and timeouts have their own.
 
 mod bounds;
 mod line;
 mod lives;
 mod paths;
 mod sealed;
+mod timeouts;
 
 use super::*;
 use crate::config::Keys;
@@ -304,38 +305,6 @@ fn nothing_is_sent_twice_when_nothing_is_lost() {
             }
         }
     }
-}
-
-/// Sends one message every 50 ms, and returns the number of bytes that were sent again.
-fn trickle(network: &mut TestNetwork, messages: u64) -> u64 {
-    let before = network.node(A).stats().bytes_retransmitted;
-    for number in 0..messages {
-        network.send(A, B, message(number, 100));
-        network.run_for(Duration::from_millis(50));
-    }
-    network.node(A).stats().bytes_retransmitted - before
-}
-
-#[test]
-fn a_round_trip_that_grows_is_learned_from_lone_messages() {
-    let mut network = TestNetwork::new(lan(), &TransportConfig::default(), 9);
-    assert_eq!(trickle(&mut network, 20), 0);
-    let slow = LinkConfig { delay_ms: 4.0, ..LinkConfig::default() };
-    for (from, to) in [(A, B), (B, A)] {
-        network.netem.set_link(address(from), address(to), slow.clone());
-    }
-    trickle(&mut network, 10);
-    assert_eq!(trickle(&mut network, 50), 0, "8 ms are known by now");
-}
-
-#[test]
-fn acknowledgements_that_are_held_long_are_waited_for() {
-    // The delay is that of a node whose disk takes 8 ms to sync.
-    let config = TransportConfig::default();
-    let mut network = TestNetwork::new(lan(), &config, 9);
-    network.start(B, 2002, &TransportConfig { ack_delay_us: 8000, ..config });
-    trickle(&mut network, 10);
-    assert_eq!(trickle(&mut network, 50), 0);
 }
 
 #[test]
