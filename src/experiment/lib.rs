@@ -12,6 +12,7 @@ mod capacity;
 mod cluster_plan;
 pub mod codec;
 mod command;
+mod estimates;
 mod external;
 pub mod failover;
 pub mod faults;
