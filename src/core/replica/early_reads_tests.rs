@@ -180,6 +180,18 @@ fn early_gathers_leave_half_of_the_requests_and_bytes_to_confirmed_reads() {
 }
 
 #[test]
+fn no_early_gather_passes_a_read_that_waits_for_a_turn() {
+    let mut leader = Leader::new();
+    leader.put(1);
+    let caller = super::Caller { address: address(9), session: 0, sequence: 1 };
+    let op = Op::Get { key: Bytes::from_static(KEY) };
+    leader.turn(|replica, now| {
+        replica.hold_read(now, caller, op.clone(), READ_BYTES);
+        assert_eq!(replica.open_early(now, caller, &op), None);
+    });
+}
+
+#[test]
 fn a_confirmed_read_takes_the_bytes_of_early_ones_and_these_are_served_anew() {
     let mut leader = Leader::new();
     let value = leader.put(1);

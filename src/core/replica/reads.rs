@@ -8,7 +8,11 @@
 //! its read point is applied. The value that the key has on arrival is gathered meanwhile, and is
 //! the answer if the version is still the same. Invariant: no read without `served_at` is answered.
 
+#[path = "held_reads.rs"]
+mod held;
+
 use super::Replica;
+use super::cache::Cache;
 use super::clients::Caller;
 use crate::config::Limits;
 use crate::kv::{Entry, Op, Outcome, Refusal, Request, Row};
@@ -24,6 +28,10 @@ use std::collections::{BTreeMap, VecDeque};
 pub(super) struct Reads {
     /// Reads that are not yet confirmed, in order of arrival.
     unconfirmed: VecDeque<Unconfirmed>,
+    /// Confirmed reads that are not yet served, oldest first.
+    held: VecDeque<held::Held>,
+    /// Size of the long answers that this turn has begun.
+    turn_bytes: usize,
     /// Reads that have their versions and wait for values. Some are in `unconfirmed`, too.
     open: BTreeMap<u64, OpenRead>,
     /// Size of the answers to the open reads.
@@ -78,12 +86,20 @@ struct OpenRow {
     value: Option<Bytes>,
 }
 
+impl OpenRow {
+    /// A row of the answer, with its value if that is in the cache.
+    fn new(key: Bytes, entry: Entry, cache: &mut Cache) -> Self {
+        let (version, bytes) = (entry.version, entry.payload_bytes as usize);
+        let value = if bytes == 0 { Some(Bytes::new()) } else { cache.find(version) };
+        Self { bytes: row_bytes(&key, entry), key, version, value }
+    }
+}
+
 impl Replica {
     pub(super) fn handle_read_request(&mut self, now: Instant, caller: Caller, request: Request) {
         let Request { read, op, .. } = request;
-        let waiting = self.reads.unconfirmed.len() + self.reads.open.len();
         // Without a place for requests that wait, one read is still served.
-        if waiting >= self.config.cluster.limits.waiting_requests.max(1) {
+        if self.reads.count() >= self.config.cluster.limits.waiting_requests.max(1) {
             return self.refuse(now, caller, Refusal::Busy);
         }
         // A node that has lost its index snapshot has applied less than its own floor.
@@ -135,6 +151,7 @@ impl Replica {
             self.cache.insert(gathered.slot, gathered.payload.clone());
             self.take_value(now, gathered.slot, &gathered.payload);
         }
+        self.serve_held(now);
         while let Some((slot, payload_bytes)) = self.reads.to_gather.front()
             && self.paxos.gather_sized(now, *slot, *payload_bytes)
         {
@@ -152,17 +169,18 @@ impl Replica {
         let Op::Get { key } = op else { return None };
         let entry = self.state.entry(key)?;
         let (limits, reads) = (&self.config.cluster.limits, &self.reads);
-        let bytes = reads.open_bytes + entry.payload_bytes as usize + key.len() + ROW_BYTES;
+        let bytes = row_bytes(key, entry);
         // The read counts twice among those that wait: it is unconfirmed, and open.
-        let waiting = reads.unconfirmed.len() + reads.open.len() + 2;
+        let waiting = reads.count() + 2;
         let has_room = waiting <= limits.waiting_requests / 2
             && reads.by_slot.len() < limits.gathers / 2
             && reads.open_bytes <= limits.in_flight_bytes / 2
-            && bytes <= limits.reading_bytes / 2;
+            && reads.open_bytes + bytes <= limits.reading_bytes / 2
+            && !reads.is_turn_awaited(limits);
         if !has_room || entry.payload_bytes == 0 || self.cache.holds(entry.version) {
             return None;
         }
-        let (id, row) = (reads.next_open, self.row(key.clone(), entry));
+        let (id, row) = (reads.next_open, OpenRow::new(key.clone(), entry, &mut self.cache));
         self.open(now, caller, op.clone(), self.read_give_up_at(now), vec![row]);
         self.reads.open.get_mut(&id)?.served_at = None;
         Some(id)
@@ -190,7 +208,11 @@ impl Replica {
                 let Some(entry) = self.state.entry(key) else {
                     return self.reply(now, caller, self.state.applied(), Outcome::NotFound);
                 };
-                let row = self.row(key.clone(), entry);
+                let bytes = row_bytes(key, entry);
+                if !self.reads.join_turn(bytes, &self.config.cluster.limits) {
+                    return self.hold_read(now, caller, op, bytes);
+                }
+                let row = OpenRow::new(key.clone(), entry, &mut self.cache);
                 if let Some(value) = row.value {
                     let outcome = Outcome::Value { version: row.version.0, value };
                     return self.reply(now, caller, self.state.applied(), outcome);
@@ -203,15 +225,20 @@ impl Replica {
                 let mut bytes = 0;
                 let mut found = Vec::new();
                 for (key, entry) in self.state.range(start).take(rows_max) {
-                    bytes += entry.payload_bytes as usize + key.len() + ROW_BYTES;
                     // A reply is one message, so it ends early rather than exceed the longest
                     // value.
-                    if bytes > limits.value_bytes && !found.is_empty() {
+                    if bytes + row_bytes(key, entry) > limits.value_bytes && !found.is_empty() {
                         break;
                     }
-                    found.push((Bytes::copy_from_slice(key), entry));
+                    bytes += row_bytes(key, entry);
+                    found.push((key, entry));
                 }
-                let rows = found.into_iter().map(|(key, entry)| self.row(key, entry)).collect();
+                if !self.reads.join_turn(bytes, limits) {
+                    return self.hold_read(now, caller, op, bytes);
+                }
+                let cache = &mut self.cache;
+                let row = |(key, entry)| OpenRow::new(Bytes::copy_from_slice(key), entry, cache);
+                let rows = found.into_iter().map(row).collect();
                 self.open(now, caller, op, give_up_at, rows);
             }
             Op::OpenSession
@@ -223,13 +250,6 @@ impl Replica {
             | Op::Admin(_)
             | Op::Control { .. } => {}
         }
-    }
-
-    /// A row of the answer, with its value if that is in the cache.
-    fn row(&mut self, key: Bytes, entry: Entry) -> OpenRow {
-        let (version, bytes) = (entry.version, entry.payload_bytes as usize);
-        let value = if bytes == 0 { Some(Bytes::new()) } else { self.cache.find(version) };
-        OpenRow { bytes: bytes + key.len() + ROW_BYTES, key, version, value }
     }
 
     fn open(
@@ -247,18 +267,16 @@ impl Replica {
         if missing == 0 {
             return self.answer_read(now, open);
         }
-        if self.reads.open_bytes + open.bytes() > self.config.cluster.limits.reading_bytes {
+        let bytes = open.bytes();
+        if !self.reads.has_room(bytes, &self.config.cluster.limits) {
             // Confirmed reads come first. The others are served anew once they are confirmed.
             let early = self.reads.unconfirmed.iter().filter_map(|read| read.early);
             for id in early.collect::<Vec<u64>>() {
                 self.close(id);
             }
         }
-        // A read above the bound is served alone.
-        let open_bytes = self.reads.open_bytes + open.bytes();
-        let is_full = open_bytes > self.config.cluster.limits.reading_bytes;
-        if is_full && !self.reads.open.is_empty() {
-            return self.refuse(now, open.caller, Refusal::Busy);
+        if !self.reads.has_room(bytes, &self.config.cluster.limits) {
+            return self.hold_read(now, caller, open.op, bytes);
         }
         let id = self.reads.next_open;
         self.reads.next_open += 1;
@@ -268,7 +286,7 @@ impl Replica {
             self.reads.to_gather.replace(row.version, row.bytes - row.key.len() - ROW_BYTES);
         }
         self.reads.tick_at = Some(self.reads.tick_at.map_or(retry_at, |at| at.min(retry_at)));
-        self.reads.open_bytes = open_bytes;
+        self.reads.open_bytes += bytes;
         self.reads.open.insert(id, open);
     }
 
@@ -363,7 +381,8 @@ impl Replica {
     }
 
     pub(super) fn reads_timeout(&self) -> Option<Instant> {
-        self.reads.tick_at
+        let held = self.reads.held_timeout(&self.config.cluster.limits);
+        self.reads.tick_at.into_iter().chain(held).min()
     }
 
     /// Refuses the unconfirmed reads after leadership is lost.
@@ -379,6 +398,15 @@ impl Replica {
 }
 
 impl Reads {
+    fn count(&self) -> usize {
+        self.unconfirmed.len() + self.held.len() + self.open.len()
+    }
+
+    /// A read above the bound is served alone.
+    fn has_room(&self, bytes: usize, limits: &Limits) -> bool {
+        self.open.is_empty() || self.open_bytes + bytes <= limits.reading_bytes
+    }
+
     fn remove(&mut self, id: u64) -> Option<OpenRead> {
         let open = self.open.remove(&id)?;
         self.open_bytes -= open.bytes();
@@ -386,8 +414,7 @@ impl Reads {
     }
 
     pub(super) fn check_invariants(&self, limits: &Limits) {
-        let waiting = self.unconfirmed.len() + self.open.len();
-        assert!(waiting <= limits.waiting_requests.max(1), "too many waiting reads");
+        assert!(self.count() <= limits.waiting_requests.max(1), "too many waiting reads");
         let bytes: usize = self.open.values().map(OpenRead::bytes).sum();
         assert_eq!(bytes, self.open_bytes, "bytes of open reads");
         let is_within = bytes <= limits.reading_bytes || self.open.len() == 1;
@@ -406,6 +433,10 @@ impl Reads {
             assert_eq!(missing, open.missing, "rows without a value");
         }
     }
+}
+
+const fn row_bytes(key: &[u8], entry: Entry) -> usize {
+    entry.payload_bytes as usize + key.len() + ROW_BYTES
 }
 
 /// Size of a row beside its key and value, in a message and while it waits.

@@ -1,9 +1,9 @@
 //! Tests of the bounds, the order and the refusals of reads.
 
 use super::*;
-use crate::kv::Read;
+use crate::kv::{Command, Operation, Read};
 use crate::replica::testing::{
-    address, answers, client_side, first_of_three, key_of, put_values, set_limits,
+    address, answers, client_side, first_of_three, key_of, put_values, set_limits, value_of,
 };
 use crate::storage::Recovered;
 
@@ -14,7 +14,7 @@ impl Reads {
     }
 }
 
-/// Reads the key that `slot` wrote. Returns true if the read is open, false if it was refused.
+/// Reads the key that `slot` wrote. Returns true if the read is open.
 fn get(replica: &mut Replica, slot: u64) -> bool {
     let before = replica.reads.open.len();
     let caller = Caller { address: address(9), session: 1, sequence: slot };
@@ -34,8 +34,9 @@ fn values_that_reads_wait_for_are_bounded() {
 
     // An answered read frees its space.
     replica.take_value(Instant::ZERO, Slot(2), &Bytes::from(vec![0; 10_000]));
-    assert!(get(&mut replica, 5));
-    assert!(!get(&mut replica, 6));
+    assert!(!get(&mut replica, 9), "older reads wait for the space");
+    advance(&mut replica, Instant::ZERO);
+    assert_eq!(open_slots(&replica), [3, 4, 5]);
 
     // A read larger than the bound is served when no other is open.
     let open: Vec<u64> = replica.reads.open.keys().copied().collect();
@@ -43,8 +44,89 @@ fn values_that_reads_wait_for_are_bounded() {
         replica.close(id);
     }
     set_limits(&mut replica, |limits| limits.reading_bytes = 5_000);
-    assert!(get(&mut replica, 7));
-    assert!(!get(&mut replica, 8));
+    advance(&mut replica, Instant::ZERO);
+    assert_eq!(open_slots(&replica), [6]);
+}
+
+fn open_slots(replica: &Replica) -> Vec<u64> {
+    replica.reads.open.values().map(|open| open.rows[0].version.0).collect()
+}
+
+fn end_turn(replica: &mut Replica) {
+    while replica.poll_output(Instant::ZERO).is_some() {}
+}
+
+/// Applies a put to the key that `slot` wrote.
+fn overwrite(replica: &mut Replica, slot: u64, payload_bytes: u32) {
+    let next = replica.state.applied().0 + 1;
+    let operation = Operation::Put { key: key_of(slot) };
+    let mut value = value_of(next, replica.paxos.epoch().code, payload_bytes);
+    value.header = Command { session: 1, sequence: next, answered_below: next, operation }.encode();
+    replica.state.apply(&value).unwrap();
+}
+
+/// Advances the reads. The protocol gathers only slots that it knows to be applied.
+fn advance(replica: &mut Replica, now: Instant) {
+    let epochs = replica.paxos.applied_epochs().clone();
+    replica.paxos.install(now, replica.state.applied(), epochs);
+    replica.advance_reads(now);
+}
+
+#[test]
+fn long_answers_are_begun_in_order_and_a_few_in_each_turn() {
+    let mut replica = first_of_three();
+    put_values(&mut replica, 9, 600_000);
+    overwrite(&mut replica, 9, 100);
+    assert_eq!([2, 3, 8, 9].map(|slot| get(&mut replica, slot)), [true, true, false, true]);
+    let caller = Caller { address: address(9), session: 1, sequence: 1 };
+    replica.serve(Instant::ZERO, caller, Op::Scan { start: key_of(7), limit: 1 }, Instant::ZERO);
+    advance(&mut replica, Instant::ZERO);
+    assert_eq!(open_slots(&replica), [2, 3, 10]);
+
+    end_turn(&mut replica);
+    assert_eq!(replica.reads_timeout(), Some(Instant::ZERO), "the next turn needs no input");
+    assert!(!get(&mut replica, 4));
+    overwrite(&mut replica, 8, 600_000);
+    advance(&mut replica, Instant::ZERO);
+    assert_eq!(open_slots(&replica), [2, 3, 10, 11, 7]);
+}
+
+#[test]
+fn a_held_read_keeps_its_place_if_its_value_has_grown() {
+    let mut replica = first_of_three();
+    set_limits(&mut replica, |limits| limits.reading_bytes = 2500);
+    put_values(&mut replica, 5, 1000);
+    assert_eq!([2, 3, 4, 5].map(|slot| get(&mut replica, slot)), [true, true, false, false]);
+    overwrite(&mut replica, 4, 2000);
+    for (answered, open) in [(2, 3), (3, 6), (6, 5)] {
+        replica.take_value(Instant::ZERO, Slot(answered), &Bytes::new());
+        advance(&mut replica, Instant::ZERO);
+        assert_eq!(open_slots(&replica), [open]);
+    }
+}
+
+#[test]
+fn held_reads_are_bounded_in_number_and_time_and_let_cached_ones_pass() {
+    let mut replica = first_of_three();
+    set_limits(&mut replica, |limits| (limits.reading_bytes, limits.waiting_requests) = (1, 3));
+    put_values(&mut replica, 6, 10_000);
+    replica.cache.insert(Slot(4), Bytes::from(vec![0; 10_000]));
+    for slot in 2..=6 {
+        let read = Read { mode: ReadMode::Eventual, ..Read::default() };
+        let op = Op::Get { key: key_of(slot) };
+        let request = Request { session: 1, sequence: slot, answered_below: 0, read, op };
+        replica.handle_request(Instant::ZERO, address(9), request);
+    }
+    assert!(replica.reads_timeout() > Some(Instant::ZERO), "a turn would find no room");
+    let (mut side, late) = (client_side(), replica.read_give_up_at(Instant::ZERO));
+    let mut busy_at = |now| {
+        advance(&mut replica, now);
+        let all = answers(&mut replica, now, &mut side, address(9)).into_iter();
+        all.map(|of| (of.sequence, of.outcome == Outcome::Refused(Refusal::Busy))).collect()
+    };
+    let [first, second]: [BTreeMap<u64, bool>; 2] = [busy_at(Instant::ZERO), busy_at(late)];
+    assert_eq!(first, [(4, false), (6, true)].into());
+    assert_eq!(second, [(3, true), (5, true)].into());
 }
 
 #[test]
@@ -95,10 +177,8 @@ fn a_node_that_has_lost_its_state_is_behind() {
 fn values_are_gathered_in_the_order_of_their_first_reads() {
     let mut replica = first_of_three();
     put_values(&mut replica, 9, 100);
-    let epochs = replica.paxos.applied_epochs().clone();
-    assert!(replica.paxos.install(Instant::ZERO, Slot(9), epochs));
     assert!([7, 9, 3, 7].into_iter().all(|slot| get(&mut replica, slot)));
-    replica.advance_reads(Instant::ZERO);
+    advance(&mut replica, Instant::ZERO);
     assert_eq!(replica.reads.begun, [7, 9, 3].map(|slot| (Slot(slot), 100)));
 }
 
@@ -108,7 +188,10 @@ fn a_read_is_refused_if_its_answer_does_not_fit_the_queue_to_its_client() {
     put_values(&mut replica, 2, 10 << 20);
     replica.cache.insert(Slot(2), Bytes::from(vec![0; 10 << 20]));
     // The queue takes six such answers. None of them is sent whole without acknowledgements.
-    assert!((0..8).all(|_| !get(&mut replica, 2)));
+    for _ in 0..8 {
+        replica.reads.end_turn();
+        assert!(!get(&mut replica, 2));
+    }
     let answers = answers(&mut replica, Instant::ZERO, &mut client_side(), address(9));
     let outcomes: Vec<&Outcome> = answers.iter().map(|answer| &answer.outcome).collect();
     assert_eq!(outcomes, [&Outcome::Refused(Refusal::Busy); 2]);

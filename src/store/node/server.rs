@@ -352,7 +352,12 @@ impl Server {
         let node = self.options.node;
         let system = move |source| NodeError::System { node, source };
         let timers = [self.driver.poll_timeout(), self.socket.poll_timeout()];
-        let deadline = timers.into_iter().flatten().min().map(|at| self.clock.system(at));
+        let deadline = timers.into_iter().flatten().min();
+        // Work is left, so nothing below waits. The runtime would learn of no datagram or signal.
+        if deadline == Some(Instant::ZERO) {
+            tokio::task::yield_now().await;
+        }
+        let deadline = deadline.map(|at| self.clock.system(at));
         let is_syncing = self.driver.syncing().is_some();
         let woken = tokio::select! {
             biased;

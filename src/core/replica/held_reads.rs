@@ -1,0 +1,79 @@
+//! Confirmed reads that wait, in order, for memory or for the node's next turn.
+//!
+//! A few bytes ask for a long answer. A turn that served all such reads would send for so long that
+//! it took in no write, and followers would elect another leader. If reads were refused instead,
+//! the growing pauses of their retries would let newer ones pass them for seconds.
+//!
+//! Rule: a held read keeps no version, and is served on the state of that later time. This state is
+//! no older than the confirmed one, and has only chosen writes, so each read mode keeps its promise.
+
+use super::{Caller, Reads, Replica};
+use crate::config::Limits;
+use crate::kv::{Op, Refusal};
+use crate::time::Instant;
+
+#[derive(Debug)]
+pub(super) struct Held {
+    caller: Caller,
+    op: Op,
+    /// The size of its answer when it was held.
+    bytes: usize,
+    refuse_at: Instant,
+}
+
+impl Replica {
+    pub(super) fn hold_read(&mut self, now: Instant, caller: Caller, op: Op, bytes: usize) {
+        let refuse_at = self.read_give_up_at(now);
+        self.reads.held.push_back(Held { caller, op, bytes, refuse_at });
+    }
+
+    /// Serves the held reads that fit this turn, and refuses those that have waited too long.
+    pub(super) fn serve_held(&mut self, now: Instant) {
+        while let Some(held) = self.reads.held.pop_front_if(|held| held.refuse_at <= now) {
+            self.refuse(now, held.caller, Refusal::Busy);
+        }
+        while self.reads.turn_bytes < TURN_BYTES
+            && self.reads.is_turn_awaited(&self.config.cluster.limits)
+            && let Some(first) = self.reads.held.pop_front()
+        {
+            // The others stand aside, or the first would queue behind them.
+            let others = std::mem::take(&mut self.reads.held);
+            self.serve(now, first.caller, first.op, self.read_give_up_at(now));
+            // A read whose answer has outgrown the room keeps its place.
+            if let Some(again) = std::mem::replace(&mut self.reads.held, others).pop_front() {
+                self.reads.held.push_front(Held { refuse_at: first.refuse_at, ..again });
+            }
+        }
+    }
+}
+
+impl Reads {
+    /// Counts an answer of `bytes` for this turn. False if it must wait for a later one.
+    pub(super) fn join_turn(&mut self, bytes: usize, limits: &Limits) -> bool {
+        if bytes <= SHORT_BYTES_MAX {
+            return true;
+        }
+        let joins = self.turn_bytes < TURN_BYTES && !self.is_turn_awaited(limits);
+        self.turn_bytes += if joins { bytes } else { 0 };
+        joins
+    }
+
+    /// Notes that the driver has taken all outputs.
+    pub(in crate::replica) const fn end_turn(&mut self) {
+        self.turn_bytes = 0;
+    }
+
+    pub(super) fn held_timeout(&self, limits: &Limits) -> Option<Instant> {
+        let first = self.held.front()?;
+        Some(if self.is_turn_awaited(limits) { Instant::ZERO } else { first.refuse_at })
+    }
+
+    pub(super) fn is_turn_awaited(&self, limits: &Limits) -> bool {
+        self.held.front().is_some_and(|first| self.has_room(first.bytes, limits))
+    }
+}
+
+/// A turn begins as many bytes of long answers as it proposes, so neither starves the other.
+const TURN_BYTES: usize = crate::replica::BATCH_BYTES;
+/// Answers of about one datagram never wait for a turn.
+const SHORT_BYTES_MAX: usize = 8 << 10;
