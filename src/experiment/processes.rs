@@ -16,7 +16,7 @@ use crate::quantity;
 use distkv_bench::Target;
 use distkv_bench::targets::ClusterTarget;
 use distkv_core::kv::NodeStatus;
-use distkv_core::types::{NodeId, ReadMode};
+use distkv_core::types::NodeId;
 use distkv_store::client::Client;
 use distkv_store::node::launcher::CLUSTER_FILE;
 use distkv_store::system::control::NetemCommand;
@@ -66,7 +66,9 @@ impl ProcessStore {
             None => direct(trial, &cluster, cancel)?,
         };
         let generators = match divided_sessions(trial) {
-            Some(sessions) => site.generators(cluster.cluster(), sessions).map_err(failed)?,
+            Some(sessions) => {
+                site.generators(cluster.cluster(), sessions, trial.generators).map_err(failed)?
+            }
             None => None,
         };
         let (cancel, trial, paused) = (cancel.clone(), trial.clone(), Vec::new());
@@ -115,13 +117,9 @@ impl ProcessStore {
     }
 }
 
-/// The sessions to divide among the generators of several hosts. None if this process must generate
-/// the whole load, because only one process can inject faults, overwrite records in order, or
-/// compare reads with earlier writes.
+/// The sessions to divide among several generators, if that is possible.
 fn divided_sessions(trial: &TrialConfig) -> Option<Sessions> {
-    let is_age_measured = trial.read_mode == ReadMode::Eventual && trial.read_share > 0.0;
-    let is_alone = !trial.faults.is_empty() || trial.overwrite_rounds > 0 || is_age_measured;
-    (!is_alone && trial.front == Front::Direct).then(|| Sessions {
+    trial.is_load_divisible().then(|| Sessions {
         store: trial.store.clone(),
         cluster: None,
         clients: trial.sessions(),

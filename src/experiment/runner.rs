@@ -119,13 +119,14 @@ fn comparison_group(trial: &Trial) -> String {
 }
 
 /// Parameters whose values are compared with each other.
-const COMPARED: [&str; 13] = [
+const COMPARED: [&str; 14] = [
     "backend",
     "balancers",
     "code",
     "connections",
     "direct_writes",
     "front",
+    "generators",
     "label",
     "leader_copy",
     "policy",

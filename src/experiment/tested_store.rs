@@ -34,7 +34,7 @@ pub(super) trait TestedStore {
         if self.has_virtual_time() { MachineTimes::default() } else { MachineTimes::now() }
     }
 
-    /// The generators on other hosts that load the store together with this process.
+    /// The generators on other hosts or threads that load the store together with this one.
     fn generators(&mut self) -> Option<&mut Generators> {
         None
     }

@@ -86,6 +86,9 @@ pub struct TrialConfig {
     /// Connections of all clients to the balancers; 0 means one for each client.
     #[serde(skip_serializing_if = "is_zero")]
     pub connections: u32,
+    /// Threads among which the clients are divided, each with its own socket.
+    #[serde(skip_serializing_if = "is_one")]
+    pub generators: u32,
     /// Length of an interval of the time line, in milliseconds.
     pub interval_ms: u64,
     /// Distinguishes trials that are equal otherwise.
@@ -163,6 +166,10 @@ fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
 
+const fn is_one(number: &u32) -> bool {
+    *number == 1
+}
+
 const fn is_true(flag: &bool) -> bool {
     *flag
 }
@@ -196,6 +203,7 @@ impl Default for TrialConfig {
             front: Front::Direct,
             balancers: 0,
             connections: 0,
+            generators: 1,
             interval_ms: 1000,
             label: String::new(),
             faults: Vec::new(),
@@ -256,6 +264,7 @@ impl TrialConfig {
             "front": self.front,
             "balancers": self.balancers,
             "connections": self.connections,
+            "generators": self.generators,
         });
         all.extend(left_out.as_object().cloned().unwrap_or_default());
         all
@@ -301,6 +310,7 @@ impl TrialConfig {
             let known = ycsb_distribution(&self.workload);
             self.distribution = known.unwrap_or_else(|| self.distribution.clone());
         }
+        self.generators = self.generators.min(self.clients).max(1);
         self.normalise_front();
         self.normalise_store();
         self.failed_nodes_return &= self.failed_nodes > 0;
@@ -351,7 +361,9 @@ impl TrialConfig {
             return Some(fault);
         }
         let of_kind = self.capacity_fault().or_else(|| self.repair_fault());
-        if let Some(fault) = of_kind.or_else(|| self.front_fault()) {
+        if let Some(fault) =
+            of_kind.or_else(|| self.front_fault()).or_else(|| self.generators_fault())
+        {
             return Some(fault);
         }
         let is_closed = self.kind == TrialKind::Cluster && self.offered_ops_per_s == 0.0;
@@ -366,6 +378,24 @@ impl TrialConfig {
             return Some("rate_mbit and delay_ms must not be negative, value_bytes not 0".into());
         }
         None
+    }
+
+    /// False if one generator must make the whole load, because only one can inject faults,
+    /// overwrite records in order, or compare reads with earlier writes.
+    pub(super) fn is_load_divisible(&self) -> bool {
+        let is_age_measured = self.read_mode == ReadMode::Eventual && self.read_share > 0.0;
+        let is_alone = !self.faults.is_empty() || self.overwrite_rounds > 0 || is_age_measured;
+        !is_alone && self.front == Front::Direct
+    }
+
+    fn generators_fault(&self) -> Option<String> {
+        let has_clients = matches!(self.kind, TrialKind::Cluster | TrialKind::Capacity);
+        let is_possible = has_clients && self.measures_distkv() && self.is_load_divisible();
+        (self.generators > 1 && !is_possible).then(|| {
+            "generators: only for store distkv and kinds cluster and capacity, without faults, \
+             overwrite_rounds, eventual reads or balancers"
+                .to_owned()
+        })
     }
 
     /// What is wrong with the parameters of a search for a capacity, if anything.
@@ -411,6 +441,7 @@ impl TrialConfig {
             }
             _ if !self.transport.is_plain() => "sealed datagrams".to_owned(),
             _ if self.has_unequal_nodes() => "unequal nodes".to_owned(),
+            _ if self.generators > 1 => "several generators".to_owned(),
             _ if self.front == Front::Balancer => "load balancers".to_owned(),
             TrialKind::Cluster | TrialKind::Capacity => return None,
         };

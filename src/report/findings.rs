@@ -62,6 +62,7 @@ pub const STORY: [(&str, &[&str]); 4] = [
             "E1-direct",
             "E1-compaction",
             "E1-large",
+            "E1-sockets",
             "S2",
             "S3",
             "S4",

@@ -75,6 +75,31 @@ fn the_stages_of_a_put_are_parts_of_its_latency() {
 }
 
 #[test]
+fn generators_share_the_clients_but_no_socket() {
+    let file = "id = \"X\"\ntitle = \"sockets\"\nclaim = \"none\"\nrepeats = 1\n\
+         [fixed]\nnodes = 1\npolicy = \"replicate\"\nclients = 8\nvalue_bytes = 100\n\
+         warmup_ms = 0\nduration_ms = 500\n[axes]\ngenerators = [1, 99]\n\
+         [profile.quick]\n[profile.paper]\n[[figures]]\nid = \"x\"\ntitle = \"x\"\n\
+         kind = \"bars\"\nx = \"generators\"\ny = \"throughput\"\n";
+    let mut seen = Vec::new();
+    for result in reproduce(file) {
+        // These counts hold even if a busy machine has let the generators begin apart.
+        let run = result.phases.iter().find(|phase| phase.name == "run").unwrap();
+        assert_eq!(run.nodes.len(), 2, "the threads' CPU time must count once");
+        let node = run.nodes.iter().find(|process| process.leader).unwrap();
+        let puts = run.latency[quantity::PUT].count;
+        assert!(node.bytes_written < puts * 1000, "the puts of all threads must count");
+        seen.push((result.trial.config.generators, node.datagrams_sent >= puts));
+    }
+    seen.sort_unstable();
+    assert_eq!(seen, [(1, false), (8, true)], "only answers to one socket share datagrams");
+
+    let dir = folder_with(&file.replace("[fixed]", "[fixed]\noverwrite_rounds = 1"));
+    let (is_done, said) = run_in(dir.path(), &["reproduce", "--out", "out"]);
+    assert!(!is_done && said.contains("generators: only for"), "{said}");
+}
+
+#[test]
 fn a_capacity_is_bracketed_and_below_what_the_link_lets_through() {
     let results = reproduce(
         "id = \"X\"\ntitle = \"capacity\"\nclaim = \"none\"\nbaseline = \"replicate\"\n\

@@ -6,6 +6,7 @@
 use super::generators::Generators;
 use super::host_pipe::Pipes;
 use super::load::Sessions;
+use super::place::Place;
 use super::wire::{Answer, Ask, HostPlace, NodesAsk, Refusal};
 use distkv_core::config::{ClusterConfig, Keys, Member};
 use distkv_core::types::NodeId;
@@ -46,19 +47,22 @@ impl Site {
         Self(Kind::Hosts(pipes, places, loads))
     }
 
-    /// The generators that load this cluster together with this process, if there are any.
+    /// The generators that load this cluster together with the calling thread, if there are any:
+    /// those of other hosts, and the rest of this process's `threads`.
     pub(crate) fn generators(
         &self,
         config: &ClusterConfig,
         sessions: Sessions,
+        threads: u32,
     ) -> Result<Option<Generators>, String> {
-        match &self.0 {
-            Kind::Hosts(pipes, _, loads) if !loads.is_empty() => {
-                let sessions = sessions.with(config);
-                Generators::open(pipes.clone(), loads.clone(), 1, &sessions).map(Some)
-            }
-            Kind::Here(_) | Kind::Hosts(..) => Ok(None),
-        }
+        let mut places = match &self.0 {
+            Kind::Hosts(pipes, _, loads) => Place::hosts(pipes, loads),
+            Kind::Here(_) => Vec::new(),
+        };
+        places.extend(Place::threads(threads.saturating_sub(1))?);
+        (!places.is_empty())
+            .then(|| Generators::open(places, 1, &sessions.with(config)))
+            .transpose()
     }
 
     /// The program that nodes run, if they are on this machine.

@@ -7,6 +7,7 @@ use super::file::{HostsError, HostsFile};
 use super::generators::Generators;
 use super::host_pipe::{ALIVE_EVERY, HostPipe, HostPipes, Pipes, held};
 use super::load::Sessions;
+use super::place::Place;
 use super::preflight;
 use super::reach::{Process, Program, StartedAgent, reach};
 use super::wire::{Answer, Ask, HostPlace, Message, Refusal};
@@ -68,8 +69,8 @@ impl Fleet {
 
     /// Generators on all hosts for load, for a store that they can all reach.
     pub fn generators(&self, sessions: &Sessions) -> Result<Generators, HostsError> {
-        let places = self.loads();
-        Generators::open(self.pipes(), places, 0, sessions).map_err(HostsError::Hosts)
+        let places = Place::hosts(&self.pipes(), &self.loads());
+        Generators::open(places, 0, sessions).map_err(HostsError::Hosts)
     }
 
     fn pipes(&self) -> Pipes {

@@ -1,13 +1,13 @@
-//! Generators on several hosts that load one store together, with one merged result.
+//! Generators on several hosts or threads that load one store together, with one merged result.
 //!
 //! They begin at the same time, each with its part of the sessions and of the schedule. A latency
 //! comes from the clock of one host. The points of the time line are as exact as the offsets of the
 //! clocks, which are measured anew for each phase.
 
-use super::host_pipe::Pipes;
 use super::load::{LoadAsk, LoadPart, Sessions};
-use super::preflight::{clock, now_ms};
-use super::wire::{Answer, Ask, HostPlace, Refusal};
+use super::place::Place;
+use super::preflight::now_ms;
+use super::wire::Answer;
 use crate::result::NodeResources;
 use distkv_bench::{
     CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseReport, Workload,
@@ -15,12 +15,11 @@ use distkv_bench::{
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The generators on other hosts. Dropping this closes their sessions.
+/// The generators on other hosts or threads. Dropping this closes their sessions.
 #[derive(Debug)]
 pub struct Generators {
-    pipes: Pipes,
-    places: Vec<HostPlace>,
-    /// Number of generators in this process, which come first: none or one.
+    places: Vec<Place>,
+    /// Number of generators on the calling thread, which come first: none or one.
     own: usize,
     /// The workload of each other generator, with the records that it has inserted.
     workloads: Vec<Workload>,
@@ -61,28 +60,22 @@ impl Generators {
     /// Opens sessions on as many hosts as there are sessions for; with `own`, this process has the
     /// first part.
     pub(super) fn open(
-        pipes: Pipes,
-        places: Vec<HostPlace>,
+        places: Vec<Place>,
         own: usize,
         sessions: &Sessions,
     ) -> Result<Self, String> {
-        let mut all = Self { pipes, places, own, workloads: Vec::new() };
+        let mut all = Self { places, own, workloads: Vec::new() };
         all.places.truncate(sessions.clients.saturating_sub(own));
         let clients = sessions.clients.div_ceil(all.count().max(1));
         for place in &all.places {
             let sessions = Sessions { clients, ..sessions.clone() };
-            all.ask(place, LoadAsk::Open(sessions))?;
+            place.ask(LoadAsk::Open(sessions))?;
         }
         Ok(all)
     }
 
     fn count(&self) -> usize {
         self.own + self.places.len()
-    }
-
-    fn ask(&self, place: &HostPlace, ask: LoadAsk) -> Result<Answer, String> {
-        let answer = self.pipes.ask(place.host, Ask::Load(ask));
-        answer.map_err(|Refusal { reason, .. }| format!("host {}: {reason}", place.name))
     }
 
     /// Starts a run on all generators at the same time.
@@ -95,11 +88,7 @@ impl Generators {
         if self.workloads.is_empty() {
             self.workloads = (self.own..count).map(|index| workload.part(index)).collect();
         }
-        let mut clocks = Vec::new();
-        for place in &self.places {
-            let known = clock(|ask| self.pipes.ask(place.host, ask));
-            clocks.push(known.map_err(|why| format!("host {}: {}", place.name, why.reason))?);
-        }
+        let clocks = self.places.iter().map(Place::clock).collect::<Result<Vec<_>, _>>()?;
         let within_ms = clocks.iter().map(|(_, within)| *within).fold(0.0, f64::max);
         let lead_ms = LEAD_MS + 4.0 * within_ms * count as f64;
         let (start_ms, now) = (now_ms() + lead_ms, Instant::now());
@@ -110,7 +99,7 @@ impl Generators {
             let mut own = self.workloads[index].clone();
             own.operation_count = workload.operation_count;
             let part = LoadPart::of(own, Phase::Run, config.part(number, count));
-            self.ask(place, LoadAsk::Run(Box::new(part), start_ms + ahead))?;
+            place.ask(LoadAsk::Run(Box::new(part), start_ms + ahead))?;
             ahead_ms.push(ahead);
         }
         Ok(BegunPhase {
@@ -162,21 +151,21 @@ impl Generators {
         let clients = config.clients.div_ceil(self.count().max(1));
         let config = PhaseConfig { clients, ..config.clone() };
         let part = LoadPart { put_attempts, ..LoadPart::of(workload.clone(), phase, config) };
-        self.ask(place, LoadAsk::Run(Box::new(part), 0.0))?;
+        place.ask(LoadAsk::Run(Box::new(part), 0.0))?;
         let done = self.take(place, cancel)?;
         Ok((done.report, done.broken_off))
     }
 
-    fn take(&self, place: &HostPlace, cancel: &CancelFlag) -> Result<super::load::Done, String> {
+    fn take(&self, place: &Place, cancel: &CancelFlag) -> Result<super::load::Done, String> {
         let mut is_told = false;
         loop {
-            if let Answer::Loaded(Some(done)) = self.ask(place, LoadAsk::Take)? {
+            if let Answer::Loaded(Some(done)) = place.ask(LoadAsk::Take)? {
                 return Ok(*done);
             }
             if cancel.is_cancelled() && !is_told {
                 // The other hosts stop, too. Their results are taken in turn, and count.
                 for place in &self.places {
-                    self.ask(place, LoadAsk::Stop)?;
+                    place.ask(LoadAsk::Stop)?;
                 }
                 is_told = true;
             }
@@ -184,11 +173,13 @@ impl Generators {
         }
     }
 
-    /// Resources that each of the other generators has used since its start.
+    /// Resources that the generator of each other host has used since its start.
     pub(crate) fn used(&self) -> Result<Vec<NodeResources>, String> {
         let mut all = Vec::new();
         for (node, place) in (0..).skip(self.own).zip(&self.places) {
-            if let Answer::Used(used) = self.ask(place, LoadAsk::Used)? {
+            if matches!(place, Place::Host(..))
+                && let Answer::Used(used) = place.ask(LoadAsk::Used)?
+            {
                 all.push(NodeResources { node, ..*used });
             }
         }
@@ -200,7 +191,7 @@ impl Drop for Generators {
     fn drop(&mut self) {
         for place in &self.places {
             // If the host does not answer, its sessions end with its agent.
-            let _ = self.ask(place, LoadAsk::Close);
+            let _ = place.ask(LoadAsk::Close);
         }
     }
 }
@@ -210,7 +201,8 @@ impl BegunPhase {
     fn fault(&self, apart_ms: f64) -> Option<String> {
         let (within_ms, point_ms) =
             (self.within_ms, self.whole.series_interval.as_secs_f64() * 1e3);
-        if apart_ms > APART_MS_MAX + 2.0 * within_ms {
+        let window_ms = self.whole.window().unwrap_or_default().as_secs_f64() * 1e3;
+        if apart_ms > APART_MS_MAX.max(window_ms * APART_SHARE_MAX) + 2.0 * within_ms {
             return Some(format!("the generators began {apart_ms:.0} ms apart"));
         }
         (within_ms > point_ms / 2.0).then(|| {
@@ -235,8 +227,10 @@ impl LoadPart {
 
 /// The time in which every host learns when to begin.
 const LEAD_MS: f64 = 50.0;
-/// The longest time between the first and the last beginning.
+/// The longest time between the first and the last beginning, or its share of a longer run. The
+/// throughput is too low by at most that share.
 const APART_MS_MAX: f64 = 50.0;
+const APART_SHARE_MAX: f64 = 0.02;
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[cfg(test)]
@@ -258,5 +252,8 @@ mod tests {
         assert_eq!(begun(1.0).fault(2.0), None);
         assert!(begun(1.0).fault(200.0).unwrap().contains("200 ms apart"));
         assert!(begun(600.0).fault(0.0).unwrap().contains("points of 1000 ms"));
+        let mut long = begun(0.0);
+        long.whole.duration = Some(Duration::from_secs(6));
+        assert_eq!([110.0, 130.0].map(|apart_ms| long.fault(apart_ms).is_some()), [false, true]);
     }
 }

@@ -82,6 +82,7 @@ pub(in super::super) struct Done {
 }
 
 /// The generator of this host. Dropping it breaks off the part that is under way.
+#[derive(Debug)]
 pub(super) struct Generator {
     parts: Sender<(LoadPart, f64)>,
     done: Receiver<Result<Option<Box<Done>>, String>>,

@@ -22,6 +22,7 @@ mod fleet;
 mod generators;
 mod host_pipe;
 mod load;
+mod place;
 mod preflight;
 mod probe;
 mod reach;
