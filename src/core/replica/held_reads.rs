@@ -16,8 +16,8 @@ use crate::time::Instant;
 pub(super) struct Held {
     caller: Caller,
     op: Op,
-    /// The size of its answer when it was held.
-    bytes: usize,
+    /// The size of its answer when it was held, or of the first rows of a scan.
+    pub(super) bytes: usize,
     refuse_at: Instant,
 }
 
@@ -48,13 +48,18 @@ impl Replica {
 }
 
 impl Reads {
+    /// The size of the longest answer that this turn may still begin.
+    pub(super) fn turn_room(&self, limits: &Limits) -> usize {
+        let is_open = self.turn_bytes < TURN_BYTES && !self.is_turn_awaited(limits);
+        if is_open { usize::MAX } else { SHORT_BYTES_MAX }
+    }
+
     /// Counts an answer of `bytes` for this turn. False if it must wait for a later one.
     pub(super) fn join_turn(&mut self, bytes: usize, limits: &Limits) -> bool {
-        if bytes <= SHORT_BYTES_MAX {
-            return true;
+        let joins = bytes <= self.turn_room(limits);
+        if joins && bytes > SHORT_BYTES_MAX {
+            self.turn_bytes += bytes;
         }
-        let joins = self.turn_bytes < TURN_BYTES && !self.is_turn_awaited(limits);
-        self.turn_bytes += if joins { bytes } else { 0 };
         joins
     }
 

@@ -222,7 +222,7 @@ impl Replica {
             Op::Scan { start, limit } => {
                 let limits = &self.config.cluster.limits;
                 let rows_max = (*limit).min(limits.scan_rows) as usize;
-                let mut bytes = 0;
+                let (mut bytes, room) = (0, self.reads.turn_room(limits));
                 let mut found = Vec::new();
                 for (key, entry) in self.state.range(start).take(rows_max) {
                     // A reply is one message, so it ends early rather than exceed the longest
@@ -231,6 +231,10 @@ impl Replica {
                         break;
                     }
                     bytes += row_bytes(key, entry);
+                    // The scan will be held, and then walk its range anew.
+                    if bytes > room {
+                        break;
+                    }
                     found.push((key, entry));
                 }
                 if !self.reads.join_turn(bytes, limits) {

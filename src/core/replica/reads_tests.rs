@@ -92,6 +92,19 @@ fn long_answers_are_begun_in_order_and_a_few_in_each_turn() {
 }
 
 #[test]
+fn a_scan_that_must_wait_for_a_turn_looks_at_few_rows_and_later_gets_all() {
+    let mut replica = first_of_three();
+    put_values(&mut replica, 9, 5000);
+    assert!(replica.reads.join_turn(1 << 20, &Limits::default()));
+    let caller = Caller { address: address(9), session: 1, sequence: 1 };
+    replica.serve(Instant::ZERO, caller, Op::Scan { start: key_of(2), limit: 8 }, Instant::ZERO);
+    assert_eq!(replica.reads.held[0].bytes / 5000, 2);
+    end_turn(&mut replica);
+    advance(&mut replica, Instant::ZERO);
+    assert_eq!(replica.reads.open[&0].rows.len(), 8);
+}
+
+#[test]
 fn a_held_read_keeps_its_place_if_its_value_has_grown() {
     let mut replica = first_of_three();
     set_limits(&mut replica, |limits| limits.reading_bytes = 2500);
