@@ -57,10 +57,15 @@ impl KeyIndex {
         self.bytes
     }
 
-    /// All entries by ascending version. Unlike [`Self::from`], this searches for no key.
+    /// All entries in any order. Unlike [`Self::from`], this searches for no key.
+    pub(super) fn unordered(&self) -> impl Iterator<Item = &(StoredKey, Entry)> {
+        self.tables.iter().flatten()
+    }
+
+    /// All entries by ascending version.
     pub(super) fn by_version(&self) -> Vec<Entry> {
         let mut entries = Vec::with_capacity(self.len());
-        entries.extend(self.tables.iter().flatten().map(|(_, entry)| *entry));
+        entries.extend(self.unordered().map(|(_, entry)| *entry));
         entries.sort_unstable_by_key(|entry| entry.version);
         entries
     }

@@ -30,3 +30,4 @@ pub use status::{
     ChangeStatus, Doubt, MemberStatus, NodeStatus, PeerStatus, Role, SealStatus, Standing,
     StorageStatus,
 };
+pub(crate) use stored_key::StoredKey;

@@ -95,6 +95,14 @@ impl State {
         self.keys.by_version()
     }
 
+    /// The keys whose versions are wanted, in the same order.
+    pub(crate) fn keys_by_version(&self, wanted: impl Fn(Slot) -> bool) -> Vec<(StoredKey, Entry)> {
+        let rows = self.keys.unordered().filter(|(_, entry)| wanted(entry.version));
+        let mut rows: Vec<_> = rows.cloned().collect();
+        rows.sort_unstable_by_key(|(_, entry)| entry.version);
+        rows
+    }
+
     fn write_head(&self, to: &mut Writer) {
         to.u64(self.applied.0);
         to.u64(self.digest);

@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 /// A key, in the order of its bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum StoredKey {
+pub(crate) enum StoredKey {
     /// The bytes with zeros behind them, and the length without these.
     Short([u8; SHORT_BYTES_MAX as usize], u8),
     Long(Arc<[u8]>),
 }
 
 impl StoredKey {
-    pub(super) fn new(key: &[u8]) -> Self {
+    pub(crate) fn new(key: &[u8]) -> Self {
         let Ok(length @ 0..=SHORT_BYTES_MAX) = u8::try_from(key.len()) else {
             return Self::Long(key.into());
         };

@@ -19,6 +19,7 @@ mod pace;
 mod read_ahead;
 mod reads;
 mod scrub;
+mod scrub_walk;
 mod sending;
 mod snapshot_contents;
 mod snapshots;
@@ -271,6 +272,7 @@ impl Replica {
         let admission = Admission::new(now, &recovered, cluster.rank(node).is_some());
         let greetings = Greetings::new(now, Agreed::of(&cluster), epoch, &recovered);
         let Restored { state, base, snapshots } = Restored::new(&recovered, &cluster.limits)?;
+        let scrub = Scrub::new(now, snapshots.walk(&state));
         let recovered = (recovered, base);
         let mut replica = Self {
             config,
@@ -290,7 +292,7 @@ impl Replica {
             greetings,
             held: VecDeque::new(),
             snapshots,
-            scrub: Scrub::new(now),
+            scrub,
             led: None,
             batch: None,
             room_bytes: usize::MAX,

@@ -1,9 +1,9 @@
 //! Tests of the bounds, the order and the refusals of reads.
 
 use super::*;
-use crate::kv::{Command, Operation, Read};
+use crate::kv::Read;
 use crate::replica::testing::{
-    address, answers, client_side, first_of_three, key_of, put_values, set_limits, value_of,
+    address, answers, client_side, first_of_three, key_of, overwrite, put_values, set_limits,
 };
 use crate::storage::Recovered;
 
@@ -54,15 +54,6 @@ fn open_slots(replica: &Replica) -> Vec<u64> {
 
 fn end_turn(replica: &mut Replica) {
     while replica.poll_output(Instant::ZERO).is_some() {}
-}
-
-/// Applies a put to the key that `slot` wrote.
-fn overwrite(replica: &mut Replica, slot: u64, payload_bytes: u32) {
-    let next = replica.state.applied().0 + 1;
-    let operation = Operation::Put { key: key_of(slot) };
-    let mut value = value_of(next, replica.paxos.epoch().code, payload_bytes);
-    value.header = Command { session: 1, sequence: next, answered_below: next, operation }.encode();
-    replica.state.apply(&value).unwrap();
 }
 
 /// Advances the reads. The protocol gathers only slots that it knows to be applied.

@@ -2,12 +2,12 @@
 //!
 //! It serves two purposes. After an index snapshot from a peer, this node lacks its shards of
 //! values that it never received, and the scrub gathers them (the repair, which has its own rate).
-//! Otherwise it slowly searches for damage on the disk. It visits the keys in order and holds only
-//! a few values at a time. Damage under data in the operating system's cache stays hidden; only
-//! direct reads would find it.
+//! Otherwise it slowly searches for damage on the disk. It holds only a few values at a time.
+//! Damage under data in the operating system's cache stays hidden; only direct reads find it.
 
 use super::Replica;
-use crate::kv::{Entry, State, StorageStatus};
+use super::scrub_walk::Walk;
+use crate::kv::{Entry, State, StorageStatus, StoredKey};
 use crate::storage::StoredValue;
 use crate::time::{Duration, Instant};
 use crate::types::Slot;
@@ -16,8 +16,7 @@ use std::collections::{BTreeMap, VecDeque};
 /// The state of the current pass.
 #[derive(Debug)]
 pub(super) struct Scrub {
-    /// The last key visited; `None` at the start of a pass.
-    cursor: Option<Box<[u8]>>,
+    walk: Walk,
     due: Instant,
     /// The rate allows no further value before this time.
     free_at: Instant,
@@ -26,8 +25,6 @@ pub(super) struct Scrub {
     to_read: VecDeque<Slot>,
     /// Values in progress, by slot.
     open: BTreeMap<Slot, ScrubTask>,
-    /// Number of keys visited in this pass.
-    seen: u64,
     /// Values that could not be repaired, in this pass and in the last one.
     given_up: UnrepairedValues,
     unrebuilt: UnrepairedValues,
@@ -55,7 +52,7 @@ impl UnrepairedValues {
 
 #[derive(Debug)]
 struct ScrubTask {
-    key: Box<[u8]>,
+    key: StoredKey,
     payload_bytes: u32,
     step: ScrubStep,
 }
@@ -84,15 +81,14 @@ enum ScrubStep {
 }
 
 impl Scrub {
-    pub(super) fn new(now: Instant) -> Self {
+    pub(super) fn new(now: Instant, walk: Walk) -> Self {
         Self {
-            cursor: None,
+            walk,
             due: now + TICK,
             free_at: now,
             sweep_at: now,
             to_read: VecDeque::new(),
             open: BTreeMap::new(),
-            seen: 0,
             given_up: UnrepairedValues::default(),
             unrebuilt: UnrepairedValues::default(),
             passes: 0,
@@ -101,9 +97,9 @@ impl Scrub {
         }
     }
 
-    /// Begins a new pass from the first key, now.
-    pub(super) fn begin_repair(&mut self, now: Instant) {
-        (self.cursor, self.seen, self.due) = (None, 0, now);
+    /// Begins a new pass, now.
+    pub(super) fn begin_repair(&mut self, now: Instant, walk: Walk) {
+        (self.walk, self.due) = (walk, now);
     }
 
     pub(super) fn poll_read(&mut self) -> Option<Slot> {
@@ -118,7 +114,7 @@ impl Scrub {
 
     /// Reports the scrub's progress. `keys` is the number of keys while a repair is outstanding.
     pub(super) fn report(&self, status: &mut StorageStatus, keys: Option<u64>) {
-        status.repairing = keys.map(|keys| (self.seen.min(keys), keys));
+        status.repairing = keys.map(|keys| (self.walk.done_of(keys), keys));
         status.scrub_passes = self.passes;
         status.scrubbed_count = self.scrubbed_count;
         status.repaired_count = self.repaired_count;
@@ -150,15 +146,12 @@ impl Replica {
         let budget = self.scrub_budget();
         let mut queued_count = self.scrub.queued_count();
         while spent < budget && queued_count < QUEUED_MAX {
-            let next = self.state.after(self.scrub.cursor.as_deref()).next();
-            let Some((key, entry)) = next else {
+            let Some((key, entry)) = self.scrub.walk.next(&self.state) else {
                 is_end = true;
                 break;
             };
-            let key: Box<[u8]> = key.into();
-            spent += self.scrub_cost(entry);
-            self.scrub.cursor = Some(key.clone());
-            self.scrub.seen += 1;
+            spent += entry.map_or(VALUE_BYTES, |entry| self.scrub_cost(entry));
+            let Some(entry) = entry else { continue };
             // A pass that was begun anew may meet values still in progress.
             if self.scrub.open.contains_key(&entry.version) {
                 continue;
@@ -195,7 +188,8 @@ impl Replica {
     /// The bytes that the visit of a value spends.
     fn scrub_cost(&self, entry: Entry) -> u64 {
         // Most values from a peer's snapshot must be gathered, which costs k shards.
-        let parts = if self.is_skipped(entry.version) { 1 } else { self.parts_of_value() };
+        let is_skipped = self.snapshots.is_skipped(entry.version);
+        let parts = if is_skipped { 1 } else { self.parts_of_value() };
         u64::from(entry.payload_bytes) / parts + VALUE_BYTES
     }
 
@@ -207,7 +201,7 @@ impl Replica {
             slots.extend(&self.scrub.to_read);
         }
         let mut left = self.scrub_budget();
-        for (_, entry) in self.state.after(self.scrub.cursor.as_deref()).take(QUEUED_MAX) {
+        for entry in self.scrub.walk.ahead(&self.state).take(QUEUED_MAX) {
             slots.push(entry.version);
             left = left.saturating_sub(self.scrub_cost(entry));
             if left == 0 {
@@ -219,7 +213,7 @@ impl Replica {
 
     fn end_pass(&mut self, now: Instant) {
         let scrub = &mut self.scrub;
-        (scrub.cursor, scrub.seen) = (None, 0);
+        scrub.walk = Walk::ALL;
         scrub.passes += 1;
         // A short pass must not start the next one at once.
         scrub.due = now + PASS_PAUSE;
@@ -265,22 +259,17 @@ impl Replica {
         if self.scrub.queued_count() >= 2 * QUEUED_MAX || self.scrub.open.contains_key(&slot) {
             return;
         }
-        let (key, step) = (key.as_ref().into(), ScrubStep::Reading);
+        let (key, step) = (StoredKey::new(&key), ScrubStep::Reading);
         let payload_bytes = stored.meta.payload_bytes;
         self.scrub.open.insert(slot, ScrubTask { key, payload_bytes, step });
         self.scrub.to_read.push_back(slot);
         self.scrub.due = self.scrub.due.min(now + TICK);
     }
 
-    /// True if `slot` was taken over from a peer's snapshot.
-    fn is_skipped(&self, slot: Slot) -> bool {
-        self.snapshots.skipped.is_some_and(|(low, high)| slot > low && slot <= high)
-    }
-
     fn start_repair(&mut self, now: Instant, slot: Slot, stored: Option<StoredValue>) {
         // If a record is missing, this node may have acknowledged k shards of the value with it.
         // Only a value from a peer's snapshot may never have had a record here.
-        let is_loss = !self.is_skipped(slot);
+        let is_loss = !self.snapshots.is_skipped(slot);
         let is_unknown = stored.is_none() && is_loss;
         if is_loss {
             self.snapshots.lost.insert(slot);

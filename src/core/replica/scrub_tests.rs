@@ -1,13 +1,12 @@
 //! The order, the rates and the end of scrubs and repairs.
 
 use super::*;
-use crate::kv::{Command, Operation};
 use crate::paxos::Message;
 use crate::replica::testing::{
-    first_of_five_coded, first_of_three, key_of, put_values, set_limits, value_of,
+    first_of_five_coded, first_of_three, key_of, overwrite, put_values, set_limits, value_of,
 };
 use crate::replica::{LogReader, Output};
-use crate::types::{Ballot, Record, ShardSet, ValueMeta};
+use crate::types::{Ballot, Record, ShardSet};
 
 /// As [`put_values`], but Paxos counts the slots as applied too, so it can repair them.
 fn apply_values(replica: &mut Replica, last: u64, payload_bytes: u32) {
@@ -97,9 +96,39 @@ fn restored(last: u64, payload_bytes: u32) -> Replica {
     let mut replica = first_of_five_coded();
     apply_values(&mut replica, last, payload_bytes);
     replica.snapshots.skipped = Some((Slot::ZERO, Slot(last)));
-    replica.scrub.begin_repair(Instant::ZERO);
+    replica.scrub.begin_repair(Instant::ZERO, replica.snapshots.walk(&replica.state));
     replica.paxos.bar(Instant::ZERO, false);
     replica
+}
+
+/// The slots that the next pass reads, if all are intact.
+fn next_pass(replica: &mut Replica) -> Vec<u64> {
+    let (mut slots, passes) = (Vec::new(), replica.scrub.passes);
+    while replica.scrub.passes == passes {
+        replica.tick_scrub(replica.scrub.due);
+        slots.extend(replica.scrub.to_read.drain(..).map(|slot| slot.0));
+        replica.scrub.open.clear();
+    }
+    slots
+}
+
+#[test]
+fn a_repair_visits_only_missed_values_by_slot_unless_the_disk_has_lost_others() {
+    let by_key = [10, 3, 11, 5, 7];
+    for (lost, first, done) in [(7, &[7, 10][..], 2), (3, &by_key, 0)] {
+        let mut replica = first_of_five_coded();
+        put_values(&mut replica, 6, 100);
+        [6, 4, 2, 2].into_iter().for_each(|key| overwrite(&mut replica, key, 100));
+        replica.snapshots.skipped = Some((Slot(5), Slot(10)));
+        replica.snapshots.lost.insert(Slot(lost));
+        replica.scrub.begin_repair(Instant::ZERO, replica.snapshots.walk(&replica.state));
+        assert_eq!(replica.storage_status().repairing, Some((done, 5)));
+        // This supersedes the missed slot 8.
+        overwrite(&mut replica, 4, 100);
+        assert_eq!(next_pass(&mut replica), first);
+        assert!(!replica.snapshots.is_repair_outstanding());
+        assert_eq!(next_pass(&mut replica), by_key, "the scrub visits all keys again");
+    }
 }
 
 #[test]
@@ -128,10 +157,7 @@ fn a_node_that_is_behind_takes_no_superseded_value_for_lost() {
         assert_eq!((replica.scrub.passes, replica.scrub.given_up.count), (0, 0));
         // Under load there is always a later slot, which must not put the decision off.
         hear_of(&mut replica, Slot(9));
-        let operation = Operation::Put { key: key_of(key) };
-        let header = Command { session: 1, sequence: 3, answered_below: 3, operation }.encode();
-        let value = ValueMeta { header, ..value_of(3, replica.paxos.epoch().code, 100) };
-        replica.state.apply(&value).unwrap();
+        overwrite(&mut replica, key, 100);
         repair_until(&mut replica, 20_200);
         assert_eq!(replica.storage_status().unrebuilt_count, lost_count);
         assert_eq!(replica.snapshots.is_repair_outstanding(), lost_count > 0);
@@ -211,7 +237,7 @@ fn repairs_and_scrubs_keep_to_their_rates() {
                 limits.repair_bytes_per_second = repair;
                 limits.scrub_bytes_per_second = scrub;
             });
-            replica.scrub.begin_repair(Instant::ZERO);
+            replica.scrub.begin_repair(Instant::ZERO, replica.snapshots.walk(&replica.state));
             looked_at(replica)
         };
         let is_kept = |count: u64, each: u64, rate: u64| {

@@ -7,6 +7,7 @@
 
 use super::garbage::{AscendingSlots, Garbage};
 use super::pace::{self, Pace};
+use super::scrub_walk::Walk;
 use super::snapshot_contents::{IndexEncoder, SnapshotContents};
 use super::{Output, Replica, ReplicaError};
 use crate::config::{Epochs, Limits};
@@ -100,6 +101,20 @@ impl Snapshots {
     /// True if this node may lack shards that it should hold.
     pub(super) fn is_repair_outstanding(&self) -> bool {
         self.skipped.is_some() || !self.lost.is_empty()
+    }
+
+    /// True if `slot` was taken over from a peer's snapshot.
+    pub(super) fn is_skipped(&self, slot: Slot) -> bool {
+        self.skipped.is_some_and(|(low, high)| slot > low && slot <= high)
+    }
+
+    /// What a new pass of the scrub must visit. A disk that has lost values is searched for more.
+    pub(super) fn walk(&self, state: &State) -> Walk {
+        if self.skipped.is_some() && self.lost.iter().all(|slot| self.is_skipped(*slot)) {
+            Walk::missed(state, |slot| self.is_skipped(slot))
+        } else {
+            Walk::ALL
+        }
     }
 }
 
@@ -258,7 +273,7 @@ impl Replica {
         let current = self.state.by_version();
         let is_kept = |slot: &Slot| *slot <= before && breaks(Mutant::KeepsReplaced);
         snapshots.garbage.add_except(held.filter(|(slot, _)| !is_kept(slot)), &current);
-        self.scrub.begin_repair(now);
+        self.scrub.begin_repair(now, snapshots.walk(&self.state));
         self.apply_chosen(now);
     }
 

@@ -66,6 +66,7 @@ fn a_snapshot_from_a_peer_ends_the_encoding_of_an_older_one() {
         replica.paxos.handle_message(now, 1, message);
     }
     replica.take_in_restored(now);
+    assert_eq!(replica.storage_status().repairing, Some((29, 39)), "ten values were missed");
     // The older encoding would end here without its other keys, and be stored.
     let mut stored = Vec::new();
     for step in 0..100 {

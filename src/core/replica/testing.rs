@@ -123,6 +123,15 @@ pub(super) fn put_values(replica: &mut Replica, last: u64, payload_bytes: u32) {
     }
 }
 
+/// Applies a put to the key that `slot` wrote.
+pub(super) fn overwrite(replica: &mut Replica, slot: u64, payload_bytes: u32) {
+    let next = replica.state.applied().0 + 1;
+    let operation = Operation::Put { key: key_of(slot) };
+    let mut value = value_of(next, replica.paxos.epoch().code, payload_bytes);
+    value.header = Command { session: 1, sequence: next, answered_below: next, operation }.encode();
+    replica.state.apply(&value).unwrap();
+}
+
 /// The value that [`put_values`] applies in `slot`.
 pub(crate) fn value_of(slot: u64, code: Code, payload_bytes: u32) -> ValueMeta {
     let (session, operation) = match slot {
