@@ -17,6 +17,7 @@
 
 mod attempts;
 mod backlog;
+mod first_contact;
 mod health;
 mod members;
 mod operation;

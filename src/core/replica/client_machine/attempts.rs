@@ -12,6 +12,16 @@ use std::net::SocketAddr;
 
 impl ClientMachine {
     pub(super) fn start_attempt(&mut self, now: Instant, token: Token) {
+        let Some(operation) = self.operations.get(&token) else { return };
+        let member = match operation.fixed_member {
+            Some(member) => member,
+            None if operation.is_anywhere() => self.choose_reader(now),
+            None => self.guess,
+        };
+        self.attempt_at(now, token, member);
+    }
+
+    pub(super) fn attempt_at(&mut self, now: Instant, token: Token, member: usize) {
         let Some(operation) = self.operations.get_mut(&token) else { return };
         let request = *operation.request.get_or_insert_with(|| {
             let request = (0, self.next_sequence);
@@ -19,13 +29,6 @@ impl ClientMachine {
             self.by_request.insert(request, token);
             request
         });
-        let (fixed_member, is_anywhere) = (operation.fixed_member, operation.is_anywhere());
-        let member = match fixed_member {
-            Some(member) => member,
-            None if is_anywhere => self.choose_reader(now),
-            None => self.guess,
-        };
-        let Some(operation) = self.operations.get_mut(&token) else { return };
         let to = self.members[member].address;
         let answered_below = self.sessions[operation.session].answered_below(request);
         let (session, sequence) = request;
@@ -54,7 +57,8 @@ impl ClientMachine {
     }
 
     fn await_answer(&mut self, now: Instant, token: Token) {
-        let silence = self.config.cluster.timing.election();
+        let election = self.config.cluster.timing.election();
+        let silence = if self.is_new() { election / FIRST_WAIT_PARTS } else { election };
         self.set_timer(token, now + self.config.attempt_timeout.min(silence));
     }
 
@@ -108,8 +112,17 @@ impl ClientMachine {
                 self.await_answer(now, token);
             }
             OperationState::Sent { member, at, .. } if now < at + self.config.attempt_timeout => {
-                let next = now + self.config.cluster.timing.election() / DOUBTS_PER_ELECTION;
-                self.doubt_silent(now, member, at, next);
+                let election = self.config.cluster.timing.election();
+                let mut next = now + election / DOUBTS_PER_ELECTION;
+                if now >= at + election {
+                    self.doubt_silent(now, member, at, next);
+                } else {
+                    // The wait doubles, since the nodes may only be far away.
+                    next = (now + now.since(at)).min(at + election);
+                    if operation.fixed_member.is_none() {
+                        self.seek_live_member(now, member, next);
+                    }
+                }
                 self.set_timer(token, next.min(at + self.config.attempt_timeout));
             }
             // A request that takes longer than the timeout on a slow link would never arrive if it
@@ -234,7 +247,7 @@ impl ClientMachine {
         }
     }
 
-    fn next_after(&self, now: Instant, member: usize) -> usize {
+    pub(super) fn next_after(&self, now: Instant, member: usize) -> usize {
         let members = self.members.len();
         let others = (1..members).map(|step| (member + step) % members);
         let mut others = others.filter(|other| !self.health[*other].is_gone);
@@ -278,5 +291,7 @@ impl ClientMachine {
 
 /// Number of refusals after which an operation makes the machine ask for the members.
 const REFRESH_REFUSALS: u32 = 3;
+/// A new machine waits this part of an election timeout for a sign of life from the first member.
+const FIRST_WAIT_PARTS: u32 = 16;
 /// So many times in an election timeout, the machine asks who leads in place of a silent leader.
 const DOUBTS_PER_ELECTION: u32 = 4;

@@ -48,7 +48,11 @@ impl ClientMachine {
         }
     }
 
-    fn ask_for_members(&mut self, now: Instant, member: usize) {
+    /// Asks `member` in place of any other one.
+    pub(super) fn ask_for_members(&mut self, now: Instant, member: usize) {
+        if let Some(pending) = self.refresh.take() {
+            self.withdraw(pending);
+        }
         self.refresh_at = now + self.config.backoff_max * 2;
         let deadline = now + self.config.attempt_timeout;
         let token = self.insert(PendingOperation::new(0, Op::Status, Some(member), deadline));
@@ -64,9 +68,6 @@ impl ClientMachine {
             return;
         }
         self.renew_at = now + RENEW_INTERVAL;
-        if let Some(pending) = self.refresh.take() {
-            self.withdraw(pending);
-        }
         self.ask_for_members(now, member);
     }
 

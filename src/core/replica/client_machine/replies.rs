@@ -80,6 +80,9 @@ impl ClientMachine {
         }
         if let Outcome::Status(status) = &outcome {
             self.learn_members(now, status);
+            if self.is_new() && self.refresh == Some(token) {
+                self.leave_unmet(now, member, status.leader.map(NodeId));
+            }
         }
         if is_anew {
             // Knowledge of the earlier cluster does not apply to this one.

@@ -5,6 +5,7 @@
 mod anew;
 mod backlog;
 mod failover;
+mod first_contact;
 mod spread;
 
 use super::*;
