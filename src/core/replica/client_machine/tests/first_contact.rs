@@ -1,6 +1,7 @@
 //! New clients whose first member is dead, slow or far away.
 
 use super::*;
+use crate::netem::LinkOverride;
 use crate::replica::testing::first_of_three;
 
 /// A cluster whose client has sent a put for each of eight sessions to the member `first`.
@@ -44,11 +45,29 @@ fn an_eventual_read_moves_to_the_member_that_has_answered_even_without_a_leader(
 }
 
 #[test]
-fn nobody_else_is_asked_while_a_member_that_has_acknowledged_is_slow() {
+fn a_slow_leader_that_has_acknowledged_keeps_the_request() {
+    // Over the longer link, the client asks another member before the acknowledgement arrives.
+    for (delay_ms, others_asked) in [(0.2, false), (20.0, true)] {
+        let mut cluster = ScriptedCluster::new(1, 1, 0.0);
+        cluster.status = Some(first_of_three().status(cluster.now));
+        cluster.netem.set_default_link(LinkConfig { delay_ms, ..LinkConfig::default() });
+        (cluster.client.guess, cluster.hint, cluster.manner) = (1, Some(0), Manner::Silent);
+        cluster.client.submit(cluster.now, 0, Op::Get { key: "k".into() }).unwrap();
+        cluster.run_for(Duration::from_millis(350));
+        assert_eq!(cluster.refreshes[0] + cluster.refreshes[2] > 0, others_asked, "{delay_ms} ms");
+        assert_eq!(cluster.client.stats().attempts_lost, 0, "{delay_ms} ms");
+    }
+}
+
+#[test]
+fn a_request_to_a_distant_leader_is_not_repeated_when_a_near_member_names_it() {
     let mut cluster = asked_first(1);
-    cluster.manner = Manner::Silent;
-    cluster.run_for(Duration::from_millis(350));
-    assert_eq!((cluster.refreshes[0], cluster.refreshes[2]), (0, 0));
+    let link = LinkConfig { delay_ms: 100.0, ..LinkConfig::default() };
+    let links = vec![LinkOverride { from: Some(address(1)), to: None, link }];
+    cluster.netem = Netem::new(NetemConfig { links, ..NetemConfig::default() }, 1);
+    assert_eq!(milliseconds_to_finish(&mut cluster) / 10, 20);
+    assert!(cluster.refreshes[2] > 0);
+    assert_eq!(cluster.client.stats().attempts_lost, 0);
 }
 
 #[test]
