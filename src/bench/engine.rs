@@ -60,7 +60,24 @@ pub fn run_phase_until(
 ) -> Result<PhaseEnd, BenchError> {
     config.check(phase)?;
     let _slack = ShortTimerSlack::new();
-    Ok(Engine::new(target, workload, phase, config, history).run(progress, stop))
+    Ok(Engine::new(target, workload, phase, config, history, &|| {}).run(progress, stop))
+}
+
+/// Prepares a phase, and runs it when `wait` returns, so that several generators begin together.
+///
+/// # Errors
+/// [`BenchError`] when the phase cannot begin.
+pub fn run_phase_after(
+    wait: &dyn Fn(),
+    target: &mut dyn Target,
+    workload: &Workload,
+    phase: Phase,
+    config: &PhaseConfig,
+    stop: Option<&CancelFlag>,
+) -> Result<PhaseEnd, BenchError> {
+    config.check(phase)?;
+    let _slack = ShortTimerSlack::new();
+    Ok(Engine::new(target, workload, phase, config, None, wait).run(&mut |_| {}, stop))
 }
 
 /// A session's operation at the target.
@@ -115,11 +132,13 @@ impl<'a> Engine<'a> {
         phase: Phase,
         config: &'a PhaseConfig,
         history: Option<&'a mut HistoryWriter>,
+        wait: &dyn Fn(),
     ) -> Self {
         let mut rng = Rng::new(config.seed ^ PHASE_SALT[phase as usize]);
         let planner = Planner::new(workload, phase, rng.fork());
         let records = Records::new(workload, history.is_some(), rng.fork());
         let is_run = phase == Phase::Run;
+        wait();
         let origin = target.now();
         let from = origin + if is_run { config.warmup } else { Duration::ZERO };
         let until = config.window().filter(|_| is_run).map(|window| from + window);

@@ -103,6 +103,16 @@ fn scripted<F: FnMut(&TargetOp) -> Option<TargetOutcome>>(
 }
 
 #[test]
+fn the_wait_for_other_generators_is_not_measured() {
+    let mut target = scripted(10, MemoryTarget::new(), |_| None);
+    let (clock, start) = (target.clock.clone(), target.now() + Duration::from_secs(5));
+    let wait = || clock.set(start);
+    let end = run_phase_after(&wait, &mut target, &workload(PUTS), Phase::Run, &config(1, 3), None);
+    assert!((end.unwrap().measurement.seconds - 0.03).abs() < 1e-6);
+    assert_eq!(clock.get(), start + Duration::from_millis(30));
+}
+
+#[test]
 fn every_core_workload_runs_without_errors() {
     for name in ["a", "b", "c", "d", "e", "f"] {
         let file = format!("{}/workloads/workload{name}", env!("CARGO_MANIFEST_DIR"));

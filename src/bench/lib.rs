@@ -43,7 +43,7 @@ pub use choices::{
     Arrivals, InsertOrder, Interval, LengthDistribution, RecordFormat, RequestDistribution,
     ScanDistribution, UpdateMode,
 };
-pub use engine::{run_phase, run_phase_until};
+pub use engine::{run_phase, run_phase_after, run_phase_until};
 pub use generator::{AcknowledgedCounter, KeyChooser, Length, ParetoLengths, TrueZipfian, Zipfian};
 /// The earlier name of [`HistoryWriter`].
 pub use history::HistoryWriter as History;

@@ -19,7 +19,7 @@ use crate::quantity;
 use crate::result::{Leadership, NodeResources, Probe};
 use distkv_bench::{
     BenchError, Measurement, OfferedLoad, Phase, PhaseConfig, Target, Watched, Workload, counter,
-    nearest_count, run_phase_until,
+    nearest_count, run_phase_after,
 };
 use distkv_core::config::{Policy, Quorums};
 use distkv_core::types::ReadMode;
@@ -343,11 +343,10 @@ impl PlainTrial<'_> {
         let is_watched = self.trial.read_mode == ReadMode::Eventual
             && self.trial.read_share > 0.0
             && self.trial.front == Front::Direct;
+        let wait = || begun.iter().for_each(BegunPhase::wait);
         let run = |target: &mut dyn Target| {
-            run_phase_until(target, &self.workload, phase, config, None, &mut |_| {}, None)?
-                .finished()
+            run_phase_after(&wait, target, &self.workload, phase, config, None)?.finished()
         };
-        begun.iter().for_each(BegunPhase::wait);
         let ran = if is_watched {
             let mut watched = Watched::new(&mut faulted, self.trial.seed);
             let ran = run(&mut watched);

@@ -90,7 +90,7 @@ impl Generators {
         }
         let clocks = self.places.iter().map(Place::clock).collect::<Result<Vec<_>, _>>()?;
         let within_ms = clocks.iter().map(|(_, within)| *within).fold(0.0, f64::max);
-        let lead_ms = LEAD_MS + 4.0 * within_ms * count as f64;
+        let lead_ms = LEAD_MS + (PREPARE_MS + 4.0 * within_ms) * count as f64;
         let (start_ms, now) = (now_ms() + lead_ms, Instant::now());
         let mut ahead_ms = Vec::new();
         for (index, place) in self.places.iter().enumerate() {
@@ -201,8 +201,7 @@ impl BegunPhase {
     fn fault(&self, apart_ms: f64) -> Option<String> {
         let (within_ms, point_ms) =
             (self.within_ms, self.whole.series_interval.as_secs_f64() * 1e3);
-        let window_ms = self.whole.window().unwrap_or_default().as_secs_f64() * 1e3;
-        if apart_ms > APART_MS_MAX.max(window_ms * APART_SHARE_MAX) + 2.0 * within_ms {
+        if apart_ms > APART_MS_MAX + 2.0 * within_ms {
             return Some(format!("the generators began {apart_ms:.0} ms apart"));
         }
         (within_ms > point_ms / 2.0).then(|| {
@@ -227,10 +226,10 @@ impl LoadPart {
 
 /// The time in which every host learns when to begin.
 const LEAD_MS: f64 = 50.0;
-/// The longest time between the first and the last beginning, or its share of a longer run. The
-/// throughput is too low by at most that share.
+/// The time for one generator to make its random bytes. Threads may have to take turns at that.
+const PREPARE_MS: f64 = 4.0;
+/// The longest time between the first and the last beginning.
 const APART_MS_MAX: f64 = 50.0;
-const APART_SHARE_MAX: f64 = 0.02;
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[cfg(test)]
@@ -252,8 +251,5 @@ mod tests {
         assert_eq!(begun(1.0).fault(2.0), None);
         assert!(begun(1.0).fault(200.0).unwrap().contains("200 ms apart"));
         assert!(begun(600.0).fault(0.0).unwrap().contains("points of 1000 ms"));
-        let mut long = begun(0.0);
-        long.whole.duration = Some(Duration::from_secs(6));
-        assert_eq!([110.0, 130.0].map(|apart_ms| long.fault(apart_ms).is_some()), [false, true]);
     }
 }

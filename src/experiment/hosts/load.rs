@@ -9,7 +9,7 @@ use crate::measured::process_used;
 use crate::quantity;
 use distkv_bench::targets::{ClusterTarget, StoreAddress, StoreOptions};
 use distkv_bench::{
-    CancelFlag, OfferedLoad, Phase, PhaseConfig, PhaseReport, Target, Workload, run_phase_until,
+    CancelFlag, OfferedLoad, Phase, PhaseConfig, PhaseReport, Target, Workload, run_phase_after,
 };
 use distkv_core::config::ClusterConfig;
 use distkv_core::types::ReadMode;
@@ -182,9 +182,9 @@ fn run(
         *due_seconds = due.into();
     }
     target.set_put_attempts(put_attempts);
-    let left = Duration::try_from_secs_f64((start_ms - now_ms()) / 1e3);
-    thread::sleep(left.unwrap_or_default());
-    let end = run_phase_until(target, &workload, phase, &config, None, &mut |_| {}, Some(stop));
+    let left = || Duration::try_from_secs_f64((start_ms - now_ms()) / 1e3).unwrap_or_default();
+    let wait = || thread::sleep(left());
+    let end = run_phase_after(&wait, target, &workload, phase, &config, Some(stop));
     let end = end.map_err(|error| error.to_string())?;
     let broken_off = end.broken_off.map(|error| error.to_string());
     Ok(Done { report: end.measurement.into(), broken_off })
