@@ -409,6 +409,9 @@ impl Replica {
         if let Some(reclaim) = self.snapshots.poll_reclaim(&mut self.paxos) {
             return Some(reclaim);
         }
+        if let Some(read) = self.continue_scrub_reads() {
+            return Some(read);
+        }
         while self.batch.is_none() {
             self.resume_promise(now);
             match self.paxos.poll_output(now) {

@@ -5,8 +5,8 @@
 //! Otherwise it slowly searches for damage on the disk. It holds only a few values at a time.
 //! Damage under data in the operating system's cache stays hidden; only direct reads find it.
 
-use super::Replica;
 use super::scrub_walk::Walk;
+use super::{LogReader, Output, Replica};
 use crate::kv::{Entry, State, StorageStatus, StoredKey};
 use crate::storage::StoredValue;
 use crate::time::{Duration, Instant};
@@ -23,6 +23,8 @@ pub(super) struct Scrub {
     /// When the values in progress are next searched for superseded and late ones.
     sweep_at: Instant,
     to_read: VecDeque<Slot>,
+    /// True between the first and the last read of a step.
+    is_reading: bool,
     /// Values in progress, by slot.
     open: BTreeMap<Slot, ScrubTask>,
     /// Values that could not be repaired, in this pass and in the last one.
@@ -88,6 +90,7 @@ impl Scrub {
             free_at: now,
             sweep_at: now,
             to_read: VecDeque::new(),
+            is_reading: false,
             open: BTreeMap::new(),
             given_up: UnrepairedValues::default(),
             unrebuilt: UnrepairedValues::default(),
@@ -103,6 +106,7 @@ impl Scrub {
     }
 
     pub(super) fn poll_read(&mut self) -> Option<Slot> {
+        self.is_reading = self.to_read.len() > 1;
         self.to_read.pop_front()
     }
 
@@ -172,6 +176,15 @@ impl Replica {
             // The next values do not wait for these, or a round trip would set the rate.
             self.continue_soon(now);
         }
+    }
+
+    /// The next read of a step that has begun. It precedes messages, so that a peer gets one
+    /// request for all values of the step. It never precedes a record.
+    pub(super) fn continue_scrub_reads(&mut self) -> Option<Output> {
+        if !self.scrub.is_reading || self.batch.is_some() || self.paxos.unwritten_count() > 0 {
+            return None;
+        }
+        self.scrub.poll_read().map(|slot| self.read(slot, LogReader::Scrub))
     }
 
     /// The bytes that one tick may spend.

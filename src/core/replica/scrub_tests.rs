@@ -3,7 +3,8 @@
 use super::*;
 use crate::paxos::Message;
 use crate::replica::testing::{
-    first_of_five_coded, first_of_three, key_of, overwrite, put_values, set_limits, value_of,
+    address, first_of_five_coded, first_of_three, key_of, overwrite, put_values, set_limits,
+    value_of,
 };
 use crate::replica::{LogReader, Output};
 use crate::types::{Ballot, Record, ShardSet};
@@ -207,6 +208,32 @@ fn a_value_is_looked_at_after_its_record_is_written() {
         })
         .collect();
     assert_eq!(order, ["written", "read"], "the scrub read an unwritten record");
+}
+
+#[test]
+fn the_values_of_a_step_are_read_before_any_is_asked_for_but_not_before_a_record() {
+    for has_record in [false, true] {
+        let (mut replica, now) = (restored(11, 100), Instant::ZERO);
+        replica.tick_scrub(now);
+        let mut read_count = 0;
+        while read_count < 10 {
+            let output = replica.poll_output(now).expect("reads are left");
+            let Output::Read { ticket, .. } = output else { continue };
+            assert!(replica.paxos.unwritten_count() == 0 && replica.batch.is_none());
+            replica.handle_read(now, ticket, None);
+            read_count += 1;
+            if has_record && read_count == 4 {
+                replica.paxos.persist(Record::Promise { ballot: Ballot { round: 1, node: 0 } });
+                // A datagram holds the record's batch back for one output.
+                replica.transport.send(now, address(9), &[vec![7].into()]).unwrap();
+            }
+        }
+        let asked = std::iter::from_fn(|| replica.paxos.poll_message(now)).map(|(_, message)| {
+            let Message::Fetch { wants } = message else { panic!("{message:?}") };
+            wants.len()
+        });
+        assert_eq!(asked.collect::<Vec<_>>(), [if has_record { 6 } else { 10 }; 3]);
+    }
 }
 
 fn is_accept(record: &Record) -> bool {
