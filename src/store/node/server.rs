@@ -17,6 +17,7 @@ use super::socket::{NodeSocket, SocketConfig, SocketError};
 use super::tables::{self, TableError};
 use super::timer::Timer;
 use crate::system::FileDisk;
+use crate::system::stalls::Stalls;
 use distkv_core::config::ClusterConfig;
 use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
 use distkv_core::netem::{CardRoom, Netem};
@@ -123,6 +124,7 @@ struct Server {
     lookups: Lookups,
     reports_written: u64,
     turns: u64,
+    long_turns: Stalls,
 }
 
 /// The source of orders to stop, or to write a report.
@@ -244,13 +246,19 @@ impl Server {
             control,
             reports_written: 0,
             turns: 0,
+            long_turns: Stalls::default(),
         })
     }
 
     async fn serve(mut self) -> Result<(), NodeError> {
+        let mut began = self.clock.now();
         loop {
             self.turn()?;
-            match self.wait().await? {
+            let waited = std::mem::take(&mut self.driver.log.disk_mut().waited);
+            self.long_turns.count(self.clock.now().since(began).saturating_sub(waited));
+            let wake = self.wait().await?;
+            began = self.clock.now();
+            match wake {
                 Wake::Input => {}
                 Wake::Synced => self.end_sync()?,
                 Wake::Found(node, address) => {
@@ -378,18 +386,25 @@ impl Server {
         Ok(self.report().write(&self.options.data_dir)?)
     }
 
-    /// The counters of the replica and the socket.
-    fn counters(&self) -> Vec<Counter> {
+    /// The counters of the replica, the socket, the disk and this loop.
+    fn counters(&mut self) -> Vec<Counter> {
         let mut all = self.driver.replica.counters();
         let dropped = self.socket.stats().datagrams_dropped;
-        all.push(("dropped_datagrams", dropped, "Datagrams that the system did not take."));
+        let (syncs, turns) = (self.driver.log.disk_mut().long_syncs, self.long_turns);
+        all.extend([
+            ("dropped_datagrams", dropped, "Datagrams that the system did not take."),
+            ("syncs_over_10ms", syncs.over_10_ms, ""),
+            ("syncs_over_100ms", syncs.over_100_ms, "Syncs of its log above 100 ms."),
+            ("turns_over_10ms", turns.over_10_ms, ""),
+            ("turns_over_100ms", turns.over_100_ms, "Work above 100 ms at once, without syncs."),
+        ]);
         all
     }
 
-    fn report(&self) -> NodeReport {
+    fn report(&mut self) -> NodeReport {
+        let counts = self.counters().into_iter().map(|(name, count, _)| (name.to_owned(), count));
         let (now, replica) = (self.clock.now(), &self.driver.replica);
         let ProcessUsage { cpu_seconds, peak_rss_bytes, .. } = process::usage(None);
-        let counts = self.counters().into_iter().map(|(name, count, _)| (name.to_owned(), count));
         let (turns, counts) = (self.turns, counts.collect());
         let resources =
             NodeResources { cpu_seconds, peak_rss_bytes, turns, counts, ..self.driver.resources() };

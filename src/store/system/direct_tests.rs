@@ -137,7 +137,7 @@ fn a_write_precedes_its_sync_and_its_failure_is_never_forgotten() {
     assert!(file.hold(0, &filled(7, LARGE)));
     let (write, delay) = (file.take_held().unwrap(), std::time::Duration::ZERO);
     let sync = FileSync { file: Arc::clone(&file.file), write, delay };
-    for result in [sync.run(), file.settle(), file.take_held().map(drop)] {
+    for result in [sync.run().map(drop), file.settle(), file.take_held().map(drop)] {
         assert_eq!(Errno::from_io_error(&result.unwrap_err()), Some(Errno::BADF));
     }
     assert!(!file.is_settled());

@@ -8,6 +8,7 @@ use super::freeing::Freeing;
 use super::process::entropy;
 use super::segment_file::SegmentFile;
 use super::space;
+use super::stalls::Stalls;
 use super::syncing::{FileSync, Syncer, Syncing};
 use super::write_back::WriteBack;
 use distkv_core::storage::{Disk, DiskError, FileInfo, SyncDelays};
@@ -40,6 +41,9 @@ pub struct FileDisk {
     write_back: Option<WriteBack>,
     /// Delays of an emulated slow disk.
     delays: Option<SyncDelays>,
+    pub(crate) long_syncs: Stalls,
+    /// The time for which callers have waited for syncs.
+    pub(crate) waited: Duration,
     _lock: File,
 }
 
@@ -90,6 +94,8 @@ impl FileDisk {
             syncer: None,
             write_back: None,
             delays: None,
+            long_syncs: Stalls::default(),
+            waited: Duration::ZERO,
             _lock: lock,
         })
     }
@@ -332,12 +338,15 @@ impl Disk for FileDisk {
 
     fn end_sync(&mut self) -> Result<(), DiskError> {
         let Some((name, syncing)) = self.syncing.take() else { return Ok(()) };
+        let began = Instant::now();
         let result = match (syncing, &self.syncer) {
             (Syncing::Elsewhere, Some(syncer)) => syncer.wait(),
             (Syncing::Elsewhere, None) => unreachable!("it went to a syncer"),
             (Syncing::Begun(sync), _) => sync.run(),
         };
-        result.map_err(|error| self.error(&name, "fdatasync", &error))
+        self.waited += began.elapsed();
+        self.long_syncs.count(result.map_err(|error| self.error(&name, "fdatasync", &error))?);
+        Ok(())
     }
 
     fn truncate(&mut self, name: &str, bytes: u64) -> Result<(), DiskError> {

@@ -11,6 +11,7 @@ pub mod process;
 mod segment_file;
 pub mod socket;
 mod space;
+pub(crate) mod stalls;
 mod syncing;
 pub mod tables;
 pub mod text;

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 
 /// The sync of a file.
@@ -20,14 +20,15 @@ pub(super) struct FileSync {
 
 impl FileSync {
     /// Blocks until the file is durable and the delay has passed. Closes this handle then, because
-    /// the last handle of a deleted file frees its space.
-    pub(super) fn run(self) -> io::Result<()> {
+    /// the last handle of a deleted file frees its space. Returns the time that it took.
+    pub(super) fn run(self) -> io::Result<Duration> {
+        let began = Instant::now();
         self.write.map_or(Ok(()), |write| write.finish(&self.file))?;
         self.file.sync_data()?;
         if !self.delay.is_zero() {
             std::thread::sleep(self.delay);
         }
-        Ok(())
+        Ok(began.elapsed())
     }
 }
 
@@ -44,7 +45,7 @@ pub(super) enum Syncing {
 #[derive(Debug)]
 pub(super) struct Syncer {
     syncs: Sender<FileSync>,
-    results: Receiver<io::Result<()>>,
+    results: Receiver<io::Result<Duration>>,
 }
 
 impl Syncer {
@@ -74,7 +75,7 @@ impl Syncer {
     }
 
     /// The result of the sync that was handed to the thread; `None` while it runs.
-    pub(super) fn poll(&self) -> Option<io::Result<()>> {
+    pub(super) fn poll(&self) -> Option<io::Result<Duration>> {
         match self.results.try_recv() {
             Ok(result) => Some(result),
             Err(TryRecvError::Empty) => None,
@@ -83,7 +84,7 @@ impl Syncer {
     }
 
     /// Waits for the sync that was handed to the thread.
-    pub(super) fn wait(&self) -> io::Result<()> {
+    pub(super) fn wait(&self) -> io::Result<Duration> {
         self.results.recv().unwrap_or_else(|error| Err(io::Error::other(error)))
     }
 }

@@ -52,7 +52,7 @@ impl WriteBack {
 
     /// Waits for the last sync, unless its result was taken.
     pub(super) fn finish(&mut self) -> io::Result<()> {
-        if std::mem::take(&mut self.is_syncing) { self.syncer.wait() } else { Ok(()) }
+        if std::mem::take(&mut self.is_syncing) { self.syncer.wait().map(drop) } else { Ok(()) }
     }
 }
 
