@@ -5,6 +5,7 @@
 
 use super::faults::FaultAction;
 use super::floor::FloorKind;
+use super::hosts::{Generators, Sessions};
 use super::measured::{failed, process_used};
 use super::outcome::TrialError;
 use super::stores::{ExternalStore, Running, StoreKind};
@@ -12,6 +13,7 @@ use super::tested_store::{Rest, TestedStore, Used};
 use super::trial::{CancelFlag, DISTKV, TrialConfig, TrialKind};
 use crate::quantity;
 use distkv_bench::Target;
+use distkv_core::types::Durability;
 use std::path::Path;
 use std::time::Instant;
 
@@ -81,6 +83,12 @@ impl TrialConfig {
         (self.cache_bytes, self.leader_copy) = (blank.cache_bytes, blank.leader_copy);
         (self.transport, self.sync_thread) = (blank.transport, blank.sync_thread);
         self.direct_writes = blank.direct_writes;
+        // etcd always writes files, and its results must say so.
+        if self.external_store() == Some(StoreKind::Etcd)
+            && self.durability == Durability::Memory.name()
+        {
+            Durability::Os.name().clone_into(&mut self.durability);
+        }
     }
 
     /// The reason why the trial is impossible with its store, if so.
@@ -114,6 +122,7 @@ impl TrialConfig {
 /// A running store of another system, with the clients that load it.
 pub(super) struct ExternalTestedStore {
     target: Box<dyn Target>,
+    generators: Option<Generators>,
     running: Running,
 }
 
@@ -129,13 +138,18 @@ impl ExternalTestedStore {
         dir: &Path,
         cancel: &CancelFlag,
     ) -> Result<Self, TrialError> {
-        let running = ExternalStore::start(kind, trial.nodes, trial.nice, dir).map_err(failed)?;
-        let Some(running) = running else {
+        let durability = trial.durability.parse().map_err(failed)?;
+        let running = ExternalStore::start_with(kind, trial.nodes, durability, trial.nice, dir);
+        let Some(running) = running.map_err(failed)? else {
             return Err(TrialError::Skipped(kind.missing().unwrap_or_default()));
         };
         let (timeout, has_scans) = (trial.operation_timeout(), trial.has_scans());
         let target = running.target(trial.sessions(), timeout, has_scans, Some(cancel.clone()));
-        Ok(Self { target: target.map_err(failed)?, running })
+        let mut target = target.map_err(failed)?;
+        target.set_read_mode(trial.read_mode);
+        let sessions = Sessions { store: running.address().to_string(), ..Sessions::of(trial) };
+        let generators = Generators::on_threads(trial, &sessions).map_err(failed)?;
+        Ok(Self { target, generators, running })
     }
 }
 
@@ -146,6 +160,10 @@ impl TestedStore for ExternalTestedStore {
 
     fn now(&self) -> Instant {
         self.target.now()
+    }
+
+    fn generators(&mut self) -> Option<&mut Generators> {
+        self.generators.as_mut()
     }
 
     fn set_loading(&mut self, _is_loading: bool) {}

@@ -6,7 +6,7 @@
 use super::cluster_plan::config_at;
 use super::faults::{ClusterFault, FaultAction};
 use super::front::{Balancers, Front};
-use super::hosts::{Cluster, Generators, Sessions, Site};
+use super::hosts::{Cluster, Generators, Site};
 use super::measured::{self, failed};
 use super::outcome::TrialError;
 use super::tested_store::{Rest, TestedStore, Used};
@@ -65,12 +65,7 @@ impl ProcessStore {
             Some(balancers) => balancers.target(trial, cancel)?,
             None => direct(trial, &cluster, cancel)?,
         };
-        let generators = match divided_sessions(trial) {
-            Some(sessions) => {
-                site.generators(cluster.cluster(), sessions, trial.generators).map_err(failed)?
-            }
-            None => None,
-        };
+        let generators = site.generators(cluster.cluster(), trial).map_err(failed)?;
         let (cancel, trial, paused) = (cancel.clone(), trial.clone(), Vec::new());
         Ok(Self { target, generators, balancers, cluster, operator, cancel, trial, paused })
     }
@@ -115,18 +110,6 @@ impl ProcessStore {
     fn signal(&mut self, node: NodeId, signal: Signal) -> Result<(), String> {
         self.cluster.signal(node, signal).map_err(|error| error.to_string())
     }
-}
-
-/// The sessions to divide among several generators, if that is possible.
-fn divided_sessions(trial: &TrialConfig) -> Option<Sessions> {
-    trial.is_load_divisible().then(|| Sessions {
-        store: trial.store.clone(),
-        cluster: None,
-        clients: trial.sessions(),
-        timeout: trial.operation_timeout(),
-        read_mode: trial.read_mode,
-        has_scans: trial.has_scans(),
-    })
 }
 
 /// Sessions that speak to the nodes directly.

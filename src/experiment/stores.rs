@@ -1,7 +1,7 @@
 //! Other stores as processes of a trial: etcd and Redis, if they are installed.
 //!
-//! Each has the durability of ours with `sync`: etcd syncs every commit; Redis, alone on one node,
-//! appends to its file and syncs before it answers (`appendfsync always`). Ports are free ones of
+//! With durability `sync`, etcd syncs every commit; Redis, alone on one node, appends to its file
+//! and syncs before it answers. With `os`, both write without syncs. Ports are free ones of
 //! loopback, and data and logs are in the trial's directory. No process outlives its [`Running`] or
 //! this program, not even when the program is killed, if `setpriv` is installed.
 
@@ -12,6 +12,7 @@ use crate::quantity;
 use crate::result::NodeResources;
 use distkv_bench::Target;
 use distkv_bench::targets::{self, StoreAddress, StoreAddressError, StoreOptions};
+use distkv_core::types::Durability;
 use distkv_store::system::process;
 use distkv_store::system::text::last_lines;
 use serde::{Deserialize, Serialize};
@@ -112,6 +113,17 @@ impl ExternalStore {
         nice: u8,
         dir: &Path,
     ) -> Result<Option<Running>, StoreError> {
+        Self::start_with(kind, nodes, Durability::Sync, nice, dir)
+    }
+
+    /// As [`Self::start`], with any durability.
+    pub(super) fn start_with(
+        kind: StoreKind,
+        nodes: u8,
+        durability: Durability,
+        nice: u8,
+        dir: &Path,
+    ) -> Result<Option<Running>, StoreError> {
         if kind.missing().is_some() {
             return Ok(None);
         }
@@ -135,8 +147,10 @@ impl ExternalStore {
             let data = dir.join(format!("{}-{index}", kind.name()));
             std::fs::create_dir_all(&data).map_err(|source| io_error(&data, source))?;
             let arguments = match kind {
-                StoreKind::Etcd => etcd_arguments(index, client_ports, peer_ports, &data),
-                StoreKind::Redis => redis_arguments(client_ports[0], &data),
+                StoreKind::Etcd => {
+                    etcd_arguments(index, client_ports, peer_ports, durability, &data)
+                }
+                StoreKind::Redis => redis_arguments(client_ports[0], durability, &data),
             };
             let port = client_ports[index];
             running.processes.push(Process::spawn(kind, nice, &arguments, port, data)?);
@@ -325,6 +339,7 @@ fn etcd_arguments(
     index: usize,
     client_ports: &[u16],
     peer_ports: &[u16],
+    durability: Durability,
     data: &Path,
 ) -> Vec<OsString> {
     let url = |port: u16| format!("http://127.0.0.1:{port}");
@@ -351,16 +366,22 @@ fn etcd_arguments(
     .flat_map(|(option, value)| [OsString::from(option), OsString::from(value)])
     .collect();
     arguments.extend([OsString::from("--data-dir"), data.as_os_str().to_owned()]);
+    arguments.extend((durability != Durability::Sync).then(|| "--unsafe-no-fsync".into()));
     arguments
 }
 
-fn redis_arguments(port: u16, data: &Path) -> Vec<OsString> {
+fn redis_arguments(port: u16, durability: Durability, data: &Path) -> Vec<OsString> {
+    let (appends, syncs) = match durability {
+        Durability::Sync => ("yes", "always"),
+        Durability::Os => ("yes", "no"),
+        Durability::Memory => ("no", "no"),
+    };
     let mut arguments: Vec<OsString> = [
         ("--port", port.to_string()),
         ("--bind", "127.0.0.1".to_owned()),
-        ("--appendonly", "yes".to_owned()),
-        ("--appendfsync", "always".to_owned()),
-        // No snapshots besides the append-only file, which is synced.
+        ("--appendonly", appends.to_owned()),
+        ("--appendfsync", syncs.to_owned()),
+        // No snapshots besides the append-only file.
         ("--save", String::new()),
         ("--daemonize", "no".to_owned()),
     ]

@@ -390,10 +390,11 @@ impl TrialConfig {
 
     fn generators_fault(&self) -> Option<String> {
         let has_clients = matches!(self.kind, TrialKind::Cluster | TrialKind::Capacity);
-        let is_possible = has_clients && self.measures_distkv() && self.is_load_divisible();
+        let has_server = self.measures_distkv() || self.external_store().is_some();
+        let is_possible = has_clients && has_server && self.is_load_divisible();
         (self.generators > 1 && !is_possible).then(|| {
-            "generators: only for store distkv and kinds cluster and capacity, without faults, \
-             overwrite_rounds, eventual reads or balancers"
+            "generators: only for stores distkv, etcd and redis and kinds cluster and capacity, \
+             without faults, overwrite_rounds, eventual reads or balancers"
                 .to_owned()
         })
     }

@@ -1,20 +1,29 @@
 //! The load generator with real servers of other stores. If a server is not installed, a test
 //! reports this and passes; with `DISTKV_REQUIRE_EXTERNAL=1`, which CI sets, it fails.
 use super::start::missing;
+use super::trials::short_runs;
 use distkv::bench::{Phase, PhaseConfig, PhaseReport, Properties, Target, Workload, run_phase};
 use distkv::experiment::stores::Running;
 use distkv::experiment::{CancelFlag, ExternalStore, StoreKind};
+use distkv::report::quantity;
 use std::path::Path;
 use std::time::Duration;
 
-/// Starts a store. `None`, with a notice, if it is not installed and not required.
+/// False, with a notice, if a store is not installed and not required.
+fn is_there(kind: StoreKind) -> bool {
+    let Some(why) = kind.missing() else { return true };
+    // CI runs this file twice: with the default features, and with etcd.
+    if kind.is_built() {
+        missing(&why)
+    } else {
+        eprintln!("note: {why}")
+    }
+    false
+}
+
 fn started(kind: StoreKind, nodes: u8, dir: &Path) -> Option<Running> {
     let running = ExternalStore::start(kind, nodes, 0, dir).unwrap();
-    if running.is_none() {
-        let why = kind.missing().unwrap();
-        // CI runs this file twice: with the default features, and with etcd.
-        if kind.is_built() { missing(&why) } else { eprintln!("note: {why}") }
-    }
+    assert_eq!(running.is_some(), is_there(kind));
     running
 }
 
@@ -71,6 +80,52 @@ fn redis_takes_a_mixed_load() {
 #[test]
 fn etcd_takes_a_mixed_load() {
     a_mixed_load_runs_without_an_error(StoreKind::Etcd, 3);
+}
+
+#[test]
+fn a_store_has_the_durability_that_its_result_names() {
+    for (kind, modes) in [(StoreKind::Redis, "memory os sync"), (StoreKind::Etcd, "os sync")] {
+        if !is_there(kind) {
+            continue;
+        }
+        let mut named = Vec::new();
+        let tables = format!(
+            "store = '{}'\nnodes = 1\nclients = 1\nvalue_bytes = 100\noverwrite_rounds = 10\n\
+             [axes]\ndurability = ['sync', 'os', 'memory']",
+            kind.name()
+        );
+        for (config, run) in short_runs("durability", &tables) {
+            // After a sync, the next put makes a whole page dirty again.
+            let seen = match run.storing().next().unwrap().bytes_written / run.operations {
+                0 => "memory",
+                1..4096 => "os",
+                _ => "sync",
+            };
+            assert_eq!(seen, config.durability, "{:?}", run.nodes);
+            named.push(seen);
+        }
+        named.sort_unstable();
+        assert_eq!(named.join(" "), modes);
+    }
+}
+
+#[test]
+fn a_trial_of_etcd_has_its_read_mode_and_its_generators() {
+    if !is_there(StoreKind::Etcd) {
+        return;
+    }
+    let runs = short_runs(
+        "generators",
+        "store = 'etcd'\nnodes = 3\nclients = 3\nvalue_bytes = 65536\nrecords = 1\n\
+         read_share = 1.0\n[[cases]]\nread_mode = 'eventual'\n[[cases]]\ngenerators = 3",
+    );
+    assert_eq!(runs.len(), 2);
+    for (config, run) in runs {
+        let serving = run.storing().filter(|member| member.bytes_sent > run.operations * 4096);
+        let is_merged = run.numbers.contains_key(quantity::CLOCK_WITHIN_MS);
+        let expected = if config.generators == 1 { (3, false) } else { (1, true) };
+        assert_eq!((serving.count(), is_merged), expected, "{:?}", run.nodes);
+    }
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Trials with real nodes, started as a user starts them: what their results must say.
 
 use super::start::{PROGRAM, told};
+use distkv::experiment::TrialConfig;
 use distkv::experiment::failover::FailoverReport;
 use distkv::report::quantity;
 use distkv::report::result::{PhaseResult, TrialResult};
@@ -45,6 +46,17 @@ fn reproduce(experiment: &str) -> Vec<TrialResult> {
     results.collect()
 }
 
+/// The parameters and runs of short trials that differ in `x`. `tables` continue `[fixed]`.
+pub(super) fn short_runs(x: &str, tables: &str) -> Vec<(TrialConfig, PhaseResult)> {
+    let results = reproduce(&format!(
+        "id = 'X'\ntitle = 'x'\nclaim = 'none'\nrepeats = 1\n\
+         [fixed]\nwarmup_ms = 0\nduration_ms = 500\n{tables}\n[profile.quick]\n[profile.paper]\n\
+         [[figures]]\nid = 'x'\ntitle = 'x'\nkind = 'bars'\nx = '{x}'\ny = 'throughput'\n"
+    ));
+    let run = |mut result: TrialResult| (result.trial.config, result.phases.pop().unwrap());
+    results.into_iter().map(run).collect()
+}
+
 /// The measured phase of a valid trial; one that a busy machine spoilt will do here.
 fn run_of(result: &TrialResult) -> &PhaseResult {
     let is_late = |why: &String| why.starts_with("the generator was late");
@@ -71,6 +83,21 @@ fn the_stages_of_a_put_are_parts_of_its_latency() {
         assert!(within > 0.0 && within <= seen, "{within} of {seen}: {:?}", run.numbers);
         let positive = [quantity::STAGE_ENCODE_US, quantity::STAGE_SYNC_US];
         assert!(positive.iter().all(|name| stage(name) > 0.0), "{:?}", run.numbers);
+    }
+}
+
+#[test]
+fn a_slow_disk_shows_in_long_syncs_and_not_in_long_turns() {
+    let runs = short_runs(
+        "sync_thread",
+        "nodes = 1\npolicy = 'replicate'\nclients = 1\nrecords = 1\nnode_disk_delays_ms = [101]\n\
+         [axes]\nsync_thread = ['never', 'always']",
+    );
+    assert_eq!(runs.len(), 2);
+    for (_, run) in runs {
+        let node = run.nodes.iter().find(|process| process.leader).unwrap();
+        assert_eq!(node.counts["syncs_over_100ms"], node.syncs, "{node:?}");
+        assert!(node.counts["turns_over_100ms"] < run.operations, "{node:?}");
     }
 }
 

@@ -8,6 +8,7 @@ use super::host_pipe::Pipes;
 use super::load::Sessions;
 use super::place::Place;
 use super::wire::{Answer, Ask, HostPlace, NodesAsk, Refusal};
+use crate::trial::TrialConfig;
 use distkv_core::config::{ClusterConfig, Keys, Member};
 use distkv_core::types::NodeId;
 use distkv_store::client::Client;
@@ -48,21 +49,17 @@ impl Site {
     }
 
     /// The generators that load this cluster together with the calling thread, if there are any:
-    /// those of other hosts, and the rest of this process's `threads`.
+    /// those of other hosts, and of this process's other threads.
     pub(crate) fn generators(
         &self,
         config: &ClusterConfig,
-        sessions: Sessions,
-        threads: u32,
+        trial: &TrialConfig,
     ) -> Result<Option<Generators>, String> {
-        let mut places = match &self.0 {
+        let hosts = match &self.0 {
             Kind::Hosts(pipes, _, loads) => Place::hosts(pipes, loads),
             Kind::Here(_) => Vec::new(),
         };
-        places.extend(Place::threads(threads.saturating_sub(1))?);
-        (!places.is_empty())
-            .then(|| Generators::open(places, 1, &sessions.with(config)))
-            .transpose()
+        Generators::of_trial(hosts, trial, &Sessions::of(trial).with(config))
     }
 
     /// The program that nodes run, if they are on this machine.

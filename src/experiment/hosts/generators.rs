@@ -9,6 +9,7 @@ use super::place::Place;
 use super::preflight::now_ms;
 use super::wire::Answer;
 use crate::result::NodeResources;
+use crate::trial::TrialConfig;
 use distkv_bench::{
     CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseReport, Workload,
 };
@@ -72,6 +73,27 @@ impl Generators {
             place.ask(LoadAsk::Open(sessions))?;
         }
         Ok(all)
+    }
+
+    /// The generators of a trial beside the calling thread's, if it has any: those on `hosts`, and
+    /// those on other threads.
+    pub(super) fn of_trial(
+        hosts: Vec<Place>,
+        trial: &TrialConfig,
+        sessions: &Sessions,
+    ) -> Result<Option<Self>, String> {
+        let threads = Place::threads(trial.generators.saturating_sub(1), trial.nodes)?;
+        let places: Vec<Place> = hosts.into_iter().chain(threads).collect();
+        let is_divided = !places.is_empty() && trial.is_load_divisible();
+        is_divided.then(|| Self::open(places, 1, sessions)).transpose()
+    }
+
+    /// As [`Self::of_trial`], without other hosts.
+    pub(crate) fn on_threads(
+        trial: &TrialConfig,
+        sessions: &Sessions,
+    ) -> Result<Option<Self>, String> {
+        Self::of_trial(Vec::new(), trial, sessions)
     }
 
     fn count(&self) -> usize {

@@ -7,6 +7,7 @@ use super::preflight::now_ms;
 use super::wire::{Answer, Refusal};
 use crate::measured::process_used;
 use crate::quantity;
+use crate::trial::TrialConfig;
 use distkv_bench::targets::{ClusterTarget, StoreAddress, StoreOptions};
 use distkv_bench::{
     CancelFlag, OfferedLoad, Phase, PhaseConfig, PhaseReport, Target, Workload, run_phase_after,
@@ -55,6 +56,18 @@ pub struct Sessions {
 }
 
 impl Sessions {
+    /// All sessions of a trial.
+    pub(crate) fn of(trial: &TrialConfig) -> Self {
+        Self {
+            store: trial.store.clone(),
+            cluster: None,
+            clients: trial.sessions(),
+            timeout: trial.operation_timeout(),
+            read_mode: trial.read_mode,
+            has_scans: trial.has_scans(),
+        }
+    }
+
     /// The same sessions with a cluster of ours.
     #[must_use]
     pub fn with(self, cluster: &ClusterConfig) -> Self {

@@ -18,8 +18,9 @@ impl Place {
         hosts.iter().map(|host| Self::Host(pipes.clone(), host.clone())).collect()
     }
 
-    pub(super) fn threads(count: u32) -> Result<Vec<Self>, String> {
-        let files = count as usize * FILES_EACH;
+    pub(super) fn threads(count: u32, nodes: u8) -> Result<Vec<Self>, String> {
+        // A generator connects to each member of etcd, and as often again to its leader.
+        let files = count as usize * (FILES_EACH + 2 * usize::from(nodes));
         if allow_open_files(files) < files {
             return Err(format!("generators: they need {files} open files; raise `ulimit -Hn`"));
         }
