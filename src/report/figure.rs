@@ -20,8 +20,9 @@ pub enum FigureError {
     #[error("figure {id}: {reason}")]
     Draw { id: String, reason: String },
     #[error(
-        "figure {id}: results {one} and {other} are the same point of two runs with other \
-         parameters; give each profile or --set its own --out directory"
+        "figure {id}: results {one} and {other} are the same point but differ in a parameter; \
+         name it in the figure's series, facet or only, or give each profile or --set its own \
+         --out directory"
     )]
     Mixed { id: String, one: String, other: String },
     #[error(transparent)]
