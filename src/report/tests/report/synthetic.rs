@@ -127,6 +127,8 @@ fn extend(phase: &mut PhaseResult, config: &TrialConfig, noise: f64) {
     for node in &mut phase.nodes {
         node.bytes_sent /= 4;
         node.bytes_retransmitted = again as u64;
+        node.counts.insert("syncs_over_10ms".to_owned(), 3);
+        node.counts.insert("turns_over_10ms".to_owned(), 1);
     }
     let put = phase.latency[quantity::PUT].clone();
     let others = [quantity::GET, quantity::SCAN, quantity::RMW];
