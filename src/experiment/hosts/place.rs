@@ -19,7 +19,7 @@ impl Place {
     }
 
     pub(super) fn threads(count: u32, nodes: u8) -> Result<Vec<Self>, String> {
-        // A generator connects to each member of etcd, and as often again to its leader.
+        // A generator of etcd has a connection to each member, and about as many to the leader.
         let files = count as usize * (FILES_EACH + 2 * usize::from(nodes));
         if allow_open_files(files) < files {
             return Err(format!("generators: they need {files} open files; raise `ulimit -Hn`"));
