@@ -7,11 +7,12 @@
 //! A million keys take long enough to stall clients, so a snapshot can be written a few keys at a
 //! time while later slots are applied. The state then remembers what changed keys had before.
 
-use super::key_index::KeyIndex;
+use super::key_index::{KeyIndex, Row};
 use super::session::Session;
 use super::state::{Applied, Entry, State};
 use super::stored_key::StoredKey;
 use crate::types::{DecodeError, Reader, Slot, Writer};
+use std::collections::btree_map::OccupiedEntry;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 
@@ -61,32 +62,32 @@ impl State {
     /// Appends up to `keys_max` more keys of the snapshot that was begun last. False after the last
     /// one.
     pub(crate) fn write_keys(&mut self, to: &mut Writer, keys_max: usize) -> bool {
-        let Some(mut unwritten) = self.unwritten.take() else { return false };
+        let Some(unwritten) = &mut self.unwritten else { return false };
         let from = unwritten.after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
-        self.keys.prefetch(self.keys.keys_from(from).take(keys_max));
-        let mut keys = self.keys.from(from).peekable();
-        let mut last = None;
-        for _ in 0..keys_max {
+        let mut rows = self.keys.rows_from(from).peekable();
+        let mut left = keys_max;
+        while left > 0 {
             let changed = unwritten.changed.first_entry();
-            let next = keys.peek().map(|(key, _)| *key);
-            if let Some(changed) = changed.filter(|of| next.is_none_or(|next| **of.key() <= *next))
-            {
-                let (key, before) = changed.remove_entry();
-                keys.next_if(|(next, _)| **next == *key);
-                if let Some(entry) = before {
-                    write_key(to, &key, entry);
+            let is_unchanged = |row: &&Row| changed.as_ref().is_none_or(|of| row.0 < *of.key());
+            while let Some((key, entry)) = rows.next_if(is_unchanged) {
+                write_key(to, key, *entry);
+                left -= 1;
+                if left == 0 {
+                    unwritten.after = Some(key.clone());
+                    return true;
                 }
-                last = Some(key);
-            } else if let Some((key, entry)) = keys.next() {
-                write_key(to, key, entry);
-                last = Some(StoredKey::new(key));
-            } else {
-                return false;
             }
+            let Some((key, before)) = changed.map(OccupiedEntry::remove_entry) else {
+                self.unwritten = None;
+                return false;
+            };
+            rows.next_if(|(next, _)| *next == key);
+            if let Some(entry) = before {
+                write_key(to, &key, entry);
+            }
+            unwritten.after = Some(key);
+            left -= 1;
         }
-        drop(keys);
-        unwritten.after = last;
-        self.unwritten = Some(unwritten);
         true
     }
 
@@ -133,26 +134,7 @@ impl State {
         state.is_unchecked.set(true);
         state.applied = Slot(from.counter("applied")?);
         state.digest = from.u64("state digest")?;
-        let count = from.count("keys", KEY_BYTES_MIN)?;
-        let (mut keys, mut entries) = (Vec::with_capacity(count), Vec::with_capacity(count));
-        for _ in 0..count {
-            let key = StoredKey::new(&from.bytes("key")?);
-            let entry = Entry {
-                version: Slot(from.counter("version")?),
-                payload_bytes: from.u32("payload_bytes")?,
-                fingerprint: from.u32("fingerprint")?,
-            };
-            if entry.version > state.applied {
-                return Err(DecodeError::Invalid { field: "version", value: entry.version.0 });
-            }
-            if keys.last().is_some_and(|last| *last >= key) {
-                return Err(DecodeError::Invalid { field: "key order", value: key.len() as u64 });
-            }
-            state.live_bytes += key.len() as u64 + u64::from(entry.payload_bytes);
-            keys.push(key);
-            entries.push(entry);
-        }
-        state.keys = KeyIndex::of_ascending(keys, entries);
+        state.read_keys(from)?;
         let mut sessions: Vec<(u64, Session)> = Vec::new();
         for _ in 0..from.count("sessions", SESSION_BYTES_MIN)? {
             let id = from.u64("session")?;
@@ -165,6 +147,30 @@ impl State {
         sessions.sort_by_key(|(_, session)| session.last_used);
         state.sessions.extend(sessions);
         Ok(state)
+    }
+
+    /// Reads the keys straight into the index, so that no second list of them takes memory.
+    fn read_keys(&mut self, from: &mut Reader) -> Result<(), DecodeError> {
+        let (mut last, mut result) = (None, Ok(()));
+        let rows = (0..from.count("keys", KEY_BYTES_MIN)?).map(|_| {
+            let key = StoredKey::new(&from.bytes("key")?);
+            let entry = Entry {
+                version: Slot(from.counter("version")?),
+                payload_bytes: from.u32("payload_bytes")?,
+                fingerprint: from.u32("fingerprint")?,
+            };
+            if entry.version > self.applied {
+                return Err(DecodeError::Invalid { field: "version", value: entry.version.0 });
+            }
+            if last.replace(key.clone()).is_some_and(|last| last >= key) {
+                return Err(DecodeError::Invalid { field: "key order", value: key.len() as u64 });
+            }
+            self.live_bytes += key.len() as u64 + u64::from(entry.payload_bytes);
+            Ok((key, entry))
+        });
+        let valid = rows.map_while(|row| row.map_err(|error| result = Err(error)).ok());
+        self.keys = KeyIndex::of_ascending(valid);
+        result
     }
 
     /// The earlier name of [`Self::write_snapshot`].

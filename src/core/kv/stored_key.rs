@@ -1,6 +1,6 @@
 //! A key as the state stores it.
 //!
-//! Short keys lie in the table or tree itself, so a search reads no other memory. The copies of a
+//! Short keys lie in the index itself, so a search reads no other memory. The copies of a
 //! long key share its bytes.
 
 use std::cmp::Ordering;
