@@ -7,30 +7,54 @@
 //! A million keys take long enough to stall clients, so a snapshot can be written a few keys at a
 //! time while later slots are applied. The state then remembers what changed keys had before.
 
-use super::key_index::{KeyIndex, Row};
+use super::key_index::KeyIndex;
 use super::session::Session;
 use super::state::{Applied, Entry, State};
 use super::stored_key::StoredKey;
 use crate::types::{DecodeError, Reader, Slot, Writer};
-use std::collections::btree_map::OccupiedEntry;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 
 /// What is left to write of the keys as they were at an earlier slot.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct UnwrittenKeys {
+    /// The slot of the snapshot.
+    slot: Slot,
     /// The last key that was written.
     after: Option<StoredKey>,
-    /// Changed keys behind it, with the entries that they had.
-    changed: BTreeMap<StoredKey, Option<Entry>>,
+    /// For each later slot that wrote a key, the entry which that key had at `slot`, unless it was
+    /// removed in between. A key's version leads here, so a put needs no search.
+    replaced: Vec<Option<Entry>>,
+    /// Removed keys behind `after`, with the entries that they had at `slot`.
+    removed: BTreeMap<StoredKey, Entry>,
 }
 
 impl UnwrittenKeys {
-    /// Notes that `key`, which had the entry `before`, has changed.
-    pub(super) fn note(&mut self, key: &[u8], before: Option<Entry>) {
+    /// Notes that `slot` wrote a key which had the entry `before`.
+    pub(super) fn note_write(&mut self, slot: Slot, before: Option<Entry>) {
+        let earlier = before.and_then(|entry| self.earlier(entry));
+        self.replaced.resize(self.position(slot), None);
+        self.replaced.push(earlier);
+    }
+
+    /// Notes that `key`, which had the entry `before`, was removed.
+    pub(super) fn note_removal(&mut self, key: &[u8], before: Entry) {
         if self.after.as_deref().is_none_or(|after| after < key) {
-            self.changed.entry(StoredKey::new(key)).or_insert(before);
+            self.removed.extend(self.earlier(before).map(|entry| (StoredKey::new(key), entry)));
         }
+    }
+
+    /// The snapshot's entry for a key that has `entry` now.
+    fn earlier(&self, entry: Entry) -> Option<Entry> {
+        if entry.version <= self.slot {
+            Some(entry)
+        } else {
+            self.replaced[self.position(entry.version)]
+        }
+    }
+
+    fn position(&self, later: Slot) -> usize {
+        usize::try_from(later.0 - self.slot.0 - 1).expect("each has an element in memory")
     }
 }
 
@@ -48,7 +72,7 @@ impl State {
     /// between the two come from [`Self::write_keys`], as they are now.
     pub(crate) fn begin_snapshot(&mut self, to: &mut Writer) -> Writer {
         self.write_head(to);
-        self.unwritten = Some(UnwrittenKeys { after: None, changed: BTreeMap::new() });
+        self.unwritten = Some(UnwrittenKeys { slot: self.applied, ..UnwrittenKeys::default() });
         let mut sessions = Writer::new();
         self.write_sessions(&mut sessions);
         sessions
@@ -65,28 +89,23 @@ impl State {
         let Some(unwritten) = &mut self.unwritten else { return false };
         let from = unwritten.after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
         let mut rows = self.keys.rows_from(from).peekable();
-        let mut left = keys_max;
-        while left > 0 {
-            let changed = unwritten.changed.first_entry();
-            let is_unchanged = |row: &&Row| changed.as_ref().is_none_or(|of| row.0 < *of.key());
-            while let Some((key, entry)) = rows.next_if(is_unchanged) {
-                write_key(to, key, *entry);
-                left -= 1;
-                if left == 0 {
-                    unwritten.after = Some(key.clone());
-                    return true;
-                }
-            }
-            let Some((key, before)) = changed.map(OccupiedEntry::remove_entry) else {
+        for _ in 0..keys_max {
+            let next = rows.peek().map(|(key, _)| key);
+            let removed = unwritten.removed.first_entry();
+            let removed = removed.filter(|of| next.is_none_or(|next| of.key() <= next));
+            let (key, entry) = if let Some(removed) = removed {
+                let (key, entry) = removed.remove_entry();
+                (key, Some(entry))
+            } else if let Some((key, entry)) = rows.next() {
+                (key.clone(), unwritten.earlier(*entry))
+            } else {
                 self.unwritten = None;
                 return false;
             };
-            rows.next_if(|(next, _)| *next == key);
-            if let Some(entry) = before {
+            if let Some(entry) = entry {
                 write_key(to, &key, entry);
             }
             unwritten.after = Some(key);
-            left -= 1;
         }
         true
     }
@@ -250,6 +269,33 @@ mod tests {
 
     fn bytes_of(writer: Writer) -> Vec<u8> {
         writer.finish().concat()
+    }
+
+    #[test]
+    fn keys_out_of_order_or_of_later_slots_are_refused() {
+        for (second, version, wanted) in [
+            ("c", 9, None),
+            ("b", 9, Some("key order")),
+            ("a", 9, Some("key order")),
+            ("c", 10, Some("version")),
+        ] {
+            let mut to = Writer::new();
+            [9, 0].into_iter().for_each(|head| to.u64(head));
+            to.u32(2);
+            for (key, version) in [("b", Slot(1)), (second, Slot(version))] {
+                write_key(
+                    &mut to,
+                    key.as_bytes(),
+                    Entry { version, payload_bytes: 0, fingerprint: 0 },
+                );
+            }
+            to.u32(0);
+            match (State::read_snapshot(&mut Reader::new(to.into_bytes())), wanted) {
+                (Ok(state), None) => assert_eq!(state.key_count(), 2),
+                (Err(DecodeError::Invalid { field, .. }), _) => assert_eq!(Some(field), wanted),
+                other => panic!("{other:?}"),
+            }
+        }
     }
 
     #[test]

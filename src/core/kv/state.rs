@@ -220,7 +220,7 @@ impl State {
         };
         self.live_bytes -= key.len() as u64 + u64::from(entry.payload_bytes);
         if let Some(unwritten) = &mut self.unwritten {
-            unwritten.note(key, Some(entry));
+            unwritten.note_removal(key, entry);
         }
         let applied = Applied::Written { version: slot.0 };
         Execution { superseded: Some(entry), ..Execution::of(slot, applied) }
@@ -231,7 +231,7 @@ impl State {
         let entry = Entry { version: slot, payload_bytes, fingerprint: value.fingerprint() };
         let superseded = self.keys.insert(key, entry);
         if let Some(unwritten) = &mut self.unwritten {
-            unwritten.note(key, superseded);
+            unwritten.note_write(slot, superseded);
         }
         self.live_bytes += u64::from(payload_bytes);
         match superseded {

@@ -84,14 +84,14 @@ impl Garbage {
                 self.add(slot, payload_bytes);
             }
         }
-        runs.retain(|run| !run.is_empty());
-        AscendingSlots(runs.into_iter().map(|run| Reverse(run.into())).collect())
+        let with_first = |run: Vec<SizedSlot>| Some(Reverse((run.first()?.0, run.into())));
+        AscendingSlots(runs.into_iter().filter_map(with_first).collect())
     }
 }
 
-/// The slots of runs that are not empty.
+/// The slots of runs that are not empty. A copy of each run's first slot makes comparisons cheap.
 #[derive(Debug)]
-pub(super) struct AscendingSlots(BinaryHeap<Reverse<VecDeque<SizedSlot>>>);
+pub(super) struct AscendingSlots(BinaryHeap<Reverse<(Slot, VecDeque<SizedSlot>)>>);
 
 impl AscendingSlots {
     pub(super) fn is_empty(&self) -> bool {
@@ -104,9 +104,11 @@ impl Iterator for AscendingSlots {
 
     fn next(&mut self) -> Option<Slot> {
         let mut lowest = self.0.peek_mut()?;
-        let (slot, _) = lowest.0.pop_front()?;
-        if lowest.0.is_empty() {
-            PeekMut::pop(lowest);
+        let Reverse((first, run)) = &mut *lowest;
+        let (slot, _) = run.pop_front()?;
+        match run.front() {
+            Some((next, _)) => *first = *next,
+            None => drop(PeekMut::pop(lowest)),
         }
         Some(slot)
     }

@@ -38,9 +38,9 @@ impl Pace {
 }
 
 pub(super) const STEP_INTERVAL: Duration = Duration::from_millis(1);
-/// So many keys or slots take about a tenth of [`STEP_INTERVAL`].
+/// So many keys or slots take at most about a tenth of [`STEP_INTERVAL`].
 pub(super) const ITEMS_AT_ONCE: u64 = 150;
-/// The step of work that cannot wait. It takes about all of [`STEP_INTERVAL`].
+/// The step of work that cannot wait. It may take most of [`STEP_INTERVAL`].
 pub(super) const ITEMS_IN_A_HURRY: u64 = 2000;
 /// One is for the key that a slot may add. Two more end the work before the next snapshot, which is
 /// due after half as many slots as there are keys.

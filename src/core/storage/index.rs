@@ -8,6 +8,7 @@
 use super::index_page::{PAGE_SLOTS, Page};
 use crate::mutant::{Mutant, breaks};
 use crate::types::{Ballot, ShardSet, Slot, ValueId};
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The place of a record in the log.
@@ -80,7 +81,8 @@ impl SlotEntry {
 /// The index from slots to places.
 #[derive(Debug, Default)]
 pub(super) struct SlotIndex {
-    pages: BTreeMap<u64, Page>,
+    /// The newest page comes first, because the tree searches each of its nodes from the front.
+    pages: BTreeMap<Reverse<u64>, Page>,
     /// The capacity of all pages.
     capacity: usize,
     spread: BTreeMap<Slot, Vec<RecordPlace>>,
@@ -148,14 +150,14 @@ impl SlotIndex {
             .values()
             .map(|places| 48 + places.capacity() * size_of::<RecordPlace>())
             .sum();
-        // A tree of ascending keys has half-empty nodes.
+        // A tree that grows at one end has half-empty nodes.
         let tree = 2 * self.pages.len() * (size_of::<u64>() + size_of::<Page>());
         tree + self.capacity * size_of::<RecordPlace>() + spread
     }
 }
 
-const fn position(slot: Slot) -> (u64, u64) {
-    (slot.0 / PAGE_SLOTS, slot.0 % PAGE_SLOTS)
+const fn position(slot: Slot) -> (Reverse<u64>, u64) {
+    (Reverse(slot.0 / PAGE_SLOTS), slot.0 % PAGE_SLOTS)
 }
 
 /// Segments are numbered from 1, so neither of these is a real place.
