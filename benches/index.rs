@@ -3,6 +3,8 @@
 //! A put is more than an insertion: the state also parses the command, and updates a session and
 //! its digest.
 
+#![expect(clippy::disallowed_types, reason = "a hash map is the baseline of lookups")]
+
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use distkv::kv::{Bounds, Command, Entry, Operation, State};
 use distkv::types::{

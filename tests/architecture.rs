@@ -309,6 +309,19 @@ fn modules_are_named_and_documented() {
 }
 
 #[test]
+fn all_code_that_is_timed_is_optimised() {
+    let manifest: toml::Value = toml::from_str(include_str!("../Cargo.toml")).unwrap();
+    let members = manifest["workspace"]["members"].as_array().unwrap().iter();
+    let names = members.map(|path| path.as_str().unwrap().replace("src/", "distkv-"));
+    let timed = names.filter(|name| name != "distkv-report").map(|name| ("release", name));
+    for (profile, name) in timed.chain([("bench", "distkv".to_owned())]) {
+        let path = ["profile", profile, "package", &name, "opt-level"];
+        let level = path.iter().try_fold(&manifest, |table, key| table.get(key));
+        assert_eq!(level, Some(&3.into()), "Cargo.toml: {}", path.join("."));
+    }
+}
+
+#[test]
 fn bincode_has_one_place() {
     let uses = |source: &Source| production(&source.text).contains("bincode::");
     let all = sources(&["src"]);
