@@ -3,6 +3,7 @@
 
 use super::trial::Trial;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::time::{Duration, Instant};
 
@@ -11,6 +12,8 @@ pub(super) struct Progress {
     total: usize,
     /// Estimated time of every trial.
     expected: Vec<Duration>,
+    /// The name of every trial.
+    names: Vec<String>,
     started: Instant,
     /// Estimated and actual time of the trials run so far.
     learnt: (Duration, Duration),
@@ -33,18 +36,20 @@ impl Progress {
         let expected = trials.iter().map(|trial| trial.config.estimated_time()).collect();
         let now = Instant::now();
         let learnt = (Duration::ZERO, Duration::ZERO);
-        Self { bar, total: trials.len(), expected, started: now, learnt, last: now }
+        Self {
+            bar,
+            total: trials.len(),
+            expected,
+            names: names(trials),
+            started: now,
+            learnt,
+            last: now,
+        }
     }
 
-    pub(super) fn advance(&mut self, index: usize, trial: &Trial, outcome: &str) {
+    pub(super) fn advance(&mut self, index: usize, outcome: &str) {
         self.learn(index);
-        let config = &trial.config;
-        // The policy of a floor ends with its code.
-        let policy = config.policy.trim_end_matches(&config.code).trim_end();
-        let text = format!(
-            "{} {policy} {} {} B {} repeat {}: {outcome}",
-            trial.experiment, config.code, config.value_bytes, config.backend, trial.repeat,
-        );
+        let text = format!("{}: {outcome}", self.names[index]);
         if let Some(bar) = &self.bar {
             bar.inc(1);
             bar.set_message(format!("left about {} s; {text}", self.left(index).as_secs()));
@@ -84,5 +89,52 @@ impl Progress {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
         }
+    }
+}
+
+/// A name for each trial, with the parameters that tell it from others of its experiment.
+fn names(trials: &[Trial]) -> Vec<String> {
+    let short = |Trial { experiment, config, .. }: &Trial| {
+        // The policy of a floor ends with its code.
+        let policy = config.policy.trim_end_matches(&config.code).trim_end();
+        format!("{experiment} {policy} {} {} B {}", config.code, config.value_bytes, config.backend)
+    };
+    let all: Vec<_> = trials.iter().map(|of| (short(of), of.config.parameters())).collect();
+    let (mut firsts, mut varied) = (BTreeMap::new(), BTreeSet::new());
+    for (name, parameters) in &all {
+        let first = *firsts.entry(name).or_insert(parameters);
+        let differing = parameters.iter().filter(|(key, value)| first.get(*key) != Some(value));
+        let shown = differing.filter(|(key, _)| !UNNAMED.contains(&key.as_str()));
+        varied.extend(shown.map(|(key, _)| (name, key)));
+    }
+    let named = all.iter().zip(trials).map(|((name, parameters), trial)| {
+        let own = parameters.iter().filter(|(key, _)| varied.contains(&(name, *key)));
+        let own: Vec<_> = own.map(|(key, value)| format!(" {key}={value}")).collect();
+        format!("{name}{} repeat {}", own.concat().replace('"', ""), trial.repeat)
+    });
+    named.collect()
+}
+
+/// Parameters that follow from the repeat, or are too long for a line.
+const UNNAMED: [&str; 3] = ["seed", "faults", "command"];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::TrialConfig;
+
+    #[test]
+    fn a_name_has_the_parameters_that_its_experiment_varies() {
+        let trial = |(id, clients, durability): (&str, u32, &str)| {
+            let (seed, durability) = (clients.into(), durability.to_owned());
+            let config = TrialConfig { clients, seed, durability, ..TrialConfig::default() };
+            Trial { experiment: id.to_owned(), repeat: 0, config }
+        };
+        let names = names(&[("A", 1, "sync"), ("A", 32, "os"), ("B", 8, "os")].map(trial));
+        let ends = names.iter().map(|name| name.split_once("-erasure ").unwrap().1);
+        assert_eq!(
+            ends.collect::<Vec<_>>(),
+            ["clients=1 durability=sync repeat 0", "clients=32 durability=os repeat 0", "repeat 0"]
+        );
     }
 }

@@ -192,7 +192,7 @@ pub fn run_reusing(
                 tally.foreign += usize::from(is_foreign(&result));
                 had.entry(trial.content()).or_insert(result);
                 tally.reused += 1;
-                progress.advance(index, trial, "reused");
+                progress.advance(index, "reused");
                 continue;
             }
             // The file may hold a measurement, so it is moved and not overwritten.
@@ -203,7 +203,7 @@ pub fn run_reusing(
             other.shared_with(trial, id).write(&results_dir)?;
             tally.foreign += usize::from(is_foreign(other));
             tally.shared += 1;
-            progress.advance(index, trial, &format!("as in {}", other.trial.experiment));
+            progress.advance(index, &format!("as in {}", other.trial.experiment));
             continue;
         }
         // Nodes refuse puts on a disk that is nearly full, and the trial would measure that.
@@ -212,7 +212,7 @@ pub fn run_reusing(
             TrialEnd::Result(result) => result,
             TrialEnd::Skipped(note) => {
                 tally.skipped += 1;
-                progress.advance(index, trial, &note);
+                progress.advance(index, &note);
                 continue;
             }
             TrialEnd::Cancelled => {
@@ -227,7 +227,7 @@ pub fn run_reusing(
         if result.is_valid() {
             had.insert(trial.content(), (*result).clone());
         }
-        progress.advance(index, trial, &outcome_text(&result));
+        progress.advance(index, &outcome_text(&result));
     }
     progress.finish();
     Ok(tally)
