@@ -53,6 +53,13 @@ impl Latencies {
     }
 }
 
+impl From<Histogram<u64>> for Latencies {
+    fn from(mut nanos: Histogram<u64>) -> Self {
+        nanos.auto(true);
+        Self(nanos)
+    }
+}
+
 impl Deref for Latencies {
     type Target = Histogram<u64>;
 
@@ -65,9 +72,7 @@ impl TryFrom<String> for Latencies {
     type Error = HistogramError;
 
     fn try_from(text: String) -> Result<Self, HistogramError> {
-        let mut histogram = decode_histogram(text)?;
-        histogram.auto(true);
-        Ok(Self(histogram))
+        decode_histogram(text).map(Self::from)
     }
 }
 

@@ -8,6 +8,10 @@ use std::collections::BTreeMap;
 
 /// Role of a process: one of our nodes.
 pub const NODE: &str = "node";
+/// Counter: the time in which an index snapshot was written, or its garbage dropped.
+pub const NANOS_IN_SNAPSHOTS: &str = "nanos_in_snapshots";
+/// Counter: the writes that a leader answered in that time.
+pub const WRITES_IN_SNAPSHOTS: &str = "writes_in_snapshots";
 
 /// Resources that one process used.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -15,6 +15,7 @@ use distkv_bench::{
     self as bench, Latencies, LatencySummary, Measurement, OperationKind, Phase, Timing, Workload,
     counter, nearest_count,
 };
+use distkv_core::resources::{NANOS_IN_SNAPSHOTS, WRITES_IN_SNAPSHOTS};
 use distkv_store::system::process::{self, ProcessUsage};
 use std::collections::BTreeMap;
 
@@ -101,6 +102,7 @@ fn node_numbers(measured: &Measurement) -> BTreeMap<String, f64> {
         for stage in quantity::STAGES.into_iter().filter(|_| writes > 0) {
             numbers.insert(stage.to_owned(), count(leader, stage) as f64 / 1e3 / writes as f64);
         }
+        numbers.extend(snapshot_numbers(measured, leader).unwrap_or_default());
         let (hits, misses) = (count(leader, CACHE_HITS), count(leader, CACHE_MISSES));
         if hits + misses > 0 {
             let rate = hits as f64 / (hits + misses) as f64;
@@ -115,6 +117,29 @@ fn node_numbers(measured: &Measurement) -> BTreeMap<String, f64> {
         numbers.insert(quantity::DECODES.to_owned(), decodes as f64);
     }
     numbers
+}
+
+/// What index snapshots cost the clients, if the phase had writes both with and without them.
+fn snapshot_numbers(measured: &Measurement, leader: &NodeResources) -> Option<Vec<(String, f64)>> {
+    let time = leader.count(NANOS_IN_SNAPSHOTS)? as f64 / 1e9 / measured.seconds;
+    let writes = leader.count(WRITES_IN_SNAPSHOTS)? as f64 / leader.count(WRITES)? as f64;
+    if ![time, writes].iter().all(|share| *share > 0.0 && *share < 1.0) {
+        return None;
+    }
+    // The time for a write with and without snapshots, over the phase's mean.
+    let (with, without) = (time / writes, (1.0 - time) / (1.0 - writes));
+    let mut numbers = vec![
+        (quantity::SNAPSHOT_TIME_SHARE.to_owned(), time),
+        (quantity::SNAPSHOT_THROUGHPUT_SHARE.to_owned(), without / with),
+    ];
+    let operations = measured.count(counter::OPERATIONS);
+    if measured.user_timing() == Timing::Sent && operations > 0 {
+        // In a closed loop, latency is in proportion to that time (Little's law).
+        let total_us = |(_, of): (_, &Latencies)| LatencySummary::of(of).mean_us * of.len() as f64;
+        let mean_us = measured.wholes(Timing::Sent).map(total_us).sum::<f64>() / operations as f64;
+        numbers.push((quantity::SNAPSHOT_DELAY_US.to_owned(), mean_us * (with - without).max(0.0)));
+    }
+    Some(numbers)
 }
 
 const WRITES: &str = "stage_writes";
@@ -171,6 +196,31 @@ pub(super) fn failed(reason: impl std::fmt::Display) -> TrialError {
 mod tests {
     use super::*;
     use crate::cluster_plan::workload;
+
+    #[test]
+    fn snapshots_are_held_against_the_rest_of_the_phase() {
+        // One client makes 100 writes in one second with snapshots, and 900 in three without.
+        let mut histogram = hdrhistogram::Histogram::<u64>::new(5).unwrap();
+        histogram.record_n(4_000_000, 1000).unwrap();
+        let closed = Measurement {
+            seconds: 4.0,
+            counts: [(counter::OPERATIONS.to_owned(), 1000)].into(),
+            latencies: [((OperationKind::Update, Timing::Sent), histogram.into())].into(),
+            ..Measurement::default()
+        };
+        let numbers = |measured: &Measurement, nanos, writes| {
+            let counts =
+                [(NANOS_IN_SNAPSHOTS, nanos), (WRITES_IN_SNAPSHOTS, writes), (WRITES, 1000)];
+            let counts = counts.map(|(name, count)| (name.to_owned(), count)).into();
+            let leader = NodeResources { counts, ..NodeResources::default() };
+            let all = snapshot_numbers(measured, &leader).unwrap_or_default();
+            all.iter().map(|(_, number)| format!("{number:.2e}")).collect::<Vec<_>>()
+        };
+        assert_eq!(numbers(&closed, 1_000_000_000, 100), ["2.50e-1", "3.33e-1", "6.67e3"]);
+        assert!(numbers(&closed, 0, 0).is_empty() && numbers(&closed, 1, 1000).is_empty());
+        let open = Measurement { target_rate: Some(250.0), ..closed };
+        assert_eq!(numbers(&open, 1_000_000_000, 100), ["2.50e-1", "3.33e-1"]);
+    }
 
     #[test]
     fn no_workload_of_trials_has_both_inserts_and_updates() {

@@ -126,7 +126,10 @@ const UNITS: [(&str, Unit); 10] = [
 ];
 
 /// Descriptions of quantities whose names do not describe them.
-const WORDS: [(&str, &str); 9] = [
+const WORDS: [(&str, &str); 12] = [
+    (quantity::SNAPSHOT_TIME_SHARE, "share of time in snapshots"),
+    (quantity::SNAPSHOT_THROUGHPUT_SHARE, "share of throughput left in snapshots"),
+    (quantity::SNAPSHOT_DELAY_US, "latency added in snapshots"),
     (quantity::REPAIR_SECONDS, "time until level again"),
     (quantity::REPAIR_BYTES, "bytes sent for repair"),
     (quantity::STRETCHES_OPS_PER_S, "mean over the stretches"),
@@ -194,7 +197,12 @@ impl Metric {
         let unit = self.unit_kind();
         if matches!(unit, Unit::Count | Unit::Share | Unit::PerOperation) {
             let name = self.to_string();
-            return matches!(name.as_str(), "availability" | "cache_hit_rate").then_some(true);
+            let better = [
+                quantity::AVAILABILITY,
+                quantity::CACHE_HIT_RATE,
+                quantity::SNAPSHOT_THROUGHPUT_SHARE,
+            ];
+            return better.contains(&name.as_str()).then_some(true);
         }
         Some(matches!(unit, Unit::OperationsPerSecond | Unit::GigabytesPerSecond))
     }

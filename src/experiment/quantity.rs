@@ -87,6 +87,12 @@ pub const AVAILABILITY: &str = "availability";
 pub const DECODE_SHARE: &str = "decode_share";
 /// Number: share of reads that returned an older value than one acknowledged before them, 0 to 1.
 pub const STALE_SHARE: &str = "stale_share";
+/// Number: share of the time in which the leader worked on index snapshots, 0 to 1.
+pub const SNAPSHOT_TIME_SHARE: &str = "snapshot_time_share";
+/// Number: the rate of writes in that time over their rate in the rest of the phase.
+pub const SNAPSHOT_THROUGHPUT_SHARE: &str = "snapshot_throughput_share";
+/// Number, for a closed loop: the mean time that an operation took longer then, or 0.
+pub const SNAPSHOT_DELAY_US: &str = "snapshot_delay_us";
 
 /// Number, mean per write at the leader: wait for room among the slots in flight.
 pub const STAGE_QUEUE_US: &str = "stage_queue_us";

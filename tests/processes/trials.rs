@@ -102,6 +102,21 @@ fn a_slow_disk_shows_in_long_syncs_and_not_in_long_turns() {
 }
 
 #[test]
+fn only_a_trial_with_snapshots_tells_what_they_cost() {
+    let results = reproduce(
+        "id = 'X'\ntitle = 'x'\nclaim = 'none'\nrepeats = 1\nfigures = []\n\
+         [fixed]\nnodes = 1\npolicy = 'replicate'\nrecords = 500\nvalue_bytes = 1024\n\
+         overwrite_rounds = 4\n[axes]\ngarbage_bytes = [0, 65536]\n\
+         [profile.quick]\n[profile.paper]\n",
+    );
+    assert_eq!(results.len(), 2);
+    for result in &results {
+        let (run, has_snapshots) = (run_of(result), result.trial.config.garbage_bytes > 0);
+        assert_eq!(run.numbers.contains_key(quantity::SNAPSHOT_DELAY_US), has_snapshots, "{run:?}");
+    }
+}
+
+#[test]
 fn generators_share_the_clients_but_no_socket() {
     let file = "id = \"X\"\ntitle = \"sockets\"\nclaim = \"none\"\nrepeats = 1\n\
          [fixed]\nnodes = 1\npolicy = \"replicate\"\nclients = 8\nvalue_bytes = 100\n\

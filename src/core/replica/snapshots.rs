@@ -290,6 +290,12 @@ impl Replica {
         (begun > durable).then_some(begun)
     }
 
+    /// True while an index snapshot is written, or the garbage that it covers is dropped.
+    #[must_use]
+    pub fn has_snapshot_work(&self) -> bool {
+        self.snapshot_under_way().is_some() || !self.snapshots.reclaims.is_empty()
+    }
+
     /// Number of open slots that damage of this node's log has put in doubt; `None` for all of
     /// them. Until the damage is repaired, the node's promises do not count there.
     #[must_use]

@@ -25,6 +25,7 @@ fn a_disk_that_gets_full_forgets_what_the_last_snapshot_covers() {
     replica.snapshots.garbage.add(Slot(25), 100);
     // A nearly full disk accepts no put that would make another snapshot due.
     replica.handle_space(Instant::ZERO, true);
+    assert!(replica.has_snapshot_work(), "dropping garbage counts");
     let reclaims = replica.snapshots.reclaims.drain(..);
     let reclaims: Vec<(_, Vec<_>)> = reclaims.map(|(floor, of)| (floor, of.collect())).collect();
     assert_eq!(reclaims, [(Slot(20), vec![Slot(5)])]);

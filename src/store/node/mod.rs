@@ -12,6 +12,7 @@ mod report;
 mod server;
 mod settings;
 mod threads;
+mod turns;
 
 pub use crate::system::{clock, control, keys, names, process, socket, tables, timer};
 /// The earlier name of [`LogUsage`](distkv_core::storage::LogUsage).

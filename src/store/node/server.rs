@@ -16,8 +16,8 @@ use super::settings;
 use super::socket::{NodeSocket, SocketConfig, SocketError};
 use super::tables::{self, TableError};
 use super::timer::Timer;
+use super::turns::{TurnEnd, Turns};
 use crate::system::FileDisk;
-use crate::system::stalls::Stalls;
 use distkv_core::config::ClusterConfig;
 use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
 use distkv_core::netem::{CardRoom, Netem};
@@ -123,8 +123,7 @@ struct Server {
     control: NetemControl,
     lookups: Lookups,
     reports_written: u64,
-    turns: u64,
-    long_turns: Stalls,
+    turns: Turns,
 }
 
 /// The source of orders to stop, or to write a report.
@@ -245,8 +244,7 @@ impl Server {
             questions,
             control,
             reports_written: 0,
-            turns: 0,
-            long_turns: Stalls::default(),
+            turns: Turns::default(),
         })
     }
 
@@ -254,8 +252,7 @@ impl Server {
         let mut began = self.clock.now();
         loop {
             self.turn()?;
-            let waited = std::mem::take(&mut self.driver.log.disk_mut().waited);
-            self.long_turns.count(self.clock.now().since(began).saturating_sub(waited));
+            self.count_turn(began);
             let wake = self.wait().await?;
             began = self.clock.now();
             match wake {
@@ -273,6 +270,7 @@ impl Server {
                     // Writes that the present sync covers are still answered.
                     self.end_sync()?;
                     self.turn()?;
+                    self.count_turn(began);
                     if let Err(error) = self.driver.log.make_durable() {
                         say(std::io::stderr(), format_args!("{}: {error}", self.options.node));
                     }
@@ -284,6 +282,17 @@ impl Server {
         }
     }
 
+    fn count_turn(&mut self, began: Instant) {
+        let (now, disk) = (self.clock.now(), self.driver.log.disk_mut());
+        self.turns.count(TurnEnd {
+            now,
+            worked: now.since(began).saturating_sub(std::mem::take(&mut disk.waited)),
+            long_syncs: disk.long_syncs,
+            writes: self.driver.replica.stage_times().writes,
+            has_snapshot_work: self.driver.replica.has_snapshot_work(),
+        });
+    }
+
     /// Writes the report. A full disk must not stop the node, nor make a clean stop fail.
     fn try_report(&mut self) {
         if let Err(error) = self.write_report() {
@@ -293,7 +302,6 @@ impl Server {
 
     /// Handles the waiting input, and does all work that results from it.
     fn turn(&mut self) -> Result<(), NodeError> {
-        self.turns += 1;
         let node = self.options.node;
         // More sockets cost system calls in every round, so only a crowd gets them.
         if self.driver.replica.has_crowd() {
@@ -387,25 +395,19 @@ impl Server {
     }
 
     /// The counters of the replica, the socket, the disk and this loop.
-    fn counters(&mut self) -> Vec<Counter> {
+    fn counters(&self) -> Vec<Counter> {
         let mut all = self.driver.replica.counters();
         let dropped = self.socket.stats().datagrams_dropped;
-        let (syncs, turns) = (self.driver.log.disk_mut().long_syncs, self.long_turns);
-        all.extend([
-            ("dropped_datagrams", dropped, "Datagrams that the system did not take."),
-            ("syncs_over_10ms", syncs.over_10_ms, ""),
-            ("syncs_over_100ms", syncs.over_100_ms, "Syncs of its log above 100 ms."),
-            ("turns_over_10ms", turns.over_10_ms, ""),
-            ("turns_over_100ms", turns.over_100_ms, "Work above 100 ms at once, without syncs."),
-        ]);
+        all.push(("dropped_datagrams", dropped, "Datagrams that the system did not take."));
+        all.extend(self.turns.counters());
         all
     }
 
-    fn report(&mut self) -> NodeReport {
+    fn report(&self) -> NodeReport {
         let counts = self.counters().into_iter().map(|(name, count, _)| (name.to_owned(), count));
         let (now, replica) = (self.clock.now(), &self.driver.replica);
         let ProcessUsage { cpu_seconds, peak_rss_bytes, .. } = process::usage(None);
-        let (turns, counts) = (self.turns, counts.collect());
+        let (turns, counts) = (self.turns.total, counts.collect());
         let resources =
             NodeResources { cpu_seconds, peak_rss_bytes, turns, counts, ..self.driver.resources() };
         let (digest_slot, digest) = replica.state_digest();

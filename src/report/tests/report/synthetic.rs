@@ -191,5 +191,7 @@ fn stages(us: f64, wire_us: f64, k: f64) -> BTreeMap<String, f64> {
     let stages = stages.map(|(name, value)| ((*name).to_owned(), value));
     let stale = (quantity::STALE_SHARE.to_owned(), 0.01 * k);
     let decode = (quantity::STAGE_DECODE_US.to_owned(), 1.0 + encode / 2.0);
-    stages.chain([availability, capacity, decode, stale]).collect()
+    let delay = (quantity::SNAPSHOT_DELAY_US.to_owned(), 0.2 * us);
+    let left = (quantity::SNAPSHOT_THROUGHPUT_SHARE.to_owned(), 0.8);
+    stages.chain([availability, capacity, decode, stale, delay, left]).collect()
 }
