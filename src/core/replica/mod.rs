@@ -272,7 +272,6 @@ impl Replica {
         let admission = Admission::new(now, &recovered, cluster.rank(node).is_some());
         let greetings = Greetings::new(now, Agreed::of(&cluster), epoch, &recovered);
         let Restored { state, base, snapshots } = Restored::new(&recovered, &cluster.limits)?;
-        let scrub = Scrub::new(now, snapshots.walk(&state));
         let recovered = (recovered, base);
         let mut replica = Self {
             config,
@@ -292,7 +291,7 @@ impl Replica {
             greetings,
             held: VecDeque::new(),
             snapshots,
-            scrub,
+            scrub: Scrub::new(now),
             led: None,
             batch: None,
             room_bytes: usize::MAX,
@@ -312,6 +311,8 @@ impl Replica {
         };
         replica.greet_all(now);
         replica.advance(now);
+        // Only now has the log shown which values of the snapshot are superseded, and not lost.
+        replica.scrub.walk = replica.snapshots.walk(&replica.state);
         Ok(replica)
     }
 

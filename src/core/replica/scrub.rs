@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, VecDeque};
 /// The state of the current pass.
 #[derive(Debug)]
 pub(super) struct Scrub {
-    walk: Walk,
+    pub(super) walk: Walk,
     due: Instant,
     /// The rate allows no further value before this time.
     free_at: Instant,
@@ -83,9 +83,9 @@ enum ScrubStep {
 }
 
 impl Scrub {
-    pub(super) fn new(now: Instant, walk: Walk) -> Self {
+    pub(super) fn new(now: Instant) -> Self {
         Self {
-            walk,
+            walk: Walk::ALL,
             due: now + TICK,
             free_at: now,
             sweep_at: now,
@@ -316,6 +316,16 @@ impl Replica {
             if self.is_wanted(slot) {
                 self.start_repair(now, slot, stored);
             }
+        }
+    }
+
+    /// Handles that the value of `slot` is superseded. A start takes it for lost if the log dropped
+    /// it after the snapshot. Values that were given up keep the repair on: a pass recounts them.
+    pub(super) fn forget_loss(&mut self, slot: Slot) {
+        let is_reported = self.scrub.given_up.count + self.scrub.unrebuilt.count > 0;
+        if !is_reported && self.snapshots.lost.remove(&slot) {
+            self.scrub.open.remove(&slot);
+            self.paxos.cancel_repair(slot);
         }
     }
 

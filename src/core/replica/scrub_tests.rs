@@ -166,6 +166,27 @@ fn a_node_that_is_behind_takes_no_superseded_value_for_lost() {
 }
 
 #[test]
+fn a_put_ends_the_repair_of_a_lost_value_at_any_stage_although_the_scrub_is_off() {
+    for millis in [0, 1000, 6000] {
+        let mut replica = first_of_five_coded();
+        set_limits(&mut replica, |limits| limits.scrub_bytes_per_second = 0);
+        apply_values(&mut replica, 2, 100);
+        replica.snapshots.lost.insert(Slot(2));
+        repair_until(&mut replica, millis);
+        let stage = (replica.scrub.open.len(), replica.scrub.unrebuilt.count);
+        assert_eq!(stage, ((millis == 1000).into(), (millis == 6000).into()));
+        overwrite(&mut replica, 2, 100);
+        if millis == 6000 {
+            assert!(replica.scrub_timeout().is_some(), "no pass would take back the report");
+            next_pass(&mut replica);
+        }
+        let status = replica.storage_status();
+        assert_eq!((status.repairing, status.unrebuilt_count), (None, 0), "after {millis} ms");
+        assert!(replica.scrub.open.is_empty());
+    }
+}
+
+#[test]
 fn damage_that_a_read_meets_is_looked_at_next() {
     let mut replica = first_of_five_coded();
     set_limits(&mut replica, |limits| limits.scrub_bytes_per_second = 1);

@@ -132,12 +132,13 @@ impl Replica {
         {
             snapshots.garbage.add(version, payload_bytes);
             snapshots.garbage_bytes += disk_bytes(payload_bytes, k);
+            self.forget_loss(version);
         }
         if let Some(Applied::Mismatch { current }) = execution.map(|execution| execution.applied)
             && current > 0
             && breaks(Mutant::ForgetsMet)
         {
-            snapshots.garbage.add(Slot(current), 0);
+            self.snapshots.garbage.add(Slot(current), 0);
         }
     }
 

@@ -4,7 +4,7 @@ use super::*;
 use crate::paxos::{self, Message};
 use crate::replica::encode_index;
 use crate::replica::pace::{ITEMS_AT_ONCE, STEP_INTERVAL};
-use crate::replica::testing::{first_of_three, put_values, value_of};
+use crate::replica::testing::{first_of_three, next_put, put_values, value_of};
 use crate::storage::RecoveredEntry;
 use crate::time::Duration;
 use crate::types::{Ballot, Record, ShardSet};
@@ -213,6 +213,33 @@ fn parts_make_the_snapshot_of_the_first_moment() {
     }
 }
 
+fn entry(meta: ValueMeta) -> RecoveredEntry {
+    RecoveredEntry { ballot: Ballot { round: 1, node: 0 }, meta, shards: ShardSet::one(0) }
+}
+
+#[test]
+fn a_start_repairs_no_value_that_was_superseded_and_dropped_after_the_snapshot() {
+    let mut before = first_of_three();
+    put_values(&mut before, 3, 100);
+    // The record of slot 2 is gone, and slot 4 writes `key`.
+    let repairing = |key, chosen, skipped| {
+        let bytes = encode_index(before.paxos.applied_epochs(), skipped, &before.state);
+        let held = [value_of(3, before.paxos.epoch().code, 100), next_put(&before, key, 100)];
+        let recovered = Recovered {
+            index: Some(IndexSnapshot { slot: Slot(3), bytes }),
+            entries: held.map(entry).into(),
+            chosen: Slot(chosen),
+            ..Recovered::default()
+        };
+        let replica = Replica::new(before.config.clone(), recovered, Instant::ZERO, 1).unwrap();
+        replica.storage_status().repairing
+    };
+    assert_eq!(repairing(2, 4, None), None);
+    assert_eq!(repairing(3, 4, None), Some((0, 2)), "another key");
+    assert_eq!(repairing(2, 3, None), Some((0, 2)), "a put that may not be chosen");
+    assert_eq!(repairing(2, 4, Some((Slot(2), Slot(3)))), Some((1, 2)), "only missed values");
+}
+
 #[test]
 fn a_current_value_whose_record_is_gone_is_a_loss() {
     let mut replica = first_of_three();
@@ -220,14 +247,9 @@ fn a_current_value_whose_record_is_gone_is_a_loss() {
     let code = replica.paxos.epoch().code;
     let bytes = encode_index(replica.paxos.applied_epochs(), None, &replica.state);
     let lost = |metas: &[&ValueMeta], faulty: &[Slot]| {
-        let entry = |meta: &&ValueMeta| RecoveredEntry {
-            ballot: Ballot { round: 1, node: 0 },
-            meta: (*meta).clone(),
-            shards: ShardSet::one(0),
-        };
         let recovered = Recovered {
             index: Some(IndexSnapshot { slot: Slot(3), bytes: bytes.clone() }),
-            entries: metas.iter().map(entry).collect(),
+            entries: metas.iter().copied().cloned().map(entry).collect(),
             faulty: faulty.to_vec(),
             ..Recovered::default()
         };

@@ -125,11 +125,17 @@ pub(super) fn put_values(replica: &mut Replica, last: u64, payload_bytes: u32) {
 
 /// Applies a put to the key that `slot` wrote.
 pub(super) fn overwrite(replica: &mut Replica, slot: u64, payload_bytes: u32) {
+    let value = next_put(replica, slot, payload_bytes);
+    let execution = replica.state.apply(&value).unwrap();
+    replica.note_garbage(&value, execution);
+}
+
+/// The value that [`overwrite`] applies.
+pub(super) fn next_put(replica: &Replica, slot: u64, payload_bytes: u32) -> ValueMeta {
     let next = replica.state.applied().0 + 1;
     let operation = Operation::Put { key: key_of(slot) };
-    let mut value = value_of(next, replica.paxos.epoch().code, payload_bytes);
-    value.header = Command { session: 1, sequence: next, answered_below: next, operation }.encode();
-    replica.state.apply(&value).unwrap();
+    let header = Command { session: 1, sequence: next, answered_below: next, operation }.encode();
+    ValueMeta { header, ..value_of(next, replica.paxos.epoch().code, payload_bytes) }
 }
 
 /// The value that [`put_values`] applies in `slot`.
