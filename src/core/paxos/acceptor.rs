@@ -11,7 +11,7 @@ use super::slot_window::{SlotWindow, capacity_kept};
 use super::{Output, Paxos, Role};
 use crate::config::{Configuration, EpochConfig, Epochs};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
-use crate::storage::{DoubtBounds, Recovered};
+use crate::storage::{DoubtBounds, Recovered, RecoveredEntry};
 use crate::time::Instant;
 use crate::types::{Ballot, Content, Record, Shard, ShardSet, Slot, ValueMeta};
 use std::collections::VecDeque;
@@ -56,51 +56,43 @@ impl Acceptor {
         accept_ahead_slots: u64,
         (base, epochs): (Slot, Epochs),
     ) -> Self {
-        let floor = recovered.floor;
+        let Recovered { promised, floor, chosen, mut entries, .. } = recovered;
+        // A start has its largest memory here.
+        drop((recovered.index, recovered.settled));
+        let promised = entries.iter().map(|entry| entry.ballot).fold(promised, Ballot::max);
         let settled = base.max(floor);
+        entries.retain(|entry| entry.meta.slot() > settled);
         let faulty = recovered.faulty.into_iter().filter(|slot| *slot > settled).collect();
         let mut acceptor = Self {
-            promised: recovered.promised,
+            promised,
             entries: SlotWindow::default(),
             doubts: Doubts::new(faulty),
             applied: base,
             floor,
-            commit: recovered.chosen.max(settled),
+            commit: chosen.max(settled),
             commit_mark: (Ballot::ZERO, Slot::ZERO),
             epochs,
-            chosen: VecDeque::new(),
+            chosen: VecDeque::with_capacity(entries.len()),
         };
-        for entry in recovered.entries {
-            acceptor.promised = acceptor.promised.max(entry.ballot);
-            let slot = entry.meta.slot();
-            if slot <= settled {
-                continue;
-            }
-            let entry = AcceptedSlot {
-                ballot: entry.ballot,
-                meta: entry.meta,
-                held: entry.shards,
-                is_chosen: slot <= recovered.chosen,
-            };
-            acceptor.entries.insert(slot, entry);
-        }
-        // The record of a damaged slot cannot be trusted, so the slot is fetched from peers.
-        for slot in acceptor.doubts.named() {
-            if let Some(entry) = acceptor.entries.get_mut(*slot) {
-                entry.is_chosen = false;
-            }
-        }
         // The slot of a lost record is unknown, so the records above the chosen slots may be
         // incomplete (rule 13).
         if recovered.unknown_damage {
-            let last = acceptor.entries.iter().next_back().map_or(Slot::ZERO, |(slot, _)| slot);
-            let (near, round) = (last.max(acceptor.commit), acceptor.promised.round);
+            let slots = entries.iter().map(|entry| entry.meta.slot());
+            let (near, round) = (slots.fold(acceptor.commit, Slot::max), promised.round);
             let known = recovered.doubt.filter(|_| !breaks(Mutant::DoubtsAgain));
             let DoubtBounds { near, round } = known.unwrap_or(DoubtBounds { near, round });
             let until = Slot(near.0.saturating_add(1 + accept_ahead_slots));
             acceptor.doubts.lose_unknown(until, round);
         }
         acceptor.apply_known();
+        for RecoveredEntry { ballot, meta, shards: held } in entries {
+            let slot = meta.slot();
+            // The record of a damaged slot cannot be trusted, so the slot is fetched from peers.
+            let is_chosen = slot <= chosen && !acceptor.doubts.named().contains(&slot);
+            acceptor.entries.insert(slot, AcceptedSlot { ballot, meta, held, is_chosen });
+            // Otherwise the window would become a further copy of all entries.
+            acceptor.apply_known();
+        }
         acceptor
     }
 
@@ -453,7 +445,6 @@ const ACKS_MAX: usize = 128;
 mod tests {
     use super::*;
     use crate::config::{EpochConfig, Policy};
-    use crate::storage::RecoveredEntry;
     use crate::types::{Bytes, Code, Digest, Epoch, Protection, ValueId};
 
     /// The doubts of a node that lost records of rounds up to 3, near slot 5. It holds these

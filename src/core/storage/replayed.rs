@@ -62,7 +62,12 @@ impl ReplayedValues {
         self,
         log: &mut SegmentLog<D>,
     ) -> (Vec<SettledEntry>, Vec<RecoveredEntry>) {
-        let (mut settled, mut entries) = (Vec::new(), Vec::new());
+        // A list that grows leaves its smaller copies behind, which allocators give back late.
+        let records = self.pages.values().flatten();
+        let whole =
+            records.clone().filter(|of| matches!(of.value, ReplayedValue::Whole(_))).count();
+        let mut settled = Vec::with_capacity(records.count() - whole);
+        let mut entries = Vec::with_capacity(whole);
         for mut page in self.pages.into_values() {
             // The sort is stable, so the records of a slot stay in the order of writing.
             page.sort_by_key(|record| record.id.slot);
