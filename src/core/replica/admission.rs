@@ -147,10 +147,10 @@ impl Replica {
             return;
         }
         self.admission.tell_at = None;
-        if self.admission.refusers().next().is_some() {
+        let silent = self.paxos.judges().without(self.admission.answered);
+        if silent.is_empty() || self.admission.refusers().next().is_some() {
             return;
         }
-        let silent = self.paxos.judges().without(self.admission.answered);
         let silent: Vec<String> = silent.iter().map(|node| NodeId(node).to_string()).collect();
         self.notices.push_back(format!(
             "waits for {}: its data directory is new, and only they know whether the cluster is; \

@@ -80,10 +80,19 @@ impl Replica {
 mod tests {
     use super::*;
     use crate::paxos::{Envelope, Message};
-    use crate::replica::testing::{address, first_of_three};
-    use crate::time::Instant;
+    use crate::replica::testing::{address, first_of_three, only_node};
+    use crate::time::{Duration, Instant};
     use crate::transport::{Transport, TransportConfig};
     use crate::types::{Ballot, Bytes, Slot};
+
+    #[test]
+    fn a_new_node_says_that_it_waits_only_if_it_has_peers() {
+        for (mut replica, waits) in [(only_node(), false), (first_of_three(), true)] {
+            replica.handle_timeout(Instant::ZERO + Duration::from_secs(10));
+            let said = replica.notices;
+            assert_eq!(said.iter().any(|line| line.starts_with("waits for")), waits, "{said:?}");
+        }
+    }
 
     #[test]
     fn who_refuses_is_named_once() {
