@@ -150,7 +150,7 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)]) -> String {
         let _ = writeln!(
             text,
             "{} answers no clients: its output names the cause and the remedy, such as a setting \
-             that differs from the other nodes' cluster files",
+             that differs from the other nodes' cluster files. If it has just started, ask again",
             NodeId(status.node)
         );
     }
@@ -214,7 +214,7 @@ fn leaderless(known: &[&NodeStatus]) -> Option<String> {
 }
 
 /// True if a member takes no part although `leader` leads. It does not even campaign, as it would
-/// if only its network failed.
+/// if only its network failed. A node that has just started looks the same.
 fn is_idle(status: &NodeStatus, leader: Option<&NodeStatus>) -> bool {
     let is_unheard = |leader: &NodeStatus| {
         leader.peers.iter().any(|peer| peer.node == status.node && !peer.alive)
