@@ -130,7 +130,7 @@ pub fn findings<'a>(figures: &[&'a FigureData]) -> Vec<Finding<'a>> {
     others.sort_by_key(|data| rank(&data.experiment));
     for figure in others {
         if found.len() < COUNT && told.insert(&figure.experiment) {
-            let question = format!("{}: {}", figure.experiment, figure.title);
+            let question = format!("{}: {}.", figure.experiment, figure.title);
             found.push(Finding { question, answer: sentence(figure), figure });
         }
     }
