@@ -120,23 +120,22 @@ impl ExecutedLog {
         versions.map(|entry| entry.meta.clone()).collect()
     }
 
-    /// The number of policy changes in the log.
+    /// The number of different policy changes in the log. A request that is sent again repeats one.
     pub(super) fn policies(&self) -> u64 {
         let of = |entry: &ExecutedSlot| match entry.meta.content() {
             Content::Configuration => Configuration::decode(entry.meta.header.clone()).ok(),
             Content::Command | Content::NoOp => None,
         };
-        let mut members = None;
-        let mut count = 0;
+        let (mut changes, mut is_open) = (Vec::new(), false);
         for next in self.slots.values().filter_map(of) {
-            // A change of members has two entries: one names the newcomer, the other the final
-            // members.
-            let known = (next.members.clone(), next.retired);
-            let is_same = members.as_ref().is_none_or(|before| *before == known);
-            count += u64::from(next.change.is_none() && is_same);
-            members = Some(known);
+            // A change of members has two entries: one opens it, the other closes or cancels it.
+            let wanted = (next.rules.policy, next.rules.code, next.rules.hybrid_bytes);
+            if next.change.is_none() && !is_open && !changes.contains(&wanted) {
+                changes.push(wanted);
+            }
+            is_open = next.change.is_some();
         }
-        count
+        changes.len() as u64
     }
 
     /// Compares the answers to clients with the log.

@@ -168,7 +168,10 @@ impl World {
             Fault::Aimed { moment, act, delay, span } => {
                 self.wait_for_moment(Aimed { moment, act, delay, span });
             }
-            Fault::ClientRestart { client } => self.restart_client(client),
+            Fault::ClientRestart { client } => {
+                self.totals.note_effect(kind);
+                self.restart_client(client);
+            }
             Fault::ReplaceClient { client, is_told } => self.replace_client(client, is_told),
             Fault::ClientMoves { client } => self.move_client(client),
             Fault::BalancerStops { client } => self.stop_balancer(client),
@@ -196,6 +199,7 @@ impl World {
             }
         }
         if fault.node().is_some() {
+            self.nodes[at].new_faults.insert(kind);
             self.touch(at);
         }
     }
@@ -386,7 +390,10 @@ impl World {
 
     /// Stops a node whose disk has failed.
     pub(super) fn die(&mut self, rank: usize, death: Death) {
-        self.totals.note_effect(death.kind);
+        // A full or unreadable disk stops every further start too.
+        if self.nodes[rank].new_faults.remove(death.kind) {
+            self.totals.note_effect(death.kind);
+        }
         let id = self.nodes[rank].id;
         self.say(|| format!("{id} stops: {}", death.kind));
         self.stop(rank, death.is_power_cut, death.down);

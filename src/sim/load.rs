@@ -137,7 +137,6 @@ impl World {
     /// that it waited for.
     pub(super) fn restart_client(&mut self, at: usize) {
         let at = at % self.clients.len();
-        self.totals.note_effect("client restarted");
         for session in 0..self.clients[at].sessions.len() {
             match self.clients[at].sessions[session].current.take() {
                 Some(OpenOperation::Key(operation)) => {

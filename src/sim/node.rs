@@ -20,7 +20,7 @@ use distkv_core::storage::{Recovered, SimDisk, StoredValue, TripKind};
 use distkv_core::time::{Duration, Instant};
 use distkv_core::transport::{Transmit, TransportConfig};
 use distkv_core::types::{Bytes, NodeId, Slot};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -64,6 +64,8 @@ pub(super) struct SimNode {
     armed: Option<ArmedTrip>,
     /// Set if its disk is to fail at its next start.
     armed_at_start: Option<ArmedTrip>,
+    /// The kinds of faults that were injected and have not caused a [`Death`] since.
+    pub(super) new_faults: BTreeSet<&'static str>,
     /// True if it was told that its disk is nearly full, whatever the disk says.
     is_low: bool,
     pub(super) boots: u64,
@@ -132,6 +134,7 @@ impl SimNode {
             slowed_count: 0,
             armed: None,
             armed_at_start: None,
+            new_faults: BTreeSet::new(),
             is_low: false,
             boots: 0,
             is_gone: false,

@@ -24,6 +24,10 @@ fn seeds_pass_with_every_checker_on() {
         let operations = of_seed.operations.values().sum::<u64>();
         assert!(operations >= 200 || is_stopped, "seed {seed} did too little");
         assert!(of_seed.faults.values().sum::<u64>() >= 5, "seed {seed} met too few faults");
+        for (kind, met) in &of_seed.effects {
+            let tried = of_seed.faults.get(kind).unwrap_or(&0);
+            assert!(met <= tried, "seed {seed}: {met} of {tried} '{kind}' had an effect");
+        }
         totals.add(&of_seed);
     }
     let served = totals.outcomes.get("served").copied().unwrap_or(0);
