@@ -125,14 +125,7 @@ impl World {
             Fault::PowerCutAll { down, is_aimed: false } => self.cut_power(down),
             Fault::SetUpAnew { down } => self.replace_cluster(down),
             Fault::CrashPoint { after, is_at_start, is_power_cut, down, .. } => {
-                let death = Death { kind, is_power_cut, down };
-                let armed = ArmedTrip { after, trip: TripKind::Death, death };
-                if is_at_start {
-                    self.nodes[at].arm_at_start(armed);
-                    self.stop(at, is_power_cut, down);
-                } else {
-                    self.nodes[at].arm(armed);
-                }
+                self.arm_crash(at, after, is_at_start, Death { kind, is_power_cut, down });
             }
             Fault::DiskError { after, down, .. } => {
                 let death = Death { kind, is_power_cut: false, down };
@@ -201,6 +194,16 @@ impl World {
         if fault.node().is_some() {
             self.nodes[at].new_faults.insert(kind);
             self.touch(at);
+        }
+    }
+
+    fn arm_crash(&mut self, rank: usize, after: u64, is_at_start: bool, death: Death) {
+        let armed = ArmedTrip { after, trip: TripKind::Death, death };
+        if is_at_start {
+            self.nodes[rank].arm_at_start(armed);
+            self.stop(rank, death.is_power_cut, death.down);
+        } else {
+            self.nodes[rank].arm(armed);
         }
     }
 
