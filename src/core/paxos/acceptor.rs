@@ -57,7 +57,7 @@ impl Acceptor {
         (base, epochs): (Slot, Epochs),
     ) -> Self {
         let Recovered { promised, floor, chosen, mut entries, .. } = recovered;
-        // A start has its largest memory here.
+        // Memory peaks below, so the parts that are no longer needed are freed first.
         drop((recovered.index, recovered.settled));
         let promised = entries.iter().map(|entry| entry.ballot).fold(promised, Ballot::max);
         let settled = base.max(floor);
@@ -90,7 +90,7 @@ impl Acceptor {
             // The record of a damaged slot cannot be trusted, so the slot is fetched from peers.
             let is_chosen = slot <= chosen && !acceptor.doubts.named().contains(&slot);
             acceptor.entries.insert(slot, AcceptedSlot { ballot, meta, held, is_chosen });
-            // Otherwise the window would become a further copy of all entries.
+            // Chosen entries leave the window at once, or it would hold a copy of them all.
             acceptor.apply_known();
         }
         acceptor

@@ -311,7 +311,7 @@ impl Replica {
         };
         replica.greet_all(now);
         replica.advance(now);
-        // Only now has the log shown which values of the snapshot are superseded, and not lost.
+        // The walk is chosen after the replay, which tells superseded values from lost ones.
         replica.scrub.walk = replica.snapshots.walk(&replica.state);
         Ok(replica)
     }

@@ -319,8 +319,8 @@ impl Replica {
         }
     }
 
-    /// Handles that the value of `slot` is superseded. A start takes it for lost if the log dropped
-    /// it after the snapshot. Values that were given up keep the repair on: a pass recounts them.
+    /// Ends the repair of a superseded value, which the log may have dropped before a restart.
+    /// The repair goes on while values are reported as unrepaired: only a pass clears that report.
     pub(super) fn forget_loss(&mut self, slot: Slot) {
         let is_reported = self.scrub.given_up.count + self.scrub.unrebuilt.count > 0;
         if !is_reported && self.snapshots.lost.remove(&slot) {
