@@ -5,7 +5,7 @@ use crate::driver::{Network, NodeDriver, NodeDriverConfig};
 use crate::kv::{Op, Read, Request};
 use crate::netem::CardRoom;
 use crate::replica::Output;
-use crate::replica::testing::{address, cluster_of, key_of, member_of, value_of};
+use crate::replica::testing::{address, cluster_of, key_of, member_of, set_limits, value_of};
 use crate::storage::{Access, Log, LogOptions, SimDisk};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
@@ -265,10 +265,15 @@ fn the_other_reads_of_a_turn_are_announced_once_if_the_first_has_missed_the_cach
 
 #[test]
 fn the_scrub_announces_its_next_tick_and_after_a_miss_the_rest_of_this_one() {
-    // A tick is bounded by the number of small values, and by the size of larger ones.
-    for (value_bytes, per_tick) in [(100, 64), (30_000, 4), (200_000, 1)] {
+    // A tick is bounded by the number of values, by a block for each, or by their size.
+    for (value_bytes, kib_per_second, per_tick) in
+        [(100, 2600, 64), (100, 1024, 26), (30_000, 1024, 4), (200_000, 1024, 1)]
+    {
         for is_uncached in [false, true] {
             let mut cluster = Cluster::alone(4 * per_tick as u64, value_bytes, is_uncached);
+            set_limits(&mut cluster.nodes[0].replica, |limits| {
+                limits.scrub_bytes_per_second = kib_per_second << 10;
+            });
             let ticks = std::iter::repeat_with(|| cluster.tick()).take(100);
             let ticks: Vec<Vec<Step>> = ticks.filter(|tick| !tick.is_empty()).take(3).collect();
             for at in [0, 1] {

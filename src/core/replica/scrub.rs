@@ -168,11 +168,14 @@ impl Replica {
         // The pause grows with the bytes above the budget, after a large value.
         let pause = TICK.as_nanos() * u128::from(spent) / u128::from(budget);
         let pause = Duration::from_nanos(u64::try_from(pause).unwrap_or(u64::MAX));
-        self.scrub.free_at = now + pause;
+        // Clients wait for a leader's steps, and a mere search for damage is never urgent.
+        let is_repair = self.snapshots.is_repair_outstanding();
+        let is_hurry = is_repair && !self.is_leader();
+        self.scrub.free_at = now + if is_hurry { pause } else { pause.max(STEP_INTERVAL) };
         self.scrub.due = now + pause.max(TICK);
         if is_end && self.scrub.open.is_empty() {
             self.end_pass(now);
-        } else if spent > 0 && self.snapshots.is_repair_outstanding() {
+        } else if spent > 0 && (is_repair || !is_end) {
             // The next values do not wait for these, or a round trip would set the rate.
             self.continue_soon(now);
         }
@@ -203,7 +206,8 @@ impl Replica {
         // Most values from a peer's snapshot must be gathered, which costs k shards.
         let is_skipped = self.snapshots.is_skipped(entry.version);
         let parts = if is_skipped { 1 } else { self.parts_of_value() };
-        u64::from(entry.payload_bytes) / parts + VALUE_BYTES
+        let bytes = u64::from(entry.payload_bytes) / parts + VALUE_BYTES;
+        if self.snapshots.is_repair_outstanding() { bytes } else { bytes.max(BLOCK_BYTES) }
     }
 
     /// The slots of the next tick, behind those that this one still reads if `has_missed_cache`.
@@ -354,18 +358,15 @@ impl Replica {
 
     /// Begins with the next values as soon as others are repaired.
     pub(super) fn continue_repairs(&mut self, now: Instant) {
-        if self.take_repaired() && !self.is_leader() {
+        if self.take_repaired() {
             self.try_waiting(now);
             self.continue_soon(now);
         }
     }
 
-    /// Visits the next values as soon as the rate allows. A leader waits for its next tick instead,
-    /// because clients depend on what it gathers and sends.
+    /// Visits the next values as soon as the rate allows.
     fn continue_soon(&mut self, now: Instant) {
-        if !self.is_leader() {
-            self.scrub.due = self.scrub.due.min(self.scrub.free_at.max(now));
-        }
+        self.scrub.due = self.scrub.due.min(self.scrub.free_at.max(now));
     }
 
     /// Forgets the values whose repair has ended. False if there are none.
@@ -387,6 +388,8 @@ impl Replica {
 
 const TICKS_PER_SECOND: u64 = 10;
 const TICK: Duration = Duration::from_millis(100);
+/// Least time between the steps of a scrub, or of a leader's repair.
+const STEP_INTERVAL: Duration = Duration::from_millis(10);
 /// Pause between two passes over few keys.
 const PASS_PAUSE: Duration = Duration::from_secs(2);
 /// Pause before values that could not be rebuilt are tried again.
@@ -399,6 +402,8 @@ const NAMED_MAX: usize = 8;
 const QUEUED_MAX: usize = 64;
 /// Cost of visiting a value, beside its bytes.
 const VALUE_BYTES: u64 = 256;
+/// Least cost of a value in a scrub, whose order of keys makes the disk read a block for each.
+const BLOCK_BYTES: u64 = 4096;
 
 #[cfg(test)]
 #[path = "scrub_tests.rs"]

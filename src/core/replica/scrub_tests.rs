@@ -3,8 +3,8 @@
 use super::*;
 use crate::paxos::Message;
 use crate::replica::testing::{
-    address, first_of_five_coded, first_of_three, key_of, overwrite, put_values, set_limits,
-    value_of,
+    address, first_of_five_coded, first_of_three, key_of, leader_alone, overwrite, put_values,
+    set_limits, value_of,
 };
 use crate::replica::{LogReader, Output};
 use crate::types::{Ballot, Record, ShardSet};
@@ -261,8 +261,7 @@ fn is_accept(record: &Record) -> bool {
     matches!(record, Record::Accept { .. })
 }
 
-/// Number of values of 10,000 bytes that are visited in ten seconds, if each read is answered
-/// at once.
+/// Number of values that are visited in ten seconds, if each read is answered at once.
 fn looked_at(replica: &mut Replica) -> u64 {
     let (mut count, start) = (0, replica.scrub.due);
     while let Some(due) = replica.scrub_timeout() {
@@ -297,5 +296,21 @@ fn repairs_and_scrubs_keep_to_their_rates() {
         is_kept(with(&mut replica, 9, 900_000), 10_000 / k, 900_000);
         replica.snapshots.skipped = Some((Slot(0), Slot(3000)));
         is_kept(with(&mut replica, 500_000, 9), 10_000, 500_000);
+    }
+}
+
+#[test]
+fn small_values_are_visited_at_the_set_rate_in_steps_that_leave_time_for_clients() {
+    // The rate, and the values that a scrub and a leader's repair visit in ten seconds.
+    for (rate, counts) in [(409_600, [1000, 4000]), (1 << 30, [64_000; 2])] {
+        for (is_repair, count) in [false, true].into_iter().zip(counts) {
+            let mut replica = if is_repair { leader_alone().1 } else { first_of_three() };
+            put_values(&mut replica, 70_000, 768);
+            set_limits(&mut replica, |limits| {
+                (limits.repair_bytes_per_second, limits.scrub_bytes_per_second) = (rate, rate);
+            });
+            replica.snapshots.lost.extend(is_repair.then_some(Slot(2)));
+            assert_eq!(looked_at(&mut replica), count, "{rate} B/s, repair: {is_repair}");
+        }
     }
 }
