@@ -9,6 +9,7 @@
 //! direct writes happen once and in order; after one has failed, every read and sync fails.
 
 use distkv_core::types::Bytes;
+use memmap2::{Advice, MmapMut};
 use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::io::Errno;
 use std::cell::RefCell;
@@ -145,14 +146,31 @@ fn write_uncached(file: &File, write: impl Fn(&File) -> io::Result<()>) -> io::R
     }
 }
 
-/// Writes `parts` as whole blocks, from memory that is aligned as the device needs it.
-fn write_blocks(file: &File, mut offset: u64, parts: &[Bytes]) -> io::Result<()> {
+/// Calls `work` with this thread's buffer, which is aligned as the device needs it. The buffer asks
+/// for huge pages: a virtual disk may take twice as long for bytes from many scattered pages.
+fn with_buffer<T>(work: impl FnOnce(&mut [u8]) -> io::Result<T>) -> io::Result<T> {
     thread_local! {
-        static MEMORY: RefCell<Vec<u8>> = RefCell::new(vec![0; BUFFER_BYTES + BLOCK_BYTES]);
+        static MEMORY: RefCell<Option<MmapMut>> = const { RefCell::new(None) };
     }
     MEMORY.with_borrow_mut(|memory| {
-        let start = memory.as_ptr().align_offset(BLOCK_BYTES);
-        let (buffer, mut filled) = (&mut memory[start..][..BUFFER_BYTES], 0);
+        let memory = match memory {
+            Some(memory) => memory,
+            None => {
+                let mapped = MmapMut::map_anon(BUFFER_BYTES + HUGE_PAGE_BYTES)?;
+                // A system without huge pages refuses the advice.
+                let _ = mapped.advise(Advice::HugePage);
+                memory.insert(mapped)
+            }
+        };
+        let start = memory.as_ptr().align_offset(HUGE_PAGE_BYTES);
+        work(&mut memory[start..][..BUFFER_BYTES])
+    })
+}
+
+/// Writes `parts` as whole blocks.
+fn write_blocks(file: &File, mut offset: u64, parts: &[Bytes]) -> io::Result<()> {
+    with_buffer(|buffer| {
+        let mut filled = 0;
         for mut rest in parts.iter().map(|part| &part[..]) {
             while !rest.is_empty() {
                 filled += io::Read::read(&mut rest, &mut buffer[filled..])?;
@@ -174,8 +192,9 @@ pub(super) fn total_bytes(parts: &[Bytes]) -> u64 {
 
 /// The block size of usual file systems.
 pub(super) const BLOCK_BYTES: usize = 4096;
-/// Two of a leader's batches fit with their heads, and take one system call.
-const BUFFER_BYTES: usize = 2304 << 10;
+const HUGE_PAGE_BYTES: usize = 2 << 20;
+/// Three of a leader's batches fit with their heads, and take one system call.
+const BUFFER_BYTES: usize = 2 * HUGE_PAGE_BYTES;
 /// Smaller batches gain at most a tenth, and the first reads of their many values would lose more.
 const DIRECT_BYTES_MIN: u64 = 128 << 10;
 /// A log of which a quarter is read, by clients, peers or compaction, stays in the cache.

@@ -162,3 +162,19 @@ fn a_direct_write_is_aligned_and_one_that_is_refused_goes_through_the_cache() {
         assert!(!is_direct(&file), "reads use the cache");
     }
 }
+
+#[test]
+fn the_buffer_asks_for_huge_pages_whatever_the_allocator_does() {
+    let start = with_buffer(|buffer| Ok(buffer.as_ptr().addr())).unwrap();
+    assert_eq!(start % HUGE_PAGE_BYTES, 0);
+    let range_of = |line: &str| {
+        let (from, to) = line.split(' ').next()?.split_once('-')?;
+        Some(usize::from_str_radix(from, 16).ok()?..usize::from_str_radix(to, 16).ok()?)
+    };
+    let maps = std::fs::read_to_string("/proc/self/smaps").unwrap();
+    let mut lines = maps.lines();
+    lines.by_ref().filter_map(range_of).find(|range| range.contains(&start)).unwrap();
+    let flags = lines.find(|line| line.starts_with("VmFlags:")).unwrap();
+    let is_supported = Path::new("/sys/kernel/mm/transparent_hugepage").exists();
+    assert_eq!(flags.contains(" hg"), is_supported, "{flags}");
+}
