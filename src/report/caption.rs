@@ -38,6 +38,21 @@ pub fn with_unit(what: &str, unit: Unit) -> String {
     if is_implied { what.to_owned() } else { format!("{what} ({unit})") }
 }
 
+/// The factor and the name of a larger unit, if `amount` has many digits in `unit`.
+pub(crate) fn larger_unit(unit: Unit, amount: f64) -> Option<(f64, &'static str)> {
+    let fitting = LARGER_UNITS.iter().find(|(of, factor, _)| *of == unit && amount >= 1.5 * factor);
+    fitting.map(|(_, factor, name)| (*factor, *name))
+}
+
+/// Plain unit, factor, and larger unit.
+const LARGER_UNITS: [(Unit, f64, &str); 5] = [
+    (Unit::Bytes, 1e9, "GB"),
+    (Unit::Bytes, 1e6, "MB"),
+    (Unit::Bytes, 1e3, "kB"),
+    (Unit::Microseconds, 1e6, "s"),
+    (Unit::Microseconds, 1e3, "ms"),
+];
+
 /// The footnote of a figure: how the points were produced, and what its marks mean.
 pub fn note(data: &FigureData) -> String {
     let origin = &data.origin;
@@ -408,13 +423,15 @@ fn surface_text(surface: &Surface) -> String {
 }
 
 fn estimate_text(estimate: &Estimate, unit: Unit) -> String {
-    // A share needs no unit.
-    let unit = if unit == Unit::Share { String::new() } else { format!(" {unit}") };
-    let median = number_text(estimate.median);
+    let (factor, unit) = match larger_unit(unit, estimate.median) {
+        Some((factor, larger)) => (factor, format!(" {larger}")),
+        None if unit == Unit::Share => (1.0, String::new()),
+        None => (1.0, format!(" {unit}")),
+    };
+    let text = |amount: f64| number_text(amount / factor);
+    let median = text(estimate.median);
     match (estimate.low, estimate.high) {
-        (Some(low), Some(high)) => {
-            format!("{median}{unit} ({}-{})", number_text(low), number_text(high))
-        }
+        (Some(low), Some(high)) => format!("{median}{unit} ({}-{})", text(low), text(high)),
         (Some(_) | None, _) => format!("{median}{unit} (one trial)"),
     }
 }
@@ -441,4 +458,21 @@ pub(crate) fn capitalised(text: &str) -> String {
     let mut letters = text.chars();
     let first = letters.next().map(|first| first.to_uppercase().to_string());
     first.unwrap_or_default() + letters.as_str()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_amounts_have_the_units_of_axes() {
+        for (median, unit, text) in [
+            (178_442_240.0, Unit::Bytes, "178 MB (89.2-357)"),
+            (1400.0, Unit::Bytes, "1400 B (700-2800)"),
+            (2500.0, Unit::Microseconds, "2.50 ms (1.25-5.00)"),
+        ] {
+            let (low, high) = (Some(median / 2.0), Some(median * 2.0));
+            assert_eq!(estimate_text(&Estimate { median, low, high, trials: 3 }, unit), text);
+        }
+    }
 }

@@ -1,7 +1,7 @@
 //! Scales and ticks of the axes. Those of plotters are not used: they clip end labels and drop the
 //! lowest label of a logarithmic axis.
 
-use crate::caption::with_unit;
+use crate::caption::{larger_unit, with_unit};
 use crate::metric::Unit;
 use distkv_experiment::figure_spec::{AxisSpec, ScaleKind};
 
@@ -32,21 +32,11 @@ pub(super) struct Axis {
     pub is_named: bool,
 }
 
-/// Plain unit, factor, and larger unit.
-const LARGER_UNITS: [(Unit, f64, &str); 5] = [
-    (Unit::Bytes, 1e9, "GB"),
-    (Unit::Bytes, 1e6, "MB"),
-    (Unit::Bytes, 1e3, "kB"),
-    (Unit::Microseconds, 1e6, "s"),
-    (Unit::Microseconds, 1e3, "ms"),
-];
-
 impl Axis {
     /// An axis of amounts in `unit`, or in a larger unit if `most` has many digits.
     pub fn of_amounts(scale: Scale, what: &str, unit: Unit, most: f64) -> Self {
-        let is_larger = |known: &&(Unit, f64, &str)| known.0 == unit && most >= 1.5 * known.1;
-        let (factor, label) = match LARGER_UNITS.iter().find(is_larger) {
-            Some((_, factor, larger)) => (*factor, format!("{what} ({larger})")),
+        let (factor, label) = match larger_unit(unit, most) {
+            Some((factor, larger)) => (factor, format!("{what} ({larger})")),
             None => (1.0, with_unit(what, unit)),
         };
         let times = if unit == Unit::Times { unit.symbol() } else { "" };
