@@ -1,6 +1,7 @@
 //! The time and the space that a trial is expected to need.
 
 use super::capacity::PROBES_EXPECTED;
+use super::floor::KEPT_BYTES;
 use super::trial::{TrialConfig, TrialKind, TrialTarget};
 use std::time::Duration;
 
@@ -10,6 +11,9 @@ impl TrialConfig {
     pub fn disk_bytes(&self) -> u64 {
         if self.kind == TrialKind::Codec || self.target == TrialTarget::Sim {
             return 0;
+        }
+        if self.is_floor_of_new_files() {
+            return KEPT_BYTES * u64::from(self.nodes);
         }
         let code = self.parsed_code().ok();
         let overhead = code.map_or(1.0, |code| f64::from(code.n()) / f64::from(code.k()));

@@ -4,7 +4,7 @@
 //! This module checks their parameters and measures etcd and Redis, which [`super::stores`] starts.
 
 use super::faults::FaultAction;
-use super::floor::FloorKind;
+use super::floor::{FloorFiles, FloorKind};
 use super::hosts::{Generators, Sessions};
 use super::measured::{failed, process_used};
 use super::outcome::TrialError;
@@ -27,7 +27,7 @@ pub(super) enum MeasuredStore {
     /// A store that a program of the user measures; see [`super::command`].
     Command,
     /// Input and output without a store; see [`super::floor`].
-    Floor(FloorKind),
+    Floor(FloorKind, FloorFiles),
 }
 
 impl TrialConfig {
@@ -36,8 +36,10 @@ impl TrialConfig {
         match self.store.as_str() {
             DISTKV => Some(MeasuredStore::Distkv),
             "command" => Some(MeasuredStore::Command),
-            "bare" => Some(MeasuredStore::Floor(FloorKind::Bare)),
-            "disk" => Some(MeasuredStore::Floor(FloorKind::Disk)),
+            "bare" => Some(MeasuredStore::Floor(FloorKind::Bare, FloorFiles::Reused)),
+            "disk" => Some(MeasuredStore::Floor(FloorKind::Disk, FloorFiles::Reused)),
+            "bare-new" => Some(MeasuredStore::Floor(FloorKind::Bare, FloorFiles::New)),
+            "disk-new" => Some(MeasuredStore::Floor(FloorKind::Disk, FloorFiles::New)),
             name => {
                 let mut kinds = [StoreKind::Etcd, StoreKind::Redis].into_iter();
                 kinds.find(|kind| kind.name() == name).map(MeasuredStore::External)
@@ -54,7 +56,7 @@ impl TrialConfig {
     pub fn external_store(&self) -> Option<StoreKind> {
         match self.measured_store()? {
             MeasuredStore::External(kind) => Some(kind),
-            MeasuredStore::Distkv | MeasuredStore::Command | MeasuredStore::Floor(_) => None,
+            MeasuredStore::Distkv | MeasuredStore::Command | MeasuredStore::Floor(..) => None,
         }
     }
 
@@ -73,7 +75,7 @@ impl TrialConfig {
         if self.measures_distkv() {
             return;
         }
-        let is_floor = matches!(self.measured_store(), Some(MeasuredStore::Floor(_)));
+        let is_floor = matches!(self.measured_store(), Some(MeasuredStore::Floor(..)));
         if !is_floor || self.policy == "replicate" {
             self.code = format!("1+{}", self.nodes.saturating_sub(1));
         }
@@ -95,13 +97,13 @@ impl TrialConfig {
     pub(super) fn store_fault(&self) -> Option<String> {
         let is_command = match self.measured_store() {
             Some(MeasuredStore::Distkv) => return None,
-            Some(MeasuredStore::Floor(_)) if self.floor_fault().is_some() => {
+            Some(MeasuredStore::Floor(..)) if self.floor_fault().is_some() => {
                 return self.floor_fault();
             }
-            Some(MeasuredStore::External(_) | MeasuredStore::Floor(_)) => false,
+            Some(MeasuredStore::External(_) | MeasuredStore::Floor(..)) => false,
             Some(MeasuredStore::Command) => true,
             None => {
-                let known = "distkv, etcd, redis, command, bare, disk";
+                let known = "distkv, etcd, redis, command, bare, disk, bare-new, disk-new";
                 return Some(format!("store '{}' is none of {known}", self.store));
             }
         };

@@ -38,7 +38,9 @@ pub(super) fn measure(
         (Some(MeasuredStore::External(kind)), _) => {
             Box::new(ExternalTestedStore::start(kind, trial, dir, cancel)?)
         }
-        (Some(MeasuredStore::Floor(kind)), _) => Box::new(Floor::start(kind, trial, dir, cancel)?),
+        (Some(MeasuredStore::Floor(kind, _)), _) => {
+            Box::new(Floor::start(kind, trial, dir, cancel)?)
+        }
         (_, TrialTarget::Sim) => Box::new(SimulatedStore::start(trial, cancel)?),
         (_, TrialTarget::Processes) => Box::new(ProcessStore::start(site, trial, dir, cancel)?),
     };

@@ -72,7 +72,8 @@ pub struct TrialConfig {
     /// If true, the leader also records the data shards of its proposals.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub leader_copy: bool,
-    /// The store: `distkv`, `command`, the floors `bare` and `disk`, `etcd` or `redis`.
+    /// The store: `distkv`, `command`, `etcd`, `redis`, or the floors `bare`, `disk`, `bare-new`
+    /// and `disk-new`.
     pub store: String,
     /// The command that measures the store `command`: a line for the shell, or a program with
     /// arguments.

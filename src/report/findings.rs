@@ -53,6 +53,7 @@ pub const STORY: [(&str, &[&str]); 4] = [
             "E8-best",
             "E8-puts",
             "E8-floors",
+            "E8-new",
             "E8-aged",
             "E8-reads",
             "E8-unsynced",

@@ -5,11 +5,13 @@
 //! data. Its nodes are threads of this process, and the generator is that of every trial.
 
 mod link;
+mod new_files;
 mod node;
 pub(super) mod raw_file;
 #[cfg(test)]
 mod tests;
 
+use super::external::MeasuredStore;
 use super::faults::FaultAction;
 use super::measured::failed;
 use super::outcome::TrialError;
@@ -17,6 +19,7 @@ use super::tested_store::{Rest, TestedStore, Used};
 use super::trial::{CancelFlag, TrialConfig, TrialKind};
 use distkv_bench::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use distkv_core::config::{Policy, Quorums};
+use distkv_core::types::Durability;
 use link::Link;
 use node::{Node, NodePlan};
 use std::collections::VecDeque;
@@ -33,9 +36,27 @@ pub(super) enum FloorKind {
     Disk,
 }
 
+/// The files of a floor's nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FloorFiles {
+    /// One file each, which is overwritten again and again.
+    Reused,
+    /// Files that are written once, as in a new or growing log.
+    New,
+}
+
 impl TrialConfig {
+    /// True if the store is a floor whose nodes keep up to [`KEPT_BYTES`] of new files each.
+    pub(super) fn is_floor_of_new_files(&self) -> bool {
+        matches!(self.measured_store(), Some(MeasuredStore::Floor(_, FloorFiles::New)))
+    }
+
     /// The reason why a floor cannot serve the trial's load, if so.
     pub(super) fn floor_fault(&self) -> Option<String> {
+        if self.is_floor_of_new_files() && self.durability != Durability::Sync.name() {
+            let remedy = "use bare or disk for others";
+            return Some(format!("store '{}': only durability sync; {remedy}", self.store));
+        }
         let is_of_puts = self.workload.is_empty() && self.read_share == 0.0;
         let is_closed = self.kind == TrialKind::Cluster && self.offered_ops_per_s == 0.0;
         (!is_of_puts || !is_closed).then(|| {
@@ -92,7 +113,8 @@ impl Floor {
             return Err(TrialError::Skipped(note));
         }
         let durability = trial.durability.parse().map_err(failed)?;
-        let plan = NodePlan { share_bytes, durability, nice: trial.nice };
+        let new_file_bytes = trial.is_floor_of_new_files().then_some(trial.segment_bytes.into());
+        let plan = NodePlan { share_bytes, new_file_bytes, durability, nice: trial.nice };
         let start = |(link, number)| Node::start(number, link, plan, dir).map_err(failed);
         Ok(Self {
             link,
@@ -171,5 +193,7 @@ impl TestedStore for Floor {
     }
 }
 
+/// A node deletes new files beyond this. Deletions slow a disk, so short trials should need none.
+pub(super) const KEPT_BYTES: u64 = 1 << 30;
 /// About what a put costs a node of DistKV beside its share: key, names, digests and headers.
 const HEADER_BYTES: usize = 100;

@@ -1,6 +1,8 @@
 //! A node of a floor: a thread that passes puts on, writes all that have arrived, and answers.
 
+use super::KEPT_BYTES;
 use super::link::Link;
+use super::new_files::NewFiles;
 use super::raw_file::RawFile;
 use crate::quantity;
 use crate::result::NodeResources;
@@ -18,6 +20,8 @@ use std::thread::{self, JoinHandle};
 pub(super) struct NodePlan {
     /// Bytes that a node writes for a put.
     pub(super) share_bytes: usize,
+    /// The length of each file, if no file is overwritten.
+    pub(super) new_file_bytes: Option<u64>,
     pub(super) durability: Durability,
     pub(super) nice: u8,
 }
@@ -38,7 +42,7 @@ struct State {
 }
 
 impl Node {
-    /// Starts a node, with its file in `dir`.
+    /// Starts a node, with its files in `dir`.
     pub(super) fn start(
         number: u32,
         link: Link,
@@ -46,15 +50,15 @@ impl Node {
         dir: &Path,
     ) -> Result<Self, String> {
         let path = dir.join(format!("floor-{number}"));
-        let file = RawFile::create(&path, FILE_BYTES);
+        let files = Files::create(&path, plan);
         let explain = move |error: io::Error| format!("{}: {error}", path.display());
-        let file = file.map_err(&explain)?;
+        let files = files.map_err(&explain)?;
         let role = quantity::STORE.to_owned();
         let used = NodeResources { role, node: number, ..NodeResources::default() };
         let state = Arc::new(Mutex::new(State { used, ..State::default() }));
         let shared = Arc::clone(&state);
         let run = move || {
-            let failure = serve(link, file, plan, &shared).err().map(explain);
+            let failure = serve(link, files, plan, &shared).err().map(explain);
             lock(&shared).failure = failure;
         };
         let thread = thread::Builder::new().name("distkv-floor".to_owned()).spawn(run);
@@ -84,16 +88,36 @@ impl Drop for Node {
     }
 }
 
+enum Files {
+    Reused(RawFile),
+    New(Box<NewFiles>),
+}
+
+impl Files {
+    fn create(path: &Path, plan: NodePlan) -> io::Result<Self> {
+        let Some(bytes) = plan.new_file_bytes else {
+            return RawFile::create(path, FILE_BYTES).map(Self::Reused);
+        };
+        let files = NewFiles::create(path, bytes, KEPT_BYTES).map_err(io::Error::other)?;
+        Ok(Self::New(Box::new(files)))
+    }
+
+    /// Writes `bytes`. True if that began a sync.
+    fn write(&mut self, bytes: usize, durability: Durability) -> io::Result<bool> {
+        match self {
+            Self::Reused(file) if durability == Durability::Os => return file.write_back(bytes),
+            Self::Reused(file) => file.write(bytes, true)?,
+            Self::New(files) => files.write(bytes).map_err(io::Error::other)?,
+        }
+        Ok(true)
+    }
+}
+
 fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn serve(
-    mut link: Link,
-    mut file: RawFile,
-    plan: NodePlan,
-    state: &Mutex<State>,
-) -> io::Result<()> {
+fn serve(mut link: Link, mut files: Files, plan: NodePlan, state: &Mutex<State>) -> io::Result<()> {
     lock(state).thread_id = Some(gettid());
     // On Linux, each thread has its own niceness.
     rustix::process::nice(plan.nice.into())?;
@@ -104,11 +128,7 @@ fn serve(
         link.answer(written)?;
         let puts = usize::try_from(link.received - written).expect("they fit into a buffer");
         let bytes = if plan.durability == Durability::Memory { 0 } else { puts * plan.share_bytes };
-        let is_synced = match plan.durability {
-            Durability::Sync if bytes > 0 => file.write(bytes, true).map(|()| true)?,
-            Durability::Os => file.write_back(bytes)?,
-            Durability::Sync | Durability::Memory => false,
-        };
+        let is_synced = bytes > 0 && files.write(bytes, plan.durability)?;
         written = link.received;
         {
             let used = &mut lock(state).used;
