@@ -168,14 +168,11 @@ impl Replica {
         // The pause grows with the bytes above the budget, after a large value.
         let pause = TICK.as_nanos() * u128::from(spent) / u128::from(budget);
         let pause = Duration::from_nanos(u64::try_from(pause).unwrap_or(u64::MAX));
-        // Clients wait for a leader's steps, and a mere search for damage is never urgent.
-        let is_repair = self.snapshots.is_repair_outstanding();
-        let is_hurry = is_repair && !self.is_leader();
-        self.scrub.free_at = now + if is_hurry { pause } else { pause.max(STEP_INTERVAL) };
+        self.scrub.free_at = now + pause.max(self.scrub_interval());
         self.scrub.due = now + pause.max(TICK);
         if is_end && self.scrub.open.is_empty() {
             self.end_pass(now);
-        } else if spent > 0 && (is_repair || !is_end) {
+        } else if spent > 0 && (self.snapshots.is_repair_outstanding() || !is_end) {
             // The next values do not wait for these, or a round trip would set the rate.
             self.continue_soon(now);
         }
@@ -188,6 +185,17 @@ impl Replica {
             return None;
         }
         self.scrub.poll_read().map(|slot| self.read(slot, LogReader::Scrub))
+    }
+
+    /// The least time between two steps. Clients wait for a leader's steps, and a mere search for
+    /// damage is never urgent.
+    fn scrub_interval(&self) -> Duration {
+        match (self.snapshots.is_repair_outstanding(), self.is_leader()) {
+            (true, false) => Duration::ZERO,
+            // A value that nobody can rebuild makes the passes repeat for ever.
+            (true, true) if self.scrub.unrebuilt.count > 0 => TICK,
+            (true, true) | (false, _) => STEP_INTERVAL,
+        }
     }
 
     /// The bytes that one tick may spend.

@@ -314,3 +314,12 @@ fn small_values_are_visited_at_the_set_rate_in_steps_that_leave_time_for_clients
         }
     }
 }
+
+#[test]
+fn a_value_that_stays_lost_does_not_keep_a_leader_busy() {
+    let mut replica = leader_alone().1;
+    put_values(&mut replica, 10_000, 100);
+    replica.snapshots.lost.insert(Slot(2));
+    replica.scrub.unrebuilt.add(&key_of(2));
+    assert_eq!(looked_at(&mut replica), 6400);
+}
