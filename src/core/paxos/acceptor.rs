@@ -57,7 +57,7 @@ impl Acceptor {
         (base, epochs): (Slot, Epochs),
     ) -> Self {
         let Recovered { promised, floor, chosen, mut entries, .. } = recovered;
-        // Memory peaks below, so the parts that are no longer needed are freed first.
+        // Memory peaks below, so the index and the settled entries are freed first.
         drop((recovered.index, recovered.settled));
         let promised = entries.iter().map(|entry| entry.ballot).fold(promised, Ballot::max);
         let settled = base.max(floor);
