@@ -1,7 +1,8 @@
 //! Cuts payloads into shards and rebuilds them; a backend does the arithmetic.
 
 use super::Backend;
-use crate::types::{Bytes, Code, Digest, DigestKind, Shard, ShardSet};
+use crate::types::{Bytes, Code, DigestKind, Shard, ShardSet};
+use smallvec::SmallVec;
 use std::fmt::Debug;
 use thiserror::Error;
 
@@ -14,6 +15,9 @@ pub trait ErasureCode: Debug + Send {
     /// n shards, in index order, and exactly k of them are there.
     fn recover(&mut self, present: &[Option<&[u8]>], lost: ShardSet, out: &mut [&mut [u8]]);
 }
+
+/// A list with an item for each shard. Usual codes need no allocation for it.
+pub(super) type PerShard<T> = SmallVec<[T; 8]>;
 
 /// Why shards cannot be decoded.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
@@ -73,33 +77,39 @@ impl Coder {
             return wanted.iter().map(|index| Shard { index, ..whole.clone() }).collect();
         }
         let shard_bytes = self.code.shard_bytes(payload.len());
-        let undigested = |index: u8, bytes: Bytes| Shard { index, digest: Digest(0), bytes };
-        let mut shards: Vec<Shard> = Vec::with_capacity(usize::from(n));
-        let data = |index: u8| slice(payload, usize::from(index), shard_bytes);
-        shards.extend((0..k).map(|index| undigested(index, data(index))));
+        let data = |index: usize| slice(payload, index, shard_bytes);
+        let mut rows: PerShard<Bytes> = (0..usize::from(k)).map(data).collect();
         if !ShardSet::first(u32::from(k)).contains_all(wanted) {
-            let parity = self.parity(&shards, shard_bytes);
-            shards.extend((k..n).zip(parity).map(|(index, row)| undigested(index, row.into())));
+            self.add_parity(&mut rows, shard_bytes);
         }
-        // Digests are made only of what is wanted.
-        shards.retain(|shard| wanted.contains(shard.index));
-        for shard in &mut shards {
-            shard.digest = self.digests.shard(&shard.bytes);
+        let mut shards = Vec::with_capacity(usize::from(n));
+        for (index, bytes) in (0..n).zip(rows).filter(|(index, _)| wanted.contains(*index)) {
+            shards.push(Shard::digested(self.digests, index, bytes));
         }
         shards
     }
 
-    /// Each parity shard has its own buffer: one that is kept must not keep the others in memory.
-    fn parity(&mut self, data: &[Shard], shard_bytes: usize) -> Vec<Vec<u8>> {
-        let mut parity: Vec<_> = (0..self.code.m()).map(|_| vec![0; shard_bytes]).collect();
-        if shard_bytes > 0
-            && let Some(library) = &mut self.library
-        {
-            let data: Vec<&[u8]> = data.iter().map(|shard| shard.bytes.as_ref()).collect();
-            let mut rows: Vec<&mut [u8]> = parity.iter_mut().map(Vec::as_mut_slice).collect();
-            library.encode(&data, &mut rows);
+    /// Appends the parity shards to the data shards in `rows`. Long ones have a buffer each, so
+    /// that one which is kept does not keep the others in memory.
+    fn add_parity(&mut self, rows: &mut PerShard<Bytes>, shard_bytes: usize) {
+        let m = usize::from(self.code.m());
+        let Some(library) = self.library.as_mut().filter(|_| shard_bytes > 0) else {
+            return rows.extend(std::iter::repeat_n(Bytes::new(), m));
+        };
+        let mut fill = |mut parity: PerShard<&mut [u8]>| {
+            let data: PerShard<&[u8]> = rows.iter().map(|row| &row[..]).collect();
+            library.encode(&data, &mut parity);
+        };
+        if m * shard_bytes <= SHARED_PARITY_BYTES {
+            let mut all = vec![0; m * shard_bytes];
+            fill(all.chunks_exact_mut(shard_bytes).collect());
+            let all = Bytes::from(all);
+            rows.extend((0..m).map(|index| slice(&all, index, shard_bytes)));
+        } else {
+            let mut each: PerShard<Vec<u8>> = (0..m).map(|_| vec![0; shard_bytes]).collect();
+            fill(each.iter_mut().map(Vec::as_mut_slice).collect());
+            rows.extend(each.into_iter().map(Bytes::from));
         }
-        parity
     }
 
     /// Rebuilds the payload of `payload_bytes` from any k distinct shards, in any order; further
@@ -179,7 +189,7 @@ impl Coder {
     }
 }
 
-/// Data shard `index`: a slice of the payload, or a copy padded with zeros where the payload ends.
+/// Shard `index`: a slice of the payload, or a copy padded with zeros where the payload ends.
 fn slice(payload: &Bytes, index: usize, shard_bytes: usize) -> Bytes {
     let start = (index * shard_bytes).min(payload.len());
     let end = (start + shard_bytes).min(payload.len());
@@ -191,3 +201,6 @@ fn slice(payload: &Bytes, index: usize, shard_bytes: usize) -> Bytes {
     padded.resize(shard_bytes, 0);
     padded.into()
 }
+
+/// Parity up to this length has one buffer: further allocations would cost more than its coding.
+const SHARED_PARITY_BYTES: usize = 4096;

@@ -1,7 +1,7 @@
 //! `rusty_erasure`: GF(2^8) by vector instructions, with a Cauchy matrix, which decodes every
 //! erasure pattern.
 
-use super::coder::ErasureCode;
+use super::coder::{ErasureCode, PerShard};
 use crate::types::{Code, ShardSet};
 use rusty_erasure::{Coder, DecodePlan, Matrix};
 use std::collections::BTreeMap;
@@ -32,8 +32,8 @@ impl ErasureCode for Library {
         // The library calculates what is left after its last whole step byte by byte, which takes
         // longer than all steps of a short shard. One more step that ends with the shard covers it.
         for part in [0..shard_bytes - rest, shard_bytes - STEP_BYTES..shard_bytes] {
-            let data: Vec<&[u8]> = data.iter().map(|shard| &shard[part.clone()]).collect();
-            let mut parity: Vec<&mut [u8]> =
+            let data: PerShard<&[u8]> = data.iter().map(|shard| &shard[part.clone()]).collect();
+            let mut parity: PerShard<&mut [u8]> =
                 parity.iter_mut().map(|shard| &mut shard[part.clone()]).collect();
             self.coder.encode(&data, &mut parity).expect(FITS);
         }

@@ -122,6 +122,15 @@ fn data_shards_are_slices_of_the_payload() {
 }
 
 #[test]
+fn only_short_parity_shards_share_a_buffer() {
+    for (shard_bytes, is_shared) in [(2, true), (2048, true), (2050, false)] {
+        let mut coder = Coder::new(Backend::default(), Code::new(3, 2).unwrap());
+        let shards = coder.encode(&payload(3 * shard_bytes, 1));
+        assert_eq!(shards[4].bytes.is_unique(), !is_shared, "{shard_bytes} B");
+    }
+}
+
+#[test]
 fn wrong_shards_are_refused_by_name() {
     let code = Code::new(3, 2).unwrap();
     let payload = payload(90, 1);
