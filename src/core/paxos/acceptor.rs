@@ -384,10 +384,6 @@ impl Paxos {
                     }
                     Some(_) | None => acks.push((to, ballot, vec![ack])),
                 },
-                Effect::AckSelf { ballot, ack } => {
-                    let own = self.own;
-                    self.handle_accepted(now, own, ballot, Slot::ZERO, &[ack]);
-                }
                 Effect::Prepare { ballot } => self.start_prepare(now, ballot),
                 Effect::Promise { to, ballot, attempt } => {
                     self.start_promise(now, to, ballot, attempt);
@@ -401,7 +397,11 @@ impl Paxos {
         }
         let applied = self.acceptor.applied;
         for (to, ballot, acks) in acks {
-            self.send(to, Message::Accepted { ballot, applied, acks });
+            if to == self.own {
+                self.handle_accepted(now, to, ballot, Slot::ZERO, &acks);
+            } else {
+                self.send(to, Message::Accepted { ballot, applied, acks });
+            }
         }
     }
 

@@ -15,10 +15,8 @@ pub struct Ticket(pub u64);
 /// An action that must wait until the records before it are durable.
 #[derive(Debug)]
 pub(super) enum Effect {
-    /// Tell the leader of `ballot` what is held.
+    /// Tell the leader of `ballot` what is held. It may be this node.
     Ack { to: u8, ballot: Ballot, ack: Ack },
-    /// Count the leader's own acceptance.
-    AckSelf { ballot: Ballot, ack: Ack },
     /// Send `Prepare` to all: the candidate's ballot is stored.
     Prepare { ballot: Ballot },
     /// Answer a `Prepare`.

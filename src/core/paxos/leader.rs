@@ -461,9 +461,7 @@ pub(super) fn place_of(now: &Configuration, epochs: &Epochs, epoch: Epoch, node:
     earlier.or_else(|| now.place(node)).unwrap_or(node)
 }
 
+/// The shards `wanted`, of all the `shards` of a value in the order of their indexes.
 pub(super) fn cut(shards: &[Shard], wanted: ShardSet) -> Vec<Shard> {
-    // Without a capacity there would be room for four, and nearly always one is wanted.
-    let mut cut = Vec::with_capacity(wanted.count() as usize);
-    cut.extend(shards.iter().filter(|shard| wanted.contains(shard.index)).cloned());
-    cut
+    wanted.iter().map(|index| shards[usize::from(index)].clone()).collect()
 }

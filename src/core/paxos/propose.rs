@@ -257,7 +257,7 @@ impl Paxos {
             return;
         }
         if let Some(ack) = self.accept(ballot, value) {
-            self.effects.hold(Effect::AckSelf { ballot, ack });
+            self.effects.hold(Effect::Ack { to: self.own, ballot, ack });
         }
     }
 }

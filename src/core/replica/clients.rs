@@ -9,7 +9,9 @@ use crate::paxos::{ChangeAnswer, RoleName, SlotWindow};
 use crate::time::{Duration, Instant};
 use crate::transport::HEAD_BYTES;
 use crate::types::{Bytes, NodeId, Slot, ValueId, ValueMeta, pack};
-use std::collections::{BTreeMap, VecDeque};
+use hashbrown::HashMap;
+use rustc_hash::FxBuildHasher;
+use std::collections::VecDeque;
 use std::net::SocketAddr;
 
 /// The client that waits for a reply.
@@ -40,8 +42,9 @@ pub struct ControlCaller(Caller);
 pub(super) struct Writes {
     /// Proposed writes, by slot.
     proposed: SlotWindow<Proposed>,
-    /// All proposed or waiting writes, with the slot once there is one.
-    known: BTreeMap<Name, Option<Slot>>,
+    /// All proposed or waiting writes, with the slot once there is one. Nothing depends on their
+    /// order.
+    known: HashMap<Name, Option<Slot>, FxBuildHasher>,
     /// Accepted writes that are not yet proposed, because the window is full.
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
