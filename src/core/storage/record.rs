@@ -148,9 +148,12 @@ impl Binding {
         BoundPlace { checksum: crc_fast::crc32_iscsi(&bytes), mark: self.mark }
     }
 
-    /// True if a prefix may start here. This avoids computing checksums.
-    pub(super) fn is_marked(self, bytes: &[u8]) -> bool {
-        bytes.get(29..PREFIX_BYTES) == Some(self.mark.as_slice())
+    /// The aligned offsets in `bytes` at which a whole prefix may start. Every start of a node
+    /// searches the unwritten rest of its last segment, so this computes no checksums.
+    pub(super) fn marked_offsets(self, bytes: &[u8]) -> impl Iterator<Item = usize> {
+        let last_words = bytes.get(PREFIX_BYTES - ALIGN_BYTES..).unwrap_or_default();
+        let words = last_words.as_chunks::<ALIGN_BYTES>().0.iter().enumerate();
+        words.filter(move |(_, word)| word.ends_with(&self.mark)).map(|(at, _)| at * ALIGN_BYTES)
     }
 }
 

@@ -155,14 +155,13 @@ impl<'a, D: Disk> Scanner<'a, D> {
             if chunk.len() < PREFIX_BYTES {
                 break;
             }
-            let last = chunk.len() - PREFIX_BYTES;
-            for step in (0..=last).step_by(ALIGN_BYTES) {
+            for step in self.binding.marked_offsets(&chunk) {
                 let place = at + u32::try_from(step).unwrap_or(0);
-                if self.binding.is_marked(&chunk[step..]) && self.prefix(place)?.is_some() {
+                if self.prefix(place)?.is_some() {
                     return Ok(place);
                 }
             }
-            let steps = last / ALIGN_BYTES + 1;
+            let steps = (chunk.len() - PREFIX_BYTES) / ALIGN_BYTES + 1;
             at = at.saturating_add(u32::try_from(steps * ALIGN_BYTES).unwrap_or(u32::MAX));
         }
         Ok(self.limit)

@@ -1,5 +1,6 @@
 //! Tests of damage: it differs from torn writes, no older record hides it, and the log continues.
 
+use super::super::record::{Binding, PREFIX_BYTES};
 use super::super::{Disk as _, Log, LogOptions, OpenError, SimDisk};
 use super::{accept, indexes, open, options, promise};
 use crate::rng::Rng;
@@ -27,6 +28,20 @@ fn five() -> SimDisk {
 
 fn slots(recovered: &super::Recovered) -> Vec<u64> {
     recovered.entries.iter().map(|entry| entry.meta.slot().0).collect()
+}
+
+#[test]
+fn the_search_behind_damage_finds_every_whole_aligned_prefix() {
+    let binding = Binding::new(1, NodeId(0), 1, None);
+    for length in 0..100 {
+        for start in 0..length {
+            let mut bytes = vec![0; length + PREFIX_BYTES];
+            bytes[start + 29..start + PREFIX_BYTES].copy_from_slice(&[0xD1, 0x5C, 1]);
+            let is_found = start % 8 == 0 && start + PREFIX_BYTES <= length;
+            let found = binding.marked_offsets(&bytes[..length]);
+            assert!(found.eq(is_found.then_some(start)), "at {start} of {length}");
+        }
+    }
 }
 
 #[test]
