@@ -55,6 +55,7 @@ pub const STORY: [(&str, &[&str]); 4] = [
             "E8-floors",
             "E8-new",
             "E8-aged",
+            "E8-aged-small",
             "E8-reads",
             "E8-unsynced",
             "E8-sockets",
