@@ -36,13 +36,15 @@ pub enum Cut {
 pub struct Flow {
     limits: FlowLimits,
     input: Input,
+    is_held: bool,
     running: usize,
     unsent_bytes: usize,
     /// False while the stream holds back bytes that it has taken, as a TLS session may.
     is_flushed: bool,
     /// The time of the last input, answer, sent byte or stop.
     active_at: Instant,
-    /// The start of the present period in which the client must read, and what it has read in it.
+    /// The start of the present period in which the client must read or write, and the bytes that
+    /// it has moved in it.
     reading_since: (Instant, usize),
     check_at: Instant,
     stopped_at: Option<Instant>,
@@ -66,6 +68,7 @@ impl Flow {
         Self {
             limits,
             input: Input::Open,
+            is_held: false,
             running: 0,
             unsent_bytes: 0,
             is_flushed: true,
@@ -88,7 +91,13 @@ impl Flow {
     /// True if more input may be read. Otherwise it waits in the socket.
     #[must_use]
     pub fn may_read(&self) -> bool {
-        self.input == Input::Open && self.may_begin()
+        self.input == Input::Open && !self.is_held && self.may_begin()
+    }
+
+    /// Tells whether the caller holds input back for a reason of its own, such as a lack of memory.
+    /// The client then does not count as silent, and its connection is not finished.
+    pub const fn hold_input(&mut self, is_held: bool) {
+        self.is_held = is_held;
     }
 
     /// True if answers wait to be sent or flushed.
@@ -100,7 +109,7 @@ impl Flow {
     /// True if no command and no answer is under way.
     #[must_use]
     pub const fn is_quiet(&self) -> bool {
-        self.running == 0 && !self.is_sending()
+        self.running == 0 && !self.is_held && !self.is_sending()
     }
 
     /// True if the connection can be closed. Ask after all commands that may begin have begun.
@@ -117,7 +126,8 @@ impl Flow {
 
     /// Handles `bytes` of input; 0 is its end. A client that has stopped sending may still read.
     pub fn handle_input(&mut self, now: Instant, bytes: usize) {
-        self.active_at = now;
+        // A client may write a whole pipeline before it reads the first answer.
+        self.count_progress(now, bytes);
         if self.stopped_at.is_some_and(|at| now.since(at) > PAUSES_END) {
             self.late_bytes += bytes;
         }
@@ -150,7 +160,12 @@ impl Flow {
     /// Handles that the stream has taken `bytes` of the answers, and whether it has passed all on.
     pub fn handle_sent(&mut self, now: Instant, bytes: usize, is_flushed: bool) {
         self.unsent_bytes -= bytes;
-        (self.is_flushed, self.active_at) = (is_flushed, now);
+        self.is_flushed = is_flushed;
+        self.count_progress(now, bytes);
+    }
+
+    fn count_progress(&mut self, now: Instant, bytes: usize) {
+        self.active_at = now;
         self.reading_since.1 += bytes;
         if self.reading_since.1 >= self.unsent_bytes / READ_PART {
             self.reading_since = (now, 0);
@@ -182,7 +197,8 @@ impl Flow {
         }
         self.check_at = now + self.limits.check_interval();
         let silence = if self.is_quiet() { now.since(self.active_at) } else { Duration::ZERO };
-        let is_stuck = self.is_sending() && now.since(self.reading_since.0) >= STUCK_MAX;
+        let is_its_turn = self.is_sending() && self.running == 0;
+        let is_stuck = is_its_turn && now.since(self.reading_since.0) >= STUCK_MAX;
         if is_stuck || holds_memory && silence >= STUCK_MAX {
             return Some(Cut::Slow);
         }
@@ -212,8 +228,9 @@ const PAUSES_END: Duration = Duration::from_secs(1);
 /// What is read after that from a client that never pauses: more than a socket usually holds from
 /// before the stop.
 const LATE_BYTES_MAX: usize = 8 << 20;
-/// A client that reads less than one part in `READ_PART` of its answers in this time is cut off.
-/// So is one that is silent for so long while half a command of it takes memory from others.
+/// A client is cut off if the bytes that it reads and writes in this time are less than one part in
+/// `READ_PART` of its unread answers. So is one that is silent for so long while half a command of it
+/// takes memory from others.
 const STUCK_MAX: Duration = Duration::from_secs(30);
 const READ_PART: usize = 64;
 
@@ -271,6 +288,18 @@ mod tests {
         flow.handle_answer(at(100), 6400);
         flow.handle_sent(at(101), 10, true);
         assert_eq!(cut_until(&mut flow, 1000), Some((at(130), Cut::Slow)));
+    }
+
+    #[test]
+    fn a_client_that_is_still_writing_need_not_read() {
+        let mut flow = Flow::new(at(0), FlowLimits { unsent_bytes: usize::MAX, ..LIMITS });
+        flow.handle_command();
+        flow.handle_answer(at(0), 6400);
+        for second in (20..=200).step_by(20) {
+            assert_eq!(cut_until(&mut flow, second), None);
+            flow.handle_input(at(second), 100);
+        }
+        assert_eq!(cut_until(&mut flow, 1000), Some((at(230), Cut::Slow)));
     }
 
     #[test]

@@ -43,6 +43,7 @@ use crate::coding::Backend;
 use crate::config::{Agreed, ClusterConfig};
 use crate::kv::{Command, CommandError, Execution, State};
 use crate::paxos::{self, Paxos, RoleName};
+use crate::storage::REPLACE;
 use crate::storage::{Recovered, StoredValue};
 use crate::time::Instant;
 use crate::transport::seal::SealConfig;
@@ -115,7 +116,7 @@ pub enum ReplicaError {
     /// The index snapshot is intact, but cannot be parsed.
     #[error(
         "the index snapshot of slot {slot} does not fit this program or cluster file ({error}): \
-         start the program that wrote it, or empty the directory and let the node join as a new one"
+         start the program that wrote it, or {REPLACE}"
     )]
     Index {
         /// Slot of the snapshot.

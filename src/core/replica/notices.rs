@@ -42,8 +42,8 @@ impl Replica {
         };
         let subject = if is_copy { String::new() } else { format!("{own} ") };
         self.notices.push_back(format!(
-            "refused by {by}: {subject}{why}; bring a new node in its place with 'distkv admin \
-             replace-node --old {}'",
+            "refused by {by}: {subject}{why}; bring a new node in its place: run 'distkv admin \
+             replace-node' with --old {} and the new node's id and address",
             own.0
         ));
     }

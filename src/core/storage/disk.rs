@@ -146,7 +146,7 @@ pub enum DiskError {
     NoSpace { file: String },
     #[error("{file} exists already; nothing but one node may write to this directory")]
     Exists { file: String },
-    #[error("{file} is missing; start the node as a new one in an empty directory")]
+    #[error("{file} is missing: {REPLACE}")]
     Missing { file: String },
     #[error(
         "{directory} is in use by another process; stop it, or give this node its own directory"
@@ -163,3 +163,7 @@ impl DiskError {
         matches!(self, Self::Failed { operation: "read", .. })
     }
 }
+
+/// The remedy for a data directory that is lost. Its id cannot be used again (rule 12).
+pub(crate) const REPLACE: &str = "replace the node by one with a new id and an empty directory \
+    ('distkv admin replace-node --help')";

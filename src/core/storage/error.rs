@@ -1,6 +1,6 @@
 //! Errors of opening and using a log, each with what to do about it.
 
-use super::disk::DiskError;
+use super::disk::{DiskError, REPLACE};
 use crate::types::{NodeId, Slot};
 use thiserror::Error;
 
@@ -25,33 +25,21 @@ pub enum OpenError {
     #[error(
         "{file} has format version {found}, this program reads version {expected}: start the \
          program that wrote it, and bring the data over with its 'distkv export' and this one's \
-         'distkv import'; or start this node as a new one in an empty directory"
+         'distkv import'; or {REPLACE}"
     )]
     OtherVersion { file: &'static str, found: u32, expected: u32 },
-    #[error(
-        "{file} and its copy are cut short ({bytes} bytes): empty the directory and let the node \
-         join as a new one"
-    )]
+    #[error("{file} and its copy are cut short ({bytes} bytes): {REPLACE}")]
     IdentityTruncated { file: &'static str, bytes: u64 },
-    #[error(
-        "{file} and its copy are damaged or not of this program: empty the directory and let the \
-         node join as a new one"
-    )]
+    #[error("{file} and its copy are damaged or not of this program: {REPLACE}")]
     IdentityDamaged { file: &'static str },
-    #[error(
-        "{file} is missing beside {segments} log segments: empty the directory and let the node \
-         join as a new one"
-    )]
+    #[error("{file} is missing beside {segments} log segments: {REPLACE}")]
     IdentityMissing { file: &'static str, segments: usize },
-    #[error(
-        "{file} is there but all log segments are gone: empty the directory and let the node join \
-         as a new one"
-    )]
+    #[error("{file} is there but all log segments are gone: {REPLACE}")]
     LogMissing { file: &'static str },
     /// The machine has restarted since the data was written without syncs (rule 12).
     #[error(
         "the machine has restarted without a clean stop of this node, which ran with durability \
-         `os`, so promises may be lost: empty the directory and let the node join as a new one; if \
+         `os`, so promises may be lost: {REPLACE}; if \
          this happened to several nodes, run 'distkv salvage' first"
     )]
     UnsyncedLost,

@@ -35,6 +35,7 @@ mod syncing;
 mod tests;
 
 pub use crate::types::Durability;
+pub(crate) use disk::REPLACE;
 pub use disk::{Disk, DiskError, FileInfo};
 pub use error::{LogError, OpenError};
 pub use identity::Identity;

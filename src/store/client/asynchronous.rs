@@ -271,6 +271,12 @@ impl AsyncClient {
         Ok(rows(self.run(Op::Scan { start: start.into(), limit }).await?.outcome)?)
     }
 
+    /// The limits of the cluster, such as the longest key and the longest value.
+    #[must_use]
+    pub fn limits(&self) -> &Limits {
+        &self.machines.limits
+    }
+
     /// The shortest time that a new cluster takes to elect its first leader.
     #[must_use]
     pub fn election_timeout(&self) -> Duration {

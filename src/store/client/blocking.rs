@@ -7,6 +7,8 @@ use distkv_core::config::{ClusterConfig, Limits};
 use distkv_core::kv::{Admin, NodeStatus, Op, Outcome, Refusal, Row};
 use distkv_core::replica::client_machine::{ClientOutcome, Completion, SubmitError, Token};
 use distkv_core::types::{Bytes, NodeId, ReadMode};
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use thiserror::Error;
@@ -206,20 +208,30 @@ impl Client {
     /// # Errors
     /// [`ClientError`] when the client itself fails.
     pub fn statuses(&mut self) -> Result<Vec<(NodeId, Option<NodeStatus>)>, ClientError> {
-        let mut statuses = Vec::new();
+        let mut statuses: Vec<(NodeId, Option<NodeStatus>)> = Vec::new();
+        let mut tried = BTreeSet::new();
         loop {
             // The answers may name nodes that the cluster file does not have.
             let is_new = |node: NodeId| statuses.iter().all(|(known, _)| *known != node);
-            let known = self.driver.machine().known_nodes().iter().map(|member| member.id);
-            let nodes: Vec<NodeId> = known.filter(|node| is_new(*node)).collect();
-            if nodes.is_empty() {
+            let known = self.driver.machine().known_nodes().iter();
+            let new = known.map(|member| (member.id, member.address)).filter(|of| is_new(of.0));
+            let mut next: Vec<(NodeId, SocketAddr)> = new.collect();
+            next.extend(other_addresses(&statuses, &tried));
+            if next.is_empty() {
                 break;
             }
             // The window of the session limits the number of queries at a time.
-            let window = self.cluster.limits.session_window.max(1);
-            for nodes in nodes.chunks(window) {
-                statuses.extend(self.statuses_of(nodes)?);
+            for places in next.chunks(self.cluster.limits.session_window.max(1)) {
+                places.iter().for_each(|(node, address)| self.driver.look_for(*node, *address));
+                let nodes: Vec<NodeId> = places.iter().map(|(node, _)| *node).collect();
+                for (node, status) in self.statuses_of(&nodes)? {
+                    match statuses.iter_mut().find(|(known, _)| *known == node) {
+                        Some(known) => known.1 = status,
+                        None => statuses.push((node, status)),
+                    }
+                }
             }
+            tried.extend(next);
         }
         // Silent nodes that are no longer members are left out.
         let members: Vec<NodeId> = self.driver.machine().members().map(|m| m.id).collect();
@@ -349,6 +361,20 @@ impl Client {
             }),
         }
     }
+}
+
+/// For each silent node, an address that another node gives for it and that was not `tried`. Only
+/// some of the nodes may know that it has moved.
+fn other_addresses(
+    statuses: &[(NodeId, Option<NodeStatus>)],
+    tried: &BTreeSet<(NodeId, SocketAddr)>,
+) -> Vec<(NodeId, SocketAddr)> {
+    let members =
+        statuses.iter().filter_map(|(_, status)| status.as_ref()).flat_map(|of| &of.members);
+    let told = members.map(|member| (NodeId(member.node), member.address));
+    let untried = told.filter(|place| !tried.contains(place));
+    let silent = statuses.iter().filter(|(_, status)| status.is_none());
+    silent.filter_map(|(node, _)| untried.clone().find(|place| place.0 == *node)).collect()
 }
 
 /// Bytes of an operation's key and value, as the cluster's limits count them.

@@ -125,6 +125,11 @@ impl ClientDriver {
         self.io.machine.submit_status(self.io.clock.now(), session_index, node, patience)
     }
 
+    /// Contacts `node` at `address` from now on.
+    pub(super) fn look_for(&mut self, node: NodeId, address: SocketAddr) {
+        self.io.machine.look_for(self.io.clock.now(), node, address);
+    }
+
     /// Sends a command to the driver of one node.
     ///
     /// # Errors

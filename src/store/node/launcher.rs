@@ -80,7 +80,7 @@ pub fn loopback_members(count: u8, base_port: Option<u16>) -> Result<Vec<Member>
     for id in 0..count {
         let socket = match base_port {
             Some(base) => {
-                let port = base.saturating_add(u16::from(id));
+                let port = base.checked_add(u16::from(id)).ok_or_else(|| ports_end(base))?;
                 bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port)))?
             }
             None => reserve(Ipv4Addr::LOCALHOST.into()).map_err(LaunchError::NoPort)?,
@@ -90,6 +90,14 @@ pub fn loopback_members(count: u8, base_port: Option<u16>) -> Result<Vec<Member>
         members.push(Member { id: NodeId(id), address });
     }
     Ok(members)
+}
+
+/// The error for nodes whose ports, counted from `first`, would pass the highest one.
+#[must_use]
+pub fn ports_end(first: u16) -> LaunchError {
+    let why =
+        format!("those from {first} to 65535 are too few for all nodes: begin at a lower one");
+    LaunchError::NoPort(io::Error::other(why))
 }
 
 /// Reserves a port of `address` below those that the system gives to clients. A client could

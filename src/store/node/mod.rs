@@ -8,6 +8,7 @@ mod health;
 pub mod launcher;
 mod local_proxy;
 mod log;
+mod own_name;
 mod report;
 mod server;
 mod settings;

@@ -10,6 +10,7 @@ use super::health::{self, Question};
 use super::keys::{KeyFileError, seal_config};
 use super::log::{self, LogFailure};
 use super::names::Lookups;
+use super::own_name::check_own_name;
 use super::process::{self, ProcessUsage};
 use super::report::{NodeReport, ReportError};
 use super::settings;
@@ -124,6 +125,8 @@ struct Server {
     lookups: Lookups,
     reports_written: u64,
     turns: Turns,
+    /// When the log's files are next looked for.
+    files_due: Instant,
 }
 
 /// The source of orders to stop, or to write a report.
@@ -245,6 +248,7 @@ impl Server {
             control,
             reports_written: 0,
             turns: Turns::default(),
+            files_due: now,
         })
     }
 
@@ -271,6 +275,7 @@ impl Server {
                     self.end_sync()?;
                     self.turn()?;
                     self.count_turn(began);
+                    self.check_files()?;
                     if let Err(error) = self.driver.log.make_durable() {
                         say(std::io::stderr(), format_args!("{}: {error}", self.options.node));
                     }
@@ -324,6 +329,10 @@ impl Server {
         // Datagrams that the kernel did not accept earlier are sent first. What it does not accept
         // below stays queued until the socket wakes the node, which then sends what was held back.
         self.socket.flush();
+        if now >= self.files_due {
+            self.files_due = now + SPACE_CHECK_INTERVAL;
+            self.check_files()?;
+        }
         self.run_driver().map_err(|error| self.log_error(&error))?;
         while let Some(notice) = self.driver.replica.poll_notice() {
             say(std::io::stderr(), format_args!("{node}: {notice}"));
@@ -359,7 +368,15 @@ impl Server {
         ended.map_err(|error| self.log_error(&error))
     }
 
-    fn log_error(&self, error: &LogError) -> NodeError {
+    fn check_files(&mut self) -> Result<(), NodeError> {
+        let checked = self.driver.log.disk_mut().check_files();
+        checked.map_err(|reason| data_error(&self.options, reason))
+    }
+
+    fn log_error(&mut self, error: &LogError) -> NodeError {
+        if let Err(cause) = self.check_files() {
+            return cause;
+        }
         let (dir, reason) = (self.options.data_dir.display().to_string(), error.to_string());
         NodeError::Log { node: self.options.node, source: LogFailure { dir, reason } }
     }
@@ -490,20 +507,6 @@ async fn next(questions: &mut Option<mpsc::Receiver<Question>>) -> Option<Questi
     }
 }
 
-/// Refuses a host name that leads to loopback while other members are elsewhere. Debian and Ubuntu
-/// give each machine's own name such an address.
-fn check_own_name(
-    cluster: &ClusterConfig,
-    node: NodeId,
-    address: SocketAddr,
-) -> Result<(), NodeError> {
-    let is_alone = cluster.members.iter().all(|member| member.address.ip().is_loopback());
-    match cluster.names.get(&node).filter(|_| address.ip().is_loopback() && !is_alone) {
-        Some(name) => Err(NodeError::LocalName { node, name: name.clone(), address }),
-        None => Ok(()),
-    }
-}
-
 fn data_error(options: &NodeOptions, reason: String) -> NodeError {
     NodeError::Data { node: options.node, dir: options.data_dir.display().to_string(), reason }
 }
@@ -515,26 +518,4 @@ const FAR: Duration = Duration::from_secs(3600);
 /// Prints a line. Errors are ignored, so that a full disk or a closed pipe does not stop the node.
 fn say(mut to: impl std::io::Write, line: std::fmt::Arguments<'_>) {
     let _ = writeln!(to, "{line}");
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_name_that_leads_to_loopback_is_refused_where_others_are_elsewhere() {
-        let text = "policy = 'replicate'\ncode = '1+1'\n[[node]]\nid = 0\naddress = 'db0:7400'\n\
-                    [[node]]\nid = 1\naddress = '10.0.0.2:7400'\n";
-        let check = |text: &str, own: &str| {
-            let cluster = ClusterConfig::from_toml_with(text, |_, _| own.parse().ok()).unwrap();
-            check_own_name(&cluster, NodeId(0), cluster.address(NodeId(0)).unwrap())
-        };
-        let error = check(text, "127.0.1.1:7400").unwrap_err().to_string();
-        let parts = ["db0:7400", "127.0.1.1:7400", "/etc/hosts"];
-        assert!(parts.iter().all(|part| error.contains(part)), "{error}");
-        check(text, "10.0.0.1:7400").unwrap();
-        check(&text.replace("10.0.0.2", "127.0.0.1"), "127.0.1.1:7400").unwrap();
-        // An address that the file gives itself is meant.
-        check(&text.replace("db0", "127.0.1.1"), "").unwrap();
-    }
 }

@@ -2,6 +2,7 @@
 //!
 //! A directory of an earlier version has no such file and gets it at its next start.
 
+use crate::system::quoting::shell_word;
 use crate::system::replace_file;
 use distkv_core::config::{Agreed, ClusterConfig, Configuration, Difference};
 use distkv_core::storage::Recovered;
@@ -39,10 +40,10 @@ pub(super) fn check(dir: &Path, cluster: &ClusterConfig) -> Result<(), String> {
         let [file, copy] = FILES.map(|file| dir.join(file));
         return Err(format!(
             "{} is damaged: compare the cluster file with those of the other nodes, then remove \
-             it (rm -f '{}' '{}'); it is written anew",
+             it (rm -f {} {}); it is written anew",
             FILES[0],
-            file.display(),
-            copy.display()
+            shell_word(file.display()),
+            shell_word(copy.display())
         ));
     };
     Agreed::of(cluster).misfit(&kept).map_or(Ok(()), |of| Err(refusal(&of)))

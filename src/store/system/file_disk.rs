@@ -10,10 +10,11 @@ use super::segment_file::SegmentFile;
 use super::space;
 use super::stalls::Stalls;
 use super::syncing::{FileSync, Syncer, Syncing};
+use super::vanished::{absent, is_unlinked, put_back};
 use super::write_back::WriteBack;
 use distkv_core::storage::{Disk, DiskError, FileInfo, SyncDelays};
 use distkv_core::types::Bytes;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
 use std::os::unix::fs::MetadataExt as _;
@@ -27,6 +28,8 @@ use tokio::sync::Notify;
 pub struct FileDisk {
     directory: PathBuf,
     open: BTreeMap<String, Handle>,
+    /// The files that were used and not deleted here.
+    expected: BTreeSet<String>,
     zero_ahead_bytes: u64,
     /// `None` if all writes go through the system's cache.
     credit: Option<CacheCredit>,
@@ -84,6 +87,7 @@ impl FileDisk {
         Ok(Self {
             directory: directory.to_owned(),
             open: BTreeMap::new(),
+            expected: BTreeSet::new(),
             zero_ahead_bytes: ZERO_AHEAD_BYTES,
             credit: None,
             uses: 0,
@@ -158,6 +162,35 @@ impl FileDisk {
         }
     }
 
+    /// Checks that nobody else has removed a file that is in use. If the newest segment is among
+    /// them, it is put back.
+    ///
+    /// # Errors
+    /// What has happened, and the remedy. The node must stop then.
+    pub(crate) fn check_files(&self) -> Result<(), String> {
+        let mut gone = absent(&self.directory, &self.expected);
+        let unlinked = self.open.iter().filter(|(_, handle)| is_unlinked(&handle.file.file));
+        gone.extend(unlinked.map(|(name, _)| name.clone()));
+        let Some(first) = gone.first() else { return Ok(()) };
+        let newest = self.expected.iter().rfind(|name| name.ends_with(".seg"));
+        let is_whole = newest.filter(|name| gone.contains(*name)).is_none_or(|name| {
+            let path = self.directory.join(name);
+            self.open.get(name).is_some_and(|open| put_back(&open.file.file, &path).is_ok())
+        });
+        let others = match gone.len() - 1 {
+            0 => "was".to_owned(),
+            count => format!("and {count} more of its files were"),
+        };
+        let remedy = match is_whole {
+            true => "start the node again, which repairs older data from the other nodes",
+            false => "replace the node by one with a new id ('distkv admin replace-node --help')",
+        };
+        Err(format!(
+            "{first} {others} deleted or moved while the node ran: keep other programs away from \
+             this directory, and {remedy}"
+        ))
+    }
+
     fn handle(&mut self, name: &str) -> Result<&mut SegmentFile, DiskError> {
         if !self.open.contains_key(name) {
             let path = self.directory.join(name);
@@ -181,6 +214,7 @@ impl FileDisk {
         }
         let handle = Handle { file, used: self.uses };
         self.open.insert(name.to_owned(), handle);
+        self.expected.insert(name.to_owned());
     }
 
     /// Makes a new file durable with `bytes` reserved, of which it has `old_bytes` already.
@@ -211,6 +245,7 @@ impl FileDisk {
 
     fn unlink(&mut self, name: &str) -> io::Result<()> {
         let path = self.directory.join(name);
+        self.expected.remove(name);
         let open = self.open.remove(name).and_then(|handle| Arc::into_inner(handle.file.file));
         let held = open.or_else(|| OpenOptions::new().write(true).open(&path).ok());
         match fs::remove_file(path) {
@@ -270,6 +305,7 @@ impl Disk for FileDisk {
         };
         self.settle(old)?;
         self.open.remove(old);
+        self.expected.remove(old);
         let open = || OpenOptions::new().read(true).write(true).open(&to);
         let file = self.with_space(|| fs::rename(&from, &to)).and_then(|()| open());
         let file = file.map_err(|error| self.error(old, "rename", &error))?;
@@ -346,6 +382,9 @@ impl Disk for FileDisk {
         };
         self.waited += began.elapsed();
         self.long_syncs.count(result.map_err(|error| self.error(&name, "fdatasync", &error))?);
+        if self.open.get(&name).is_some_and(|handle| is_unlinked(&handle.file.file)) {
+            return Err(self.error(&name, "fdatasync", &io::ErrorKind::NotFound.into()));
+        }
         Ok(())
     }
 
@@ -389,7 +428,9 @@ impl Disk for FileDisk {
         self.open.remove(name);
         let file = self.directory.join(name);
         self.with_space(|| replace_file(&file, contents))
-            .map_err(|error| self.error(name, "replace", &error))
+            .map_err(|error| self.error(name, "replace", &error))?;
+        self.expected.insert(name.to_owned());
+        Ok(())
     }
 
     fn free_bytes(&mut self) -> Result<Option<u64>, DiskError> {

@@ -1,6 +1,7 @@
 //! Creates and reads key files, and makes the settings for sealed datagrams from them.
 
 use super::process::entropy;
+use super::quoting::shell_word;
 use distkv_core::config::{ClusterConfig, KeyError, Keys};
 use distkv_core::transport::seal::SealConfig;
 use std::fs::OpenOptions;
@@ -16,11 +17,15 @@ use thiserror::Error;
 pub enum KeyFileError {
     #[error(
         "key file {file}: {source}; the cluster file names it: copy it from a machine that has it, \
-         or make the keys of a new cluster with 'distkv keys {file}'"
+         or make the keys of a new cluster with: distkv keys {}",
+        shell_word(file)
     )]
     Unreadable { file: String, source: io::Error },
     /// Other users of the machine can read the keys.
-    #[error("key file {file} can be read by others (mode {mode:03o}): chmod 600 {file}")]
+    #[error(
+        "key file {file} can be read by others (mode {mode:03o}): chmod 600 {}",
+        shell_word(file)
+    )]
     Open { file: String, mode: u32 },
     #[error("key file {file}: {source}")]
     Malformed { file: String, source: KeyError },

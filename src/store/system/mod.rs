@@ -8,6 +8,7 @@ mod freeing;
 pub mod keys;
 pub mod names;
 pub mod process;
+pub mod quoting;
 mod segment_file;
 pub mod socket;
 mod space;
@@ -16,6 +17,7 @@ mod syncing;
 pub mod tables;
 pub mod text;
 pub mod timer;
+mod vanished;
 mod write_back;
 
 pub use file_disk::{FileDisk, replace_file};

@@ -2,6 +2,9 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustix::rand::{GetRandomFlags, getrandom};
+use std::ffi::CString;
+use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -39,12 +42,46 @@ pub fn usage(pid: Option<u32>) -> ProcessUsage {
     }
 }
 
+/// A path that leads to this very program for as long as it runs, even when a build or an upgrade
+/// replaces its file.
+///
+/// # Errors
+/// If the system does not tell.
+pub fn own_program() -> std::io::Result<PathBuf> {
+    let file = std::env::current_exe()?;
+    // A container may see the `/proc` of its host, where this process has another number.
+    let pinned = Path::new("/proc").join(std::fs::read_link("/proc/self")?).join("exe");
+    let inode = |path: &Path| path.metadata().ok().map(|of| (of.dev(), of.ino()));
+    // Under an emulator such as valgrind, the link leads to the emulator.
+    Ok(if file.exists() && inode(&file) != inode(&pinned) { file } else { pinned })
+}
+
+/// Gives a process that was started by [`own_program`] the name of its file again, for `ps` and
+/// `pkill`. The system calls it `exe`.
+pub fn restore_name() {
+    let file = file_of(Path::new("/proc/self/exe"));
+    if rustix::thread::name().is_ok_and(|name| name.as_bytes() == b"exe")
+        && let Ok(name) = CString::new(file.file_name().unwrap_or_default().as_encoded_bytes())
+    {
+        let _ = rustix::thread::set_name(&name);
+    }
+}
+
+/// The file behind a path of [`own_program`], as people know it. Any other path stays as it is.
+fn file_of(program: &Path) -> PathBuf {
+    let target = program.starts_with("/proc").then(|| std::fs::read_link(program).ok()).flatten();
+    let known = |target: PathBuf| target.to_string_lossy().trim_end_matches(" (deleted)").into();
+    target.map_or_else(|| program.to_owned(), known)
+}
+
 /// A command that runs `program` at a niceness of 0 to 19. POSIX's `nice` sets it for all threads
 /// from the beginning. The process id is that of the program.
 #[must_use]
 pub fn command(program: &Path, nice: u8) -> Command {
     if nice == 0 {
-        return Command::new(program);
+        let mut command = Command::new(program);
+        command.arg0(file_of(program));
+        return command;
     }
     let mut command = Command::new("nice");
     command.arg("-n").arg(nice.to_string()).arg(program);

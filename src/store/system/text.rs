@@ -5,6 +5,7 @@
 //! files, which Java reads as Latin-1. Text contains no NUL characters, so a zero byte in the first
 //! character identifies UTF-16 without a mark.
 
+use super::quoting::abridged;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor};
 use std::path::Path;
@@ -59,7 +60,7 @@ pub fn last_lines(output: &Path) -> String {
     let bytes = std::fs::read(output).unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
     let lines: Vec<&str> = text.trim_end().lines().collect();
-    lines[lines.len().saturating_sub(LAST_LINES)..].join("\n")
+    abridged(lines[lines.len().saturating_sub(LAST_LINES)..].join("\n"))
 }
 
 /// The decoded text; `None` if the bytes are not text.

@@ -89,6 +89,13 @@ impl ClientMachine {
         }
     }
 
+    /// Contacts `node` at `address` from now on, whenever it was last heard.
+    pub fn look_for(&mut self, now: Instant, node: NodeId, address: SocketAddr) {
+        if let Some(place) = self.place_of(node) {
+            (self.members[place].address, self.health[place].heard) = (address, now);
+        }
+    }
+
     /// Follows the leader that a node has named, if the present one has been silent for an election
     /// timeout. A leader that answers is not left for one that others still believe in.
     fn follow_if_silent(&mut self, now: Instant, named: Option<u8>) {
