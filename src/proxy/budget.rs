@@ -1,9 +1,10 @@
 //! Limits on the memory of clients: one budget for all, and a share of it for each connection.
 //!
-//! Requests above a budget are refused at once and never wait, so that no client holds up others.
+//! A budget never waits. A caller that gets no memory decides whether to try again later.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 /// A limit on bytes, within the limit of its parent.
 #[derive(Debug)]
@@ -30,6 +31,25 @@ impl Budget {
     #[must_use]
     pub fn used(&self) -> usize {
         self.used.load(Ordering::Relaxed)
+    }
+
+    /// The limit in bytes.
+    #[must_use]
+    pub const fn max(&self) -> usize {
+        self.max
+    }
+
+    /// True if neither this budget nor one above it is used up.
+    #[must_use]
+    pub fn has_room(&self) -> bool {
+        self.used() < self.max && self.parent.as_ref().is_none_or(|parent| parent.has_room())
+    }
+
+    fn overdraw(&self, bytes: usize) {
+        self.used.fetch_add(bytes, Ordering::Relaxed);
+        if let Some(parent) = &self.parent {
+            parent.overdraw(bytes);
+        }
     }
 
     fn take(&self, bytes: usize) -> bool {
@@ -86,6 +106,13 @@ impl Charge {
         self.budget.give_back(held - bytes);
         true
     }
+
+    /// Changes the charge to `bytes` even beyond the limit, for memory that is in use already.
+    pub fn force(&self, bytes: usize) {
+        if !self.set(bytes) {
+            self.budget.overdraw(bytes - self.bytes.swap(bytes, Ordering::Relaxed));
+        }
+    }
 }
 
 impl Drop for Charge {
@@ -93,6 +120,9 @@ impl Drop for Charge {
         self.budget.give_back(*self.bytes.get_mut());
     }
 }
+
+/// Time after which a client that got no memory asks again.
+pub const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 #[cfg(test)]
 mod tests {
@@ -108,6 +138,8 @@ mod tests {
         assert!(!other.set(5) && one.set(1) && other.set(7));
         drop(one);
         assert_eq!((all.used(), shares[0].used(), shares[1].used()), (7, 0, 7));
+        other.force(11);
+        assert!(all.used() == 11 && !shares[0].has_room());
         drop(other);
         assert_eq!(all.used(), 0);
     }

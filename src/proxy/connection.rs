@@ -1,21 +1,23 @@
 //! One client's connection: reads its commands, runs them at the same time, and answers in order.
 //!
-//! [`Flow`] decides when input is read and when the connection ends. Commands, answers and long
-//! input are charged to the proxy's budget.
+//! A client that is faster than the cluster is slowed down: its input stays in the socket. A client
+//! that writes a whole pipeline before it reads is not blocked: its answers, and then its input, wait
+//! here within its share of memory. [`Flow`] decides when the connection ends.
 
-use crate::budget::Charge;
-use crate::commands::{Command, CommandExecutor, Local, NO_MEMORY, Verb, find};
+use crate::budget::{Charge, RETRY_INTERVAL};
+use crate::commands::{NO_MEMORY, TOO_LARGE, Verb, find};
 use crate::connection_state::ConnectionState;
-use crate::order::Order;
+use crate::input::{FREE_BYTES, Input};
+use crate::pipeline::Pipeline;
 use crate::proxy::{CommandContext, Store};
 use crate::reply::{KEPT_BYTES, Outbox, Protocol, Reply};
-use crate::request::{Bounds, ITEM_BYTES, Parser};
-use bytes::{Bytes, BytesMut};
+use crate::request::{Bounds, Request};
+use bytes::Bytes;
 use distkv_core::kv::{Cut, Flow, FlowLimits};
 use distkv_core::time;
 use futures_util::StreamExt as _;
-use futures_util::future::{BoxFuture, FutureExt as _, ready};
-use futures_util::stream::{FuturesOrdered, FuturesUnordered};
+use futures_util::future::FutureExt as _;
+use futures_util::stream::FuturesUnordered;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,18 +44,18 @@ pub async fn serve<S: Store>(
         if !client.flow.is_stopping() && !matches!(stopping.has_changed(), Ok(false)) {
             client.flow.handle_stop(client.now());
         }
-        client.take_commands();
-        let may_read = client.make_room();
+        let stall = client.advance();
         if client.flow.is_finished() {
             break;
         }
-        if timer.deadline() != client.timeout() {
-            timer.as_mut().reset(client.timeout());
+        let due = client.timeout();
+        if timer.deadline() != due {
+            timer.as_mut().reset(due);
         }
         tokio::select! {
             biased;
-            Some(done) = client.running.next(), if !client.running.is_empty() => {
-                client.send(done);
+            Some(done) = client.pipeline.next(), if !client.pipeline.is_empty() => {
+                client.send(&done.reply, done.protocol);
             }
             // `front` runs only when this branch is polled, so all finished answers go out at once.
             written = async {
@@ -68,7 +70,7 @@ pub async fn serve<S: Store>(
                 Ok(None) => client.sent(0, true),
                 Ok(Some(0)) | Err(_) => return,
             },
-            read = reader.read_buf(&mut client.input), if may_read => {
+            read = reader.read_buf(&mut client.input.bytes), if client.flow.may_read() => {
                 let Ok(bytes) = read else { return };
                 client.received(bytes);
             }
@@ -77,12 +79,16 @@ pub async fn serve<S: Store>(
             }
             () = &mut timer => {
                 let metrics = &client.context.proxy.metrics;
-                match client.flow.handle_timeout(client.now(), client.held_bytes() > ROOM_BYTES) {
+                client.pipeline.handle_timeout(Instant::now());
+                let holds_memory = client.input.held_bytes() > FREE_BYTES;
+                match client.flow.handle_timeout(client.now(), holds_memory) {
                     Some(Cut::Idle) => return metrics.idle.add(1),
                     Some(Cut::Slow) => return metrics.slow.add(1),
-                    None => client.free_input(),
+                    None if client.flow.is_quiet() => client.input.shrink(),
+                    None => {}
                 }
             }
+            () = tokio::task::yield_now(), if stall == Stall::Turn => {}
         }
     }
     // Closing a socket with unread input would reset the connection and lose the last answers.
@@ -110,44 +116,45 @@ struct Client<S> {
     flow: Flow,
     /// The origin of the time that `flow` is told.
     began: Instant,
-    parser: Parser,
-    input: BytesMut,
-    /// Number of bytes by which `input` grows at a time.
-    room_bytes: usize,
-    /// Memory of `input` beyond `ROOM_BYTES`, which every client has without a charge.
-    input_charge: Charge,
-    order: Order,
-    running: FuturesOrdered<BoxFuture<'static, Done>>,
+    input: Input,
+    pipeline: Pipeline<S>,
     outbox: Outbox,
     /// Memory of `outbox` beyond `KEPT_BYTES`, which every client has without a charge: all threads
     /// share the budget, and most answers are short.
     outbox_charge: Charge,
+    /// While the client waits for memory: since when, and when it asks again.
+    starved: Option<(Instant, Instant)>,
 }
 
-/// The result of a command that has ended.
-struct Done {
-    reply: Reply,
-    /// The protocol version at the time when the command arrived.
-    protocol: Protocol,
-    charge: Option<Charge>,
+/// What a connection waits for before its next command can begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stall {
+    /// The rest of the command.
+    Input,
+    /// The end of earlier commands.
+    Commands,
+    /// The client, to read its answers.
+    Answers,
+    /// Memory that others hold.
+    Memory,
+    /// The next turn, after the other connections of this thread.
+    Turn,
 }
 
 impl<S: Store> Client<S> {
     fn new(context: Arc<CommandContext<S>>, state: ConnectionState) -> Self {
         let idle = context.proxy.settings.idle_timeout;
-        let limits = FlowLimits { commands: RUNNING_MAX, unsent_bytes: OUTBOX_BYTES, idle };
+        // The limit of unsent answers depends on the free memory: see `is_outbox_full`.
+        let limits = FlowLimits { commands: RUNNING_MAX, unsent_bytes: usize::MAX, idle };
         Self {
             state,
             flow: Flow::new(time::Instant::ZERO, limits),
             began: Instant::now(),
-            parser: Parser::default(),
-            input: BytesMut::new(),
-            room_bytes: ROOM_BYTES_MIN,
-            input_charge: Charge::new(Arc::clone(&context.inputs)),
-            order: Order::default(),
-            running: FuturesOrdered::new(),
+            input: Input::new(Arc::clone(&context.buffers)),
+            pipeline: Pipeline::new(Arc::clone(&context)),
             outbox: Outbox::default(),
-            outbox_charge: Charge::new(Arc::clone(&context.budget)),
+            outbox_charge: Charge::new(Arc::clone(&context.buffers)),
+            starved: None,
             context,
         }
     }
@@ -157,162 +164,170 @@ impl<S: Store> Client<S> {
     }
 
     fn timeout(&self) -> Instant {
-        self.began + self.flow.poll_timeout().since(time::Instant::ZERO)
+        let flow = self.began + self.flow.poll_timeout().since(time::Instant::ZERO);
+        let others = [self.pipeline.poll_timeout(), self.starved.map(|(_, retry_at)| retry_at)];
+        others.into_iter().flatten().fold(flow, Instant::min)
     }
 
-    /// Starts the commands that have arrived completely.
-    fn take_commands(&mut self) {
-        let value_bytes = self.context.proxy.settings.value_bytes.max(ROOM_BYTES);
-        while self.flow.may_begin() && !self.input.is_empty() {
-            let bounds = if self.state.is_authenticated {
-                Bounds { items: ITEMS_MAX, bulk_bytes: value_bytes, beyond: "invalid" }
-            } else {
-                GUEST_BOUNDS
-            };
-            match self.parser.next(&mut self.input, bounds) {
-                Ok(Some(arguments)) => self.start(arguments),
-                Ok(None) => break,
+    /// Begins all commands that can begin, and prepares the next read if one is wanted.
+    fn advance(&mut self) -> Stall {
+        let mut stall = self.take_commands();
+        let has_memory = self.input.settle();
+        let wants_input = matches!(stall, Stall::Input | Stall::Answers);
+        if wants_input && !has_memory {
+            let refusal = self.refusal(self.input.needed_bytes()).filter(|_| stall == Stall::Input);
+            stall = if refusal.is_some() { Stall::Turn } else { Stall::Memory };
+            refusal.into_iter().for_each(|reason| self.input.discard(reason));
+        }
+        self.starved = (stall == Stall::Memory).then(|| {
+            let now = Instant::now();
+            (self.starved.map_or(now, |(since, _)| since), now + RETRY_INTERVAL)
+        });
+        self.flow.hold_input(matches!(stall, Stall::Memory | Stall::Turn) || self.is_behind(stall));
+        if self.flow.may_read() {
+            self.input.make_room();
+        }
+        stall
+    }
+
+    /// True if a command waits for earlier ones, so that further input would only take memory.
+    fn is_behind(&self, stall: Stall) -> bool {
+        stall == Stall::Commands && !self.pipeline.is_empty()
+    }
+
+    fn take_commands(&mut self) -> Stall {
+        for _ in 0..RUNNING_MAX {
+            if !self.flow.may_begin() {
+                return Stall::Commands;
+            }
+            if self.is_outbox_full() {
+                return Stall::Answers;
+            }
+            match self.input.take(self.bounds()) {
+                Ok(Some(Request::Whole(arguments))) => match self.start(arguments) {
+                    Ok(()) => self.starved = None,
+                    Err(arguments) => {
+                        self.input.put_back(arguments);
+                        return if self.pipeline.is_empty() {
+                            Stall::Memory
+                        } else {
+                            Stall::Commands
+                        };
+                    }
+                },
+                Ok(Some(Request::Discarded(reason))) => self.answer(Reply::error(reason), None),
+                Ok(None) => return Stall::Input,
                 Err(error) => {
                     self.context.proxy.metrics.garbled.add(1);
-                    self.answer(Reply::error(format!("ERR {error}")));
+                    self.answer(Reply::error(format!("ERR {error}")), None);
                     self.flow.ignore_input();
                 }
             }
         }
+        Stall::Turn
     }
 
-    /// Memory of the command that has not arrived completely.
-    fn held_bytes(&self) -> usize {
-        self.input.len() + self.parser.held_bytes()
+    fn bounds(&self) -> Bounds {
+        if !self.state.is_authenticated {
+            return GUEST_BOUNDS;
+        }
+        let kept_bytes = self.context.proxy.settings.value_bytes.max(FREE_BYTES);
+        let bulk_bytes = kept_bytes.max(BULK_BYTES_MAX);
+        Bounds { items: ITEMS_MAX, bulk_bytes, kept_bytes, beyond: "invalid" }
     }
 
-    /// Makes room for more input. Returns false if nothing may be read now.
-    fn make_room(&mut self) -> bool {
-        if !self.flow.may_read() {
-            return false;
-        }
-        if !self.input_charge.set(self.held_bytes().saturating_sub(ROOM_BYTES)) {
-            self.context.proxy.metrics.overloaded.add(1);
-            self.answer(Reply::error(NO_MEMORY));
-            self.flow.ignore_input();
-            return false;
-        }
-        // Room for a long value grows as its bytes arrive, not when its length is announced.
-        let wanted = self.parser.wanted_bytes(&self.input).min(self.input.len().max(ROOM_BYTES));
-        if self.input.capacity() - self.input.len() < wanted.max(self.room_bytes / 4) {
-            self.input.reserve(wanted.max(self.room_bytes));
-        }
-        true
+    /// True if no command may begin before the client has read more. A client with much waiting
+    /// input may be blocked in its write, so it gets half of its share for answers.
+    fn is_outbox_full(&self) -> bool {
+        let (unsent_bytes, buffers) = (self.outbox.len(), &self.context.buffers);
+        let is_writing = self.input.bytes.len() >= OUTBOX_BYTES;
+        unsent_bytes >= OUTBOX_BYTES
+            && !(is_writing && unsent_bytes < buffers.max() / 2 && buffers.has_room())
     }
 
-    /// Counts received bytes. A client that filled its buffer gets a larger one.
+    /// The error for a command that lacks `bytes` of memory; None if it should wait for them.
+    fn refusal(&self, bytes: usize) -> Option<&'static str> {
+        let proxy = &self.context.proxy;
+        let is_late = |(since, _): (Instant, Instant)| since.elapsed() >= proxy.settings.patience;
+        let reason = match bytes > self.context.budget.max() {
+            true => TOO_LARGE,
+            false => self.starved.is_some_and(is_late).then_some(NO_MEMORY)?,
+        };
+        proxy.metrics.overloaded.add(1);
+        Some(reason)
+    }
+
     fn received(&mut self, bytes: usize) {
         self.context.proxy.metrics.received_bytes.add(bytes as u64);
         self.flow.handle_input(self.now(), bytes);
-        if self.input.len() == self.input.capacity() {
-            self.room_bytes = ROOM_BYTES.min(2 * self.room_bytes);
-        }
+        self.input.received();
     }
 
-    /// Frees the input buffer of a silent client.
-    fn free_input(&mut self) {
-        if self.flow.is_quiet() && self.input.is_empty() {
-            self.input = BytesMut::new();
-            self.room_bytes = ROOM_BYTES_MIN;
-        }
-    }
-
-    fn start(&mut self, arguments: Vec<Bytes>) {
-        let command = match find(&arguments) {
+    /// Begins a command or refuses it. Gives its arguments back if it must wait.
+    fn start(&mut self, arguments: Vec<Bytes>) -> Result<(), Vec<Bytes>> {
+        let found = find(&arguments).and_then(|command| self.state.allow(command));
+        let command = match found {
             Ok(command) => command,
             Err(_) if is_http(&arguments) => {
                 self.context.proxy.metrics.garbled.add(1);
                 self.flow.ignore_input();
-                return;
+                return Ok(());
             }
-            Err(refusal) => return self.answer(refusal),
-        };
-        let proxy = &self.context.proxy;
-        proxy.metrics.count(command);
-        if !self.state.is_authenticated && !is_for_guests(command) {
-            return self.answer(Reply::error("NOAUTH Authentication required."));
-        }
-        let charge = Charge::new(Arc::clone(&self.context.budget));
-        let bytes = arguments.iter().map(|argument| argument.len() + ITEM_BYTES).sum::<usize>();
-        // Short local commands, such as PING and QUIT, are answered at any load.
-        let bytes = match command.verb {
-            Verb::Local(_) => bytes.saturating_sub(COMMAND_BYTES),
-            Verb::Read(_) | Verb::Write(_) => {
-                let further_keys = command.keys.of(&arguments).skip(1).count();
-                bytes + COMMAND_BYTES + further_keys * KEY_BYTES
+            Err(refusal) => {
+                self.answer(refusal, None);
+                return Ok(());
             }
         };
-        if bytes > 0 && !charge.add(bytes) {
-            proxy.metrics.overloaded.add(1);
-            return self.answer(Reply::error(NO_MEMORY));
-        }
+        let charge = match self.pipeline.admit(command, &arguments) {
+            Ok(charge) => charge,
+            Err(_) if !self.pipeline.is_empty() => return Err(arguments),
+            Err(bytes) => {
+                let reason = self.refusal(bytes).ok_or(arguments)?;
+                self.answer(Reply::error(reason), None);
+                return Ok(());
+            }
+        };
+        self.context.proxy.metrics.count(command);
         if let Verb::Local(local) = command.verb {
-            let reply = self.state.run(local, &arguments, &proxy.settings);
-            self.end(reply, Some(charge));
+            let reply = self.state.run(local, &arguments, &self.context.proxy.settings);
+            self.answer(reply, Some(charge));
             if self.state.is_over {
                 self.flow.ignore_input();
             }
-            return;
+        } else {
+            self.flow.handle_command();
+            let modes = (self.state.protocol, self.state.is_eventual);
+            self.pipeline.start(command, arguments, modes, charge);
         }
-        self.flow.handle_command();
-        let turn = self.order.next(command.keys, &arguments, self.running.is_empty());
-        let (protocol, is_eventual) = (self.state.protocol, self.state.is_eventual);
-        let executor = CommandExecutor { context: Arc::clone(&self.context), is_eventual, charge };
-        self.running.push_back(Box::pin(async move {
-            let began = Instant::now();
-            if let Some(turn) = &turn {
-                turn.wait().await;
-            }
-            let reply = executor.run(command.verb, arguments).await;
-            drop(turn);
-            let metrics = &executor.context.proxy.metrics;
-            let is_write = matches!(command.verb, Verb::Write(_));
-            let times = if is_write { &metrics.writes } else { &metrics.reads };
-            times.record(began.elapsed());
-            Done { reply, protocol, charge: Some(executor.charge) }
-        }));
+        Ok(())
     }
 
     /// Answers a command that does not wait for the store, in the order of the client's commands.
-    fn answer(&mut self, reply: Reply) {
-        self.end(reply, None);
-    }
-
-    fn end(&mut self, reply: Reply, charge: Option<Charge>) {
+    fn answer(&mut self, reply: Reply, charge: Option<Charge>) {
         self.flow.handle_command();
-        let done = Done { reply, protocol: self.state.protocol, charge };
-        if self.running.is_empty() {
-            self.send(done);
+        if self.pipeline.is_empty() {
+            self.send(&reply, self.state.protocol);
         } else {
-            self.running.push_back(ready(done).boxed());
+            self.pipeline.push(reply, self.state.protocol, charge);
         }
     }
 
     /// Sends the answer of the first command under way, which has ended.
-    fn send(&mut self, done: Done) {
-        self.order.end_first();
-        if matches!(done.reply, Reply::Error(_)) {
+    fn send(&mut self, reply: &Reply, protocol: Protocol) {
+        if matches!(reply, Reply::Error(_)) {
             self.context.proxy.metrics.errors.add(1);
         }
         let unsent_bytes = self.outbox.len();
-        self.outbox.push(&done.reply, done.protocol);
+        self.outbox.push(reply, protocol);
         self.flow.handle_answer(self.now(), self.outbox.len() - unsent_bytes);
-        drop(done.charge);
-        // The command's charge covered the answer until now. If another client took that memory in
-        // between, the budget is exceeded by one answer.
-        let _ = self.outbox_charge.set(self.outbox.len().saturating_sub(KEPT_BYTES));
+        self.outbox_charge.force(self.outbox.len().saturating_sub(KEPT_BYTES));
     }
 
     fn sent(&mut self, bytes: usize, is_flushed: bool) {
         self.flow.handle_sent(self.now(), bytes, is_flushed);
         self.context.proxy.metrics.sent_bytes.add(bytes as u64);
         self.outbox.advance(bytes);
-        let _ = self.outbox_charge.set(self.outbox.len().saturating_sub(KEPT_BYTES));
+        self.outbox_charge.force(self.outbox.len().saturating_sub(KEPT_BYTES));
     }
 }
 
@@ -323,25 +338,16 @@ fn is_http(words: &[Bytes]) -> bool {
     is_named(b"post") || is_named(b"host:")
 }
 
-/// True for commands that need no password.
-const fn is_for_guests(command: &Command) -> bool {
-    matches!(command.verb, Verb::Local(Local::Auth | Local::Hello | Local::Quit | Local::Reset))
-}
-
 /// Redis' limits for clients that have not given the password.
-const GUEST_BOUNDS: Bounds = Bounds { items: 10, bulk_bytes: 16 << 10, beyond: "unauthenticated" };
+const GUEST_BOUNDS: Bounds =
+    Bounds { items: 10, bulk_bytes: 16 << 10, kept_bytes: 16 << 10, beyond: "unauthenticated" };
 /// Maximum number of arguments of a command.
 const ITEMS_MAX: usize = 1 << 20;
+/// Redis' limit for an argument. A longer one is taken for garbage, and ends the connection.
+const BULK_BYTES_MAX: usize = 512 << 20;
 /// Maximum number of commands of one client under way.
 const RUNNING_MAX: usize = 1024;
-/// While this many bytes wait to be sent to a client, no more commands are taken from it.
+/// While this many bytes wait to be sent to a client that is not writing, its commands wait.
 const OUTBOX_BYTES: usize = 1 << 20;
-/// Input buffer that every client has without a charge.
-const ROOM_BYTES: usize = 64 << 10;
-const ROOM_BYTES_MIN: usize = 2 << 10;
-/// Memory that a command is charged for in addition to its arguments.
-const COMMAND_BYTES: usize = 1 << 10;
-/// Memory for the result of each key after the first one of a command.
-const KEY_BYTES: usize = 128;
 /// How long a client may take to close its side of the connection.
 const LINGER: Duration = Duration::from_secs(2);

@@ -1,14 +1,15 @@
 //! The state of one connection, and the commands that show or change it.
 
 use crate::commands::{
-    COMMANDS, Command, Keys, Local, NO_EXPIRY, Verb, look_up, matches, subcommands, wrong_count,
+    COMMANDS, Command, Keys, Local, NO_TRANSACTIONS, Pattern, Verb, look_up, shown, subcommands,
+    wrong_count,
 };
 use crate::proxy::Settings;
 use crate::reply::{Protocol, Reply};
 use crate::request::number;
 use bytes::Bytes;
 use std::net::SocketAddr;
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
 /// The state of one connection, with the options that its client has chosen.
 #[derive(Debug)]
@@ -24,6 +25,8 @@ pub struct ConnectionState {
     pub is_authenticated: bool,
     /// True if its reads are eventual.
     pub is_eventual: bool,
+    /// True from a MULTI until the next EXEC or DISCARD.
+    is_in_transaction: bool,
     /// True if the client has asked to close the connection.
     pub is_over: bool,
 }
@@ -41,8 +44,27 @@ impl ConnectionState {
             protocol: Protocol::default(),
             is_authenticated: settings.password.is_none(),
             is_eventual: false,
+            is_in_transaction: false,
             is_over: false,
         }
+    }
+
+    /// Returns `command` if it may run on this connection now.
+    ///
+    /// # Errors
+    /// The reply to a client without the password, or to one within a transaction. Clients send a
+    /// whole transaction before they read that it is refused, so none of its commands may run.
+    pub fn allow(&self, command: &'static Command) -> Result<&'static Command, Reply> {
+        let is = |all: &[Local]| matches!(command.verb, Verb::Local(one) if all.contains(&one));
+        if !self.is_authenticated && !is(&[Local::Auth, Local::Hello, Local::Quit, Local::Reset]) {
+            return Err(Reply::error("NOAUTH Authentication required."));
+        }
+        let ends = [Local::Exec, Local::Discard, Local::Quit, Local::Reset];
+        if self.is_in_transaction && !is(&ends) {
+            let said = "not done: after MULTI nothing runs until EXEC or DISCARD";
+            return Err(Reply::error(format!("ERR {said}; {NO_TRANSACTIONS}")));
+        }
+        Ok(command)
     }
 
     /// Runs a command whose number of arguments was checked.
@@ -73,8 +95,10 @@ impl ConnectionState {
                 self.is_eventual = local == Local::ReadOnly;
                 Reply::OK
             }
-            Local::Expiry => Reply::error(NO_EXPIRY),
-            Local::Cluster => Reply::error("ERR This instance has cluster support disabled"),
+            Local::Multi | Local::Exec | Local::Discard => self.transact(local),
+            Local::Unwatch => Reply::OK,
+            Local::Refused(reason) => Reply::error(format!("ERR {reason}")),
+            Local::Time => time(),
             Local::Container => Reply::error(SYNTAX),
             Local::Help => help(&arguments[0]),
             Local::ClientGetName if self.name.is_empty() => Reply::Null,
@@ -111,15 +135,22 @@ impl ConnectionState {
                 let named = arguments[2..].iter().map(|name| by_name(name));
                 Reply::Array(named.map(|found| found.map_or(Reply::Null, description)).collect())
             }
-            Local::CommandList => names(&arguments[2..]),
-            Local::ConfigGet => {
-                let is_wanted = |name: &str| {
-                    let name = name.as_bytes();
-                    arguments[2..].iter().any(|p| matches(&p.to_ascii_lowercase(), name))
-                };
-                let wanted = CONFIG.iter().filter(|(name, _)| is_wanted(name));
-                Reply::Map(wanted.map(|(n, v)| (Reply::bulk(n), Reply::bulk(v))).collect())
+            Local::CommandList => names(&arguments[2..]).unwrap_or_else(|error| error),
+            Local::ConfigGet => settings_like(&arguments[2..]).unwrap_or_else(|error| error),
+        }
+    }
+
+    /// Answers MULTI, EXEC or DISCARD.
+    fn transact(&mut self, local: Local) -> Reply {
+        let was_open = std::mem::replace(&mut self.is_in_transaction, local == Local::Multi);
+        match (local, was_open) {
+            (Local::Multi, _) => Reply::error(format!("ERR {NO_TRANSACTIONS}")),
+            (Local::Exec, true) => {
+                Reply::error(format!("EXECABORT nothing was done: {NO_TRANSACTIONS}"))
             }
+            (Local::Exec, false) => Reply::error("ERR EXEC without MULTI"),
+            (_, true) => Reply::OK,
+            (_, false) => Reply::error("ERR DISCARD without MULTI"),
         }
     }
 
@@ -151,8 +182,7 @@ impl ConnectionState {
                     rest
                 }
                 _ => {
-                    let option = String::from_utf8_lossy(option);
-                    let said = format!("ERR Syntax error in HELLO option '{option}'");
+                    let said = format!("ERR Syntax error in HELLO option '{}'", shown(option));
                     return Err(Reply::error(said));
                 }
             };
@@ -203,7 +233,7 @@ impl ConnectionState {
     }
 
     fn set_library(&mut self, what: &Bytes, value: &Bytes) -> Reply {
-        let name = String::from_utf8_lossy(what).to_lowercase();
+        let name = shown(what).to_lowercase();
         let place = match &name[..] {
             "lib-name" => &mut self.library[0],
             "lib-ver" => &mut self.library[1],
@@ -291,7 +321,7 @@ fn keys_of(words: &[Bytes]) -> Result<Reply, Reply> {
 }
 
 /// The names of all commands and subcommands, or of those that `filter` lets through.
-fn names(filter: &[Bytes]) -> Reply {
+fn names(filter: &[Bytes]) -> Result<Reply, Reply> {
     let pattern = match filter {
         [] => b"*".to_vec(),
         [word, kind, pattern]
@@ -299,10 +329,27 @@ fn names(filter: &[Bytes]) -> Reply {
         {
             pattern.to_ascii_lowercase()
         }
-        _ => return Reply::error(SYNTAX),
+        _ => return Err(Reply::error(SYNTAX)),
     };
-    let found = COMMANDS.iter().filter(|command| matches(&pattern, command.name.as_bytes()));
-    Reply::Array(found.map(|command| Reply::bulk(command.name)).collect())
+    let pattern = Pattern::new(pattern.into())?;
+    let found = COMMANDS.iter().filter(|command| pattern.matches(command.name.as_bytes()));
+    Ok(Reply::Array(found.map(|command| Reply::bulk(command.name)).collect()))
+}
+
+/// The settings whose names match one of `patterns`.
+fn settings_like(patterns: &[Bytes]) -> Result<Reply, Reply> {
+    let patterns = patterns.iter().map(|pattern| Pattern::new(pattern.to_ascii_lowercase().into()));
+    let patterns = patterns.collect::<Result<Vec<_>, _>>()?;
+    let is_wanted = |name: &str| patterns.iter().any(|one| one.matches(name.as_bytes()));
+    let wanted = CONFIG.iter().filter(|(name, _)| is_wanted(name));
+    Ok(Reply::Map(wanted.map(|(name, value)| (Reply::bulk(name), Reply::bulk(value))).collect()))
+}
+
+/// The seconds since 1970, and the microseconds of the present second.
+fn time() -> Reply {
+    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let parts = [since.as_secs(), since.subsec_micros().into()];
+    Reply::Array(parts.iter().map(|part| Reply::bulk(&part.to_string())).collect())
 }
 
 fn documentation(names: &[Bytes]) -> Reply {

@@ -11,10 +11,12 @@ mod commands;
 mod connection;
 mod connection_state;
 mod health;
+mod input;
 #[cfg(test)]
 mod memory_store;
 mod metrics;
 mod order;
+mod pipeline;
 mod proxy;
 mod reply;
 mod request;

@@ -58,7 +58,7 @@ impl Order {
 
     fn turn(&self, keys: Keys, arguments: &[Bytes]) -> Turn {
         let hashes = keys.of(arguments).map(|key| self.hasher.hash_one(key));
-        let hashes = (keys != Keys::All).then_some(hashes);
+        let hashes = (keys != Keys::All && arguments.len() <= LISTED_MAX).then_some(hashes);
         let command = lock(&self.commands).order.begin(hashes);
         Turn { command, commands: Arc::clone(&self.commands) }
     }
@@ -94,6 +94,10 @@ impl Drop for Turn {
 fn lock(commands: &Mutex<Commands>) -> MutexGuard<'_, Commands> {
     commands.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+/// A command with more arguments counts as one on all keys. To list them would hold up the other
+/// connections of the thread.
+const LISTED_MAX: usize = 4096;
 
 #[cfg(test)]
 mod tests {

@@ -10,7 +10,7 @@ use distkv_store::client::{Answer, AsyncClient, RequestError};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::{Duration, Instant};
-use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 
 /// The cluster, as connections see it.
 pub trait Store: Send + Sync + 'static {
@@ -33,6 +33,11 @@ pub trait Store: Send + Sync + 'static {
     /// The shortest time that a cluster takes from its setup to its first write.
     fn election_timeout(&self) -> Duration;
 
+    /// Maximum length of a key.
+    fn key_bytes(&self) -> usize {
+        usize::MAX
+    }
+
     /// Appends the store's own metrics in the text format of Prometheus.
     fn write_metrics(&self, to: &mut String);
 }
@@ -44,9 +49,10 @@ pub struct Settings {
     pub max_clients: usize,
     /// A connection that is silent for longer than this is cut off; None for no limit.
     pub idle_timeout: Option<Duration>,
-    /// Maximum bytes of requests and answers under way; one connection may take a quarter of them.
+    /// Maximum bytes of requests and answers under way. One command may take a quarter of them, and
+    /// so may the waiting input and answers of one connection.
     pub max_memory_bytes: usize,
-    /// Time for which a command waits for its turn to change a key.
+    /// Time after which a command fails.
     pub patience: Duration,
     /// The password that clients must give, if any.
     pub password: Option<Vec<u8>>,
@@ -67,9 +73,12 @@ pub struct Proxy<S> {
     pub(crate) is_stopping: AtomicBool,
     pub(crate) metrics: Metrics,
     pub(crate) budget: Arc<Budget>,
-    /// Half of `budget`, for commands that have not arrived completely. Clients that never complete
-    /// a command leave the other half free.
-    inputs: Arc<Budget>,
+    /// Half of `budget`, for input and answers that wait. Clients that never complete a command, or
+    /// never read, leave the other half free.
+    buffers: Arc<Budget>,
+    /// A small part of `budget`, for commands that run ahead of their connection's first one. More
+    /// would only wait in the cluster's queues until their time is up.
+    windows: Arc<Budget>,
     pub(crate) cursors: Cursors,
     pub(crate) locks: Locks,
 }
@@ -79,13 +88,14 @@ impl<S> Proxy<S> {
     #[must_use]
     pub fn new(store: S, settings: Settings) -> Arc<Self> {
         let budget = Arc::new(Budget::new(settings.max_memory_bytes));
-        let half = settings.max_memory_bytes / 2;
+        let part = |parts: usize| Budget::within(Arc::clone(&budget), budget.max() / parts);
         Arc::new(Self {
             store,
             started: Instant::now(),
             is_stopping: AtomicBool::new(false),
             metrics: Metrics::default(),
-            inputs: Arc::new(Budget::within(Arc::clone(&budget), half)),
+            buffers: Arc::new(part(2)),
+            windows: Arc::new(part(16)),
             budget,
             cursors: Cursors::default(),
             locks: Locks::default(),
@@ -100,8 +110,18 @@ pub struct CommandContext<S> {
     pub(crate) proxy: Arc<Proxy<S>>,
     /// The highest slot from which this connection got an answer.
     pub(crate) seen: AtomicU64,
+    /// The number of the first command under way. Commands are numbered from 0.
+    pub(crate) first: AtomicU64,
+    /// Notified when `first` changes.
+    pub(crate) advanced: Notify,
+    /// Number of commands that the store has served.
+    pub(crate) served: AtomicU64,
+    /// For the first command under way. Later ones never take from it, so they cannot block it.
     pub(crate) budget: Arc<Budget>,
-    pub(crate) inputs: Arc<Budget>,
+    /// For input that has not begun as a command, and for answers that cannot be sent yet.
+    pub(crate) buffers: Arc<Budget>,
+    /// For the arguments and the expected answers of the later commands under way.
+    pub(crate) window: Arc<Budget>,
 }
 
 impl<S> CommandContext<S> {
@@ -109,11 +129,22 @@ impl<S> CommandContext<S> {
     #[must_use]
     pub fn new(proxy: Arc<Proxy<S>>) -> Arc<Self> {
         let share = proxy.settings.max_memory_bytes / 4;
-        let of = |all: &Arc<Budget>| Arc::new(Budget::within(Arc::clone(all), share));
-        let (budget, inputs) = (of(&proxy.budget), of(&proxy.inputs));
-        Arc::new(Self { proxy, seen: AtomicU64::new(0), budget, inputs })
+        let of = |all: &Arc<Budget>, bytes| Arc::new(Budget::within(Arc::clone(all), bytes));
+        Arc::new(Self {
+            seen: AtomicU64::new(0),
+            first: AtomicU64::new(0),
+            advanced: Notify::new(),
+            served: AtomicU64::new(0),
+            budget: of(&proxy.budget, share),
+            buffers: of(&proxy.buffers, share),
+            window: of(&proxy.windows, WINDOW_BYTES.min(proxy.windows.max())),
+            proxy,
+        })
     }
 }
+
+/// Enough to keep a cluster busy, and so little that a slow one serves it within the time-out.
+const WINDOW_BYTES: usize = 8 << 20;
 
 /// A cluster that is reached through the client library.
 #[derive(Debug)]
@@ -123,8 +154,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// `client` may have `max_outstanding` requests at a time. Some more wait for `patience` at
-    /// most, and the rest are refused at once.
+    /// `client` may have `max_outstanding` requests at a time. Others wait for `patience` at most.
     #[must_use]
     pub const fn new(client: AsyncClient, max_outstanding: usize, patience: Duration) -> Self {
         // An eighth stays free: each thread of the client has a fixed share of the limit, and the
@@ -154,6 +184,10 @@ impl Store for Cluster {
         self.client.election_timeout()
     }
 
+    fn key_bytes(&self) -> usize {
+        self.client.limits().key_bytes
+    }
+
     fn write_metrics(&self, to: &mut String) {
         write_cluster(to, &self.client.stats());
     }
@@ -164,15 +198,12 @@ impl Store for Cluster {
 #[derive(Debug)]
 struct Permits {
     free: Semaphore,
-    /// Places for requests that wait for a permit.
-    queue: Semaphore,
     patience: Duration,
 }
 
 impl Permits {
     const fn new(count: usize, patience: Duration) -> Self {
-        let queue = Semaphore::const_new(count * QUEUE_PER_PERMIT);
-        Self { free: Semaphore::const_new(count), queue, patience }
+        Self { free: Semaphore::const_new(count), patience }
     }
 
     async fn take(&self) -> Result<SemaphorePermit<'_>, RequestError> {
@@ -180,15 +211,10 @@ impl Permits {
         if let Ok(permit) = self.free.try_acquire() {
             return Ok(permit);
         }
-        let _turn = self.queue.try_acquire().map_err(|_| RequestError::Overloaded)?;
         let permit = tokio::time::timeout(self.patience, self.free.acquire()).await;
         permit.ok().and_then(Result::ok).ok_or(RequestError::Overloaded)
     }
 }
-
-/// Number of requests that may wait for each one under way. A longer queue would not be served in
-/// time.
-const QUEUE_PER_PERMIT: usize = 32;
 
 #[cfg(test)]
 mod tests {
@@ -196,15 +222,14 @@ mod tests {
     use futures_util::FutureExt as _;
 
     #[tokio::test(start_paused = true)]
-    async fn some_requests_wait_for_a_permit_and_the_rest_are_refused_at_once() {
+    async fn requests_wait_for_a_permit_until_their_time_is_up() {
         let permits = Permits::new(1, Duration::from_secs(10));
         let held = permits.take().await.unwrap();
-        let mut waiting: Vec<_> = (0..QUEUE_PER_PERMIT).map(|_| Box::pin(permits.take())).collect();
+        assert_eq!(permits.take().await.unwrap_err(), RequestError::Overloaded);
+        let mut waiting: Vec<_> = (0..100).map(|_| Box::pin(permits.take())).collect();
         for request in &mut waiting {
             assert!(request.as_mut().now_or_never().is_none());
         }
-        let refused = permits.take().now_or_never().expect("it does not wait");
-        assert_eq!(refused.unwrap_err(), RequestError::Overloaded);
         drop(held);
         for request in waiting {
             assert!(request.await.is_ok());

@@ -22,6 +22,15 @@ pub enum ProtocolError {
     Quotes,
 }
 
+/// A request that has arrived to its end.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Request {
+    /// Its arguments.
+    Whole(Vec<Bytes>),
+    /// Its bytes were thrown away, for the reason in this error text.
+    Discarded(&'static str),
+}
+
 /// The limits of a request.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
@@ -29,6 +38,8 @@ pub struct Bounds {
     pub items: usize,
     /// Maximum bytes of one argument.
     pub bulk_bytes: usize,
+    /// A request with a longer argument is discarded, and the connection goes on.
+    pub kept_bytes: usize,
     /// The word for a length above these limits in error messages, such as `invalid`.
     pub beyond: &'static str,
 }
@@ -40,12 +51,14 @@ pub struct Parser {
     items: Vec<Bytes>,
     /// Number of arguments that are still to come.
     missing: usize,
-    /// The length of the next argument, once it is known.
+    /// The bytes that the next argument takes from the input, with its line end, once known.
     bulk: Option<usize>,
     /// Number of input bytes that were searched for a line end without success.
     searched: usize,
     /// Memory of the arguments so far, in bytes.
     held_bytes: usize,
+    /// The reason, if the present request is discarded.
+    discarded: Option<&'static str>,
 }
 
 impl Parser {
@@ -57,20 +70,23 @@ impl Parser {
         &mut self,
         input: &mut BytesMut,
         bounds: Bounds,
-    ) -> Result<Option<Vec<Bytes>>, ProtocolError> {
+    ) -> Result<Option<Request>, ProtocolError> {
         loop {
             if self.missing > 0 {
                 if !self.next_item(input, bounds)? {
                     return Ok(None);
                 }
                 if self.missing == 0 {
+                    if let Some(reason) = self.discarded.take() {
+                        return Ok(Some(Request::Discarded(reason)));
+                    }
                     let mut items = std::mem::take(&mut self.items);
                     // Slices would keep the whole input buffer in memory until the request ends.
                     if std::mem::take(&mut self.held_bytes) < COPIED_BYTES {
                         let mut all = Bytes::from(items.concat());
                         items.iter_mut().for_each(|item| *item = all.split_to(item.len()));
                     }
-                    return Ok(Some(items));
+                    return Ok(Some(Request::Whole(items)));
                 }
                 continue;
             }
@@ -89,7 +105,7 @@ impl Parser {
             } else {
                 let words = words(&line).ok_or(ProtocolError::Quotes)?;
                 if !words.is_empty() {
-                    return Ok(Some(words));
+                    return Ok(Some(Request::Whole(words)));
                 }
             }
         }
@@ -104,7 +120,15 @@ impl Parser {
     /// Number of bytes that the current argument still lacks, for which the caller can make room.
     #[must_use]
     pub fn wanted_bytes(&self, input: &BytesMut) -> usize {
-        self.bulk.map_or(0, |bytes| (bytes + 2).saturating_sub(input.len()))
+        let kept = self.bulk.filter(|_| self.discarded.is_none());
+        kept.map_or(0, |bytes| bytes.saturating_sub(input.len()))
+    }
+
+    /// Throws the incomplete request away, with the rest of it that is still to come.
+    pub fn discard(&mut self, reason: &'static str) {
+        if self.missing > 0 {
+            (self.items, self.held_bytes, self.discarded) = (Vec::new(), 0, Some(reason));
+        }
     }
 
     fn next_item(&mut self, input: &mut BytesMut, bounds: Bounds) -> Result<bool, ProtocolError> {
@@ -124,16 +148,27 @@ impl Parser {
                 if bytes > bounds.bulk_bytes {
                     return Err(ProtocolError::Bulk(bounds.beyond));
                 }
-                *self.bulk.insert(bytes)
+                if bytes > bounds.kept_bytes {
+                    self.discard(TOO_LONG);
+                }
+                *self.bulk.insert(bytes + 2)
             }
         };
-        if input.len() < bytes + 2 {
+        if input.len() < bytes {
+            if self.discarded.is_some() {
+                self.bulk = Some(bytes - input.len());
+                input.clear();
+            }
             return Ok(false);
         }
-        self.items.push(input.split_to(bytes).freeze());
-        // The line end is not checked, as in Redis.
-        input.advance(2);
-        self.held_bytes += bytes + ITEM_BYTES;
+        if self.discarded.is_some() {
+            input.advance(bytes);
+        } else {
+            self.items.push(input.split_to(bytes - 2).freeze());
+            // The line end is not checked, as in Redis.
+            input.advance(2);
+            self.held_bytes += bytes - 2 + ITEM_BYTES;
+        }
         self.bulk = None;
         self.missing -= 1;
         Ok(true)
@@ -234,6 +269,8 @@ fn hex(digit: u8) -> Option<u8> {
     char::from(digit).to_digit(16).and_then(|digit| u8::try_from(digit).ok())
 }
 
+/// The reply for a value above the cluster's limit.
+pub const TOO_LONG: &str = "ERR the value is longer than the cluster takes";
 /// `PROTO_INLINE_MAX_SIZE` of Redis.
 const LINE_BYTES_MAX: usize = 64 << 10;
 /// More room is made as arguments arrive, because a client may announce more than it sends.
@@ -247,7 +284,8 @@ pub const ITEM_BYTES: usize = size_of::<Bytes>();
 mod tests {
     use super::*;
 
-    const BOUNDS: Bounds = Bounds { items: 1000, bulk_bytes: 1000, beyond: "invalid" };
+    const BOUNDS: Bounds =
+        Bounds { items: 1000, bulk_bytes: 1000, kept_bytes: 10, beyond: "invalid" };
 
     /// Parses all requests of `text`, which arrives in pieces that end at `cuts`.
     fn parsed(text: &[u8], cuts: &[usize]) -> Result<Vec<Vec<Bytes>>, ProtocolError> {
@@ -257,7 +295,10 @@ mod tests {
             input.extend_from_slice(&text[from..to]);
             from = to;
             while let Some(request) = parser.next(&mut input, BOUNDS)? {
-                found.push(request);
+                found.push(match request {
+                    Request::Whole(words) => words,
+                    Request::Discarded(reason) => vec![reason.into()],
+                });
             }
         }
         assert!(input.is_empty() || parser.searched > 0 || parser.bulk.is_some());
@@ -267,10 +308,12 @@ mod tests {
     #[test]
     fn requests_are_the_same_however_they_are_cut() {
         let text = b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$7\r\na\r\nb\0\xff$\r\n*0\r\n\r\nGET  'k'\r\n\
+            *3\r\n$1\r\na\r\n$11\r\nmuch longer\r\n$1\r\nb\r\n\
             *-1\r\n*2\r\n$0\r\n\r\n$4\r\nPING\r\n\"a\\x41\\n\" 'it\\'s'\n";
         let expected: Vec<Vec<&[u8]>> = vec![
             vec![b"SET", b"k", b"a\r\nb\0\xff$"],
             vec![b"GET", b"k"],
+            vec![TOO_LONG.as_bytes()],
             vec![b"", b"PING"],
             vec![b"aA\n", b"it's"],
         ];
@@ -290,8 +333,9 @@ mod tests {
             let text = format!("*2\r\n$3\r\nGET\r\n${length}\r\n{}\r\n", "k".repeat(length));
             let mut input = BytesMut::from(text.as_bytes());
             let buffer = input.as_ptr_range();
-            let bounds = Bounds { bulk_bytes: COPIED_BYTES, ..BOUNDS };
-            let request = Parser::default().next(&mut input, bounds).unwrap().unwrap();
+            let bounds = Bounds { bulk_bytes: COPIED_BYTES, kept_bytes: COPIED_BYTES, ..BOUNDS };
+            let request = Parser::default().next(&mut input, bounds).unwrap();
+            let Some(Request::Whole(request)) = request else { panic!("{request:?}") };
             assert_eq!(buffer.contains(&request[1].as_ptr()), is_slice, "{length} bytes");
         }
     }

@@ -1,5 +1,8 @@
 //! Tests of commands as clients send them, on a store in memory.
 
+#[path = "pipeline_tests.rs"]
+mod pipelines;
+
 use crate::connection;
 use crate::connection_state::ConnectionState;
 use crate::memory_store::Memory;
@@ -121,6 +124,15 @@ async fn strings_are_written_read_and_changed() {
         ("GETDEL x", "$1\n3\n"),
         ("GETDEL x", "$-1\n"),
         ("DEL x y b", ":2\n"),
+        ("TYPE c", "+string\n"),
+        ("TYPE x", "+none\n"),
+        ("TTL c", ":-1\n"),
+        ("PTTL x", ":-2\n"),
+        ("MEMORY USAGE c SAMPLES 5", ":3\n"),
+        ("GETEX c", "$2\n-3\n"),
+        ("GETEX c PX 5", NO_EXPIRY),
+        ("EXPIRE c 5", NO_EXPIRY),
+        ("KEYS [a-c]", "*2\n$1\na\n$1\nc\n"),
         ("SET busy 1", "-ERR overloaded: too many requests are under way; try again\n"),
         (
             "SET lost 1",
@@ -157,7 +169,7 @@ async fn parts_of_values_are_read_and_written() {
         ("SETRANGE a -1 x", "-ERR offset is out of range\n"),
         ("SETRANGE a x x", "-ERR value is not an integer or out of range\n"),
         ("SETRANGE a 1048576 x", "-ERR the value is longer than the cluster takes\n"),
-        ("SETRANGE a 1048575 x", "-ERR overloaded: requests and answers under way take all "),
+        ("SETRANGE a 1048575 x", "-ERR the command or its answer needs more than a quarter "),
     ] {
         talk.ask(line, expected).await;
     }
@@ -433,33 +445,7 @@ async fn silent_and_slow_clients_are_cut_and_give_their_memory_back() {
     slow.say(&"GET long\n".repeat(50)).await;
     slow.served.await.unwrap();
     assert_eq!(slow.proxy.metrics.slow.value(), 1);
-    assert!(slow.proxy.metrics.overloaded.value() > 0, "50 values are more than its share");
     assert_eq!(slow.proxy.budget.used(), 0);
-}
-
-#[tokio::test(start_paused = true)]
-async fn half_a_command_takes_memory_from_others_for_a_short_time_only() {
-    let settings = Settings { max_memory_bytes: 1 << 20, ..settings() };
-    let proxy = Proxy::new(Memory::default(), settings);
-    let mut greedy = [(); 2].map(|()| Talk::new(&proxy));
-    for talk in &mut greedy {
-        talk.say(&format!("*3\n$3\nSET\n$1\na\n$1000000\n{}", "v".repeat(320_000))).await;
-    }
-    for (seconds, answer) in [(1, "-ERR overloaded"), (30, "+OK\n")] {
-        tokio::time::sleep(Duration::from_secs(seconds)).await;
-        let mut talk = Talk::buffered(&proxy, 1 << 20);
-        talk.say(&format!("*3\n$3\nSET\n$1\na\n$200000\n{}\n", "v".repeat(200_000))).await;
-        talk.hear(answer).await;
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn empty_arguments_are_charged_too() {
-    let mut talk = Talk::of(Memory::gated());
-    talk.say(&format!("EXISTS slow{}\n", " ''".repeat(4000)).repeat(2)).await;
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    talk.proxy.store.gate.as_ref().unwrap().add_permits(1);
-    talk.hear(":0\n-ERR overloaded: requests and answers under way ").await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,11 +1,47 @@
 //! Patterns for keys, as in Redis: `*`, `?`, `[a-z]`, `[^a]` and the backslash.
 
-/// True if `pattern` matches the whole of `text`.
-///
+use crate::reply::Reply;
+use bytes::Bytes;
+
+/// A pattern that is short enough to be matched quickly.
+#[derive(Clone, Debug)]
+pub struct Pattern(Bytes);
+
+impl Pattern {
+    /// The pattern with this text.
+    ///
+    /// # Errors
+    /// The reply for a text that is too long.
+    pub fn new(text: Bytes) -> Result<Self, Reply> {
+        if text.len() > BYTES_MAX {
+            return Err(Reply::error(format!("ERR a pattern has at most {BYTES_MAX} bytes")));
+        }
+        Ok(Self(text))
+    }
+
+    /// True if the pattern matches the whole of `text`.
+    #[must_use]
+    pub fn matches(&self, text: &[u8]) -> bool {
+        matches(&self.0, text)
+    }
+
+    /// The most steps that [`Self::matches`] takes for `text`.
+    #[must_use]
+    pub fn cost(&self, text: &[u8]) -> usize {
+        self.0.len() * text.len()
+    }
+
+    /// The literal prefix of every match.
+    #[must_use]
+    pub fn prefix(&self) -> Bytes {
+        let end = self.0.iter().position(|byte| b"*?[\\".contains(byte));
+        self.0.slice(..end.unwrap_or(self.0.len()))
+    }
+}
+
 /// Backtracking returns only to the last star, so that the time is at most proportional to the
 /// product of both lengths.
-#[must_use]
-pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
+fn matches(pattern: &[u8], text: &[u8]) -> bool {
     let (mut at, mut seen) = (0, 0);
     let mut star = None;
     while seen < text.len() {
@@ -24,13 +60,6 @@ pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
         }
     }
     pattern[at..].iter().all(|byte| *byte == b'*')
-}
-
-/// The literal prefix of every match.
-#[must_use]
-pub fn prefix(pattern: &[u8]) -> &[u8] {
-    let end = pattern.iter().position(|byte| b"*?[\\".contains(byte));
-    &pattern[..end.unwrap_or(pattern.len())]
 }
 
 /// The length of the first element of `pattern` if it matches `byte`.
@@ -72,6 +101,8 @@ fn class(set: &[u8], byte: u8) -> (bool, usize) {
     }
 }
 
+const BYTES_MAX: usize = 4096;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -102,7 +133,7 @@ mod tests {
     #[test]
     fn a_pattern_says_where_its_matches_begin() {
         for (pattern, expected) in [("user:*", "user:"), ("a\\*", "a"), ("abc", "abc"), ("*", "")] {
-            assert_eq!(prefix(pattern.as_bytes()), expected.as_bytes());
+            assert_eq!(Pattern::new(pattern.into()).unwrap().prefix(), expected);
         }
     }
 }

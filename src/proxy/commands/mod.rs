@@ -1,15 +1,15 @@
-//! The commands: their table, which also answers `COMMAND`, and the code of commands that use the
-//! store.
+//! The commands: how one is found in their table, and the code of those that use the store.
 
 mod glob;
 mod scan;
 mod store;
 mod strings;
+mod table;
 
-pub use glob::matches;
+pub use glob::Pattern;
 pub use scan::Cursors;
-pub use store::{CommandExecutor, Locks, NO_MEMORY};
-pub use strings::NO_EXPIRY;
+pub use store::{CommandExecutor, Locks, NO_MEMORY, TOO_LARGE};
+pub use table::{COMMANDS, NO_TRANSACTIONS};
 
 use crate::reply::Reply;
 use bytes::Bytes;
@@ -80,10 +80,13 @@ pub enum Local {
     Reset,
     ReadOnly,
     ReadWrite,
-    /// A command that would let a key expire.
-    Expiry,
-    /// A command for Redis' cluster mode.
-    Cluster,
+    Time,
+    Multi,
+    Exec,
+    Discard,
+    Unwatch,
+    /// A command that DistKV cannot serve, with the reason and the way out.
+    Refused(&'static str),
     /// A command that only has subcommands.
     Container,
     /// The list of a command's subcommands.
@@ -113,6 +116,13 @@ pub enum Read {
     Exists,
     StrLen,
     GetRange,
+    GetEx,
+    Type,
+    /// The time until a key expires, or the time at which it does.
+    Ttl,
+    Persist,
+    MemoryUsage,
+    Keys,
     Scan,
     DbSize,
     Info,
@@ -138,6 +148,15 @@ pub enum Write {
     Cas,
 }
 
+impl Verb {
+    /// True if the command usually reads values from the store.
+    #[must_use]
+    pub const fn reads(self) -> bool {
+        use Write::{Append, GetDel, GetSet, SetRange};
+        matches!(self, Self::Read(_) | Self::Write(GetSet | GetDel | Append | SetRange))
+    }
+}
+
 impl Command {
     /// True if the command takes so many arguments, including its name.
     #[must_use]
@@ -153,7 +172,16 @@ impl Command {
 /// The error reply of Redis if there is no such command or the number is wrong.
 pub fn find(arguments: &[Bytes]) -> Result<&'static Command, Reply> {
     let command = look_up(arguments)?;
+    // Such a command does all its work at once, while the other connections of its thread wait.
+    let is_at_once = matches!(command.verb, Verb::Local(_) | Verb::Read(Read::Info));
+    if is_at_once && arguments.len() > LOCAL_ARGUMENTS_MAX && !is_refusal(command) {
+        return Err(wrong_count(command.name));
+    }
     if command.takes(arguments.len()) { Ok(command) } else { Err(wrong_count(command.name)) }
+}
+
+const fn is_refusal(command: &Command) -> bool {
+    matches!(command.verb, Verb::Local(Local::Refused(_)))
 }
 
 /// Finds the command or subcommand that `arguments` name.
@@ -170,7 +198,7 @@ pub fn look_up(arguments: &[Bytes]) -> Result<&'static Command, Reply> {
     {
         let found = subcommands(command.name).find(|(name, _)| sub.eq_ignore_ascii_case(name));
         let Some((_, found)) = found else {
-            let (sub, of) = (lossy(sub, SHOWN_BYTES), command.name.to_uppercase());
+            let (sub, of) = (shown(sub), command.name.to_uppercase());
             return Err(Reply::error(format!("ERR unknown subcommand '{sub}'. Try {of} HELP.")));
         };
         command = found;
@@ -193,15 +221,21 @@ pub fn wrong_count(name: &str) -> Reply {
 }
 
 fn unknown(arguments: &[Bytes]) -> Reply {
-    let mut shown = String::new();
+    let mut others = String::new();
     for argument in &arguments[1..] {
-        if shown.len() >= SHOWN_BYTES {
+        if others.len() >= SHOWN_BYTES {
             break;
         }
-        shown.push_str(&format!("'{}' ", lossy(argument, SHOWN_BYTES - shown.len())));
+        others.push_str(&format!("'{}' ", lossy(argument, SHOWN_BYTES - others.len())));
     }
-    let name = lossy(&arguments[0], SHOWN_BYTES);
-    Reply::error(format!("ERR unknown command '{name}', with args beginning with: {shown}"))
+    let name = shown(&arguments[0]);
+    Reply::error(format!("ERR unknown command '{name}', with args beginning with: {others}"))
+}
+
+/// The beginning of a client's word, for an error.
+#[must_use]
+pub fn shown(word: &[u8]) -> String {
+    lossy(word, SHOWN_BYTES)
 }
 
 fn lossy(bytes: &[u8], max: usize) -> String {
@@ -210,106 +244,11 @@ fn lossy(bytes: &[u8], max: usize) -> String {
 
 /// Number of bytes of an unknown command that its error repeats.
 const SHOWN_BYTES: usize = 128;
-
-const fn local(name: &'static str, arity: i64, local: Local, summary: &'static str) -> Command {
-    Command { name, arity, keys: Keys::None, verb: Verb::Local(local), summary }
-}
-
-const fn read(
-    name: &'static str,
-    arity: i64,
-    keys: Keys,
-    read: Read,
-    summary: &'static str,
-) -> Command {
-    Command { name, arity, keys, verb: Verb::Read(read), summary }
-}
-
-const fn write(
-    name: &'static str,
-    arity: i64,
-    keys: Keys,
-    write: Write,
-    summary: &'static str,
-) -> Command {
-    Command { name, arity, keys, verb: Verb::Write(write), summary }
-}
-
-const ONE: Keys = Keys::Some { first: 1, step: 0 };
-const SECOND: Keys = Keys::Some { first: 2, step: 0 };
-const EVERY: Keys = Keys::Some { first: 1, step: 1 };
-const PAIRS: Keys = Keys::Some { first: 1, step: 2 };
-
-/// All commands. The common ones come first, because the search starts at the beginning.
-#[rustfmt::skip]
-pub static COMMANDS: &[Command] = &[
-    read("get", 2, ONE, Read::Get, "The value of a key."),
-    write("set", -3, ONE, Write::Set, "Write a key. Takes NX, XX, GET, KEEPTTL; nothing expires."),
-    read("mget", -2, EVERY, Read::MGet, "The values of several keys, each read by itself."),
-    write("mset", -3, PAIRS, Write::MSet, "Write several keys. Not atomic: others may see a part."),
-    write("del", -2, EVERY, Write::Del, "Remove keys, each by itself."),
-    write("unlink", -2, EVERY, Write::Del, "Remove keys, each by itself."),
-    read("exists", -2, EVERY, Read::Exists, "How many of these keys there are."),
-    write("incr", 2, ONE, Write::Incr, "Add one to a number."),
-    write("decr", 2, ONE, Write::Decr, "Take one from a number."),
-    write("incrby", 3, ONE, Write::IncrBy, "Add to a number."),
-    write("decrby", 3, ONE, Write::DecrBy, "Take from a number."),
-    write("setnx", 3, ONE, Write::SetNx, "Write a key if there is none."),
-    write("getset", 3, ONE, Write::GetSet, "Write a key; gives the value that it had."),
-    write("getdel", 2, ONE, Write::GetDel, "Remove a key; gives its value."),
-    write("append", 3, ONE, Write::Append, "Add bytes to the end of a value."),
-    write("setrange", 4, ONE, Write::SetRange, "Write over a part of a value."),
-    read("strlen", 2, ONE, Read::StrLen, "The length of a value."),
-    read("getrange", 4, ONE, Read::GetRange, "A part of a value."),
-    read("substr", 4, ONE, Read::GetRange, "A part of a value."),
-    local("setex", 4, Local::Expiry, "Refused: keys do not expire."),
-    local("psetex", 4, Local::Expiry, "Refused: keys do not expire."),
-    read("scan", -2, Keys::All, Read::Scan, "A page of keys, in order. Takes MATCH, COUNT, TYPE."),
-    read("dbsize", 1, Keys::All, Read::DbSize, "The number of keys."),
-    read("info", -1, Keys::None, Read::Info, "The state of the proxy and of its cluster."),
-    local("distkv", -2, Local::Container, "What Redis has no word for."),
-    read("distkv|range", -4, Keys::All, Read::Range,
-        "Key, value and version from START to before END ('': no end). Takes LIMIT."),
-    read("distkv|getv", 3, SECOND, Read::GetV, "The value of a key and its version."),
-    write("distkv|cas", 5, SECOND, Write::Cas,
-        "Write a key if its version is as given, 0 for none there; gives the new version."),
-    local("distkv|help", 2, Local::Help, "Prints this help."),
-    local("ping", -1, Local::Ping, "Answers PONG, or what it is given."),
-    local("echo", 2, Local::Echo, "Answers what it is given."),
-    local("hello", -1, Local::Hello, "Choose RESP2 or RESP3. Takes AUTH and SETNAME."),
-    local("auth", -2, Local::Auth, "Give the password."),
-    local("select", 2, Local::Select, "There is database 0 alone."),
-    local("quit", -1, Local::Quit, "Close the connection."),
-    local("reset", 1, Local::Reset, "Make the connection as it was at its start."),
-    local("readonly", 1, Local::ReadOnly,
-        "From now on any node answers reads: none is older than what was seen when it began."),
-    local("readwrite", 1, Local::ReadWrite, "From now on reads are linearizable, as at the start."),
-    local("client", -2, Local::Container, "About this connection."),
-    local("client|getname", 2, Local::ClientGetName, "The name of this connection."),
-    local("client|id", 2, Local::ClientId, "The number of this connection."),
-    local("client|info", 2, Local::ClientInfo, "A line about this connection."),
-    local("client|list", -2, Local::ClientList, "The same: other connections are not shown."),
-    local("client|no-evict", 3, Local::ClientNoEvict, "Does nothing."),
-    local("client|reply", 3, Local::ClientReply, "Takes ON alone."),
-    local("client|setinfo", 4, Local::ClientSetInfo, "The library of the client and its version."),
-    local("client|setname", 3, Local::ClientSetName, "Name this connection."),
-    local("client|help", 2, Local::Help, "Prints this help."),
-    local("command", -1, Local::Command, "All commands."),
-    local("command|count", 2, Local::CommandCount, "The number of commands."),
-    local("command|docs", -2, Local::CommandDocs, "What commands do."),
-    local("command|getkeys", -4, Local::CommandGetKeys, "The keys in a whole command."),
-    local("command|info", -2, Local::CommandInfo, "These commands."),
-    local("command|list", -2, Local::CommandList,
-        "The names of all commands. Takes FILTERBY PATTERN."),
-    local("command|help", 2, Local::Help, "Prints this help."),
-    local("cluster", -2, Local::Cluster, "Refused, as by a Redis without cluster mode."),
-    local("config", -2, Local::Container, "Settings."),
-    local("config|get", -3, Local::ConfigGet, "Settings that Redis' tools ask for."),
-    local("config|help", 2, Local::Help, "Prints this help."),
-];
+const LOCAL_ARGUMENTS_MAX: usize = 1024;
 
 #[cfg(test)]
 mod tests {
+    use super::table::{EVERY, ONE, PAIRS, SECOND};
     use super::*;
 
     fn found(line: &str) -> Result<&'static str, Reply> {

@@ -1,14 +1,14 @@
-//! Commands on many keys: `SCAN`, `DISTKV RANGE` and `INFO`.
+//! Commands on many keys: `SCAN`, `KEYS`, `DISTKV RANGE` and `INFO`.
 
-use super::glob::{matches, prefix};
+use super::glob::Pattern;
 use super::store::CommandExecutor;
 use super::strings::{NO_NUMBER, SYNTAX, version_reply};
 use crate::proxy::Store;
 use crate::reply::Reply;
-use crate::request::number;
+use crate::request::{ITEM_BYTES, number};
 use bytes::Bytes;
 use distkv_core::kv::Row;
-use distkv_store::system::process::{random_u64, usage};
+use distkv_store::system::process::{ProcessUsage, random_u64, usage};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -18,23 +18,55 @@ impl<S: Store> CommandExecutor<S> {
         let cursor = number(&arguments[1]).and_then(|cursor| u64::try_from(cursor).ok());
         let cursor = cursor.ok_or(Reply::error("ERR invalid cursor"))?;
         let options = ScanOptions::read(&arguments[2..])?;
-        let begin = prefix(&options.pattern);
         let cursors = &self.context.proxy.cursors;
         let start = if cursor == 0 {
-            Bytes::copy_from_slice(begin)
+            options.pattern.prefix()
         } else {
             cursors.key(cursor).ok_or(Reply::error(OLD_CURSOR))?
         };
-        let rows = self.rows(start, options.count).await?;
-        let next = match rows.last() {
-            // After the last key with the prefix of the pattern, no key can match.
-            Some(last) if last.key.starts_with(begin) => cursors.next(cursor, after(&last.key)),
-            Some(_) | None => 0,
-        };
-        let found = rows.into_iter().filter(|row| matches(&options.pattern, &row.key));
-        let found = found.filter(|_| options.is_string);
-        let keys = found.map(|row| Reply::Bulk(row.key)).collect();
+        let (mut keys, next) = self.page(&options.pattern, start, options.count).await?;
+        keys.retain(|_| options.is_string);
+        let next = next.map_or(0, |key| cursors.next(cursor, key));
         Ok(Reply::Array(vec![Reply::bulk(&next.to_string()), Reply::Array(keys)]))
+    }
+
+    pub(super) async fn all_keys(&self, pattern: Bytes) -> Result<Reply, Reply> {
+        let pattern = Pattern::new(pattern)?;
+        let (mut found, mut next) = (Vec::new(), Some(pattern.prefix()));
+        while let Some(start) = next {
+            let (keys, rest) = self.page(&pattern, start, PAGE_KEYS).await?;
+            found.extend(keys);
+            next = rest.map(Bytes::from);
+        }
+        Ok(Reply::Array(found))
+    }
+
+    /// Those of up to `count` keys from `start` on that match `pattern`, and the start of the next
+    /// page if there can be one.
+    async fn page(
+        &self,
+        pattern: &Pattern,
+        start: Bytes,
+        count: u32,
+    ) -> Result<(Vec<Reply>, Option<Vec<u8>>), Reply> {
+        let keys = self.keys(start, count).await?;
+        // After the last key with the prefix of the pattern, no key can match.
+        let last = keys.last().filter(|last| last.starts_with(&pattern.prefix()));
+        let next = last.map(|last| after(last));
+        let (mut found, mut bytes, mut cost) = (Vec::new(), 0, 0);
+        for key in keys {
+            cost += pattern.cost(&key);
+            if pattern.matches(&key) {
+                bytes += key.len() + ITEM_BYTES;
+                found.push(Reply::Bulk(key));
+            }
+            if cost >= PAUSE_COST {
+                cost = 0;
+                tokio::task::yield_now().await;
+            }
+        }
+        self.hold(bytes).await?;
+        Ok((found, next))
     }
 
     pub(super) async fn range(&self, arguments: &[Bytes]) -> Result<Reply, Reply> {
@@ -98,12 +130,13 @@ impl<S: Store> CommandExecutor<S> {
             (
                 "Clients",
                 format!(
-                    "connected_clients:{}\r\nmaxclients:{}\r\n",
+                    "connected_clients:{}\r\nblocked_clients:0\r\nmaxclients:{}\r\n",
                     metrics.connections.value(),
                     proxy.settings.max_clients
                 ),
             ),
-            ("Memory", format!("used_memory:{}\r\n", usage(None).rss_bytes)),
+            ("Memory", memory()),
+            ("Persistence", PERSISTENCE.to_owned()),
             (
                 "Stats",
                 format!(
@@ -132,24 +165,34 @@ impl<S: Store> CommandExecutor<S> {
     }
 }
 
+/// The memory of the proxy's process, as lines of `INFO`.
+fn memory() -> String {
+    let ProcessUsage { rss_bytes, peak_rss_bytes, .. } = usage(None);
+    let mib = rss_bytes as f64 / f64::from(1 << 20);
+    format!(
+        "used_memory:{rss_bytes}\r\nused_memory_human:{mib:.2}M\r\nused_memory_rss:{rss_bytes}\r\n\
+         used_memory_peak:{peak_rss_bytes}\r\nmaxmemory:0\r\nmaxmemory_policy:noeviction\r\n"
+    )
+}
+
 /// The smallest key that is greater than `key`.
 fn after(key: &[u8]) -> Vec<u8> {
     [key, &[0]].concat()
 }
 
 struct ScanOptions {
-    pattern: Bytes,
+    pattern: Pattern,
     count: u32,
     is_string: bool,
 }
 
 impl ScanOptions {
     fn read(words: &[Bytes]) -> Result<Self, Reply> {
-        let mut options = Self { pattern: "*".into(), count: 10, is_string: true };
+        let mut options = Self { pattern: Pattern::new("*".into())?, count: 10, is_string: true };
         for pair in words.chunks(2) {
             let [name, value] = pair else { return Err(Reply::error(SYNTAX)) };
             match &name.to_ascii_uppercase()[..] {
-                b"MATCH" => options.pattern = value.clone(),
+                b"MATCH" => options.pattern = Pattern::new(value.clone())?,
                 b"COUNT" => {
                     let count = number(value).ok_or(Reply::error(NO_NUMBER))?;
                     if count < 1 {
@@ -207,6 +250,13 @@ impl Cursors {
 }
 
 const CURSORS_MAX: usize = 10_000;
+/// Number of keys that `KEYS` asks for at a time.
+const PAGE_KEYS: u32 = 1000;
+/// After so many steps of matching, a command lets the other connections of its thread run.
+const PAUSE_COST: usize = 1 << 20;
+/// A proxy loads and saves nothing. Tools wait while one of these is 1.
+const PERSISTENCE: &str =
+    "loading:0\r\nrdb_bgsave_in_progress:0\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n";
 const RANGE_ROWS: u32 = 100;
 const STATUS_PATIENCE: Duration = Duration::from_secs(1);
 /// The version of Redis that these commands follow.

@@ -1,9 +1,13 @@
 //! The requests of commands to the store: reads in the mode that the connection has chosen, writes,
 //! and changes by compare-and-set.
+//!
+//! Invariant: a command's error begins with `ERR outcome unknown` unless the command has written
+//! nothing and never will.
 
-use crate::budget::Charge;
+use crate::budget::{Charge, RETRY_INTERVAL};
 use crate::proxy::{CommandContext, Store};
 use crate::reply::Reply;
+use crate::request::TOO_LONG;
 use bytes::Bytes;
 use distkv_core::kv::{
     ChangeStep, KeyChange, LastChange, NodeStatus, Op, Outcome, Refusal, Row, Versioned,
@@ -15,8 +19,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesOrdered;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::sync::{Mutex, MutexGuard};
 
 /// Runs a command that uses the store.
@@ -24,47 +27,106 @@ use tokio::sync::{Mutex, MutexGuard};
 pub struct CommandExecutor<S> {
     /// What the commands of its connection share.
     pub context: Arc<CommandContext<S>>,
+    /// The number of the command on its connection.
+    number: u64,
     /// True if any node may answer the command's reads.
-    pub is_eventual: bool,
-    /// The memory of the command's arguments and answer.
-    pub charge: Charge,
+    is_eventual: bool,
+    /// The memory of values that the command has read as the first one of its connection.
+    charge: Charge,
+    /// The memory of values that it has read before that.
+    early_charge: Charge,
+    /// Number of reads, and the bytes that they returned.
+    reads: (AtomicUsize, AtomicUsize),
+    /// Number of writes that were done, or may be.
+    writes: AtomicUsize,
 }
 
 impl<S: Store> CommandExecutor<S> {
-    /// Reads a key in the mode that the connection has chosen.
-    pub(super) async fn get(&self, key: Bytes) -> Result<Option<Versioned>, Reply> {
-        self.value_of(key, self.is_eventual).await
+    /// The executor of the command with this number.
+    pub fn new(context: Arc<CommandContext<S>>, number: u64, is_eventual: bool) -> Self {
+        Self {
+            number,
+            is_eventual,
+            charge: Charge::new(Arc::clone(&context.budget)),
+            early_charge: Charge::new(Arc::clone(&context.buffers)),
+            reads: Default::default(),
+            writes: AtomicUsize::new(0),
+            context,
+        }
     }
 
-    /// True if the key exists. The value that the store sends is dropped at once, so that it needs
-    /// no charge.
-    pub(super) async fn exists(&self, key: Bytes) -> Result<bool, Reply> {
-        let outcome = self.read(Op::Get { key }, self.is_eventual).await?;
-        Ok(matches!(outcome, Outcome::Value { .. }))
+    /// The reply of a command that ended with `ended`, or with None when its time was up.
+    pub fn conclude(&self, ended: Option<Result<Reply, Reply>>) -> Reply {
+        let has_written = self.writes.load(Ordering::Relaxed) > 0;
+        match ended {
+            Some(Ok(reply)) => reply,
+            Some(Err(Reply::Error(text))) if has_written && text != UNKNOWN => {
+                let cause = text.trim_start_matches("ERR ").split(": ").next().unwrap_or_default();
+                Reply::error(format!("{PARTLY}, and the others failed: {cause}"))
+            }
+            Some(Err(error)) => error,
+            None if has_written => Reply::error(UNKNOWN),
+            None => Reply::error(LATE),
+        }
+    }
+
+    /// Bytes that the command has read from the store; None if it has made no read.
+    pub fn read_bytes(&self) -> Option<usize> {
+        let (count, bytes) = &self.reads;
+        (count.load(Ordering::Relaxed) > 0).then(|| bytes.load(Ordering::Relaxed))
+    }
+
+    /// The memory of the values that the command has read, which its reply may hold.
+    pub fn into_charges(self) -> [Charge; 2] {
+        [self.charge, self.early_charge]
+    }
+
+    /// Reads a key in the mode that the connection has chosen.
+    pub(super) async fn get(&self, key: Bytes) -> Result<Option<Versioned>, Reply> {
+        versioned(self.fetch(Op::Get { key }, self.is_eventual).await?)
+    }
+
+    /// The length of a key's value. The value is dropped at once, so that it needs no charge.
+    pub(super) async fn length(&self, key: Bytes) -> Result<Option<usize>, Reply> {
+        let found = versioned(self.read(&Op::Get { key }, self.is_eventual).await?)?;
+        Ok(found.map(|(_, value)| value.len()))
     }
 
     /// Reads the latest value of a key, whatever mode the connection has chosen.
     pub(super) async fn latest(&self, key: Bytes) -> Result<Option<Versioned>, Reply> {
-        self.value_of(key, false).await
-    }
-
-    async fn value_of(&self, key: Bytes, is_eventual: bool) -> Result<Option<Versioned>, Reply> {
-        let outcome = self.read(Op::Get { key }, is_eventual).await?;
-        if outcome == Outcome::NotFound {
-            return Ok(None);
-        }
-        let Outcome::Value { version, value } = outcome else { return Err(unexpected()) };
-        self.hold(value.len())?;
-        Ok(Some((version, value)))
+        versioned(self.fetch(Op::Get { key }, false).await?)
     }
 
     /// Up to `limit` rows from `start` on. There are fewer if rows are long, and none only at the
     /// end.
     pub(super) async fn rows(&self, start: Bytes, limit: u32) -> Result<Vec<Row>, Reply> {
-        let outcome = self.read(Op::Scan { start, limit }, self.is_eventual).await?;
+        let outcome = self.fetch(Op::Scan { start, limit }, self.is_eventual).await?;
         let Outcome::Rows(rows) = outcome else { return Err(unexpected()) };
-        self.hold(rows.iter().map(|row| row.key.len() + row.value.len()).sum())?;
         Ok(rows)
+    }
+
+    /// The keys of [`Self::rows`], without a charge. They are copies, because slices would keep the
+    /// values in memory.
+    pub(super) async fn keys(&self, start: Bytes, limit: u32) -> Result<Vec<Bytes>, Reply> {
+        let outcome = self.read(&Op::Scan { start, limit }, self.is_eventual).await?;
+        let Outcome::Rows(rows) = outcome else { return Err(unexpected()) };
+        Ok(rows.iter().map(|row| Bytes::copy_from_slice(&row.key)).collect())
+    }
+
+    /// Reads, and charges the command for the result. If there is no memory for the result, it is
+    /// dropped, and read again when there is.
+    async fn fetch(&self, op: Op, is_eventual: bool) -> Result<Outcome, Reply> {
+        let mut held_bytes = 0;
+        loop {
+            let outcome = self.read(&op, is_eventual).await?;
+            let lacking = bytes_of(&outcome).saturating_sub(held_bytes);
+            if self.try_hold(lacking) {
+                return Ok(outcome);
+            }
+            drop(outcome);
+            Box::pin(self.hold(lacking)).await?;
+            held_bytes += lacking;
+        }
     }
 
     /// The state of the leader, as far as one is known.
@@ -76,10 +138,27 @@ impl<S: Store> CommandExecutor<S> {
         }
     }
 
+    /// Refuses a key or a value that the store would refuse. A command on several keys checks them
+    /// all before it writes one.
+    pub(super) fn check_bounds(&self, key: &[u8], value: &[u8]) -> Result<(), Reply> {
+        let proxy = &self.context.proxy;
+        if key.is_empty() || key.len() > proxy.store.key_bytes() {
+            return Err(Reply::error(BAD_KEY));
+        }
+        if value.len() > proxy.settings.value_bytes { Err(Reply::error(TOO_LONG)) } else { Ok(()) }
+    }
+
     /// Runs one write. Returns its version, or None if the key does not exist or has another
     /// version.
     pub(super) async fn write(&self, op: Op) -> Result<Option<u64>, Reply> {
+        // The write counts from now on, because the command may be ended while it waits.
+        self.writes.fetch_add(1, Ordering::Relaxed);
         let answer = self.context.proxy.store.run(op).await;
+        let may_be_done = match &answer {
+            Ok(answer) => !matches!(answer.outcome, Outcome::NotFound | Outcome::Mismatch { .. }),
+            Err(error) => *error == RequestError::Unknown,
+        };
+        self.writes.fetch_sub(usize::from(!may_be_done), Ordering::Relaxed);
         match self.seen(answer.map_err(|error| self.failed(error, true))?) {
             Outcome::Written { version } => Ok(Some(version)),
             Outcome::NotFound | Outcome::Mismatch { .. } => Ok(None),
@@ -118,7 +197,7 @@ impl<S: Store> CommandExecutor<S> {
         next: impl Fn(&KeyChange) -> Result<ChangeStep, Reply> + Send,
     ) -> Result<(Option<Bytes>, bool), Reply> {
         let proxy = &self.context.proxy;
-        let mut last = proxy.locks.lock(&key, proxy.settings.patience).await?;
+        let (mut last, mut held_bytes) = (proxy.locks.lock(&key).await, 0);
         let now = Instant::ZERO + proxy.started.elapsed();
         let mut change = last.begin(&key, now);
         // An attempt is a read and a write.
@@ -126,7 +205,20 @@ impl<S: Store> CommandExecutor<S> {
             let step = next(&change)?;
             let old = change.old().map(|(_, value)| value.clone());
             change = match step {
-                ChangeStep::Read => KeyChange::Read(self.latest(key.clone()).await?),
+                ChangeStep::Read => {
+                    let outcome = self.read(&Op::Get { key: key.clone() }, false).await?;
+                    let lacking = bytes_of(&outcome).saturating_sub(held_bytes);
+                    held_bytes += lacking;
+                    if self.try_hold(lacking) {
+                        KeyChange::Read(versioned(outcome)?)
+                    } else {
+                        // The command that frees the memory may be waiting for this lock.
+                        drop((outcome, last));
+                        self.hold(lacking).await?;
+                        last = proxy.locks.lock(&key).await;
+                        KeyChange::Begun
+                    }
+                }
                 ChangeStep::Write { expected, value } => {
                     let op = Op::CompareAndSet { key: key.clone(), expected, value: value.clone() };
                     if let Some(version) = self.write(op).await? {
@@ -149,23 +241,57 @@ impl<S: Store> CommandExecutor<S> {
         Err(Reply::error(CHANGED))
     }
 
-    /// Charges the command for `bytes` more than its arguments.
-    pub(super) fn hold(&self, bytes: usize) -> Result<(), Reply> {
-        self.charge.add(bytes).then_some(()).ok_or_else(|| {
-            self.context.proxy.metrics.overloaded.add(1);
-            Reply::error(NO_MEMORY)
-        })
+    /// Charges the command for `bytes` more than its arguments, and waits until they are available.
+    pub(super) async fn hold(&self, bytes: usize) -> Result<(), Reply> {
+        loop {
+            let advanced = self.context.advanced.notified();
+            if self.try_hold(bytes) {
+                return Ok(());
+            }
+            if !self.is_first() {
+                advanced.await;
+            } else if self.context.budget.used() + bytes <= self.context.budget.max() {
+                tokio::time::sleep(RETRY_INTERVAL).await;
+            } else {
+                self.context.proxy.metrics.overloaded.add(1);
+                return Err(Reply::error(TOO_LARGE));
+            }
+        }
     }
 
-    async fn read(&self, op: Op, is_eventual: bool) -> Result<Outcome, Reply> {
-        let store = &self.context.proxy.store;
-        let answer = if is_eventual {
-            let at_least = Slot(self.context.seen.load(Ordering::Relaxed));
-            store.read(op, ReadMode::Eventual, at_least).await
-        } else {
-            store.run(op).await
-        };
-        Ok(self.seen(answer.map_err(|error| self.failed(error, false))?))
+    fn try_hold(&self, bytes: usize) -> bool {
+        bytes == 0 || if self.is_first() { &self.charge } else { &self.early_charge }.add(bytes)
+    }
+
+    fn is_first(&self) -> bool {
+        self.context.first.load(Ordering::Relaxed) == self.number
+    }
+
+    /// Runs one read. It is tried again if its time passed while earlier commands were served.
+    async fn read(&self, op: &Op, is_eventual: bool) -> Result<Outcome, Reply> {
+        let CommandContext { proxy, seen, served, .. } = &*self.context;
+        loop {
+            let served_before = served.load(Ordering::Relaxed);
+            let answer = if is_eventual {
+                let at_least = Slot(seen.load(Ordering::Relaxed));
+                proxy.store.read(op.clone(), ReadMode::Eventual, at_least).await
+            } else {
+                proxy.store.run(op.clone()).await
+            };
+            match answer {
+                Ok(answer) => {
+                    self.reads.0.fetch_add(1, Ordering::Relaxed);
+                    self.reads.1.fetch_add(bytes_of(&answer.outcome), Ordering::Relaxed);
+                    return Ok(self.seen(answer));
+                }
+                Err(
+                    RequestError::Unknown
+                    | RequestError::Overloaded
+                    | RequestError::Refused(Refusal::Busy),
+                ) if served.load(Ordering::Relaxed) != served_before => {}
+                Err(error) => return Err(self.failed(error, false)),
+            }
+        }
     }
 
     /// The reply for a request that the store did not carry out. Counts requests that were refused
@@ -183,20 +309,42 @@ impl<S: Store> CommandExecutor<S> {
     }
 }
 
-/// The results of `futures`, in their order. Only a few futures run at a time.
-pub(super) async fn each<F: Future>(mut futures: impl Iterator<Item = F>) -> Vec<F::Output> {
-    let (mut running, mut results) = (FuturesOrdered::new(), Vec::new());
+/// The results of `futures`, in their order. Only a few futures run at a time, and none begins
+/// after one has failed.
+pub(super) async fn each<T, F: Future<Output = Result<T, Reply>>>(
+    mut futures: impl Iterator<Item = F>,
+) -> Result<Vec<T>, Reply> {
+    let (mut running, mut results, mut failure) = (FuturesOrdered::new(), Vec::new(), None);
     loop {
-        while running.len() < OUTSTANDING_MAX
+        while failure.is_none()
+            && running.len() < OUTSTANDING_MAX
             && let Some(future) = futures.next()
         {
             running.push_back(future);
         }
         match running.next().await {
-            Some(result) => results.push(result),
-            None => return results,
+            Some(Ok(result)) => results.push(result),
+            // The others are awaited, because only their ends show whether anything was written.
+            Some(Err(error)) => failure = failure.or(Some(error)),
+            None => return failure.map_or(Ok(results), Err),
         }
     }
+}
+
+fn versioned(outcome: Outcome) -> Result<Option<Versioned>, Reply> {
+    if outcome == Outcome::NotFound {
+        return Ok(None);
+    }
+    let Outcome::Value { version, value } = outcome else { return Err(unexpected()) };
+    Ok(Some((version, value)))
+}
+
+/// Bytes of the keys and values in the result of a read.
+fn bytes_of(outcome: &Outcome) -> usize {
+    if let Outcome::Rows(rows) = outcome {
+        return rows.iter().map(|row| row.key.len() + row.value.len()).sum();
+    }
+    if let Outcome::Value { value, .. } = outcome { value.len() } else { 0 }
 }
 
 /// Locks for keys that are changed through this proxy, so that each key has one change at a time.
@@ -212,33 +360,22 @@ impl Default for Locks {
 }
 
 impl Locks {
-    async fn lock(
-        &self,
-        key: &Bytes,
-        patience: Duration,
-    ) -> Result<MutexGuard<'_, LastChange>, Reply> {
+    async fn lock(&self, key: &Bytes) -> MutexGuard<'_, LastChange> {
         let mut hasher = DefaultHasher::new();
         key.hash(&mut hasher);
-        let index = usize::try_from(hasher.finish() % LOCKS as u64).unwrap_or(0);
-        let lock = tokio::time::timeout(patience, self.0[index].lock()).await;
-        lock.map_err(|_| {
-            Reply::error("ERR earlier changes of this key are still under way: nothing was done")
-        })
+        self.0[usize::try_from(hasher.finish() % LOCKS as u64).unwrap_or(0)].lock().await
     }
 }
 
 /// The reply for a request that the store did not carry out.
 fn failure(error: RequestError, is_write: bool) -> Reply {
     Reply::error(match error {
-        RequestError::Unknown if is_write => {
-            "ERR outcome unknown: no answer in time, and the write may have been done or may be \
-             done yet; read the key before you repeat it"
-        }
+        RequestError::Unknown if is_write => UNKNOWN,
         RequestError::Unknown => "ERR no answer from the cluster in time",
         RequestError::Overloaded => "ERR overloaded: too many requests are under way; try again",
         RequestError::Closed => "ERR the proxy has no connection to the cluster any more",
         RequestError::Refused(refusal) => match refusal {
-            Refusal::KeyBound => "ERR the key is empty or longer than the cluster takes",
+            Refusal::KeyBound => BAD_KEY,
             Refusal::ValueBound => TOO_LONG,
             Refusal::DiskFull => "ERR the disks of the cluster are full: only deletes are taken",
             Refusal::Busy => "ERR overloaded: the cluster is busy; try again",
@@ -258,26 +395,23 @@ fn failure(error: RequestError, is_write: bool) -> Reply {
     })
 }
 
-/// The error of one key in a command that writes `count` keys.
-pub(super) fn partly(count: usize, error: Reply) -> Reply {
-    if let Reply::Error(text) = &error
-        && count > 1
-    {
-        return Reply::error(format!("{text} (one of {count} keys; others may have been written)"));
-    }
-    error
-}
-
 /// The reply for an answer of the wrong kind, which the client library does not let through.
 fn unexpected() -> Reply {
     Reply::error("ERR the cluster answered something else than what was asked")
 }
 
-/// The reply for a command that would take too much memory.
+/// The reply for a command that has waited for memory until its time was up.
 pub const NO_MEMORY: &str =
     "ERR overloaded: requests and answers under way take all the memory that they may";
-/// The reply for a value above the cluster's limit.
-pub(super) const TOO_LONG: &str = "ERR the value is longer than the cluster takes";
+/// The reply for a command that can never have the memory that it needs.
+pub const TOO_LARGE: &str = "ERR the command or its answer needs more than a quarter of the \
+    proxy's --max-memory: name fewer keys at a time";
+const BAD_KEY: &str = "ERR the key is empty or longer than the cluster takes";
+const UNKNOWN: &str = "ERR outcome unknown: no answer in time, and the write may have been done or \
+    may be done yet; read the key before you repeat it";
+const PARTLY: &str = "ERR outcome unknown: some of the keys may have been written";
+const LATE: &str = "ERR no answer within the proxy's --timeout: nothing was done; check the \
+    cluster with 'distkv status', or ask for less at a time";
 /// Maximum number of requests that one command has outstanding.
 const OUTSTANDING_MAX: usize = 64;
 /// Maximum attempts at a change if other clients keep changing the key.

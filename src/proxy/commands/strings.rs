@@ -1,50 +1,70 @@
 //! Commands on keys and values, with the replies of Redis.
 
-use super::store::{CommandExecutor, TOO_LONG, each, partly};
+use super::store::{CommandExecutor, each};
+use super::table::NO_EXPIRY;
 use super::{Read, Verb, Write, wrong_count};
 use crate::proxy::Store;
 use crate::reply::Reply;
-use crate::request::number;
+use crate::request::{TOO_LONG, number};
 use bytes::Bytes;
-use distkv_core::kv::Op;
-use std::collections::BTreeMap;
+use distkv_core::kv::{Op, Versioned};
+use std::collections::HashMap;
 
 impl<S: Store> CommandExecutor<S> {
     /// Runs a command whose number of arguments was checked.
-    pub async fn run(&self, verb: Verb, arguments: Vec<Bytes>) -> Reply {
-        let done = match verb {
+    ///
+    /// # Errors
+    /// The reply of a command that failed, for [`Self::conclude`].
+    pub async fn run(&self, verb: Verb, arguments: Vec<Bytes>) -> Result<Reply, Reply> {
+        match verb {
             Verb::Read(read) => self.do_read(read, arguments).await,
             Verb::Write(write) => self.do_write(write, arguments).await,
             Verb::Local(_) => Err(Reply::error("ERR not a command of the store")),
-        };
-        done.unwrap_or_else(|failure| failure)
+        }
     }
 
     async fn do_read(&self, read: Read, mut arguments: Vec<Bytes>) -> Result<Reply, Reply> {
+        let value_reply =
+            |found: Option<Versioned>| found.map_or(Reply::Null, |v| Reply::Bulk(v.1));
         match read {
-            Read::Get => {
-                let value = self.get(arguments.swap_remove(1)).await?;
-                Ok(value.map_or(Reply::Null, |(_, value)| Reply::Bulk(value)))
+            Read::Get | Read::GetEx => {
+                match &arguments[2..] {
+                    [] => {}
+                    [word] if word.eq_ignore_ascii_case(b"PERSIST") => {}
+                    [word, _] if is_expiry(word) => return Err(no_expiry()),
+                    _ => return Err(Reply::error(SYNTAX)),
+                }
+                Ok(value_reply(self.get(arguments.swap_remove(1)).await?))
             }
             Read::MGet => {
-                let values = each(arguments.into_iter().skip(1).map(|key| self.get(key))).await;
-                let values = values
-                    .into_iter()
-                    .map(|value| Ok(value?.map_or(Reply::Null, |(_, value)| Reply::Bulk(value))));
-                values.collect::<Result<_, Reply>>().map(Reply::Array)
+                let values = each(arguments.into_iter().skip(1).map(|key| self.get(key))).await?;
+                Ok(Reply::Array(values.into_iter().map(value_reply).collect()))
             }
             Read::Exists => {
-                let found = each(arguments.into_iter().skip(1).map(|key| self.exists(key))).await;
-                let mut count = 0;
-                for exists in found {
-                    count += usize::from(exists?);
+                let found = each(arguments.into_iter().skip(1).map(|key| self.length(key))).await?;
+                Ok(Reply::count(found.into_iter().flatten().count()))
+            }
+            Read::StrLen | Read::Type | Read::Ttl => {
+                let length = self.length(arguments.swap_remove(1)).await?;
+                Ok(match (read, length) {
+                    (Read::Type, Some(_)) => Reply::Simple("string".into()),
+                    (Read::Type, None) => Reply::Simple("none".into()),
+                    (Read::Ttl, Some(_)) => Reply::Integer(-1),
+                    (Read::Ttl, None) => Reply::Integer(-2),
+                    _ => Reply::count(length.unwrap_or(0)),
+                })
+            }
+            Read::Persist => Ok(Reply::Integer(0)),
+            Read::MemoryUsage => {
+                match &arguments[3..] {
+                    [] => {}
+                    [word, _] if word.eq_ignore_ascii_case(b"SAMPLES") => {}
+                    _ => return Err(Reply::error(SYNTAX)),
                 }
-                Ok(Reply::count(count))
+                let length = self.length(arguments[2].clone()).await?;
+                Ok(length.map_or(Reply::Null, |length| Reply::count(arguments[2].len() + length)))
             }
-            Read::StrLen => {
-                let value = self.get(arguments.swap_remove(1)).await?;
-                Ok(Reply::count(value.map_or(0, |(_, value)| value.len())))
-            }
+            Read::Keys => self.all_keys(arguments.swap_remove(1)).await,
             Read::GetRange => self.get_range(&arguments).await,
             Read::GetV => {
                 let value = self.get(arguments.swap_remove(2)).await?;
@@ -67,15 +87,11 @@ impl<S: Store> CommandExecutor<S> {
             Write::Set => self.set(&arguments).await,
             Write::MSet => self.set_several(arguments).await,
             Write::Del => {
+                let keys = &arguments[1..];
+                keys.iter().try_for_each(|key| self.check_bounds(key, &[]))?;
                 let delete = |key| self.write(Op::Delete { key });
-                let key_count = arguments.len() - 1;
-                let deleted = each(arguments.into_iter().skip(1).map(delete)).await;
-                let mut count = 0;
-                for version in deleted {
-                    let version = version.map_err(|error| partly(key_count, error))?;
-                    count += usize::from(version.is_some());
-                }
-                Ok(Reply::count(count))
+                let deleted = each(arguments.into_iter().skip(1).map(delete)).await?;
+                Ok(Reply::count(deleted.into_iter().flatten().count()))
             }
             Write::SetNx => {
                 let value = arguments.swap_remove(2);
@@ -148,13 +164,19 @@ impl<S: Store> CommandExecutor<S> {
             return Err(wrong_count("mset"));
         }
         // If a key occurs twice, its last value counts.
-        let pairs = arguments[1..].chunks_exact(2);
-        let pairs: BTreeMap<Bytes, Bytes> =
-            pairs.map(|pair| (pair[0].clone(), pair[1].clone())).collect();
-        let count = pairs.len();
-        let puts = pairs.into_iter().map(|(key, value)| self.write(Op::Put { key, value }));
-        let written: Result<Vec<_>, _> = each(puts).await.into_iter().collect();
-        written.map_err(|error| partly(count, error))?;
+        let mut last = HashMap::with_capacity(arguments.len() / 2);
+        for at in (1..arguments.len()).step_by(2) {
+            self.check_bounds(&arguments[at], &arguments[at + 1])?;
+            last.insert(&arguments[at], at);
+            if at % PAUSE_EVERY == PAUSE_EVERY - 1 {
+                tokio::task::yield_now().await;
+            }
+        }
+        let mut places: Vec<usize> = last.into_values().collect();
+        places.sort_unstable();
+        let put =
+            |at: usize| Op::Put { key: arguments[at].clone(), value: arguments[at + 1].clone() };
+        each(places.into_iter().map(|at| self.write(put(at)))).await?;
         Ok(Reply::OK)
     }
 
@@ -190,7 +212,7 @@ impl<S: Store> CommandExecutor<S> {
             return Err(Reply::error(TOO_LONG));
         }
         // A short command can make a long value.
-        self.hold(end)?;
+        self.hold(end).await?;
         let new = |old: Option<&Bytes>| {
             let mut value = old.map_or_else(Vec::new, |old| old.to_vec());
             value.resize(value.len().max(end), 0);
@@ -260,7 +282,7 @@ impl SetOptions {
                 b"XX" => options.is_present = true,
                 b"GET" => options.is_old_wanted = true,
                 b"KEEPTTL" => {}
-                b"EX" | b"PX" | b"EXAT" | b"PXAT" => return Err(Reply::error(NO_EXPIRY)),
+                word if is_expiry(word) => return Err(no_expiry()),
                 _ => return Err(Reply::error(SYNTAX)),
             }
         }
@@ -269,10 +291,18 @@ impl SetOptions {
     }
 }
 
+/// True for the options that would let a key expire.
+fn is_expiry(word: &[u8]) -> bool {
+    ["EX", "PX", "EXAT", "PXAT"].iter().any(|option| word.eq_ignore_ascii_case(option.as_bytes()))
+}
+
+fn no_expiry() -> Reply {
+    Reply::error(format!("ERR {NO_EXPIRY}"))
+}
+
+/// After so many arguments, a command lets the other connections of its thread run.
+const PAUSE_EVERY: usize = 8192;
 /// Redis' error for unexpected arguments.
 pub const SYNTAX: &str = "ERR syntax error";
 /// Redis' error for an argument that is not a valid number.
 pub const NO_NUMBER: &str = "ERR value is not an integer or out of range";
-/// The error for all commands that would let a key expire.
-pub const NO_EXPIRY: &str =
-    "ERR DistKV's keys do not expire: use SET without EX, PX, EXAT and PXAT";
