@@ -10,6 +10,7 @@
 use super::arrivals::{CatchUp, Schedule};
 use super::cancel::CancelFlag;
 use super::choices::UpdateMode;
+use super::details::{IntervalCutter, PhaseDetails};
 use super::history::{Call, HistoryError, HistoryWriter, digest_text};
 use super::measure::{Recorder, Sample};
 use super::measurement::{LOST, TIMEOUT};
@@ -17,7 +18,6 @@ use super::offered::OfferedLoad;
 use super::phase::{BenchError, PhaseConfig, PhaseEnd, Progress};
 use super::plan::{Phase, Plan, PlanKind, Planner, RequestPart, operation_kind, part_kind};
 use super::record::Records;
-use super::report::PhaseReport;
 use super::target::{Target, TargetCompletion, TargetOp, TargetOutcome};
 use super::timer_slack::ShortTimerSlack;
 use super::validity::CpuTime;
@@ -28,56 +28,25 @@ use distkv_core::types::Bytes;
 use std::borrow::Cow;
 use std::time::{Duration, Instant};
 
-/// Runs one phase of `workload` against `target`, calling `progress` about once a second.
-///
-/// # Errors
-/// [`BenchError`] when the store or the history's file fails as a whole, or the run has no end.
-pub fn run_phase(
-    target: &mut dyn Target,
-    workload: &Workload,
-    phase: Phase,
-    config: &PhaseConfig,
-    history: Option<&mut HistoryWriter>,
-    progress: &mut dyn FnMut(Progress),
-) -> Result<PhaseReport, BenchError> {
-    let end = run_phase_until(target, workload, phase, config, history, progress, None)?;
-    end.finished().map(PhaseReport::from)
-}
-
-/// Runs a phase until its end or until `stop` is set. The result has the measurements in either
-/// case.
+/// Prepares a phase, and runs it from when `wait` returns until its end or until `stop` is set.
+/// `progress` is called about once a second.
 ///
 /// # Errors
 /// [`BenchError`] when the phase cannot begin.
-pub fn run_phase_until(
+pub fn run_phase_in_detail(
     target: &mut dyn Target,
     workload: &Workload,
-    phase: Phase,
-    config: &PhaseConfig,
+    (phase, config): (Phase, &PhaseConfig),
     history: Option<&mut HistoryWriter>,
-    progress: &mut dyn FnMut(Progress),
-    stop: Option<&CancelFlag>,
-) -> Result<PhaseEnd, BenchError> {
-    config.check(phase)?;
-    let _slack = ShortTimerSlack::new();
-    Ok(Engine::new(target, workload, phase, config, history, &|| {}).run(progress, stop))
-}
-
-/// Prepares a phase, and runs it when `wait` returns, so that several generators begin together.
-///
-/// # Errors
-/// [`BenchError`] when the phase cannot begin.
-pub fn run_phase_after(
     wait: &dyn Fn(),
-    target: &mut dyn Target,
-    workload: &Workload,
-    phase: Phase,
-    config: &PhaseConfig,
+    progress: &mut dyn FnMut(Progress),
     stop: Option<&CancelFlag>,
-) -> Result<PhaseEnd, BenchError> {
+) -> Result<(PhaseEnd, PhaseDetails), BenchError> {
     config.check(phase)?;
     let _slack = ShortTimerSlack::new();
-    Ok(Engine::new(target, workload, phase, config, None, wait).run(&mut |_| {}, stop))
+    let mut engine = Engine::new(target, workload, phase, config, history, wait);
+    engine.recorder.cutter = workload.histogram_file_output.then(IntervalCutter::default);
+    Ok(engine.run(progress, stop))
 }
 
 /// A session's operation at the target.
@@ -172,7 +141,11 @@ impl<'a> Engine<'a> {
         }
     }
 
-    fn run(mut self, progress: &mut dyn FnMut(Progress), stop: Option<&CancelFlag>) -> PhaseEnd {
+    fn run(
+        mut self,
+        progress: &mut dyn FnMut(Progress),
+        stop: Option<&CancelFlag>,
+    ) -> (PhaseEnd, PhaseDetails) {
         let mut completions = Vec::with_capacity(self.sessions.len());
         let mut broken_off = None;
         let mut next_progress = self.origin + PROGRESS_INTERVAL;
@@ -226,7 +199,8 @@ impl<'a> Engine<'a> {
         let flushed = self.history.as_mut().map_or(Ok(()), |history| history.flush());
         let broken_off = broken_off.or(flushed.err().map(BenchError::from));
         progress(self.progress(self.target.now()));
-        PhaseEnd { measurement: self.into_measurement(cpu_usage), broken_off }
+        let (measurement, details) = self.into_measurement(cpu_usage);
+        (PhaseEnd { measurement, broken_off }, details)
     }
 
     /// Waits for completions until `deadline` and handles them.

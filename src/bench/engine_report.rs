@@ -1,5 +1,6 @@
 //! The engine's reports: the progress of a running phase, and the measurement at its end.
 
+use super::super::details::PhaseDetails;
 use super::super::latencies::{Latencies, LatencySummary};
 use super::super::measurement::{Measurement, Timing, counter, cpu_counts};
 use super::super::offered::OfferedLoad;
@@ -25,7 +26,7 @@ impl Engine<'_> {
         since.unwrap_or_default().saturating_sub(ago).as_secs_f64()
     }
 
-    pub(super) fn into_measurement(self, cpu: CpuUsage) -> Measurement {
+    pub(super) fn into_measurement(self, cpu: CpuUsage) -> (Measurement, PhaseDetails) {
         // The window ends at its time limit. Without a limit, or if no operations were left before,
         // it ends with the last completion.
         let end = match self.until {
@@ -36,7 +37,7 @@ impl Engine<'_> {
         let wall = end.saturating_duration_since(self.from);
         let start_unix = self.window_start_unix();
         let offered = self.config.offered.clone().filter(|_| self.phase == Phase::Run);
-        let mut measured = self.recorder.finish(self.phase, wall);
+        let (mut measured, cutter) = self.recorder.finish(self.phase, wall);
         let summary = |all: Option<&Latencies>| all.map(|all| LatencySummary::of(all));
         let service = Latencies::sum(measured.wholes(Timing::Sent).map(|(_, all)| all));
         let service = summary(service.as_ref()).unwrap_or_default();
@@ -52,12 +53,14 @@ impl Engine<'_> {
         measured.counts.extend(counts.map(|(name, count)| (name.to_owned(), count)));
         let seconds = [cpu.thread_cpu_seconds, cpu.thread_wait_seconds, cpu.process_cpu_seconds];
         measured.counts.extend(cpu_counts(seconds));
-        Measurement {
+        let measured = Measurement {
             start_unix,
             warmup_seconds: self.from.saturating_duration_since(self.origin).as_secs_f64(),
             target_rate: offered.as_ref().map(OfferedLoad::mean_rate),
             offered,
             ..measured
-        }
+        };
+        let error_texts = self.target.take_error_texts();
+        (measured, PhaseDetails { error_texts, intervals: cutter.intervals })
     }
 }

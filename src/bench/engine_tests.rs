@@ -5,6 +5,8 @@ use super::super::properties::Properties;
 use super::super::target::{MemoryTarget, TargetError};
 use super::super::{BenchReport, decode_histogram};
 use super::*;
+use crate::report::PhaseReport;
+use crate::runs::{run_phase, run_phase_after, run_phase_until};
 use std::cell::Cell;
 use std::io::Write;
 use std::rc::Rc;

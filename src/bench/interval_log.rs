@@ -50,6 +50,27 @@ pub fn write_interval_log_from<W: Write>(
     unit: LogUnit,
     histograms: impl IntoIterator<Item = (String, Histogram<u64>)>,
 ) -> Result<(), IntervalLogError> {
+    let whole =
+        |(tag, histogram)| Ok(Interval { tag, start: Duration::ZERO, length: window, histogram });
+    write_intervals(out, start_unix, unit, histograms.into_iter().map(whole))
+}
+
+/// One line of a log.
+pub(super) struct Interval {
+    pub tag: String,
+    /// The time from the start of the log.
+    pub start: Duration,
+    pub length: Duration,
+    pub histogram: Histogram<u64>,
+}
+
+/// Writes a log with these lines, which began at `start_unix`, in seconds since 1970.
+pub(super) fn write_intervals<W: Write>(
+    out: &mut W,
+    start_unix: Option<f64>,
+    unit: LogUnit,
+    lines: impl Iterator<Item = Result<Interval, HistogramError>>,
+) -> Result<(), IntervalLogError> {
     let refused = |error: &dyn fmt::Debug| IntervalLogError::Write(format!("{error:?}"));
     // The crate does not write these lines. Tools accept them in any order before the first
     // histogram.
@@ -66,10 +87,11 @@ pub fn write_interval_log_from<W: Write>(
         .with_max_value_divisor(per_millisecond)
         .begin_log_with(out, &mut serializer)
         .map_err(|error| refused(&error))?;
-    for (name, histogram) in histograms {
+    for line in lines {
+        let Interval { tag: name, start, length, histogram } = line?;
         let tag = Tag::new(&name);
         let tag = tag.ok_or_else(|| IntervalLogError::Write(format!("'{name}' is no tag")))?;
-        log.write_histogram(&histogram, Duration::ZERO, window, Some(tag))
+        log.write_histogram(&histogram, start, length, Some(tag))
             .map_err(|error| refused(&error))?;
     }
     Ok(())

@@ -44,6 +44,14 @@ impl Latencies {
         assert!(added.is_ok(), "a histogram that grows takes every other: {added:?}");
     }
 
+    /// The latencies that were recorded since this histogram was `earlier`.
+    pub(super) fn since(&self, earlier: Option<&Self>) -> Self {
+        let mut new = self.clone();
+        let taken = earlier.map_or(Ok(()), |earlier| new.0.subtract(&earlier.0));
+        assert!(taken.is_ok(), "a histogram has all that it had earlier: {taken:?}");
+        new
+    }
+
     /// The sum of all histograms, or `None` if there are none.
     pub fn sum<'a>(all: impl IntoIterator<Item = &'a Self>) -> Option<Self> {
         let mut all = all.into_iter();

@@ -11,6 +11,7 @@
 mod arrivals;
 mod cancel;
 mod choices;
+mod details;
 mod division;
 mod engine;
 mod generator;
@@ -28,6 +29,7 @@ mod plan;
 mod properties;
 mod record;
 mod report;
+mod runs;
 mod staleness;
 mod target;
 pub mod targets;
@@ -43,7 +45,8 @@ pub use choices::{
     Arrivals, InsertOrder, Interval, LengthDistribution, RecordFormat, RequestDistribution,
     ScanDistribution, UpdateMode,
 };
-pub use engine::{run_phase, run_phase_after, run_phase_until};
+pub use details::PhaseDetails;
+pub use engine::run_phase_in_detail;
 pub use generator::{AcknowledgedCounter, KeyChooser, Length, ParetoLengths, TrueZipfian, Zipfian};
 /// The earlier name of [`HistoryWriter`].
 pub use history::HistoryWriter as History;
@@ -66,6 +69,7 @@ pub use phase::{BenchError, PhaseConfig, PhaseEnd, Progress};
 pub use plan::Phase;
 pub use properties::{Origin, Properties, PropertiesError, Property};
 pub use report::{BenchReport, ErrorCount, MetricReport, PhaseReport};
+pub use runs::{run_phase, run_phase_after, run_phase_until};
 pub use staleness::{Ages, Watched};
 pub use target::{MemoryTarget, Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 pub use warmup::{WarmupReport, mann_kendall, warm_up_until_steady, warm_up_until_stopped};

@@ -6,6 +6,7 @@
 //! successful operations that *completed* inside the window, and latencies are those of operations
 //! that *began* inside it, so neither the warm-up nor the drain at the end distorts them.
 
+use super::details::IntervalCutter;
 use super::latencies::{HistogramError, Latencies, LatencySummary};
 use super::measurement::{Measurement, Timing, counter};
 use super::plan::Phase;
@@ -171,6 +172,8 @@ pub(super) struct Recorder {
     series: Vec<SeriesPoint>,
     interval: Duration,
     current: Current,
+    /// Present if the histograms of each interval are wanted.
+    pub cutter: Option<IntervalCutter>,
 }
 
 /// The current point of the time series.
@@ -200,6 +203,7 @@ impl Recorder {
             series: Vec::new(),
             interval,
             current: Current { until: from.checked_add(interval), ..Current::default() },
+            cutter: None,
         }
     }
 
@@ -271,8 +275,8 @@ impl Recorder {
         self.metrics[metric as usize][kind as usize].get_or_insert_with(|| Latencies::new(3))
     }
 
-    /// The measurement of a window of length `wall`, as far as the recorder knows it.
-    pub fn finish(mut self, phase: Phase, wall: Duration) -> Measurement {
+    /// The measurement of a window of length `wall`, as far as the recorder knows it, and the cutter.
+    pub fn finish(mut self, phase: Phase, wall: Duration) -> (Measurement, IntervalCutter) {
         self.roll(self.from + wall.saturating_sub(Duration::from_nanos(1)));
         self.finish_point();
         let keys = OperationKind::ALL.map(|kind| Timing::ALL.map(|timing| (kind, timing)));
@@ -284,7 +288,7 @@ impl Recorder {
             (counter::NOT_STARTED, self.not_started),
             (counter::VALUE_BYTES, self.series.iter().map(|point| point.bytes).sum()),
         ];
-        Measurement {
+        let measurement = Measurement {
             phase,
             seconds: wall.as_secs_f64(),
             latencies: latencies.filter_map(|(key, all)| Some((key, all?))).collect(),
@@ -294,7 +298,8 @@ impl Recorder {
             interval_seconds: self.interval.as_secs_f64(),
             series: self.series,
             ..Measurement::default()
-        }
+        };
+        (measurement, self.cutter.unwrap_or_default())
     }
 
     /// Closes points of the series until the current one covers `at`.
@@ -307,6 +312,13 @@ impl Recorder {
     }
 
     fn finish_point(&mut self) {
+        if let Some(cutter) = &mut self.cutter {
+            let kinds = OperationKind::ALL.into_iter().zip(&self.metrics);
+            cutter.cut(kinds.flat_map(|(kind, all)| {
+                let timed = Timing::ALL.into_iter().zip(all);
+                timed.filter_map(move |(timing, total)| Some((kind, timing, total.as_ref()?)))
+            }));
+        }
         let points = self.series.len() + 1;
         let start_seconds = points as f64 * self.interval.as_secs_f64();
         let until = self.current.until.and_then(|until| until.checked_add(self.interval));

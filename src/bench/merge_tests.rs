@@ -47,7 +47,7 @@ fn report(ops: &[Op], clients: usize) -> BenchReport {
             window_start_unix: 1000.0,
             target_rate: Some(clients as f64 * 100.0),
             offered: Some(OfferedLoad::Constant(clients as f64 * 100.0)),
-            ..recorder.finish(Phase::Run, window).into()
+            ..recorder.finish(Phase::Run, window).0.into()
         }],
         ..BenchReport::new(workload, clients as u64, clients)
     }

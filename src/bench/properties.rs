@@ -22,7 +22,7 @@ pub enum Origin {
     Line {
         /// The file as the user named it.
         file: String,
-        /// The first line of the property, counted from 1.
+        /// The first line of the property, counted from 1; 0 if the file lacks it.
         line: usize,
     },
     /// On the command line (`-p key=value`).
@@ -33,6 +33,7 @@ impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Default => write!(f, "default"),
+            Self::Line { file, line: 0 } => write!(f, "{file}"),
             Self::Line { file, line } => write!(f, "{file}:{line}"),
             Self::Override => write!(f, "command line (-p)"),
         }

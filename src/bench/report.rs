@@ -101,7 +101,8 @@ impl PhaseReport {
     /// Writes the latencies of successful operations as an HdrHistogram interval log (`.hlog`), in
     /// nanoseconds. Each kind of operation has one line for the whole window, tagged with its name.
     /// In an open loop, another line, tagged `Intended-` as by YCSB, counts from when operations
-    /// were due.
+    /// were due. [`PhaseDetails::write_hlog`](crate::PhaseDetails::write_hlog) has a line for each
+    /// second.
     pub fn write_hlog<W: Write>(&self, out: &mut W) -> Result<(), IntervalLogError> {
         let histograms = self.metrics.iter().flat_map(|metric| {
             let name = metric.metric.to_string();

@@ -9,7 +9,7 @@
 use crate::CancelFlag;
 use distkv_core::types::{Bytes, NodeId, ReadMode};
 use std::borrow::Cow;
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Instant;
 use thiserror::Error;
 
@@ -118,6 +118,12 @@ pub trait Target {
         deadline: Instant,
     ) -> Result<(), TargetError>;
 
+    /// Takes what the store has said at the first error of each kind since the last call, by the
+    /// names of the kinds.
+    fn take_error_texts(&mut self) -> BTreeMap<String, String> {
+        BTreeMap::new()
+    }
+
     /// The target's clock, which all times refer to. It is the system's, unless the store is
     /// simulated in virtual time.
     fn now(&self) -> Instant {
@@ -222,7 +228,6 @@ impl Target for MemoryTarget {
 mod tests {
     use super::*;
     use distkv_core::rng::Rng;
-    use std::collections::BTreeMap;
 
     #[test]
     fn what_is_put_is_read_scanned_in_order_and_gone_when_deleted() {

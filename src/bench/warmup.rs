@@ -8,11 +8,11 @@
 //! the next one.
 
 use super::cancel::CancelFlag;
-use super::engine::run_phase_until;
 use super::latencies::Latencies;
 use super::measurement::{Timing, counter};
 use super::phase::{BenchError, PhaseConfig, Progress};
 use super::plan::Phase;
+use super::runs::run_phase_until;
 use super::target::Target;
 use super::workload::Workload;
 use serde::{Deserialize, Serialize};

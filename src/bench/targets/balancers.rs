@@ -26,9 +26,7 @@ impl Balancers {
     pub fn open(&self, options: &StoreOptions) -> Result<Box<dyn Target>, StoreAddressError> {
         let servers = self.addresses.iter().map(|address| {
             let mut server = Server::new(vec![*address]);
-            if self.read_mode == ReadMode::Eventual {
-                server.greet(&[b"READONLY"]);
-            }
+            server.is_read_only = self.read_mode == ReadMode::Eventual;
             server
         });
         match RedisTarget::open(servers.collect(), self.connections, Scans::Range, options) {

@@ -12,6 +12,7 @@ use super::StoreOptions;
 use crate::{CancelFlag, Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use distkv_core::types::{Bytes, ReadMode};
 use distkv_store::system::timer::Timer;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinSet;
@@ -40,7 +41,8 @@ pub(super) struct EtcdTarget {
     /// Operations that the next wait starts. Outside the runtime, each start would cost a system
     /// call to wake it.
     submitted: Vec<(usize, Member, TargetOp)>,
-    calls: JoinSet<TargetCompletion>,
+    calls: JoinSet<(TargetCompletion, Option<String>)>,
+    error_texts: BTreeMap<String, String>,
     timer: Timer,
     // The last field, so that it is dropped after the fields that depend on it.
     runtime: Runtime,
@@ -95,6 +97,7 @@ impl EtcdTarget {
             cancel: options.cancel.clone(),
             submitted: Vec::new(),
             calls: JoinSet::new(),
+            error_texts: BTreeMap::new(),
             timer,
             runtime,
         })
@@ -104,6 +107,10 @@ impl EtcdTarget {
 impl Target for EtcdTarget {
     fn set_read_mode(&mut self, mode: ReadMode) {
         self.is_serializable = mode == ReadMode::Eventual;
+    }
+
+    fn take_error_texts(&mut self) -> BTreeMap<String, String> {
+        std::mem::take(&mut self.error_texts)
     }
 
     fn submit(&mut self, client: usize, op: TargetOp) {
@@ -121,7 +128,13 @@ impl Target for EtcdTarget {
         deadline: Instant,
     ) -> Result<(), TargetError> {
         TargetError::check(self.cancel.as_ref())?;
-        let Self { submitted, calls, timer, timeout, .. } = self;
+        let Self { submitted, calls, timer, timeout, error_texts, .. } = self;
+        let mut noted = |(completion, said): (TargetCompletion, Option<String>)| {
+            if let (TargetOutcome::Error { kind, .. }, Some(said)) = (&completion.outcome, said) {
+                error_texts.entry(kind.to_string()).or_insert(said);
+            }
+            completion
+        };
         let ended = self.runtime.block_on(async {
             for (client, member, op) in submitted.drain(..) {
                 calls.spawn(member.complete(client, op, *timeout));
@@ -130,7 +143,7 @@ impl Target for EtcdTarget {
             tokio::task::yield_now().await;
             loop {
                 while let Some(ended) = calls.try_join_next() {
-                    completions.push(ended.map_err(std::io::Error::other)?);
+                    completions.push(noted(ended.map_err(std::io::Error::other)?));
                 }
                 if !completions.is_empty() || Instant::now() >= deadline {
                     return Ok(());
@@ -138,7 +151,7 @@ impl Target for EtcdTarget {
                 tokio::select! {
                     biased;
                     Some(ended) = calls.join_next() => {
-                        completions.push(ended.map_err(std::io::Error::other)?);
+                        completions.push(noted(ended.map_err(std::io::Error::other)?));
                     }
                     woken = timer.wait(Some(deadline)) => woken?,
                 }
@@ -175,12 +188,18 @@ impl Member {
         self.unary("/etcdserverpb.Maintenance/Status", StatusRequest {}).await
     }
 
-    /// Runs the operation of `client`, for at most `timeout`.
-    async fn complete(self, client: usize, op: TargetOp, timeout: Duration) -> TargetCompletion {
+    /// Runs the operation of `client`, for at most `timeout`. An error comes with etcd's words.
+    async fn complete(
+        self,
+        client: usize,
+        op: TargetOp,
+        timeout: Duration,
+    ) -> (TargetCompletion, Option<String>) {
         let ended = tokio::time::timeout(timeout, self.run(op)).await;
         let ended = ended.unwrap_or(Ok((TargetOutcome::Timeout, None)));
+        let said = ended.as_ref().err().map(|status| status.message().to_owned());
         let (outcome, served_at) = ended.unwrap_or_else(|status| (failed(&status), None));
-        TargetCompletion { client, outcome, served_at, completed_at: Instant::now() }
+        (TargetCompletion { client, outcome, served_at, completed_at: Instant::now() }, said)
     }
 
     async fn run(&self, op: TargetOp) -> Result<Reply, Status> {

@@ -12,6 +12,8 @@ pub(super) struct Server {
     addresses: Vec<SocketAddr>,
     /// Commands that are sent at the start of each connection.
     greeting: Vec<Vec<u8>>,
+    /// True if new connections ask a load balancer for eventual reads.
+    pub is_read_only: bool,
     /// The end of the pause after a failed attempt to connect.
     rests_until: Option<Instant>,
 }
@@ -42,14 +44,22 @@ impl Server {
     }
 
     pub fn new(addresses: Vec<SocketAddr>) -> Self {
-        Self { addresses, greeting: Vec::new(), rests_until: None }
+        Self { addresses, greeting: Vec::new(), is_read_only: false, rests_until: None }
     }
 
     /// Adds a command that is sent at the start of each connection.
-    pub fn greet(&mut self, command: &[&[u8]]) {
+    fn greet(&mut self, command: &[&[u8]]) {
         let mut bytes = Vec::new();
         push_command(&mut bytes, command);
         self.greeting.push(bytes);
+    }
+
+    /// True if the server is a load balancer of DistKV. The question has a connection of its own,
+    /// because some servers close theirs at an unknown command.
+    pub fn is_balancer(&self) -> bool {
+        let mut question = Vec::new();
+        push_command(&mut question, &[b"DISTKV", b"HELP"]);
+        self.greeted(&question).is_ok()
     }
 
     /// Opens a non-blocking connection, after the server has answered the first commands.
@@ -58,14 +68,15 @@ impl Server {
         if self.rests_until.is_some_and(|until| began_at < until) {
             return Err(io::Error::other("it could not be reached a moment ago"));
         }
-        let connected = self.greeted();
+        let connected = self.greeted(SIGN_OF_LIFE);
         // Attempts to connect block the generator. The pause is as long as the attempt, so a server
         // that cannot be reached takes at most half of the generator's time.
         self.rests_until = connected.is_err().then(|| Instant::now() + began_at.elapsed());
         connected
     }
 
-    fn greeted(&self) -> io::Result<TcpStream> {
+    /// A connection on which the greeting and `question` were answered without an error.
+    fn greeted(&self, question: &[u8]) -> io::Result<TcpStream> {
         let mut connected = Err(io::Error::other("its name has no address"));
         for address in &self.addresses {
             connected = TcpStream::connect_timeout(address, PATIENCE);
@@ -76,7 +87,8 @@ impl Server {
         let mut stream = connected?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(PATIENCE))?;
-        for command in self.greeting.iter().map(Vec::as_slice).chain([SIGN_OF_LIFE]) {
+        let mode = self.is_read_only.then_some(READ_ONLY);
+        for command in self.greeting.iter().map(Vec::as_slice).chain(mode).chain([question]) {
             stream.write_all(command)?;
             self.take_answer(&mut stream)?;
         }
@@ -103,6 +115,7 @@ impl Server {
     }
 }
 
+const READ_ONLY: &[u8] = b"*1\r\n$8\r\nREADONLY\r\n";
 const SIGN_OF_LIFE: &[u8] = b"*1\r\n$4\r\nPING\r\n";
 /// Time limit for the connection to a server, and for each of its first answers.
 const PATIENCE: Duration = Duration::from_secs(2);

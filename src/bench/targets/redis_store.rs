@@ -11,12 +11,12 @@ use super::StoreOptions;
 use super::redis_server::Server;
 use super::resp::{Answer, Malformed, push_command};
 use crate::{CancelFlag, Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
-use distkv_core::types::Bytes;
+use distkv_core::types::{Bytes, ReadMode};
 use distkv_store::system::timer::{set_timer, timer_fd};
 use rustix::buffer::spare_capacity;
 use rustix::event::epoll::{self, CreateFlags, Event, EventData, EventFlags};
 use rustix::time::Timespec;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, ErrorKind, Write as _};
 use std::net::TcpStream;
 use std::os::fd::OwnedFd;
@@ -57,6 +57,7 @@ pub(super) struct RedisTarget {
     /// No operation times out before this time.
     next_timeout: Option<Instant>,
     ended: Vec<TargetCompletion>,
+    error_texts: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -126,6 +127,7 @@ impl RedisTarget {
             submitted: 0,
             next_timeout: None,
             ended: Vec::new(),
+            error_texts: BTreeMap::new(),
         };
         for place in 0..target.connections.len() {
             target.connect(place)?;
@@ -231,6 +233,12 @@ impl RedisTarget {
     }
 
     fn answered(&mut self, place: usize, answer: Answer<'_>) -> Result<(), Malformed> {
+        if let Answer::Refusal(text) = answer
+            && let TargetOutcome::Error { kind, .. } = refused(text)
+        {
+            let said = || String::from_utf8_lossy(text).into_owned();
+            self.error_texts.entry(kind.into_owned()).or_insert_with(said);
+        }
         let calls = &mut self.connections[place].calls;
         let Call { client, number, expected } = calls.pop_front().ok_or(Malformed)?;
         let outcome = match (expected, answer) {
@@ -328,6 +336,20 @@ impl RedisTarget {
 }
 
 impl Target for RedisTarget {
+    fn set_read_mode(&mut self, mode: ReadMode) {
+        let wanted = mode == ReadMode::Eventual;
+        let is_changed = |server: &Server| server.is_read_only != wanted && server.is_balancer();
+        if self.servers.iter().all(is_changed) {
+            self.servers.iter_mut().for_each(|server| server.is_read_only = wanted);
+            // The next operation connects again.
+            (0..self.connections.len()).for_each(|place| self.lose(place));
+        }
+    }
+
+    fn take_error_texts(&mut self) -> BTreeMap<String, String> {
+        std::mem::take(&mut self.error_texts)
+    }
+
     fn submit(&mut self, client: usize, op: TargetOp) {
         let (number, due) = (self.submitted, Instant::now() + self.timeout);
         self.submitted += 1;

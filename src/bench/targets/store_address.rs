@@ -83,11 +83,14 @@ impl StoreAddress {
         url: &str,
         options: &StoreOptions,
     ) -> Result<Box<dyn Target>, StoreAddressError> {
-        let scans = if options.has_scans { Scans::Index } else { Scans::None };
-        let target = Server::parse(url)
-            .and_then(|server| RedisTarget::open(vec![server], 1, scans, options))
-            .map_err(|error| self.unreachable(error))?;
-        Ok(Box::new(target))
+        let server = Server::parse(url).map_err(|error| self.unreachable(error))?;
+        let scans = match options.has_scans {
+            true if server.is_balancer() => Scans::Range,
+            true => Scans::Index,
+            false => Scans::None,
+        };
+        let target = RedisTarget::open(vec![server], 1, scans, options);
+        Ok(Box::new(target.map_err(|error| self.unreachable(error))?))
     }
 
     #[cfg(feature = "etcd")]
