@@ -27,6 +27,8 @@ fn main() {
         // Flags change the speed, and RUSTFLAGS replaces those that the digest covers.
         let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
         let compiler = format!("{} {}", version.trim(), flags.replace('\x1f', " "));
-        println!("cargo:rustc-env=DISTKV_RUSTC={}", compiler.trim_end());
+        let is_debug = std::env::var("PROFILE").is_ok_and(|profile| profile == "debug");
+        let profile = if is_debug { ", debug build" } else { "" };
+        println!("cargo:rustc-env=DISTKV_RUSTC={}{profile}", compiler.trim_end());
     }
 }

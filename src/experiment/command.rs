@@ -2,7 +2,8 @@
 //!
 //! The program reads the trial's parameters from its environment. It starts, loads and measures its
 //! store, and prints one JSON object, a [`CommandReport`], which is all that is known about the
-//! store. At the end, all processes of the program's process group are killed.
+//! store. At the end, all processes of the program's process group are killed. A
+//! [`supervisor`](crate::supervisor) also ends those outside it, and those of a run that is killed.
 
 use super::measured::failed;
 use super::outcome::{TrialError, TrialOutcome};
@@ -23,7 +24,7 @@ use std::fmt;
 use std::fs::File;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// The command of a trial with `store = "command"`.
@@ -65,18 +66,19 @@ impl fmt::Display for CommandLine {
     }
 }
 
-/// Runs the command of `trial`, with its files in `dir`.
+/// Runs the command of `trial`, with its files in `dir`. `supervisor` is a `distkv` program.
 ///
 /// # Errors
 /// As for [`super::outcome::TrialLauncher::run`]. The message of a failure names the command, and
 /// the expected output if the output is invalid.
 pub(super) fn measure(
     trial: &TrialConfig,
+    supervisor: Option<&Path>,
     dir: &Path,
     cancel: &CancelFlag,
 ) -> Result<TrialOutcome, TrialError> {
     let limit = trial.estimated_time() * 10 + LEAST_LIMIT;
-    let said = run(trial, dir, cancel, limit).map_err(|error| match error {
+    let said = run(trial, supervisor, dir, cancel, limit).map_err(|error| match error {
         TrialError::Failed(reason) => failed(format!("'{}': {reason}", trial.command)),
         TrialError::Cancelled | TrialError::Skipped(_) => error,
     })?;
@@ -95,6 +97,7 @@ pub(super) fn measure(
 /// Runs the command and returns its standard output. A command that exceeds `limit` fails.
 fn run(
     trial: &TrialConfig,
+    supervisor: Option<&Path>,
     dir: &Path,
     cancel: &CancelFlag,
     limit: Duration,
@@ -103,6 +106,11 @@ fn run(
     std::fs::create_dir_all(&data).map_err(failed)?;
     let words = trial.command.words();
     let mut command = bound_to_us(words[0], trial.nice);
+    if let Some(supervisor) = supervisor {
+        let inner = std::mem::replace(&mut command, Command::new(supervisor));
+        command.args(["supervise", "--parent", &std::process::id().to_string(), "--"]);
+        command.arg(inner.get_program()).args(inner.get_args());
+    }
     command
         .args(&words[1..])
         .envs(environment(trial))
@@ -296,7 +304,7 @@ mod tests {
 
     fn measured(command: &str) -> Result<PhaseResult, String> {
         let dir = tempfile::tempdir().unwrap();
-        let outcome = measure(&trial(command), dir.path(), &CancelFlag::default());
+        let outcome = measure(&trial(command), None, dir.path(), &CancelFlag::default());
         outcome.map(|outcome| outcome.phases[0].clone()).map_err(|error| error.to_string())
     }
 
@@ -364,15 +372,16 @@ END
         };
         let left = "cd \"$DISTKV_DIR\"; sleep 1000 & echo $! > left";
         let done = format!("{left}; echo '{{\"seconds\": 1, \"operations\": 1}}'");
-        measure(&trial(&done), dir.path(), &CancelFlag::default()).unwrap();
+        measure(&trial(&done), None, dir.path(), &CancelFlag::default()).unwrap();
         assert!(has_ended());
         let late = trial(&format!("{left}; sleep 1000"));
         let limit = Duration::from_millis(500);
-        let said = run(&late, dir.path(), &CancelFlag::default(), limit).unwrap_err().to_string();
+        let said =
+            run(&late, None, dir.path(), &CancelFlag::default(), limit).unwrap_err().to_string();
         assert!(said.contains("no result within 0 s") && has_ended(), "{said}");
         let cancel = CancelFlag::default();
         cancel.cancel();
-        let stopped = measure(&late, dir.path(), &cancel);
+        let stopped = measure(&late, None, dir.path(), &cancel);
         assert!(matches!(stopped, Err(TrialError::Cancelled)), "{stopped:?}");
     }
 }

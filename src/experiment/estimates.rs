@@ -6,6 +6,12 @@ use super::trial::{TrialConfig, TrialKind, TrialTarget};
 use std::time::Duration;
 
 impl TrialConfig {
+    /// True if the trial's numbers depend on a real disk.
+    pub fn uses_disk(&self) -> bool {
+        let is_in_memory = self.durability == distkv_core::types::Durability::Memory.name();
+        self.disk_bytes() > 0 && !is_in_memory
+    }
+
     /// Roughly the space that the trial needs on disk: two segments of each node, and three times
     /// the loaded data. Where more is free, logs keep overwritten values for longer.
     pub fn disk_bytes(&self) -> u64 {
@@ -56,7 +62,8 @@ impl TrialConfig {
         let link = if self.rate_mbit > 0.0 { self.rate_mbit * 125_000.0 } else { f64::MAX };
         let nodes = f64::from(self.nodes);
         let moved = (part_bytes * nodes / DISK_BYTES_PER_S).max(part_bytes * (nodes - 1.0) / link);
-        let round = Duration::from_secs_f64(moved + self.records as f64 / SMALL_PUTS_PER_S);
+        let round = moved + self.records as f64 / SMALL_PUTS_PER_S;
+        let round = Duration::from_secs_f64(round.min(ROUND_SECONDS_MAX));
         let writing = |rounds: u32| round * rounds;
         // What is written without the failed nodes is sent to them when they return.
         let returning = if self.failed_nodes_return { 2 } else { 0 };
@@ -76,6 +83,8 @@ impl TrialConfig {
     }
 }
 
+/// A longer estimate for writing all records tells nothing more, and sums of such would overflow.
+const ROUND_SECONDS_MAX: f64 = 1e7;
 /// Time to start and stop a cluster.
 const START_TIME: Duration = Duration::from_secs(1);
 /// Time from a kill until the node has caught up and the next pause is over.

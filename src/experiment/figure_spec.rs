@@ -4,6 +4,7 @@
 //! nothing.
 
 use super::metric::Metric;
+use distkv_store::system::quoting::one_line;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -285,7 +286,7 @@ impl TryFrom<Block> for FigureSpec {
         let adjusted = adjusted(&block).map_err(|reason| fault(&reason))?;
         Ok(Self {
             id: block.id,
-            title: block.title,
+            title: one_line(&block.title),
             x: block.x.unwrap_or_default(),
             y,
             series: block.series,
@@ -306,8 +307,11 @@ impl Adjusted {
 
 /// The adjustments of a block, or the reason why one of them is invalid.
 fn adjusted(block: &Block) -> Result<Adjusted, String> {
-    let axis =
-        |label: &Option<String>, range, scale| AxisSpec { label: label.clone(), range, scale };
+    let axis = |label: &Option<String>, range, scale| AxisSpec {
+        label: label.as_deref().map(one_line),
+        range,
+        scale,
+    };
     let x = axis(&block.x_label, block.x_range, block.x_scale);
     let y = axis(&block.y_label, block.y_range, block.y_scale);
     for (name, axis) in [("x", &x), ("y", &y)] {
@@ -344,7 +348,7 @@ fn adjusted(block: &Block) -> Result<Adjusted, String> {
         bare: block.bare,
         x,
         y,
-        names: block.names.clone(),
+        names: block.names.iter().map(|(name, new)| (name.clone(), one_line(new))).collect(),
         order: block.order.clone(),
         ratio: block.ratio,
         facet: block.facet.clone(),

@@ -19,6 +19,7 @@ use crate::quantity;
 use crate::result::PhaseResult;
 use distkv_bench::Phase;
 use distkv_core::coding::{Backend, Coder};
+use distkv_store::system::process::own_program;
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
@@ -34,12 +35,13 @@ pub enum LauncherError {
 #[derive(Clone, Debug)]
 pub struct ProcessLauncher {
     site: Site,
+    has_supervisor: bool,
 }
 
 impl ProcessLauncher {
     /// A launcher whose nodes run this program.
     pub fn of_this_program() -> Result<Self, LauncherError> {
-        let executable = std::env::current_exe().map_err(LauncherError::Executable)?;
+        let executable = own_program().map_err(LauncherError::Executable)?;
         Ok(Self::new(executable))
     }
 
@@ -50,7 +52,15 @@ impl ProcessLauncher {
 
     /// A launcher whose nodes run at `site`.
     pub const fn at(site: Site) -> Self {
-        Self { site }
+        Self { site, has_supervisor: false }
+    }
+
+    /// Lets the `distkv` program supervise the programs of `command` stores, so that nothing that
+    /// they start outlives this process.
+    #[must_use]
+    pub const fn with_supervisor(mut self) -> Self {
+        self.has_supervisor = true;
+        self
     }
 }
 
@@ -79,7 +89,12 @@ impl TrialLauncher for ProcessLauncher {
                 repair::measure(site, trial, &dir.join("cluster"), cancel)
             }
             TrialKind::Cluster if trial.measured_store() == Some(MeasuredStore::Command) => {
-                command::measure(trial, dir, cancel)
+                command::measure(
+                    trial,
+                    site.executable().filter(|_| self.has_supervisor),
+                    dir,
+                    cancel,
+                )
             }
             TrialKind::Cluster | TrialKind::Capacity => plain::measure(site, trial, dir, cancel),
         }

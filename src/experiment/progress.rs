@@ -2,9 +2,10 @@
 //! left.
 
 use super::trial::Trial;
+use distkv_store::system::quoting::abridged;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::IsTerminal as _;
+use std::io::{IsTerminal as _, Write as _};
 use std::time::{Duration, Instant};
 
 pub(super) struct Progress {
@@ -56,13 +57,22 @@ impl Progress {
             return;
         }
         let left = self.left(index);
-        eprintln!(
+        say(&format!(
             "[{}/{}] {} s, about {} s left: {text}",
             index + 1,
             self.total,
             self.started.elapsed().as_secs(),
             left.as_secs(),
-        );
+        ));
+    }
+
+    /// Prints a line about a trial that is not over yet.
+    pub(super) fn note(&self, index: usize, text: &str) {
+        let line = format!("{}: {text}", self.names[index]);
+        match &self.bar {
+            Some(bar) => bar.println(line),
+            None => say(&line),
+        }
     }
 
     /// Adds a trial's estimated and actual time. Reused trials take next to no time and are left
@@ -90,6 +100,11 @@ impl Progress {
             bar.finish_and_clear();
         }
     }
+}
+
+/// Prints a line. A reader that has gone away does not end the run.
+fn say(line: &str) {
+    let _ = writeln!(std::io::stderr(), "{}", abridged(line));
 }
 
 /// A name for each trial, with the parameters that tell it from others of its experiment.

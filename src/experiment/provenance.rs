@@ -3,9 +3,11 @@
 //! Unknown facts are reported as `unknown`, never guessed. Only the program knows its own build,
 //! which it passes with [`set_build`].
 
+use crate::conditions::usable_bytes;
 use crate::result::Provenance;
 use std::collections::BTreeMap;
-use std::fs;
+use std::fs::{self, File};
+use std::os::fd::AsRawFd as _;
 use std::path::Path;
 use std::sync::OnceLock;
 use std::time::SystemTime;
@@ -38,7 +40,7 @@ pub fn set_build(describe: fn() -> Build) {
 pub fn collect(data_dir: &Path) -> Provenance {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
-    let (disk, file_system) = mount_of(data_dir);
+    let (disk, file_system) = mount_of(data_dir).unwrap_or((UNKNOWN.into(), UNKNOWN.into()));
     let build = BUILD.get().map(|describe| describe());
     Provenance {
         dirty: build.as_ref().is_none_or(|build| build.dirty),
@@ -50,7 +52,7 @@ pub fn collect(data_dir: &Path) -> Provenance {
         cpu_model: model.map_or_else(|| UNKNOWN.to_owned(), |(_, name)| name.trim().to_owned()),
         cores: std::thread::available_parallelism()
             .map_or(0, |count| u32::try_from(count.get()).unwrap_or(u32::MAX)),
-        memory_bytes: memory_bytes(),
+        memory_bytes: usable_bytes(),
         kernel: read_line("/proc/sys/kernel/osrelease"),
         governor: read_line("/sys/devices/system/cpu/cpu0/cpufreq/scaling_governor"),
         disk,
@@ -68,30 +70,33 @@ pub fn now_rfc3339() -> String {
     humantime::format_rfc3339_seconds(SystemTime::now()).to_string()
 }
 
-fn memory_bytes() -> u64 {
-    let text = fs::read_to_string("/proc/meminfo").unwrap_or_default();
-    let total = text.lines().find_map(|line| line.strip_prefix("MemTotal:"));
-    let kib = total.and_then(|rest| rest.trim().trim_end_matches(" kB").parse::<u64>().ok());
-    kib.unwrap_or(0) * 1024
-}
-
 fn read_line(path: &str) -> String {
     fs::read_to_string(path).map_or_else(|_| UNKNOWN.to_owned(), |text| text.trim().to_owned())
 }
 
-/// The device and the file system of the deepest mount point above `dir`.
-fn mount_of(dir: &Path) -> (String, String) {
-    let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
-    let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
-    let mut best = (0, (UNKNOWN.to_owned(), UNKNOWN.to_owned()));
-    for line in mounts.lines() {
-        let mut words = line.split_whitespace();
-        if let (Some(device), Some(point), Some(kind)) = (words.next(), words.next(), words.next())
-            && dir.starts_with(point)
-            && point.len() >= best.0
-        {
-            best = (point.len(), (device.to_owned(), kind.to_owned()));
-        }
+/// The device and the file system of `dir`. The kernel is asked for the mount of the open folder,
+/// because paths mislead where mounts hide each other.
+fn mount_of(dir: &Path) -> Option<(String, String)> {
+    let open = File::open(dir).ok()?;
+    let facts = fs::read_to_string(format!("/proc/self/fdinfo/{}", open.as_raw_fd())).ok()?;
+    let id = facts.lines().find_map(|line| line.strip_prefix("mnt_id:"))?.trim();
+    let mounts = fs::read("/proc/self/mountinfo").ok()?;
+    let mounts = String::from_utf8_lossy(&mounts);
+    let line = mounts.lines().find(|line| line.split(' ').next() == Some(id))?;
+    let mut words = line.split_once(" - ")?.1.split(' ');
+    let (file_system, device) = (words.next()?, words.next()?);
+    Some((device.to_owned(), file_system.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_system_is_that_of_the_folder_behind_a_link() {
+        let dir = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink("/proc/sys", dir.path().join("a link")).unwrap();
+        assert_eq!(collect(&dir.path().join("a link")).file_system, "proc");
+        assert_eq!(collect(&dir.path().join("none")).file_system, UNKNOWN);
     }
-    best.1
 }

@@ -63,6 +63,12 @@ pub const GENERATOR_CPU_US_PER_OP: &str = "generator_cpu_us_per_op";
 pub const IDLE_SHARE: &str = "idle_share";
 /// Number: share of those cores' time that the host of a virtual machine withheld, 0 to 1.
 pub const STOLEN_SHARE: &str = "stolen_share";
+/// Number: share of those cores' time that other programs took in user mode, 0 to 1.
+pub const FOREIGN_SHARE: &str = "foreign_share";
+/// Number: cores of the machine, if the run could use only some of them.
+pub const MACHINE_CORES_COUNT: &str = "machine_cores_count";
+/// Number: memory of the machine, if the run could use only some of it.
+pub const MACHINE_MEMORY_BYTES: &str = "machine_memory_bytes";
 /// Number: uncertainty of the offsets between the clocks of several generators' hosts.
 pub const CLOCK_WITHIN_MS: &str = "clock_within_ms";
 /// Number: share of lookups in the leader's cache that found the value, 0 to 1.

@@ -1,9 +1,11 @@
 //! Remarks on valid trials: facts that a reader of their numbers must know.
 
+use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
 use crate::trial::TrialKind;
 use distkv_bench::Phase;
+use std::collections::BTreeMap;
 
 /// A leader was elected, and no fault of the trial was meant to cause that.
 pub const ELECTION: &str = "unplanned election";
@@ -67,7 +69,18 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (is_generator_busy(result, run), BUSY_GENERATOR),
         (stolen > STOLEN_SHARE_MAX, STOLEN),
     ];
-    all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, remark)| remark).collect()
+    let own = all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, remark)| remark);
+    own.chain(distortions(result).into_iter().map(|one| one.remark)).collect()
+}
+
+/// The conditions of its machine that distort a trial. None affects virtual time.
+pub fn distortions(result: &TrialResult) -> Vec<Distortion> {
+    if result.provenance.simulated {
+        return Vec::new();
+    }
+    let none = BTreeMap::new();
+    let numbers = result.phase(Phase::Run).map_or(&none, |run| &run.numbers);
+    conditions::distortions(&result.provenance, numbers, result.trial.config.uses_disk())
 }
 
 fn is_generator_busy(result: &TrialResult, run: &PhaseResult) -> bool {

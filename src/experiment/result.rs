@@ -66,8 +66,9 @@ pub struct Provenance {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store_version: Option<String>,
     pub cpu_model: String,
-    /// Logical cores.
+    /// Logical cores that the run could use.
     pub cores: u32,
+    /// Memory that the run could use.
     pub memory_bytes: u64,
     pub kernel: String,
     /// Frequency governor; `unknown` in most virtual machines.

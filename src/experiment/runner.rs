@@ -2,18 +2,22 @@
 //!
 //! How a trial runs is up to the launcher. A valid result with the trial's id is reused, even if
 //! another build of the program measured it, unless the caller asks otherwise. A trial with an
-//! invalid result is run again. A failed trial is kept as a result with the reason.
+//! invalid result is run again. A failed trial is kept as a result with the reason. One that was
+//! suspended is repeated at once.
 
+use super::conditions::{OtherPrograms, withheld};
 use super::external::MeasuredStore;
 use super::guard::{self, GuardError};
 use super::outcome::{TrialError, TrialLauncher, TrialOutcome};
 use super::progress::Progress;
 use super::spec::{Experiment, SpecError};
 use super::stores::StoreKind;
-use super::trial::{CancelFlag, Trial, TrialTarget};
-use super::{provenance, steady};
+use super::suspension::{SUSPENDED, watched};
+use super::trial::{CancelFlag, Trial, TrialConfig, TrialTarget};
+use super::{limits, provenance, quantity, steady};
 use crate::result::{
     Provenance, REPLACED, ResultError, SCHEMA_VERSION, SET_ASIDE, TrialResult, check_writable,
+    write_atomically,
 };
 use distkv_bench::Phase;
 use std::collections::{BTreeMap, BTreeSet};
@@ -86,6 +90,7 @@ pub fn plan(
         let of_all = |trial: &Trial| trial.repeat < experiment.repeats;
         let own = more.trials(seed)?.into_iter();
         trials.extend(own.filter(|trial| of_all(trial) || needs(trial)));
+        limits::check_total(trials.len())?;
     }
     trials.sort_by_key(|trial| trial.repeat);
     Ok(trials)
@@ -172,7 +177,7 @@ pub fn run_reusing(
     let results_dir = out.join("trials");
     check_folders(out)?;
     guard::check_space(out, trials)?;
-    let machine = launcher.provenance(provenance::collect(out));
+    let machine = launcher.provenance(provenance::collect(&out.join("work")));
     let (mut packed, _) = TrialResult::read_packs(&results_dir)?;
     let mut had: BTreeMap<String, TrialResult> = BTreeMap::new();
     let mut progress = Progress::new(trials);
@@ -208,7 +213,8 @@ pub fn run_reusing(
         }
         // Nodes refuse puts on a disk that is nearly full, and the trial would measure that.
         guard::check_space(out, std::slice::from_ref(trial))?;
-        let result = match run_one(trial, id.clone(), launcher, out, &machine, cancel)? {
+        let note = |text: &str| progress.note(index, text);
+        let result = match run_unsuspended(trial, launcher, out, &machine, cancel, note)? {
             TrialEnd::Result(result) => result,
             TrialEnd::Skipped(note) => {
                 tally.skipped += 1;
@@ -239,11 +245,15 @@ fn set_aside(file: &Path, out: &Path, folder: &str, id: &str) -> Result<(), RunE
     if !file.exists() {
         return Ok(());
     }
-    let dir = out.join(folder);
-    make_dir(&dir)?;
-    let mut names = (1..).map(|number: u32| dir.join(format!("{id}-{number}.json")));
-    let Some(kept) = names.find(|path| !path.exists()) else { return Ok(()) };
+    let kept = free_name(&out.join(folder), id)?;
     std::fs::rename(file, &kept).map_err(|source| RunError::Io { path: kept, source })
+}
+
+/// A path in `dir` for one more result of the trial `id`.
+fn free_name(dir: &Path, id: &str) -> Result<PathBuf, RunError> {
+    make_dir(dir)?;
+    let mut names = (1..).map(|number: u32| dir.join(format!("{id}-{number}.json")));
+    Ok(names.find(|path| !path.exists()).unwrap_or_default())
 }
 
 /// How one trial ended.
@@ -253,37 +263,91 @@ enum TrialEnd {
     Cancelled,
 }
 
+/// Runs one trial, and again if it was suspended. The spoilt attempts are kept as invalid results.
+fn run_unsuspended(
+    trial: &Trial,
+    launcher: &mut dyn TrialLauncher,
+    out: &Path,
+    machine: &Provenance,
+    cancel: &CancelFlag,
+    note: impl Fn(&str),
+) -> Result<TrialEnd, RunError> {
+    for _ in 1..SUSPENDED_ATTEMPTS {
+        let end = run_one(trial, launcher, out, machine, cancel)?;
+        let TrialEnd::Result(result) = &end else { return Ok(end) };
+        let Some(why) = result.invalid_reasons.iter().find(|why| why.starts_with(SUSPENDED)) else {
+            return Ok(end);
+        };
+        let kept = free_name(&out.join(SET_ASIDE), &result.id)?;
+        write_atomically(&kept, serde_json::json!(result).to_string().as_bytes())?;
+        note(&format!("{why}, so the trial is repeated"));
+    }
+    run_one(trial, launcher, out, machine, cancel)
+}
+
+const SUSPENDED_ATTEMPTS: u32 = 3;
+
+/// Runs a trial, and adds to its outcome what happened to the machine meanwhile.
+fn observed(
+    config: &TrialConfig,
+    machine: &Provenance,
+    run: impl FnOnce() -> Result<TrialOutcome, TrialError>,
+) -> Result<TrialOutcome, TrialError> {
+    let others = OtherPrograms::now();
+    let (ran, suspended) = watched(run);
+    let mut outcome = match ran {
+        Err(TrialError::Failed(why)) => {
+            TrialOutcome { invalid: vec![why], ..TrialOutcome::default() }
+        }
+        ran => ran?,
+    };
+    if config.target == TrialTarget::Sim {
+        return Ok(outcome);
+    }
+    outcome.invalid.splice(..0, suspended);
+    let run = outcome.phases.iter_mut().find(|phase| phase.phase() == Some(Phase::Run));
+    if let Some(run) = run.filter(|_| machine.hosts.is_empty()) {
+        run.numbers.extend(withheld(machine));
+        // The processes that a user's program starts cannot be told from those of others.
+        let share = others.share_since().filter(|_| !is_command(config));
+        run.numbers.extend(share.map(|share| (quantity::FOREIGN_SHARE.to_owned(), share)));
+    }
+    Ok(outcome)
+}
+
+fn is_command(config: &TrialConfig) -> bool {
+    config.measured_store() == Some(MeasuredStore::Command)
+}
+
 /// Runs one trial in a fresh directory.
 fn run_one(
     trial: &Trial,
-    id: String,
     launcher: &mut dyn TrialLauncher,
     out: &Path,
     machine: &Provenance,
     cancel: &CancelFlag,
 ) -> Result<TrialEnd, RunError> {
+    let id = trial.id();
     let dir = out.join("work").join(&id);
     remove_dir(&dir)?;
     make_dir(&dir)?;
     let started_at = provenance::now_rfc3339();
-    let mut outcome = match launcher.run(&trial.config, &dir, cancel) {
+    let run = || launcher.run(&trial.config, &dir, cancel);
+    let mut outcome = match observed(&trial.config, machine, run) {
         Ok(outcome) => outcome,
         Err(TrialError::Cancelled) => {
             remove_dir(&dir)?;
             return Ok(TrialEnd::Cancelled);
         }
-        Err(TrialError::Skipped(note)) => {
+        Err(TrialError::Skipped(note) | TrialError::Failed(note)) => {
             remove_dir(&dir)?;
             return Ok(TrialEnd::Skipped(note));
-        }
-        Err(TrialError::Failed(reason)) => {
-            TrialOutcome { invalid: vec![reason], ..TrialOutcome::default() }
         }
     };
     steady::note(&trial.config, &mut outcome.phases);
     if outcome.invalid.is_empty() {
         remove_dir(&dir)?;
-    } else if trial.config.measured_store() != Some(MeasuredStore::Command) {
+    } else if !is_command(&trial.config) {
         // The directory of a user's program stays whole, because its logs may have any name.
         keep_logs(&dir)?;
     }
@@ -354,156 +418,5 @@ fn remove_dir(dir: &Path) -> Result<(), RunError> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::TrialConfig;
-    use crate::sample::sample;
-
-    #[derive(Default)]
-    struct Fake {
-        runs: usize,
-        cancel_at: Option<usize>,
-        fail_at: Option<usize>,
-    }
-
-    impl TrialLauncher for Fake {
-        fn run(
-            &mut self,
-            trial: &TrialConfig,
-            dir: &Path,
-            cancel: &CancelFlag,
-        ) -> Result<TrialOutcome, TrialError> {
-            assert!(dir.is_dir());
-            self.runs += 1;
-            if self.cancel_at == Some(self.runs) {
-                cancel.cancel();
-                return Err(TrialError::Cancelled);
-            }
-            if self.fail_at == Some(self.runs) {
-                return Err(TrialError::Failed("no leader".to_owned()));
-            }
-            let phases = sample("E1", 0, trial.clone(), 900).phases;
-            Ok(TrialOutcome { phases, ..TrialOutcome::default() })
-        }
-    }
-
-    fn trials() -> Vec<Trial> {
-        let mut experiment = Experiment::built_in().unwrap().remove(0);
-        experiment.set("value_bytes=4096").unwrap();
-        experiment.set("repeats=2").unwrap();
-        plan(&[experiment], 1, 0, |_| false).unwrap()
-    }
-
-    #[test]
-    fn what_is_needed_is_repeated_after_the_whole_repeats() {
-        let mut experiment = Experiment::built_in().unwrap().remove(0);
-        experiment.set("repeats=2").unwrap();
-        let whole = experiment.trials(1).unwrap();
-        let like = |trial: &Trial| TrialConfig { seed: 0, ..trial.config.clone() };
-        let wanted = like(&whole[0]);
-        let more = plan(&[experiment], 1, 4, |trial| like(trial) == wanted).unwrap();
-        assert_eq!(more[..whole.len()], whole);
-        let repeats: Vec<u32> = more[whole.len()..].iter().map(|trial| trial.repeat).collect();
-        assert_eq!(repeats, [2, 3]);
-    }
-
-    #[test]
-    fn an_interrupted_run_resumes_and_runs_each_trial_once() {
-        let out = tempfile::tempdir().unwrap();
-        let trials = trials();
-        let mut first = Fake { cancel_at: Some(4), ..Fake::default() };
-        let tally = run(&trials, &mut first, out.path(), &CancelFlag::default()).unwrap();
-        assert_eq!((tally.run, tally.cancelled), (3, true));
-        let mut second = Fake::default();
-        let tally = run(&trials, &mut second, out.path(), &CancelFlag::default()).unwrap();
-        assert_eq!((tally.reused, tally.run), (3, trials.len() - 3));
-        assert_eq!(second.runs, trials.len() - 3);
-    }
-
-    #[test]
-    fn a_packed_run_resumes_with_its_missing_and_invalid_trials() {
-        let out = tempfile::tempdir().unwrap();
-        let (trials, folder) = (trials(), out.path().join("trials"));
-        let mut first = Fake { fail_at: Some(2), cancel_at: Some(4), ..Fake::default() };
-        run(&trials, &mut first, out.path(), &CancelFlag::default()).unwrap();
-        crate::result_files::tests::pack(&folder);
-        let tally = run(&trials, &mut Fake::default(), out.path(), &CancelFlag::default()).unwrap();
-        assert_eq!((tally.reused, tally.run), (2, trials.len() - 2));
-        let results = TrialResult::read_all(&folder).unwrap();
-        assert!(results.len() == trials.len() && results.iter().all(TrialResult::is_valid));
-    }
-
-    #[test]
-    fn results_are_shared_only_for_whole_comparisons() {
-        let trial = |experiment: &str, backend: &str, policy: &str| Trial {
-            experiment: experiment.to_owned(),
-            repeat: 0,
-            config: TrialConfig {
-                backend: backend.to_owned(),
-                policy: policy.to_owned(),
-                ..TrialConfig::default()
-            },
-        };
-        let trials = [
-            trial("A", "rusty-erasure", "craft"),
-            trial("A", "rusty-erasure", "crossword"),
-            // Only one of the two libraries was measured before, so that both are run.
-            trial("B", "rusty-erasure", "craft"),
-            trial("B", "reed-solomon-simd", "craft"),
-            trial("C", "rusty-erasure", "craft"),
-            trial("C", "rusty-erasure", "crossword"),
-        ];
-        assert_eq!(shared(&trials), [false, false, false, false, true, true]);
-        let out = tempfile::tempdir().unwrap();
-        let tally = run(&trials, &mut Fake::default(), out.path(), &CancelFlag::default()).unwrap();
-        assert_eq!((tally.run, tally.shared), (4, 2));
-    }
-
-    #[test]
-    fn results_of_another_build_are_counted_and_run_anew_on_request() {
-        let out = tempfile::tempdir().unwrap();
-        let trials = trials();
-        run(&trials, &mut Fake::default(), out.path(), &CancelFlag::default()).unwrap();
-        let folder = out.path().join("trials");
-        let mut other = TrialResult::read_all(&folder).unwrap().remove(0);
-        other.provenance.source = Some("another".to_owned());
-        other.write(&folder).unwrap();
-        let again = |reuse: Reuse| {
-            let (mut fake, cancel) = (Fake::default(), CancelFlag::default());
-            run_reusing(reuse, &trials, &mut fake, out.path(), &cancel).unwrap()
-        };
-        let tally = again(Reuse::All);
-        assert_eq!((tally.reused, tally.foreign, tally.run), (trials.len(), 1, 0));
-        let tally = again(Reuse::Own);
-        assert_eq!((tally.reused, tally.foreign, tally.run), (trials.len() - 1, 0, 1));
-        assert_eq!(again(Reuse::Own).run, 0, "once is enough");
-        let kept = TrialResult::read_all(&out.path().join(REPLACED)).unwrap();
-        assert_eq!(kept, [other], "it was measured, and stays");
-    }
-
-    #[test]
-    fn a_folder_that_cannot_be_written_is_named_before_the_first_trial() {
-        let out = tempfile::tempdir().unwrap();
-        std::fs::write(out.path().join("figures"), "a file").unwrap();
-        let mut fake = Fake::default();
-        let error = run(&trials(), &mut fake, out.path(), &CancelFlag::default()).unwrap_err();
-        assert!(error.to_string().contains("figures") && fake.runs == 0, "{error}");
-    }
-
-    #[test]
-    fn a_failed_trial_is_kept_with_its_reason_and_run_again_next_time() {
-        let out = tempfile::tempdir().unwrap();
-        let trials = trials();
-        let mut fake = Fake { fail_at: Some(2), ..Fake::default() };
-        let tally = run(&trials, &mut fake, out.path(), &CancelFlag::default()).unwrap();
-        assert_eq!((tally.run, tally.invalid), (trials.len(), 1));
-        let results = TrialResult::read_all(&out.path().join("trials")).unwrap();
-        let invalid: Vec<_> = results.iter().filter(|result| !result.is_valid()).collect();
-        assert_eq!(invalid[0].invalid_reasons, ["no leader"]);
-        let tally = run(&trials, &mut fake, out.path(), &CancelFlag::default()).unwrap();
-        assert_eq!((tally.run, tally.invalid), (1, 0));
-        let set_aside = TrialResult::read_all(&out.path().join(SET_ASIDE)).unwrap();
-        assert_eq!(set_aside.len(), 1);
-        assert_eq!(set_aside[0].invalid_reasons, ["no leader"]);
-    }
-}
+#[path = "runner_tests.rs"]
+mod tests;

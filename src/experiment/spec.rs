@@ -9,6 +9,7 @@ use super::trial::{Trial, TrialConfig};
 use crate::figure_spec::FigureSpec;
 use distkv_core::rng::Rng;
 use distkv_sim::timed::Costs;
+use distkv_store::system::quoting::one_line;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
@@ -121,6 +122,8 @@ impl Experiment {
             }
         }
         file.clone_into(&mut experiment.file);
+        (experiment.title, experiment.claim) =
+            (one_line(&experiment.title), one_line(&experiment.claim));
         experiment.convert_units();
         experiment.check_baseline()?;
         Ok(experiment)
@@ -238,7 +241,7 @@ impl Experiment {
         }
         let notes: Vec<&str> = set.iter().map(|assignment| assignment.text.as_str()).collect();
         for figure in &mut kept {
-            figure.title = format!("{}; but {}", figure.title, notes.join(", "));
+            figure.title = format!("{}; but {}", figure.title, one_line(&notes.join(", ")));
         }
         self.figures = kept;
         self.overridden = assignments.to_vec();
@@ -296,6 +299,7 @@ impl Experiment {
     }
 
     fn points(&self) -> Result<Vec<TrialConfig>, SpecError> {
+        self.check_size()?;
         let mut tables = self.tables();
         for (key, values) in &self.axes {
             let extended = tables.iter().flat_map(|table| {

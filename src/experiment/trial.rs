@@ -322,6 +322,9 @@ impl TrialConfig {
 
     /// What is wrong with the parameters, if anything.
     pub fn fault(&self) -> Option<String> {
+        if let Some(fault) = self.limit_fault() {
+            return Some(fault);
+        }
         let code = match self.parsed_code() {
             Ok(code) => code,
             Err(error) => return Some(error.to_string()),

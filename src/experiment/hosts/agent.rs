@@ -13,8 +13,9 @@ use super::wire::{Answer, Ask, Message, NodesAsk, Refusal};
 use crate::calibrate::machine_costs;
 use crate::launch::ProcessLauncher;
 use crate::outcome::{TrialError, TrialLauncher as _};
+use crate::suspension::watched;
 use crate::trial::{CancelFlag, TrialConfig};
-use distkv_store::system::process::{StopSignal, on_signals};
+use distkv_store::system::process::{StopSignal, on_signals, own_program, random_u64};
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
@@ -133,8 +134,7 @@ impl Agent {
             self.here = None;
             remove(&dir).map_err(|error| Refusal::new(format!("{}: {error}", dir.display())))?;
         }
-        // The program's file may have been replaced by a newer one since.
-        let executable = PathBuf::from(format!("/proc/{}/exe", std::process::id()));
+        let executable = own_program().map_err(Refusal::new)?;
         let here = self.here.get_or_insert_with(|| LocalNodes::new(&executable, &dir));
         Ok(here.answer(ask)?)
     }
@@ -159,14 +159,18 @@ fn run_trial(
 ) -> Result<crate::TrialOutcome, TrialError> {
     let run = || launcher.run(config, Path::new(""), cancel);
     let panicked = |_| Err(TrialError::Failed("the trial's own code broke".to_owned()));
-    catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(panicked)
+    match watched(|| catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(panicked)) {
+        (Ok(_) | Err(TrialError::Failed(_)), Some(why)) => Err(TrialError::Failed(why)),
+        (outcome, _) => outcome,
+    }
 }
 
-/// The data folder of an agent, which is removed with it. The folder is locked as long as the agent
-/// lives, so that the next agent can tell what a killed one has left.
+/// The data folder of an agent, which is removed with it. A file in it is locked as long as the agent
+/// lives, so that the next agent can tell what a killed one has left. The folder above it is for one
+/// host alone, since other hosts may not see the lock.
 struct DataDir {
     path: PathBuf,
-    _lock: File,
+    lock: Option<File>,
 }
 
 impl DataDir {
@@ -178,26 +182,35 @@ impl DataDir {
             let is_data =
                 path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"run-"));
             // Another agent may remove the folder at the same time.
-            if is_data && File::open(&path).is_ok_and(|old| old.try_lock().is_ok()) {
+            let is_free = |lock: File| lock.try_lock().is_ok();
+            if is_data && lock_file(&path).is_ok_and(is_free) {
                 let _ = remove(&path);
             }
         }
         // The folder is locked before it gets the name that other agents look for.
-        let new = parent.join(format!("new-{}", std::process::id()));
+        let number = random_u64();
+        let new = parent.join(format!("new-{number:x}"));
         make(&new)?;
-        let lock = File::open(&new)?;
+        let lock = lock_file(&new)?;
         lock.lock()?;
-        let path = parent.join(format!("run-{}", std::process::id()));
+        let path = parent.join(format!("run-{number:x}"));
         fs::rename(&new, &path)?;
-        Ok(Self { path, _lock: lock })
+        Ok(Self { path, lock: Some(lock) })
     }
 }
 
 impl Drop for DataDir {
     fn drop(&mut self) {
+        // NFS removes no folder with an open file in it.
+        self.lock = None;
         // The next agent removes what cannot be removed now.
         let _ = remove(&self.path);
     }
+}
+
+/// Opens the file that stands for a data folder. NFS locks only files that are open for writing.
+fn lock_file(dir: &Path) -> io::Result<File> {
+    File::options().append(true).create(true).open(dir.join("lock"))
 }
 
 fn remove(dir: &Path) -> io::Result<()> {

@@ -13,6 +13,7 @@ use distkv_core::config::{ClusterConfig, Keys, Member};
 use distkv_core::types::NodeId;
 use distkv_store::client::Client;
 use distkv_store::node::NodeReport;
+use distkv_store::node::launcher::ports_end;
 use distkv_store::node::launcher::{
     LaunchError, LocalCluster, agreed_leader, loopback_members, reserve,
 };
@@ -407,8 +408,8 @@ fn free_ports(
             Err(error) if error.kind() == ErrorKind::AddrInUse && next.is_some() => {}
             Err(error) => return Err(LaunchError::NoPort(explain(error))),
         }
-        if let Some(port) = &mut next {
-            *port = port.checked_add(1).ok_or(LaunchError::PortInUse { port: *port })?;
+        if let Some((port, first)) = next.as_mut().zip(first).filter(|_| held.len() < count) {
+            *port = port.checked_add(1).ok_or_else(|| ports_end(first))?;
         }
     }
     held.iter().map(|socket| socket.local_addr().map_err(LaunchError::NoPort)).collect()

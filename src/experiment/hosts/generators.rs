@@ -4,6 +4,7 @@
 //! comes from the clock of one host. The points of the time line are as exact as the offsets of the
 //! clocks, which are measured anew for each phase.
 
+use super::host_pipe::held;
 use super::load::{LoadAsk, LoadPart, Sessions};
 use super::place::Place;
 use super::preflight::now_ms;
@@ -11,8 +12,9 @@ use super::wire::Answer;
 use crate::result::NodeResources;
 use crate::trial::TrialConfig;
 use distkv_bench::{
-    CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseReport, Workload,
+    CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseDetails, PhaseReport, Workload,
 };
+use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -24,6 +26,8 @@ pub struct Generators {
     own: usize,
     /// The workload of each other generator, with the records that it has inserted.
     workloads: Vec<Workload>,
+    /// The details of the other generators' phases that were not taken yet.
+    details: Mutex<PhaseDetails>,
 }
 
 /// A phase that begins at the same time on all hosts.
@@ -65,7 +69,7 @@ impl Generators {
         own: usize,
         sessions: &Sessions,
     ) -> Result<Self, String> {
-        let mut all = Self { places, own, workloads: Vec::new() };
+        let mut all = Self { places, own, workloads: Vec::new(), details: Mutex::default() };
         all.places.truncate(sessions.clients.saturating_sub(own));
         let clients = sessions.clients.div_ceil(all.count().max(1));
         for place in &all.places {
@@ -178,10 +182,17 @@ impl Generators {
         Ok((done.report, done.broken_off))
     }
 
+    /// Takes the details of all that the other generators have run since the last call.
+    pub fn take_details(&self) -> PhaseDetails {
+        std::mem::take(&mut held(&self.details))
+    }
+
     fn take(&self, place: &Place, cancel: &CancelFlag) -> Result<super::load::Done, String> {
         let mut is_told = false;
         loop {
-            if let Answer::Loaded(Some(done)) = place.ask(LoadAsk::Take)? {
+            if let Answer::Loaded(Some(mut done)) = place.ask(LoadAsk::Take)? {
+                let details = std::mem::take(&mut done.details);
+                held(&self.details).add(details).map_err(|error| error.to_string())?;
                 return Ok(*done);
             }
             if cancel.is_cancelled() && !is_told {

@@ -10,7 +10,8 @@ use crate::quantity;
 use crate::trial::TrialConfig;
 use distkv_bench::targets::{ClusterTarget, StoreAddress, StoreOptions};
 use distkv_bench::{
-    CancelFlag, OfferedLoad, Phase, PhaseConfig, PhaseReport, Target, Workload, run_phase_after,
+    CancelFlag, OfferedLoad, Phase, PhaseConfig, PhaseDetails, PhaseReport, Target, Workload,
+    run_phase_in_detail,
 };
 use distkv_core::config::ClusterConfig;
 use distkv_core::types::ReadMode;
@@ -90,6 +91,7 @@ pub(super) struct LoadPart {
 #[derive(Debug, Serialize, Deserialize)]
 pub(in super::super) struct Done {
     pub report: PhaseReport,
+    pub details: PhaseDetails,
     /// The reason for an early end, if there was one.
     pub broken_off: Option<String>,
 }
@@ -197,10 +199,11 @@ fn run(
     target.set_put_attempts(put_attempts);
     let left = || Duration::try_from_secs_f64((start_ms - now_ms()) / 1e3).unwrap_or_default();
     let wait = || thread::sleep(left());
-    let end = run_phase_after(&wait, target, &workload, phase, &config, Some(stop));
-    let end = end.map_err(|error| error.to_string())?;
+    let (phase, stop) = ((phase, &config), Some(stop));
+    let end = run_phase_in_detail(target, &workload, phase, None, &wait, &mut |_| {}, stop);
+    let (end, details) = end.map_err(|error| error.to_string())?;
     let broken_off = end.broken_off.map(|error| error.to_string());
-    Ok(Done { report: end.measurement.into(), broken_off })
+    Ok(Done { report: end.measurement.into(), details, broken_off })
 }
 
 const BROKEN: &str = "its generator broke";

@@ -6,6 +6,7 @@ use super::facts::{HostFacts, LinkFacts};
 use super::file::{Host, HostsFile};
 use super::host_pipe::HostPipe;
 use super::wire::{Answer, Ask, Refusal};
+use crate::conditions::no_disk;
 use crate::stats::median;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -138,7 +139,7 @@ pub(super) fn remarks(hosts: &[HostFacts]) -> Vec<String> {
             let jump = host.clock_jump_ms;
             of(format!("its clock jumped by {jump:.0} ms: let its time service slew it"));
         }
-        if host.has_nodes && ["tmpfs", "ramfs", "overlay"].contains(&host.file_system.as_str()) {
+        if host.has_nodes && no_disk(&host.disk, &host.file_system).is_some() {
             let system = &host.file_system;
             of(format!("its data is on {system}, no disk of its own: name one with dir"));
         }

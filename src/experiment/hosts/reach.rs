@@ -7,6 +7,8 @@
 use super::agent::GREETING;
 use super::file::Host;
 use super::host_pipe::held;
+use distkv_store::system::process::{command, own_program};
+use distkv_store::system::quoting::shell_word;
 use rustix::process::getuid;
 use std::collections::VecDeque;
 use std::fs::File;
@@ -29,7 +31,7 @@ pub(super) struct Program {
 
 impl Program {
     pub(super) fn this() -> io::Result<Self> {
-        let path = std::env::current_exe()?;
+        let path = own_program()?;
         let content = std::fs::read(&path)?;
         let uname = Command::new("uname").arg("-m").output()?;
         Ok(Self {
@@ -83,6 +85,7 @@ impl Process {
 /// What went wrong, and what to do.
 pub(super) fn reach(host: &Host, program: &Program) -> Result<StartedAgent, String> {
     let folder = host.dir.join(format!("distkv-{}", getuid().as_raw()));
+    let folder = folder.join(host.address.to_string());
     let mut command = match &host.reach {
         Some(reach) => {
             let mut shell = Command::new("sh");
@@ -90,7 +93,7 @@ pub(super) fn reach(host: &Host, program: &Program) -> Result<StartedAgent, Stri
             shell
         }
         None => {
-            let mut agent = Command::new(&program.path);
+            let mut agent = command(&program.path, 0);
             agent.arg("agent").arg("--dir").arg(folder);
             agent
         }
@@ -101,11 +104,10 @@ pub(super) fn reach(host: &Host, program: &Program) -> Result<StartedAgent, Stri
     let (Some(input), Some(output)) = (input, output) else { unreachable!("both are piped") };
     let mut process = Process { errors: last_lines(&mut child), child };
     let (steps, step) = channel();
-    let (host_dir, is_remote) = (host.dir.display().to_string(), host.reach.is_some());
-    let program = program.clone();
+    let (program, remote) = (program.clone(), host.reach.is_some().then(|| host.clone()));
     thread::spawn(move || {
         let mut talk = Talk { input, output, steps: steps.clone() };
-        let done = if is_remote { talk.install(&program, &host_dir) } else { Ok(()) };
+        let done = remote.map_or(Ok(()), |host| talk.install(&program, &host));
         let done = done.and_then(|()| talk.line(GREETING).map(drop));
         let _ = steps.send(Some(done.map(|()| (talk.input, talk.output))));
     });
@@ -136,10 +138,11 @@ struct Talk {
 type Pipe = (ChildStdin, BufReader<ChildStdout>);
 
 impl Talk {
-    fn install(&mut self, program: &Program, dir: &str) -> Result<(), String> {
+    fn install(&mut self, program: &Program, host: &Host) -> Result<(), String> {
         let Program { path, bytes, digest, architecture } = program;
-        let script = SCRIPT.replace("DIR", dir).replace("DIGEST", digest);
-        let script = script.replace("BYTES", &bytes.to_string());
+        let (dir, address) = (shell_word(host.dir.display()), host.address);
+        let script =
+            format!("{{ dir={dir} host={address} digest={digest} bytes={bytes}\n{SCRIPT}}}\n");
         let lost = |error: io::Error| format!("the connection broke: {error}");
         self.input.write_all(script.as_bytes()).and_then(|()| self.input.flush()).map_err(lost)?;
         let line = self.line("distkv-host ")?;
@@ -196,24 +199,24 @@ fn last_lines(child: &mut Child) -> Errors {
     errors
 }
 
-/// The script is one command, so that a shell has read it whole before it runs. The program's
-/// folder must be the user's own, because others could put another program there.
-const SCRIPT: &str = r#"{
-umask 077; d='DIR'/distkv-$(id -u); p="$d/program-DIGEST"
-if ! { mkdir -p "$d" && [ -O "$d" ]; }; then
-  echo "$d cannot be made, or is another user's: choose another dir in the hosts file" >&2
+/// The script runs in braces, so that a shell has read it whole before it begins. The program's
+/// folder must be the user's own, because others could put another program there. Each host has a
+/// folder of its own in it, because several may share `dir`.
+const SCRIPT: &str = r#"umask 077; own="$dir/distkv-$(id -u)"
+d="$own/$host"; p="$d/program-$digest"
+if ! { mkdir -p "$own" && [ -O "$own" ] && mkdir -p "$d"; }; then
+  echo "$own cannot be made, or is another user's: choose another dir in the hosts file" >&2
   exit 1
 fi
 if [ -x "$p" ]; then echo "distkv-host $(uname -m) has"; else
   echo "distkv-host $(uname -m) lacks"
-  head -c BYTES > "$d/copy-$$"
-  [ "$(wc -c < "$d/copy-$$")" -eq BYTES ] || { rm -f "$d/copy-$$"; exit 1; }
+  head -c "$bytes" > "$d/copy-$$"
+  [ "$(wc -c < "$d/copy-$$")" -eq "$bytes" ] || { rm -f "$d/copy-$$"; exit 1; }
   chmod 700 "$d/copy-$$"
   for old in "$d"/program-*; do [ "$old" = "$p" ] || rm -f "$old"; done
   mv "$d/copy-$$" "$p"
 fi
 exec "$p" agent --dir "$d"
-}
 "#;
 
 const STEP_TIMEOUT: Duration = Duration::from_secs(30);
