@@ -1,6 +1,7 @@
 //! Decided claims as Markdown: findings in one table, checks in another.
 
 use super::claims::{Decided, Verdict};
+use super::markdown::text as escaped;
 use super::remarks::{STOLEN, UNSTEADY};
 use std::fmt::Write as _;
 
@@ -15,7 +16,7 @@ pub fn markdown<'a>(decided: impl IntoIterator<Item = &'a Decided>) -> String {
     for row in decided {
         let mark = if row.simulated { " (simulated)" } else { "" };
         let Decided { id, experiment, threshold, .. } = row;
-        let claim = row.claim.replace('|', "\\|");
+        let [id, experiment, claim] = [id, experiment, &row.claim].map(|plain| escaped(plain));
         let (ratio, verdict) = (measured(row), verdict(row));
         let _ = writeln!(
             text,
@@ -57,7 +58,10 @@ fn verdict(row: &Decided) -> String {
         Verdict::ReachesItsBound => "reaches its bound",
         Verdict::DoesNotHold => "**does not hold**",
         Verdict::Undecided => {
-            return format!("undecided: {}", row.why.as_deref().unwrap_or("not enough trials"));
+            return format!(
+                "undecided: {}",
+                escaped(row.why.as_deref().unwrap_or("not enough trials"))
+            );
         }
     };
     let Some((bound, share)) = row.bound.zip(row.of_bound()) else { return said.to_owned() };

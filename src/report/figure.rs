@@ -5,7 +5,7 @@
 
 use super::across::Across;
 use super::caption;
-use super::data::{self, FigureData, Mixed, Row};
+use super::data::{self, FigureData, Mixed, PlanFault, Row, plan_fault};
 use super::draw;
 use super::result::{ResultError, TrialResult, write_atomically};
 use super::table::Table;
@@ -60,6 +60,40 @@ pub fn draw_all(
         }
     }
     Ok(drawn)
+}
+
+/// Tries the figures of `planned` before its first trial. `file` is the same experiment without a
+/// profile or `--set`. Returns notices about figures that will be missing or incomplete.
+///
+/// # Errors
+/// [`FigureError::Draw`] for a figure that mixes trials, or that no profile of its file can draw.
+pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>, FigureError> {
+    let points =
+        |of: &Experiment| Experiment { repeats: 1, ..of.clone() }.trials(0).unwrap_or_default();
+    let (trials, mut notices) = (points(planned), Vec::new());
+    let is_drawn_by_file = |id: &str| {
+        let spec = file.figures.iter().find(|spec| spec.id == id);
+        let profiles = file.profile.keys().filter_map(|name| file.clone().under_profile(name).ok());
+        let mut faults = profiles.filter_map(|one| Some(plan_fault(&one, spec?, &points(&one))));
+        faults.any(|fault| matches!(fault, None | Some(PlanFault::Partial(_))))
+    };
+    for spec in planned.figures.iter().filter(|_| !trials.is_empty()) {
+        let id = spec.id.clone();
+        match plan_fault(planned, spec, &trials) {
+            None => {}
+            Some(PlanFault::Unselected(_)) if is_drawn_by_file(&id) => {}
+            Some(PlanFault::Empty(why)) if is_drawn_by_file(&id) => {
+                notices.push(format!("figure {id}: not drawn in this run: {why}"));
+            }
+            Some(PlanFault::Partial(why)) => notices.push(format!("figure {id}: {why}")),
+            Some(
+                PlanFault::Mixed(reason) | PlanFault::Unselected(reason) | PlanFault::Empty(reason),
+            ) => {
+                return Err(FigureError::Draw { id, reason });
+            }
+        }
+    }
+    Ok(notices)
 }
 
 /// Messages about selections and names in figures that match no trial. Each names the figures, the

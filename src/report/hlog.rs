@@ -2,6 +2,7 @@
 
 use super::result::{ResultError, TrialResult, converted, write_atomically};
 use distkv_bench::{IntervalLogError, LogUnit, write_interval_log};
+use distkv_store::system::quoting::file_name_part;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use thiserror::Error;
@@ -43,7 +44,8 @@ pub fn write_all(folder: &Path, results: &[TrialResult]) -> Result<usize, HlogEr
             let mut text = Vec::new();
             write_interval_log(&mut text, window, LogUnit::Nanoseconds, histograms)
                 .map_err(|source| HlogError::Log { id: id.clone(), source })?;
-            let name = format!("{}-{id}.{}.hlog", result.trial.experiment, phase.name);
+            let name = [&result.trial.experiment, id, &phase.name].map(|part| file_name_part(part));
+            let name = format!("{}-{}.{}.hlog", name[0], name[1], name[2]);
             write_atomically(&folder.join(name), &text)?;
             count += 1;
         }

@@ -5,6 +5,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
 pub mod across;
+mod baseline;
 pub mod bound;
 pub mod caption;
 pub mod claims;
@@ -17,6 +18,7 @@ pub mod draw;
 pub mod figure;
 pub mod findings;
 pub mod hlog;
+mod markdown;
 mod model_error;
 mod noise_floor;
 pub mod page;

@@ -5,14 +5,15 @@
 //! corrected by Holm's method. One pair decides nothing, and neither do two: with one degree of
 //! freedom the width of their interval is a matter of chance.
 
-use super::result::TrialResult;
+use super::result::{Provenance, TrialResult};
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
 
 /// True if two trials may form a pair. False if the run was resumed between them with another
 /// program or on another machine, whose difference would count for one of them.
 pub fn stand_together(one: &TrialResult, other: &TrialResult) -> bool {
     let [one, other] = [one, other].map(|result| &result.provenance);
-    (&one.source, &one.cpu_model) == (&other.source, &other.cpu_model)
+    let machine = |of: &'_ Provenance| (of.cpu_model.clone(), of.cores, of.file_system.clone());
+    (&one.source, &one.rustc) == (&other.source, &other.rustc) && machine(one) == machine(other)
 }
 
 /// A ratio over pairs, tested against a threshold.

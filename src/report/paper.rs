@@ -13,6 +13,7 @@ use super::figure::FigureError;
 use super::result::{ResultError, write_atomically};
 use super::table::tex_escaped;
 use distkv_experiment::figure_spec::Width;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use thiserror::Error;
@@ -79,13 +80,37 @@ pub fn chosen<'a>(figures: impl Iterator<Item = &'a FigureData> + Clone) -> Vec<
     if marked.is_empty() { figures.collect() } else { marked }
 }
 
+/// Lines that let pdflatex print the code of a character for which it has no glyph, where it would
+/// otherwise stop.
+fn fallbacks(figures: &[FigureData]) -> String {
+    let text = |data: &FigureData| {
+        [Across::of(data).tex(&data.title), sentence(data), note(data)].concat()
+    };
+    let all: String = figures.iter().map(text).collect();
+    let line = |letter: char| {
+        let code = format!("{:04X}", u32::from(letter));
+        format!(
+            "\\ifcsname u8:\\detokenize{{{letter}}}\\endcsname\\else\
+             \\DeclareUnicodeCharacter{{{code}}}{{{{[U+{code}]}}}}\\fi\n"
+        )
+    };
+    all.chars()
+        .filter(|letter| *letter > '\u{ff}')
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .map(line)
+        .collect()
+}
+
 /// The text of `main.tex`, which includes every figure with its caption and its table.
 pub fn main_tex(figures: &[FigureData]) -> String {
-    let mut text = "% Written by distkv plot --paper. Compile with: pdflatex main.tex\n\
-        \\documentclass[twocolumn]{article}\n\\usepackage[T1]{fontenc}\n\
-        \\usepackage[utf8]{inputenc}\n\\usepackage{graphicx}\n\\usepackage{booktabs}\n\
-        \\begin{document}\n\\title{DistKV: measured figures}\n\\date{}\n\\maketitle\n"
-        .to_owned();
+    let mut text = format!(
+        "% Written by distkv plot --paper. Compile with: pdflatex main.tex\n\
+         \\documentclass[twocolumn]{{article}}\n\\usepackage[T1]{{fontenc}}\n\
+         \\usepackage[utf8]{{inputenc}}\n\\usepackage{{graphicx}}\n\\usepackage{{booktabs}}\n{}\
+         \\begin{{document}}\n\\title{{DistKV: measured figures}}\n\\date{{}}\n\\maketitle\n",
+        fallbacks(figures)
+    );
     for (index, data) in figures.iter().enumerate() {
         let id = &data.id;
         let says = tex_escaped(&sentence(data));

@@ -4,12 +4,14 @@
 use super::caption::{label, sentence};
 use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
+use super::markdown::text as escaped;
 use super::quantity::STOLEN_SHARE;
-use super::remarks::{STOLEN, remarks};
+use super::remarks::{STOLEN, distortions, remarks};
 use super::result::TrialResult;
 use super::{cost_table, findings, model_error, noise_floor};
 use distkv_bench::Phase;
 use distkv_experiment::spec::Experiment;
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 /// The text of `summary.md` without costs; figures are linked relative to the output directory.
@@ -40,12 +42,14 @@ pub fn priced(
     } else {
         " Nodes run on machines of their own.\n"
     });
-    text.push_str(&stolen_time(results));
-    let _ = write!(text, "\n{}", findings::list(figures));
+    let lines =
+        |plain: String| -> String { plain.lines().map(|line| escaped(line) + "\n").collect() };
+    text.push_str(&lines(warnings(results)));
+    let _ = write!(text, "\n{}", lines(findings::list(figures)));
     text.push_str(&noise_floor::paragraph(results));
     text.push_str(&model_error::paragraph(results));
     if let Some(prices) = prices {
-        let _ = writeln!(text, "\nPrices: {}.", prices.source);
+        let _ = writeln!(text, "\nPrices: {}.", escaped(&prices.source));
     }
     for experiment in experiments {
         let drawn = || {
@@ -58,7 +62,9 @@ pub fn priced(
         let _ = write!(
             text,
             "\n## {}: {}\n\nExpected before the run: {}\n\n",
-            experiment.id, experiment.title, experiment.claim
+            escaped(&experiment.id),
+            escaped(&experiment.title),
+            escaped(&experiment.claim)
         );
         let ours = results.iter().filter(|result| result.trial.experiment == experiment.id);
         let invalid = ours.clone().filter(|result| !result.is_valid()).count();
@@ -70,34 +76,52 @@ pub fn priced(
                 let _ = writeln!(text, "; {count} more were invalid and run again (`invalid/`).\n");
             }
         }
-        if let Some(baseline) =
-            experiment.baseline.as_ref().filter(|_| drawn().any(|d| !d.ratios.is_empty()))
-        {
-            let _ = writeln!(text, "| figure | measured | at | series | over {baseline} |");
-            text.push_str("| --- | --- | --- | --- | --- |\n");
+        if drawn().any(|data| !data.ratios.is_empty()) {
+            text.push_str("| figure | measured | at | series | baseline | ratio |\n");
+            text.push_str("| --- | --- | --- | --- | --- | --- |\n");
             for data in drawn() {
+                let (label, baseline) =
+                    (label(&data.metric), data.baseline.clone().unwrap_or_default());
                 for ratio in &data.ratios {
-                    let (id, label) = (&data.id, label(&data.metric));
                     let value = ratio_text(&ratio.ratio);
-                    let _ = writeln!(
-                        text,
-                        "| {id} | {label} | {} | {} | {value} |",
-                        ratio.x_text, ratio.series
-                    );
+                    let cells = [&data.id, &label, &ratio.x_text, &ratio.series, &baseline, &value];
+                    let _ = writeln!(text, "| {} |", cells.map(|cell| escaped(cell)).join(" | "));
                 }
             }
             text.push('\n');
+        }
+        for notice in crate::figure::unmatched(std::slice::from_ref(experiment), results) {
+            if notice.contains("no ratio") {
+                let _ = writeln!(text, "Note on {}.\n", escaped(&notice));
+            }
         }
         if let Some(prices) = prices {
             text.push_str(&cost_table::markdown(experiment, results, prices));
         }
         for data in drawn() {
             let id = &data.id;
-            let _ =
-                writeln!(text, "- [{id}](figures/{id}.svg) ({}): {}", data.title, sentence(data));
+            let _ = writeln!(
+                text,
+                "- [{id}](figures/{id}.svg) ({}): {}",
+                escaped(&data.title),
+                escaped(&sentence(data))
+            );
         }
     }
     text
+}
+
+/// A paragraph for each condition of the machine that has distorted valid trials; else empty.
+pub fn warnings(results: &[TrialResult]) -> String {
+    let valid = || results.iter().filter(|result| result.is_valid());
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for distortion in valid().flat_map(distortions) {
+        *counts.entry(distortion.warning).or_default() += 1;
+    }
+    let said = |(warning, count)| {
+        format!("\nWarning for {count} of {} trials: {warning}\n", valid().count())
+    };
+    counts.into_iter().map(said).chain([stolen_time(results)]).collect()
 }
 
 /// A warning if the host of a virtual machine withheld its cores from valid trials; else empty.

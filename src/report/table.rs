@@ -9,6 +9,7 @@ use super::data::{Distribution, Facet, FigureData, Plot, Points, StackedBars, Su
 use super::metric::{Metric, Unit};
 use super::stats::{Estimate, RANGE_BELOW};
 use distkv_experiment::trials_csv::csv_text;
+use distkv_store::system::quoting::one_line;
 use serde_json::Value;
 use std::fmt::Write as _;
 
@@ -136,7 +137,7 @@ pub(super) fn tex_row(fields: &[String]) -> String {
 /// Escapes the characters that are special in LaTeX.
 pub fn tex_escaped(text: &str) -> String {
     let mut escaped = String::new();
-    for letter in text.chars() {
+    for letter in one_line(text).chars() {
         match letter {
             '%' | '_' | '&' | '#' | '$' | '{' | '}' => {
                 escaped.push('\\');
@@ -145,6 +146,7 @@ pub fn tex_escaped(text: &str) -> String {
             '\\' => escaped.push_str("\\textbackslash{}"),
             '~' => escaped.push_str("\\textasciitilde{}"),
             '^' => escaped.push_str("\\textasciicircum{}"),
+            '|' => escaped.push_str("\\textbar{}"),
             '<' => escaped.push_str("$<$"),
             '>' => escaped.push_str("$>$"),
             '\u{b5}' => escaped.push_str("$\\mu$"),

@@ -2,6 +2,7 @@
 
 use super::Ratio;
 use super::grid::{Grid, Group, parameter_text};
+use crate::baseline::{self, Found, Parameters};
 use crate::paired::stand_together;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::Metric;
@@ -9,75 +10,98 @@ use distkv_experiment::remarks::is_overrun;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
 use distkv_experiment::stats::Estimate;
-use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The ratios of every series that has a counterpart, by series and x.
-pub(super) fn ratios(experiment: &Experiment, spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Ratio> {
-    let Some(baseline) = experiment.baseline.as_deref() else { return Vec::new() };
-    let mut ratios = along_x(baseline, spec, grid);
-    for group in &grid.groups {
-        let Some(base) = counterpart(baseline, spec, group, grid) else { continue };
-        for (place, cell) in &group.cells {
-            let Some(ratio) = base.cells.get(place).and_then(|base| paired(spec, cell, base))
-            else {
-                continue;
-            };
-            ratios.push(Ratio {
-                series: group.legend_name(),
-                x: grid.x_at(place.0),
-                x_text: parameter_text(&spec.x, &grid.xs[place.0]),
-                ratio,
+/// The trials of one series at one place.
+#[derive(Clone, Copy)]
+pub(super) struct Spot<'g, 'a> {
+    pub group: &'g Group<'a>,
+    pub place: (usize, usize),
+    pub trials: &'g BTreeMap<u32, &'a TrialResult>,
+}
+
+/// The points of a figure, each with its baseline.
+#[derive(Default)]
+pub(super) struct Comparison<'g, 'a> {
+    /// Points and their baselines, by series and place.
+    pub pairs: Vec<[Spot<'g, 'a>; 2]>,
+    /// Points without a baseline, in words, each with the reason.
+    pub missing: Vec<(String, String)>,
+}
+
+impl<'g, 'a> Comparison<'g, 'a> {
+    pub fn of(experiment: &Experiment, spec: &FigureSpec, grid: &'g Grid<'a>) -> Self {
+        let mut all = Self::default();
+        let Some(name) = experiment.baseline.as_deref() else { return all };
+        let spots = grid.groups.iter().flat_map(|group| {
+            group.cells.iter().filter_map(move |(place, trials)| {
+                let parameters = trials.values().next()?.trial.config.parameters();
+                Some((Spot { group, place: *place, trials }, parameters))
+            })
+        });
+        let spots: Vec<(Spot<'g, 'a>, Parameters)> = spots.collect();
+        let shown: Vec<&str> = spec.series.iter().chain([&spec.x]).map(String::as_str).collect();
+        let is_along_x = spec.x == "code" || grid.xs.iter().any(|x| x == name);
+        for (own, parameters) in &spots {
+            // Simulated series are compared with simulated ones, unless the figure compares targets.
+            let near = spots.iter().filter(|(other, _)| {
+                (other.group.simulated == own.group.simulated || shown.contains(&"target"))
+                    && other.place.1 == own.place.1
+                    && (is_along_x || other.place.0 == own.place.0)
             });
+            let mut found = baseline::find(name, &shown, parameters, near.map(|(s, p)| (*s, p)));
+            if matches!(found, Found::Unwanted) {
+                // A baseline elsewhere in the figure does not fit, but shows what is lacking here.
+                let others = spots.iter().take(FAR_MAX);
+                if let Found::Missing(why) =
+                    baseline::find(name, &shown, parameters, others.map(|(s, p)| (*s, p)))
+                {
+                    found = Found::Missing(why);
+                }
+            }
+            match found {
+                Found::Base(base) => all.pairs.push([*own, base]),
+                Found::Missing(why) => {
+                    let at = parameter_text(&spec.x, &grid.xs[own.place.0]);
+                    all.missing.push((format!("{} at {at}", own.group.legend_name()), why));
+                }
+                Found::Unwanted => {}
+            }
+        }
+        all
+    }
+
+    /// The ratios, by series and x.
+    pub fn ratios(&self, spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Ratio> {
+        let ratio = |[own, base]: &[Spot<'_, '_>; 2]| {
+            Some(Ratio {
+                series: own.group.legend_name(),
+                x: grid.x_at(own.place.0),
+                x_text: parameter_text(&spec.x, &grid.xs[own.place.0]),
+                ratio: paired(spec, own.trials, base.trials)?,
+            })
+        };
+        self.pairs.iter().filter_map(ratio).collect()
+    }
+
+    /// The baseline in words. `plain` is its name in the experiment file, as the figure shows it.
+    pub fn name(&self, plain: String) -> String {
+        let bases = || self.pairs.iter().map(|[_, base]| base);
+        let trials = bases().flat_map(|base| base.trials.values());
+        if trials.map(|of| of.trial.config.nodes).collect::<BTreeSet<_>>().len() > 1 {
+            return format!("{plain} on as many nodes");
+        }
+        let names: BTreeSet<&String> = bases().map(|base| &base.group.shown).collect();
+        let is_a_series = self.pairs.iter().all(|[own, base]| own.group.key != base.group.key);
+        match names.first() {
+            Some(name) if names.len() == 1 && is_a_series => (*name).clone(),
+            Some(_) | None => plain,
         }
     }
-    ratios
 }
 
-/// The ratios if the baseline is a value on the x axis: every other x to the baseline of the same
-/// series.
-fn along_x(baseline: &str, spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Ratio> {
-    let base = grid.xs.iter().position(|x| x.as_str() == Some(baseline));
-    let Some(base) = base else { return Vec::new() };
-    let mut ratios = Vec::new();
-    for group in &grid.groups {
-        let others = group.cells.iter().filter(|(place, _)| place.0 != base);
-        ratios.extend(others.filter_map(|(place, cell)| {
-            let ratio = paired(spec, cell, group.cells.get(&(base, place.1))?)?;
-            Some(Ratio {
-                series: group.legend_name(),
-                x: grid.x_at(place.0),
-                x_text: parameter_text(&spec.x, &grid.xs[place.0]),
-                ratio,
-            })
-        }));
-    }
-    ratios
-}
-
-/// The baseline series for `group`: one parameter has the baseline's name, and the others are
-/// equal. Both series are measured, or both are simulated. None for the baseline itself.
-pub(super) fn counterpart<'g, 'a>(
-    baseline: &str,
-    spec: &FigureSpec,
-    group: &Group<'a>,
-    grid: &'g Grid<'a>,
-) -> Option<&'g Group<'a>> {
-    let is_baseline = |value: &Value| value.as_str() == Some(baseline);
-    if group.key.iter().any(is_baseline) {
-        return None;
-    }
-    grid.groups.iter().find(|other| {
-        let mut pairs = spec.series.iter().zip(group.key.iter().zip(&other.key));
-        // Simulated series are compared with simulated ones, unless the figure compares targets.
-        (other.simulated == group.simulated || spec.series.iter().any(|key| key == "target"))
-            && other.key.iter().any(is_baseline)
-            && pairs.all(|(key, (own, other))| {
-                // Replication has a code of its own, and always a copy at the leader.
-                own == other || is_baseline(other) || key == "code" || key == "leader_copy"
-            })
-    })
-}
+/// The baseline comes first among the series, so a few points are enough to explain its absence.
+const FAR_MAX: usize = 100;
 
 pub(super) fn paired(
     spec: &FigureSpec,

@@ -1,12 +1,11 @@
 //! Adjustments that a figure's block in the experiment file makes to its data: a panel for each
-//! value of a parameter, and the ratio to the baseline as y. Also reports selections that match
-//! nothing.
+//! value of a parameter, and the ratio to the baseline as y.
 
 use super::grid::{Mixed, Row, axis, parameter_text, same};
 use super::points::{Point, Points};
 use super::{FigureData, Origin, Plot, Ratio};
 use crate::bound::Bound;
-use distkv_experiment::figure_spec::{Adjusted, FigureSpec};
+use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::Experiment;
 use serde_json::Value;
 
@@ -54,6 +53,9 @@ impl FigureData {
         let mut whole = facets.first()?.data.clone();
         for Facet { name, data, .. } in &facets[1..] {
             whole.origin = whole.origin.with(&data.origin);
+            if whole.baseline != data.baseline {
+                whole.baseline = Some("the baseline of each panel".to_owned());
+            }
             whole.invalid_count += data.invalid_count;
             whole.absent.extend(data.absent.iter().map(|absent| format!("{absent}, {name}")));
             let is_new = |key: &&super::SeriesKey| whole.keys.iter().all(|k| k.name != key.name);
@@ -140,94 +142,4 @@ impl Origin {
         }
         both
     }
-}
-
-/// Messages about values and names that no trial has, each with the existing ones. Empty if the
-/// experiment has no trials at all.
-pub fn unmatched(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Vec<String> {
-    let is_own = |row: &&Row<'_>| row.result.trial.experiment == experiment.id;
-    let own: Vec<&Row<'_>> = rows.iter().filter(is_own).collect();
-    if own.is_empty() {
-        return Vec::new();
-    }
-    let text = |value: &Value| match (value.as_str(), value.as_f64()) {
-        (Some(name), _) => name.to_owned(),
-        // Numbers as in an experiment file: 50, not 50.0.
-        (None, Some(number)) => number.to_string(),
-        (None, None) => value.to_string(),
-    };
-    let list = |all: &[Value]| all.iter().map(text).collect::<Vec<_>>().join(", ");
-    let (mut found, mut is_narrow) = (Vec::new(), false);
-    for (key, wanted) in &spec.only {
-        let there = axis(key, &own);
-        let known = in_file(experiment, key);
-        let (narrower, unknown): (Vec<Value>, Vec<Value>) =
-            absent(wanted, &there).into_iter().partition(|one| has(&known, one));
-        is_narrow |= !narrower.is_empty();
-        for (values, why) in [(unknown, ""), (narrower, "; the run is narrower than its file")] {
-            if !values.is_empty() {
-                let (values, there) = (list(&values), list(&there));
-                found.push(format!("no trial has {key} = {values}; there are {there}{why}"));
-            }
-        }
-    }
-    if found.is_empty() && !own.iter().any(|row| row.is_selected(experiment, spec)) {
-        let keys: Vec<&str> = spec.only.keys().map(String::as_str).collect();
-        found.push(format!("no trial has these {} together", keys.join(" and ")));
-    }
-    if spec.adjusted.ratio && experiment.baseline.is_none() {
-        found.push(format!("ratio needs a baseline, and {} has none", experiment.id));
-    }
-    // A narrower run lacks series that the figure may name.
-    if !is_narrow {
-        found.extend(unknown_names(experiment, spec, rows));
-    }
-    found
-}
-
-/// The wanted value, or those of a wanted list, that are not `there`.
-fn absent(wanted: &toml::Value, there: &[Value]) -> Vec<Value> {
-    let wanted = serde_json::to_value(wanted).unwrap_or_default();
-    // The value of a parameter can be a list itself.
-    let each = wanted.as_array().filter(|_| !has(there, &wanted)).cloned();
-    let each = each.unwrap_or_else(|| vec![wanted]);
-    each.into_iter().filter(|one| !has(there, one)).collect()
-}
-
-fn has(values: &[Value], wanted: &Value) -> bool {
-    values.iter().any(|value| same(value, wanted))
-}
-
-/// All values of a parameter in an experiment file, over all profiles.
-fn in_file(experiment: &Experiment, key: &str) -> Vec<Value> {
-    let Experiment { fixed, axes, cases, profile, .. } = experiment;
-    let of_profiles = profile.values();
-    let single = [fixed].into_iter().chain(cases).chain(of_profiles.clone().map(|one| &one.fixed));
-    let single = single.chain(of_profiles.clone().flat_map(|one| &one.cases));
-    let lists = [axes].into_iter().chain(of_profiles.map(|one| &one.axes));
-    let all = single.filter_map(|values| values.get(key));
-    let all = all.chain(lists.filter_map(|axes| axes.get(key)).flatten());
-    all.filter_map(|value| serde_json::to_value(value).ok()).collect()
-}
-
-/// Messages about entries of `names` and `order` that are the name of no series.
-fn unknown_names(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Vec<String> {
-    let Adjusted { names, order, .. } = &spec.adjusted;
-    let asked = names.keys().map(|name| ("names", name));
-    let asked: Vec<_> = asked.chain(order.iter().map(|name| ("order", name))).collect();
-    let mut plain = spec.clone();
-    plain.adjusted = Adjusted { facet: spec.adjusted.facet.clone(), ..Adjusted::default() };
-    let data = if asked.is_empty() { Ok(None) } else { FigureData::of(experiment, &plain, rows) };
-    let Ok(Some(data)) = data else { return Vec::new() };
-    let mut there = data.series_names();
-    if let Plot::Points(points) = &data.plot {
-        there.extend(points.bounds.iter().map(|bound| bound.name.as_str()));
-    }
-    there.extend(data.keys.iter().map(|key| key.name.as_str()));
-    there.sort_unstable();
-    there.dedup();
-    let is_there = |name: &str| there.iter().any(|one| one.trim_end_matches(" (sim)") == name);
-    let unknown = asked.into_iter().filter(|(_, name)| !is_there(name));
-    let list = there.join(", ");
-    unknown.map(|(key, name)| format!("{key}: no series is '{name}'; there are {list}")).collect()
 }

@@ -10,6 +10,7 @@ use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
 use distkv_experiment::stats::RANGE_BELOW;
 use distkv_experiment::trial::TrialKind;
+use distkv_store::system::quoting::one_line;
 use serde_json::Value;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -343,7 +344,7 @@ pub fn parameter_text(key: &str, value: &Value) -> String {
         };
     }
     let number = value.as_f64().map(|number| number.to_string());
-    let name = value.as_str().map(str::to_owned);
+    let name = value.as_str().map(one_line);
     let text = name.or(number).unwrap_or_else(|| value.to_string());
     match key {
         "loss_percent" => text + " %",

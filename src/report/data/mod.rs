@@ -4,12 +4,15 @@
 
 mod compare;
 mod facets;
+mod faults;
 mod grid;
 mod points;
 mod surface;
 mod timelines;
 
-pub use facets::{Facet, unmatched};
+pub use facets::Facet;
+pub use faults::unmatched;
+pub(crate) use faults::{PlanFault, plan_fault};
 pub use grid::{Mixed, Row, parameter_text};
 pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
 pub use surface::{Cell, Level, Surface};
@@ -26,7 +29,9 @@ use super::caption::number_text;
 use super::figure_spec::{Adjusted, FigureKind, FigureSpec};
 use super::metric::Metric;
 use super::stats::Estimate;
+use compare::Comparison;
 use distkv_experiment::spec::Experiment;
+use distkv_store::system::quoting::one_line;
 use grid::Grid;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -151,6 +156,13 @@ impl FigureData {
         if grid.groups.is_empty() {
             return Ok(None);
         }
+        let is_compared =
+            matches!(spec.kind, FigureKind::Lines | FigureKind::Bars | FigureKind::Surface { .. });
+        let compared = if is_compared {
+            Comparison::of(experiment, spec, &grid)
+        } else {
+            Comparison::default()
+        };
         let plot = match &spec.kind {
             FigureKind::Lines => Some(Plot::Points(Points::of(spec, &grid, false))),
             FigureKind::Bars => Some(Plot::Points(Points::of(spec, &grid, true))),
@@ -166,25 +178,36 @@ impl FigureData {
                 (!all.is_empty()).then_some(Plot::Distributions(all))
             }
             FigureKind::Surface { y_axis, of } => {
-                Surface::of(experiment, spec, y_axis, of.as_deref(), &grid).map(Plot::Surface)
+                Surface::of(&compared, spec, y_axis, of.as_deref(), &grid).map(Plot::Surface)
             }
         };
-        let Some(plot) = plot else { return Ok(None) };
-        let has_ratios = matches!(plot, Plot::Points(_));
-        let ratios = if has_ratios { compare::ratios(experiment, spec, &grid) } else { Vec::new() };
+        let Some(mut plot) = plot else { return Ok(None) };
+        let (mut ratios, mut absent) = (Vec::new(), grid.absent.clone());
+        if let Plot::Points(points) = &mut plot {
+            ratios = compared.ratios(spec, &grid);
+            if spec.adjusted.ratio && !compared.missing.is_empty() {
+                // The theoretical gain would be taken against the wrong baseline, too.
+                points.bounds.clear();
+                let first = compared.missing.iter().take(1);
+                let more = if compared.missing.len() > 1 { " and others" } else { "" };
+                absent.extend(first.map(|(point, _)| format!("the baseline of {point}{more}")));
+            }
+        }
+        let baseline =
+            experiment.baseline.as_deref().map(|name| one_line(&spec.adjusted.shown(name)));
         Ok(Some(Self {
             id: spec.id.clone(),
             experiment: experiment.id.clone(),
             title: spec.title.clone(),
             metric: spec.y.clone(),
             plot,
-            baseline: experiment.baseline.as_deref().map(|name| spec.adjusted.shown(name)),
+            baseline: baseline.map(|plain| compared.name(plain)),
             ratios,
             origin: grid.origin(),
             invalid_count: grid.invalid_count,
             keys: grid.groups.iter().map(|group| group.series_key(&spec.series)).collect(),
             axes: axes(spec, &grid),
-            absent: grid.absent,
+            absent,
             adjusted: spec.adjusted.clone(),
         }))
     }

@@ -1,10 +1,9 @@
 //! A ratio to the baseline over two parameters, and the line where it is 1.
 
-use super::compare::{counterpart, paired};
+use super::compare::{Comparison, Spot, paired};
 use super::grid::{Grid, parameter_text};
 use super::points::x_label;
 use distkv_experiment::figure_spec::FigureSpec;
-use distkv_experiment::spec::Experiment;
 use distkv_experiment::stats::Estimate;
 
 /// A ratio over two parameters. Both parameters are above 0, so that logarithms can be
@@ -48,18 +47,15 @@ impl Surface {
     /// The ratio of the series `of` (or the first series with a counterpart) to the baseline; None
     /// if both have no place in common.
     pub(super) fn of(
-        experiment: &Experiment,
+        compared: &Comparison<'_, '_>,
         spec: &FigureSpec,
         y_key: &str,
         of: Option<&str>,
         grid: &Grid<'_>,
     ) -> Option<Self> {
-        let baseline = experiment.baseline.as_deref()?;
         let is_asked_for = |name: &str| of.is_none_or(|of| of == name);
-        let candidates = grid.groups.iter().filter(|group| is_asked_for(&group.name));
-        let (group, base) = candidates
-            .filter_map(|group| Some((group, counterpart(baseline, spec, group, grid)?)))
-            .next()?;
+        let first = compared.pairs.iter().find(|[own, _]| is_asked_for(&own.group.name))?;
+        let [group, base] = first.map(|spot| spot.group);
         let axis = |key: &str, values: &[serde_json::Value]| {
             let place = |value: &serde_json::Value| {
                 let number = value.as_f64().filter(|number| *number > 0.0)?;
@@ -68,8 +64,8 @@ impl Surface {
             values.iter().map(place).collect::<Option<Vec<_>>>()
         };
         let (xs, ys) = (axis(&spec.x, &grid.xs)?, axis(y_key, &grid.ys)?);
-        let cell = |(place, cell): (&(usize, usize), _)| {
-            let ratio = paired(spec, cell, base.cells.get(place)?)?;
+        let cell = |[Spot { place, trials, .. }, base]: &[Spot<'_, '_>; 2]| {
+            let ratio = paired(spec, trials, base.trials)?;
             // A ratio of 0, where no operation succeeded, has no logarithm and is left out.
             let least = ratio.low.unwrap_or(ratio.median).min(ratio.median);
             if least <= 0.0 {
@@ -77,10 +73,12 @@ impl Surface {
             }
             Some(Cell { x: place.0, y: place.1, ratio })
         };
-        let cells: Vec<Cell> = group.cells.iter().filter_map(cell).collect();
+        let own = compared.pairs.iter().filter(|[own, _]| std::ptr::eq(own.group, group));
+        let is_one_base = own.clone().all(|[_, other]| std::ptr::eq(other.group, base));
+        let cells: Vec<Cell> = own.filter_map(cell).collect();
         (!cells.is_empty()).then(|| Self {
             series: group.legend_name(),
-            baseline: base.legend_name(),
+            baseline: if is_one_base { base.legend_name() } else { "its baseline".to_owned() },
             simulated: group.simulated,
             x_label: x_label(&spec.x, &[]),
             y_label: x_label(y_key, &[]),

@@ -29,6 +29,8 @@ pub(super) fn marks(results: &[TrialResult]) -> String {
     if builds.len() > 1 {
         marks.push(format!("trials of {} builds", builds.len()));
     }
+    let warnings = crate::summary::warnings(results);
+    marks.extend(warnings.lines().filter(|line| !line.is_empty()).map(str::to_owned));
     let mark = |text: &String| format!("<span class=\"mark\">{}</span>", escaped(text));
     marks.iter().map(mark).collect::<Vec<_>>().join(" ")
 }

@@ -25,6 +25,7 @@ use super::result::TrialResult;
 use super::result::{ResultError, write_atomically};
 use claims::ShownClaim;
 use distkv_experiment::spec::{Experiment, PROFILES, seedless};
+use distkv_store::system::quoting::shell_word;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::io::ErrorKind;
@@ -194,7 +195,7 @@ impl Page<'_> {
     /// The command that reproduces a figure of an experiment. It names a new directory, because the
     /// directory of this run has all trials already.
     fn command(&self, experiment: &Experiment, figure: &FigureData) -> String {
-        let out = quoted(&format!("{}-again", self.content.run_name().trim_end_matches('/')));
+        let out = shell_word(format!("{}-again", self.content.run_name().trim_end_matches('/')));
         let mut options = self.options(&[experiment]);
         if let Some(repeats) = self.repeats(experiment) {
             let is_other = |(name, value): &Given| {
@@ -204,7 +205,7 @@ impl Page<'_> {
             options.retain(is_other);
             options.extend(repeats);
         }
-        let (options, id) = (written(&options), quoted(&figure.id));
+        let (options, id) = (written(&options), shell_word(&figure.id));
         format!("distkv reproduce{options} --only {id} --out {out}")
     }
 
@@ -261,7 +262,7 @@ impl Page<'_> {
             options.push(("--only".to_owned(), ids.join(",")));
         }
         options.push((CLAIM_REPEATS.to_owned(), had.map_or(8, |had| 2 * had).to_string()));
-        let out = quoted(&self.content.run_name());
+        let out = shell_word(self.content.run_name());
         format!("distkv reproduce{} --out {out}", written(&options))
     }
 
@@ -383,16 +384,7 @@ const CLAIM_REPEATS: &str = "--claim-repeats";
 const MAIN: (&str, &str) = ("main-figures", "Main figures");
 
 fn written(options: &[Given]) -> String {
-    options.iter().map(|(name, value)| format!(" {name} {}", quoted(value))).collect()
-}
-
-/// Quotes a text so that a shell reads it as one word.
-fn quoted(text: &str) -> String {
-    let is_plain = |c: char| c.is_alphanumeric() || "-_./=,:+%@".contains(c);
-    match !text.is_empty() && text.chars().all(is_plain) {
-        true => text.to_owned(),
-        false => format!("'{}'", text.replace('\'', "'\\''")),
-    }
+    options.iter().map(|(name, value)| format!(" {name} {}", shell_word(value))).collect()
 }
 
 /// Escapes the characters that are special in HTML.

@@ -105,7 +105,9 @@ fn what_matches_nothing_is_said_with_the_figure_the_key_and_what_there_is() {
     assert!(is_said("figure g-ratio: order: no series is 'raft'; there are craft"), "{said:?}");
     // The built-in figures select nothing in vain, but a profile can have fewer points.
     let experiments = Experiment::built_in().unwrap();
-    assert_eq!(unmatched(&experiments, &built_in("paper").1), Vec::<String>::new());
+    let said = unmatched(&experiments, &built_in("paper").1);
+    // rs-paxos bears one failure, and the others return from two.
+    assert!(said.len() == 1 && said[0].contains("no ratio for rs-paxos at returned"), "{said:?}");
     let said = unmatched(&experiments, &built_in("quick").1);
     assert!(said.iter().all(|one| one.ends_with("narrower than its file")), "{said:?}");
     let wanted = "figure e2-throughput-16k: no trial has value_bytes = 16384; there are 1024, ";

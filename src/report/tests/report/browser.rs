@@ -162,7 +162,7 @@ fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
     assert!(main.contains("<p><strong>What do slow disks change?</strong> "), "{main}");
     assert_eq!(main.matches("<figure ").count(), 10);
     assert_eq!(text.matches("<figure ").count(), figures.len());
-    for id in ["E1-storage", "E16", "E18"] {
+    for id in ["E8", "E16", "E18"] {
         assert!(text.contains(&format!("<summary>Costs of {id}</summary>")), "{id}");
     }
 }

@@ -1,0 +1,152 @@
+//! Finds the baseline of a point: the one that has the baseline's name, the same cluster size and
+//! the same conditions.
+//!
+//! The two may differ only in what follows from the named parameter, as the code follows from the
+//! policy `replicate`. A label is different: it stands for a case that the user has put together. So
+//! it may differ in everything that the figure does not tell apart, but for the size of the cluster.
+
+use serde_json::{Map, Value};
+
+/// The parameters of a trial, by name.
+pub(crate) type Parameters = Map<String, Value>;
+
+/// The result of a search for a baseline.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Found<T> {
+    /// The baseline.
+    Base(T),
+    /// There is none that fits, for this reason.
+    Missing(String),
+    /// The point is a baseline itself, or no candidate has the baseline's name.
+    Unwanted,
+}
+
+/// Searches `candidates` for the baseline `name` of `own`. `shown` are the parameters that tell
+/// points apart for the reader; one of them has the name. Of several that fit, the most similar wins.
+pub(crate) fn find<'a, T>(
+    name: &str,
+    shown: &[&str],
+    own: &Parameters,
+    candidates: impl Iterator<Item = (T, &'a Parameters)>,
+) -> Found<T> {
+    let named =
+        |of: &Parameters| shown.iter().copied().find(|key| of.get(*key).is_some_and(|v| v == name));
+    if named(own).is_some() {
+        return Found::Unwanted;
+    }
+    let judge = |(candidate, base): (T, &Parameters)| {
+        let key = named(base)?;
+        let differing = own.keys().filter(|other| own.get(*other) != base.get(*other));
+        let differing: Vec<&str> = differing.map(String::as_str).collect();
+        let count = differing.len();
+        let is_misfit = |other: &&str| !may_differ(key, other, shown, [own, base]);
+        let misfits: Vec<&str> = differing.into_iter().filter(is_misfit).collect();
+        Some(((misfits.len(), count), misfits, candidate))
+    };
+    let mut judged: Vec<_> = candidates.filter_map(judge).collect();
+    judged.sort_by_key(|one| one.0);
+    let is_tie = judged.get(1).is_some_and(|second| second.0 == judged[0].0);
+    match judged.into_iter().next() {
+        None => Found::Unwanted,
+        Some((_, misfits, _)) if !misfits.is_empty() => {
+            let wanted = misfits.iter().map(|key| format!("{key} = {}", own[*key]));
+            let wanted = wanted.collect::<Vec<_>>().join(" and ");
+            Found::Missing(format!(
+                "no valid trial of {name} has {wanted} and is otherwise the same"
+            ))
+        }
+        Some(_) if is_tie => Found::Missing(format!("several series of {name} fit equally well")),
+        Some((_, _, candidate)) => Found::Base(candidate),
+    }
+}
+
+/// True if a point and its baseline, which has its name in `named`, may differ in `key`.
+fn may_differ(named: &str, key: &str, shown: &[&str], both: [&Parameters; 2]) -> bool {
+    let is_of_system = |key: &str| {
+        let has_other_store =
+            both.iter().any(|one| one.get("store").is_some_and(|s| s != "distkv"));
+        SYSTEM.contains(&key) || has_other_store && OWN_SETTINGS.contains(&key)
+    };
+    match (named, key) {
+        _ if key == named => true,
+        (_, "seed" | "costs") => true,
+        // With the same policy, the size of the cluster is what the labels compare.
+        ("label", "nodes") => {
+            both[0].get("policy") == both[1].get("policy") && !shown.contains(&key)
+        }
+        ("label", "code" | "leader_copy") => true,
+        ("label", _) | (_, "label") => !shown.contains(&key),
+        ("policy" | "store", _) => is_of_system(key),
+        ("front", _) => ["balancers", "connections"].contains(&key),
+        ("target", _) => ["placement", "nice"].contains(&key),
+        _ => false,
+    }
+}
+
+/// Parameters that follow from the system. Full copies have a code of their own, always a copy at
+/// the leader, and no use for a coding library.
+const SYSTEM: [&str; 6] = ["policy", "store", "command", "code", "leader_copy", "backend"];
+/// Settings of DistKV that other stores do not have.
+const OWN_SETTINGS: [&str; 9] = [
+    "cache_bytes",
+    "transport",
+    "sync_thread",
+    "direct_writes",
+    "segment_bytes",
+    "garbage_bytes",
+    "front",
+    "balancers",
+    "connections",
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn found(name: &str, shown: &[&str], own: Value, candidates: &[Value]) -> Found<usize> {
+        let candidates = candidates.iter().map(|one| one.as_object().unwrap()).enumerate();
+        find(name, shown, own.as_object().unwrap(), candidates)
+    }
+
+    #[test]
+    fn the_baseline_has_the_same_size_and_conditions() {
+        let point = |policy: &str, code: &str, nodes: u8, loss: u8| {
+            json!({
+                "policy": policy, "code": code, "nodes": nodes, "loss_percent": loss
+            })
+        };
+        let copies = [point("replicate", "1+2", 3, 0), point("replicate", "1+8", 9, 0)];
+        let of = |own: Value| found("replicate", &["policy", "code"], own, &copies);
+        assert_eq!(of(point("craft", "2+1", 3, 0)), Found::Base(0));
+        assert_eq!(of(point("craft", "5+4", 9, 0)), Found::Base(1));
+        assert_eq!(of(copies[1].clone()), Found::Unwanted);
+        for (own, named) in [
+            (point("craft", "3+2", 5, 0), "nodes = 5"),
+            (point("craft", "5+4", 9, 1), "loss_percent = 1"),
+        ] {
+            assert!(matches!(of(own), Found::Missing(why) if why.contains(named)), "{named}");
+        }
+    }
+
+    #[test]
+    fn the_code_is_a_condition_unless_it_follows_from_the_baseline() {
+        let point = |mode: &str, code: &str| json!({ "read_mode": mode, "code": code });
+        let (shown, strong) = (["read_mode", "code"], [point("linearizable", "2+3")]);
+        let found = found("linearizable", &shown, point("eventual", "3+2"), &strong);
+        assert!(matches!(found, Found::Missing(why) if why.contains("code")));
+    }
+
+    #[test]
+    fn a_label_stands_for_its_case() {
+        let point = |label: &str, policy: &str, nodes: u8, cache: u8| {
+            json!({
+                "label": label, "policy": policy, "nodes": nodes, "cache_bytes": cache
+            })
+        };
+        let of = |own: Value| found("A", &["label"], own, &[point("A", "replicate", 3, 1)]);
+        assert_eq!(of(point("B", "craft", 3, 0)), Found::Base(0));
+        assert_eq!(of(point("B", "replicate", 9, 1)), Found::Base(0));
+        assert!(matches!(of(point("B", "craft", 9, 1)), Found::Missing(_)));
+    }
+}

@@ -1,0 +1,266 @@
+//! Why a figure is not drawn as its block asks: before a run from the plan, and afterwards from the
+//! results.
+
+use super::compare::Comparison;
+use super::grid::{Grid, Mixed, Row, axis, same};
+use super::{FigureData, Plot};
+use distkv_bench::Phase;
+use distkv_experiment::Trial;
+use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
+use distkv_experiment::metric::Metric;
+use distkv_experiment::result::{PhaseResult, Provenance, SCHEMA_VERSION, TrialResult};
+use distkv_experiment::spec::Experiment;
+use distkv_experiment::trial::{TrialConfig, TrialTarget};
+use serde_json::Value;
+
+/// What is wrong with a figure of planned trials.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PlanFault {
+    /// Several trials would be one point.
+    Mixed(String),
+    /// The figure selects no trial.
+    Unselected(String),
+    /// The selected trials give it nothing to draw.
+    Empty(String),
+    /// It is drawn, but some of its points have no ratio.
+    Partial(String),
+}
+
+/// What is wrong with the figure `spec` of `trials`, one for each point of the experiment.
+pub(crate) fn plan_fault(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    trials: &[Trial],
+) -> Option<PlanFault> {
+    let results: Vec<TrialResult> = trials.iter().map(stand_in).collect();
+    let mut rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
+    if !rows.iter().any(|row| row.is_selected(experiment, spec)) {
+        return Some(PlanFault::Unselected(unselected(experiment, spec, &rows).0.join("; ")));
+    }
+    rows.retain(|row| {
+        row.is_selected(experiment, spec) && is_recorded(spec, &row.result.trial.config)
+    });
+    if rows.is_empty() {
+        let what = if spec.kind == FigureKind::Cdf { "samples of " } else { "" };
+        let remedy = "choose another y, or trials of a kind and with operations that have it";
+        return Some(PlanFault::Empty(format!(
+            "none of its trials records {what}{}: {remedy}",
+            spec.y
+        )));
+    }
+    // Only the arrangement of the points is tried, with a number that every stand-in has.
+    let is_surface = matches!(spec.kind, FigureKind::Surface { .. });
+    let kind = if is_surface { spec.kind.clone() } else { FigureKind::Bars };
+    let tried =
+        FigureSpec { y: Metric::Quantity(STAND_IN.to_owned()), kind, bound: None, ..spec.clone() };
+    match FigureData::of(experiment, &tried, &rows) {
+        Err(mixed) => Some(PlanFault::Mixed(differing(&mixed, &results))),
+        Ok(None) => Some(PlanFault::Empty(no_ratio(experiment, &tried, &rows))),
+        Ok(Some(_)) if is_surface || spec.adjusted.ratio => {
+            missing_ratios(experiment, &tried, &rows).map(PlanFault::Partial)
+        }
+        Ok(Some(_)) => None,
+    }
+}
+
+/// A result in place of the one that `trial` will have.
+fn stand_in(trial: &Trial) -> TrialResult {
+    let numbers = [(STAND_IN.to_owned(), 1.0)].into();
+    let simulated = trial.config.target == TrialTarget::Sim;
+    TrialResult {
+        schema_version: SCHEMA_VERSION,
+        id: trial.id(),
+        trial: trial.clone(),
+        provenance: Provenance { simulated, ..Provenance::default() },
+        phases: vec![PhaseResult {
+            name: Phase::Run.to_string(),
+            numbers,
+            ..PhaseResult::default()
+        }],
+        codec: None,
+        invalid_reasons: Vec::new(),
+        shared_with: None,
+    }
+}
+
+const STAND_IN: &str = "planned_count";
+
+fn is_recorded(spec: &FigureSpec, config: &TrialConfig) -> bool {
+    match spec.kind {
+        FigureKind::Timeline => config.records_timeline(),
+        FigureKind::Cdf => config.records_samples(&spec.y.to_string()),
+        FigureKind::Lines
+        | FigureKind::Bars
+        | FigureKind::Stacked { .. }
+        | FigureKind::Surface { .. } => spec.metrics().iter().any(|metric| config.records(metric)),
+    }
+}
+
+/// Names the parameters in which two trials of one point differ.
+fn differing(mixed: &Mixed, results: &[TrialResult]) -> String {
+    let of = |id: &String| results.iter().find(|result| result.id == *id);
+    let [one, other] = [&mixed.one, &mixed.other]
+        .map(|id| of(id).map(|found| found.trial.config.parameters()).unwrap_or_default());
+    let keys = one.keys().filter(|key| one.get(*key) != other.get(*key) && *key != "costs");
+    let keys = keys.map(String::as_str).collect::<Vec<_>>().join(" and ");
+    format!("trials that differ in {keys} would be one point: name that in series, facet or only")
+}
+
+/// Why a figure of ratios has no point.
+fn no_ratio(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> String {
+    let Some(name) = &experiment.baseline else {
+        return format!("a ratio needs a baseline, and {} has none", experiment.id);
+    };
+    if let FigureKind::Surface { y_axis, of } = &spec.kind {
+        let is_placed = |key: &&String| {
+            rows.iter().all(|row| row.parameter(key).as_f64().is_some_and(|at| at > 0.0))
+        };
+        if let Some(key) = [&spec.x, y_axis].into_iter().find(|key| !is_placed(key)) {
+            return format!("a surface needs numbers above 0 on both axes, and {key} has others");
+        }
+        let groups = Grid::of(experiment, spec, rows).map(|grid| grid.groups).unwrap_or_default();
+        let names: Vec<&str> = groups.iter().map(|group| group.name.as_str()).collect();
+        if let Some(of) = of.as_deref().filter(|of| !names.is_empty() && !names.contains(of)) {
+            return format!("of: no series is '{of}'; there are {}", names.join(", "));
+        }
+    }
+    missing_ratios(experiment, spec, rows).unwrap_or_else(|| {
+        format!(
+            "a ratio needs the baseline {name} and something else among its \
+             series or on x, in one panel"
+        )
+    })
+}
+
+/// A message about the points that have no baseline, if there are any.
+fn missing_ratios(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Option<String> {
+    let key = spec.adjusted.facet.as_deref().unwrap_or_default();
+    let mut missing = Vec::new();
+    for value in axis(key, &rows.iter().collect::<Vec<_>>()) {
+        let panel: Vec<Row<'_>> =
+            rows.iter().filter(|row| same(row.parameter(key), &value)).cloned().collect();
+        missing.extend(
+            Comparison::of(experiment, spec, &Grid::of(experiment, spec, &panel).ok()?).missing,
+        );
+    }
+    let (point, why) = missing.first()?;
+    let more =
+        if missing.len() > 1 { format!(" and {} more", missing.len() - 1) } else { String::new() };
+    Some(format!("no ratio for {point}{more}: {why}"))
+}
+
+/// Messages about all that a figure asks for and the results do not have: values, names, its metric
+/// and baselines. Empty if the experiment has no trials at all.
+pub fn unmatched(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Vec<String> {
+    let is_own = |row: &&Row<'_>| row.result.trial.experiment == experiment.id;
+    let rows: Vec<Row<'_>> = rows.iter().filter(is_own).cloned().collect();
+    if rows.is_empty() {
+        return Vec::new();
+    }
+    let (mut found, is_narrow) = unselected(experiment, spec, &rows);
+    let is_of_ratios = spec.adjusted.ratio || matches!(spec.kind, FigureKind::Surface { .. });
+    let is_selected = rows.iter().any(|row| row.is_selected(experiment, spec));
+    let is_measured = |row: &Row<'_>| {
+        row.is_selected(experiment, spec)
+            && row.result.is_valid()
+            && spec.y.of(row.result).is_some()
+    };
+    match FigureData::of(experiment, spec, &rows) {
+        Ok(None) if is_of_ratios && rows.iter().any(is_measured) => {
+            found.push(format!("not drawn: {}", no_ratio(experiment, spec, &rows)));
+        }
+        Ok(None) if is_selected => {
+            found.push(format!("not drawn: no valid trial has recorded {}", spec.y))
+        }
+        Ok(Some(_))
+            if is_of_ratios || matches!(spec.kind, FigureKind::Lines | FigureKind::Bars) =>
+        {
+            found.extend(missing_ratios(experiment, spec, &rows));
+        }
+        Ok(_) | Err(_) => {}
+    }
+    // A narrower run lacks series that the figure may name.
+    if !is_narrow {
+        found.extend(unknown_names(experiment, spec, &rows));
+    }
+    found
+}
+
+/// Messages about values in `only` that no trial has, each with the existing ones, and whether the
+/// experiment's file has any of them.
+fn unselected(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> (Vec<String>, bool) {
+    let own: Vec<&Row<'_>> = rows.iter().collect();
+    let text = |value: &Value| match (value.as_str(), value.as_f64()) {
+        (Some(name), _) => name.to_owned(),
+        // Numbers as in an experiment file: 50, not 50.0.
+        (None, Some(number)) => number.to_string(),
+        (None, None) => value.to_string(),
+    };
+    let list = |all: &[Value]| all.iter().map(text).collect::<Vec<_>>().join(", ");
+    let (mut found, mut is_narrow) = (Vec::new(), false);
+    for (key, wanted) in &spec.only {
+        let there = axis(key, &own);
+        let known = in_file(experiment, key);
+        let (narrower, unknown): (Vec<Value>, Vec<Value>) =
+            absent(wanted, &there).into_iter().partition(|one| has(&known, one));
+        is_narrow |= !narrower.is_empty();
+        for (values, why) in [(unknown, ""), (narrower, "; the run is narrower than its file")] {
+            if !values.is_empty() {
+                let (values, there) = (list(&values), list(&there));
+                found.push(format!("no trial has {key} = {values}; there are {there}{why}"));
+            }
+        }
+    }
+    if found.is_empty() && !own.iter().any(|row| row.is_selected(experiment, spec)) {
+        let keys: Vec<&str> = spec.only.keys().map(String::as_str).collect();
+        found.push(format!("no trial has these {} together", keys.join(" and ")));
+    }
+    (found, is_narrow)
+}
+
+/// The wanted value, or those of a wanted list, that are not `there`.
+fn absent(wanted: &toml::Value, there: &[Value]) -> Vec<Value> {
+    let wanted = serde_json::to_value(wanted).unwrap_or_default();
+    // The value of a parameter can be a list itself.
+    let each = wanted.as_array().filter(|_| !has(there, &wanted)).cloned();
+    let each = each.unwrap_or_else(|| vec![wanted]);
+    each.into_iter().filter(|one| !has(there, one)).collect()
+}
+
+fn has(values: &[Value], wanted: &Value) -> bool {
+    values.iter().any(|value| same(value, wanted))
+}
+
+/// All values of a parameter in an experiment file, over all profiles.
+fn in_file(experiment: &Experiment, key: &str) -> Vec<Value> {
+    let Experiment { fixed, axes, cases, profile, .. } = experiment;
+    let of_profiles = profile.values();
+    let single = [fixed].into_iter().chain(cases).chain(of_profiles.clone().map(|one| &one.fixed));
+    let single = single.chain(of_profiles.clone().flat_map(|one| &one.cases));
+    let lists = [axes].into_iter().chain(of_profiles.map(|one| &one.axes));
+    let all = single.filter_map(|values| values.get(key));
+    let all = all.chain(lists.filter_map(|axes| axes.get(key)).flatten());
+    all.filter_map(|value| serde_json::to_value(value).ok()).collect()
+}
+
+/// Messages about entries of `names` and `order` that are the name of no series.
+fn unknown_names(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Vec<String> {
+    let Adjusted { names, order, .. } = &spec.adjusted;
+    let asked = names.keys().map(|name| ("names", name));
+    let asked: Vec<_> = asked.chain(order.iter().map(|name| ("order", name))).collect();
+    let mut plain = spec.clone();
+    plain.adjusted = Adjusted { facet: spec.adjusted.facet.clone(), ..Adjusted::default() };
+    let data = if asked.is_empty() { Ok(None) } else { FigureData::of(experiment, &plain, rows) };
+    let Ok(Some(data)) = data else { return Vec::new() };
+    let mut there = data.series_names();
+    if let Plot::Points(points) = &data.plot {
+        there.extend(points.bounds.iter().map(|bound| bound.name.as_str()));
+    }
+    there.extend(data.keys.iter().map(|key| key.name.as_str()));
+    there.sort_unstable();
+    there.dedup();
+    let is_there = |name: &str| there.iter().any(|one| one.trim_end_matches(" (sim)") == name);
+    let unknown = asked.into_iter().filter(|(_, name)| !is_there(name));
+    let list = there.join(", ");
+    unknown.map(|(key, name)| format!("{key}: no series is '{name}'; there are {list}")).collect()
+}
