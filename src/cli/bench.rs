@@ -11,7 +11,8 @@ pub use super::CliError as BenchCommandError;
 use super::output;
 use crate::bench::{
     Arrivals, BenchError, BenchReport, CancelFlag, HistoryWriter, OfferedError, OfferedLoad, Phase,
-    PhaseConfig, Progress, Target, Workload, run_phase_until, units, warm_up_until_stopped,
+    PhaseConfig, PhaseDetails, PhaseReport, Progress, Target, Workload, run_phase_in_detail, units,
+    warm_up_until_stopped,
 };
 use crate::client::{Client, ClusterTarget, StoreAddress, StoreAddressError, StoreOptions};
 use crate::node::tables::read_cluster_file;
@@ -143,21 +144,15 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
     phases.iter().try_for_each(|phase| config.check(*phase))?;
     if let Some(start) = args.start_at {
         super::bench_steps::refuse_passed(start)?;
-        let Some(in_step) = workload.in_step(args.seed) else {
-            bail!(
-                "--seed {}: with --start-at, seeds also number the inserted records and must be \
-                 below 67108864; use 1, 2, 3, ...",
-                args.seed
-            );
-        };
-        workload = in_step;
     }
+    workload = with_own_inserts(args, workload)?;
     let files = ResultFiles::checked(args, phases, workload.histogram_file_output)?;
-    let mut report = empty_report(args, workload, config.clients);
+    let mut results = Results::of(empty_report(args, workload, config.clients));
     let measured = match &args.hosts {
-        Some(file) => hosts::run(file, args, &config, phases, stop, &mut report),
-        None => here(args, &config, phases, stop, &mut report),
+        Some(file) => hosts::run(file, args, &config, phases, stop, &mut results),
+        None => here(args, &config, phases, stop, &mut results),
     };
+    let report = &mut results.report;
     let is_stopped = measured == Err(BenchError::Stopped.into());
     if report.phases.is_empty() && !is_stopped {
         return measured;
@@ -169,7 +164,7 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
     report.interrupted = measured.as_ref().err().map(ToString::to_string);
     let failed: u64 = report.phases.iter().map(|phase| phase.failed()).sum();
     let mut errors: Vec<_> = measured.err().into_iter().collect();
-    errors.extend(files.publish(&report));
+    errors.extend(files.publish(&results));
     if failed > 0 {
         let said = format_args!("{failed} operations failed; the errors are listed by kind above");
         errors.push(CliError::new(said));
@@ -177,22 +172,54 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
     first_of(errors)
 }
 
-/// Runs `phases` from this process. `report` gets their results, even if an error ends them.
+/// Gives a generator that may be one of several its own keys to insert, by its seed. A run by itself
+/// with the default seed continues YCSB's numbers.
+fn with_own_inserts(args: &BenchArgs, workload: Workload) -> Result<Workload, CliError> {
+    let is_further = args.phase == PhaseChoice::Run && args.seed != 1 && args.hosts.is_none();
+    match workload.clone().in_step(args.seed) {
+        Some(own) if is_further || args.start_at.is_some() => Ok(own),
+        None if args.start_at.is_some() => bail!(
+            "--seed {}: with --start-at, seeds also number the inserted records and must be below \
+             67108864; use 1, 2, 3, ...",
+            args.seed
+        ),
+        Some(_) | None => Ok(workload),
+    }
+}
+
+/// The report of a bench, with the details of each of its phases.
+struct Results {
+    report: BenchReport,
+    details: Vec<PhaseDetails>,
+}
+
+impl Results {
+    const fn of(report: BenchReport) -> Self {
+        Self { report, details: Vec::new() }
+    }
+
+    fn push(&mut self, phase: PhaseReport, details: PhaseDetails) {
+        self.report.phases.push(phase);
+        self.details.push(details);
+    }
+}
+
+/// Runs `phases` from this process. `results` gets theirs, even if an error ends them.
 fn here(
     args: &BenchArgs,
     config: &PhaseConfig,
     phases: &[Phase],
     stop: &CancelFlag,
-    report: &mut BenchReport,
+    results: &mut Results,
 ) -> Result<(), CliError> {
-    let mut target = open_target(args, config.clients, &report.workload)?;
+    let mut target = open_target(args, config.clients, &results.report.workload)?;
     let mut history = args.history.as_deref().map(HistoryWriter::create).transpose()?;
     if let Some(history) = &mut history {
         history.read_mode = args.read_mode;
         history.mark_ends();
     }
     let measurement = Measurement { args, config, history: history.as_mut(), stop };
-    let measured = measurement.run(phases, target.as_mut(), report);
+    let measured = measurement.run(phases, target.as_mut(), results);
     let finished = history.map_or(Ok(()), |mut history| history.finish(measured.is_ok()));
     first_of(measured.err().into_iter().chain(finished.err().map(Into::into)).collect())
 }
@@ -225,15 +252,15 @@ struct Measurement<'a> {
 }
 
 impl Measurement<'_> {
-    /// Runs `phases`. `report` gets their results, even if an error ends them.
+    /// Runs `phases`. `results` gets theirs, even if an error ends them.
     fn run(
         mut self,
         phases: &[Phase],
         target: &mut dyn Target,
-        report: &mut BenchReport,
+        results: &mut Results,
     ) -> Result<(), CliError> {
         target.set_read_mode(self.args.read_mode);
-        let mut workload = report.workload.clone();
+        let mut workload = results.report.workload.clone();
         for phase in phases {
             let mut progress = progress_printer(workload.status_interval_seconds);
             // Inserts of a load are retried, because a missing record spoils the run. With a
@@ -251,20 +278,20 @@ impl Measurement<'_> {
                     let warmup =
                         warm_up_until_stopped(target, &workload, config, limit, &mut |_| {}, stop)?;
                     workload = workload.grown(warmup.inserted);
-                    report.warmup = Some(warmup);
+                    results.report.warmup = Some(warmup);
                 }
             }
             let history = self.history.as_deref_mut();
-            let end = run_phase_until(
+            let (end, details) = run_phase_in_detail(
                 target,
                 &workload,
-                *phase,
-                self.config,
+                (*phase, self.config),
                 history,
+                &|| {},
                 &mut progress,
                 Some(self.stop),
             )?;
-            report.phases.push(end.measurement.into());
+            results.push(end.measurement.into(), details);
             end.broken_off.map_or(Ok(()), Err)?;
         }
         Ok(())
@@ -354,7 +381,7 @@ fn progress_printer(interval_seconds: u64) -> impl FnMut(Progress) {
 
 fn merge(args: &BenchArgs) -> Result<(), CliError> {
     let files = ResultFiles::checked(args, &[], false)?;
-    first_of(files.publish(&super::bench_steps::merged(&args.merge)?))
+    first_of(files.publish(&Results::of(super::bench_steps::merged(&args.merge)?)))
 }
 
 /// Parses the address of a store. Its errors leave out the password, which clap's own would show.

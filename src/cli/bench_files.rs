@@ -1,9 +1,11 @@
 //! The result files of a bench. Every path is checked before the run. A file is written beside its
 //! final name and then renamed, so that an older file stays until the new one is complete.
 
-use super::{BenchArgs, CliError, output};
-use crate::bench::{BenchReport, Phase};
+use super::{BenchArgs, CliError, Results, output};
+use crate::bench::Phase;
 use crate::experiment::result::{ResultError, check_writable, write_atomically};
+use distkv_store::system::quoting::abridged;
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
@@ -56,11 +58,16 @@ impl ResultFiles {
         Ok(())
     }
 
-    /// Prints `report` and writes it to all files. Returns the errors. Printing comes first,
+    /// Prints `results` and writes them to all files. Returns the errors. Printing comes first,
     /// because the text is all that is left if no file can be written.
-    pub fn publish(&self, report: &BenchReport) -> Vec<CliError> {
+    pub fn publish(&self, results: &Results) -> Vec<CliError> {
+        let Results { report, details } = results;
         let mut errors = Vec::new();
-        if let Err(error) = output::print(report) {
+        let texts = details.iter().flat_map(|of| &of.error_texts).collect::<BTreeMap<_, _>>();
+        let said = texts
+            .iter()
+            .map(|(kind, text)| abridged(format_args!("for {kind} the store said: {text}\n")));
+        if let Err(error) = output::print(format_args!("{report}{}", said.collect::<String>())) {
             errors.push(refused(Path::new("on standard output"), error));
         }
         if let Some(file) = &self.json {
@@ -70,11 +77,12 @@ impl ResultFiles {
             }
         }
         for (phase, file) in &self.hlogs {
-            let Some(report) = report.phases.iter().find(|one| one.phase == *phase) else {
+            let mut all = report.phases.iter().zip(details);
+            let Some((report, details)) = all.find(|(one, _)| one.phase == *phase) else {
                 continue;
             };
             let mut text = Vec::new();
-            match report.write_hlog(&mut text) {
+            match details.write_hlog(report, &mut text) {
                 Ok(()) => errors.extend(file.write(&text).err()),
                 Err(error) => errors.push(refused(&file.path, error)),
             }

@@ -60,6 +60,16 @@ pub(super) fn merged(files: &[PathBuf]) -> Result<BenchReport, CliError> {
             pair[0]
         ));
     }
+    let inserting = reports.iter().filter(|one| one.phases.iter().any(|of| of.inserted > 0));
+    let mut shifts: Vec<u64> =
+        inserting.map(|one| one.workload.own_inserts.map_or(0, |own| own.shift)).collect();
+    shifts.sort_unstable();
+    if shifts.windows(2).any(|pair| pair[0] == pair[1]) {
+        output::note(
+            "warning: several generators inserted the same keys, so some of these inserts were \
+             overwrites: give each generator '--phase run' and its own --seed",
+        );
+    }
     Ok(merged)
 }
 

@@ -11,6 +11,7 @@ use crate::node::launcher::{CLUSTER_FILE, LaunchError, LocalCluster, bind, loopb
 use crate::node::tables::{self, EmulatedNetwork, read_cluster_file};
 use crate::node::{LocalProxy, keys};
 use crate::types::{Code, NODES_MAX};
+use distkv_store::system::quoting::shell_word;
 use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -79,7 +80,7 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
                 "{address} can be reached from other machines, and --proxy asks for no password: \
                  omit it, and when the cluster runs, start 'distkv proxy --cluster {} --listen \
                  {address}' with --password-file, --tls-cert or --without-password",
-                file.display()
+                shell_word(file.display())
             );
         }
     }
@@ -280,20 +281,15 @@ pub(super) fn description(config: &ClusterConfig) -> String {
 }
 
 pub(super) fn usage(file: &Path) -> String {
-    let option = if file == super::cluster_file(None) {
-        String::new()
-    } else {
-        format!(" --cluster {}", file.display())
-    };
+    let option = super::cluster_option(file);
     format!(
         "In another terminal:
   distkv kv{option} put hello world
   distkv kv{option} get hello
   distkv status{option}
-  distkv bench --cluster {} --workload put-1k --duration 10
+  distkv bench{option} --workload put-1k --duration 10
 Ctrl-C stops the nodes.
-",
-        file.display()
+"
     )
 }
 

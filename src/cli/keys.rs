@@ -38,7 +38,9 @@ pub fn run(args: &KeysArgs) -> Result<(), KeyFileError> {
     }
     write_key_file(&args.file, &new_keys()?)?;
     println!("wrote {file}: copy it to every node, and name it in the cluster file:");
-    println!("  key_file = \"{}\"", args.file.file_name().unwrap_or_default().display());
+    let name = args.file.file_name().unwrap_or_default().to_string_lossy();
+    // A string of JSON is one of TOML, too.
+    println!("  key_file = {}", serde_json::json!(name));
     Ok(())
 }
 

@@ -137,8 +137,8 @@ fn progress(client: &mut Client, leader: &NodeStatus, wanted: &MemberChange) -> 
             format!("{id} {}", newcomer_progress(leader, id, own.as_ref()))
         }
         Some(_) | None => format!(
-            "{id} does not answer: start it with 'distkv node --id {node} --address {address}', or \
-             cancel the change with 'distkv admin cancel-change'"
+            "{id} does not answer: run 'distkv node' for it with --id {node} and --address \
+             {address}, or cancel the change with 'distkv admin cancel-change'"
         ),
     }
 }

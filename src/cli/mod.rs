@@ -39,15 +39,17 @@ pub mod salvage;
 pub mod sim;
 mod sim_report;
 pub mod status;
+mod supervise;
 
 use crate::config::Policy;
 use crate::experiment::atomic_file::remove_unfinished;
 use crate::experiment::hosts::Fleet;
 use crate::experiment::launch::ProcessLauncher;
 use crate::experiment::{CancelFlag, TrialLauncher};
-use crate::node::process::{StopSignal, on_signals};
+use crate::node::process::{StopSignal, on_signals, own_program, restore_name};
 use crate::types::Code;
 use clap::{Parser, Subcommand};
+use distkv_store::system::quoting::{abridged, shell_word};
 pub use error::CliError;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -82,6 +84,8 @@ enum Command {
     Sim(Box<sim::SimArgs>),
     Reproduce(reproduce::ReproduceArgs),
     Agent(agent::AgentArgs),
+    #[command(hide = true)]
+    Supervise(supervise::SuperviseArgs),
     Plot(plot::PlotArgs),
     #[cfg(feature = "manual")]
     #[command(hide = true, after_help = "Example:\n  distkv manual .")]
@@ -96,7 +100,16 @@ pub const EXPERIMENTS_DIR: &str = "experiments";
 
 pub fn main() -> ExitCode {
     crate::experiment::provenance::set_build(crate::build_info::describe);
-    match run(Cli::parse().command) {
+    restore_name();
+    let parsed = Cli::try_parse().unwrap_or_else(|error| {
+        let plain = error.to_string();
+        if error.use_stderr() && abridged(&plain) != plain {
+            eprintln!("{}", plain.trim_end());
+            std::process::exit(error.exit_code());
+        }
+        error.exit()
+    });
+    match run(parsed.command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("error: {error}");
@@ -135,6 +148,7 @@ fn run(command: Command) -> Result<(), CliError> {
             reproduce::run(args, &mut *launcher, &cancel)?;
         }
         Command::Agent(args) => agent::run(&args)?,
+        Command::Supervise(args) => supervise::run(&args)?,
         Command::Plot(args) => plot::run(args)?,
         #[cfg(feature = "manual")]
         Command::Manual(args) => manual::run(&args, <Cli as clap::CommandFactory>::command())?,
@@ -146,7 +160,7 @@ fn run(command: Command) -> Result<(), CliError> {
 fn launcher(hosts: Option<&Path>) -> Result<Box<dyn TrialLauncher>, CliError> {
     Ok(match hosts {
         Some(file) => Box::new(Fleet::new(file)?),
-        None => Box::new(ProcessLauncher::of_this_program()?),
+        None => Box::new(ProcessLauncher::of_this_program()?.with_supervisor()),
     })
 }
 
@@ -185,7 +199,7 @@ fn exit_at_once() -> ! {
 
 /// The file of this program, which is also started for each node.
 fn this_program() -> Result<PathBuf, CliError> {
-    std::env::current_exe().map_err(|error| {
+    own_program().map_err(|error| {
         CliError::new(format_args!("cannot find this program's own file: {error}"))
     })
 }
@@ -208,6 +222,14 @@ fn code_of(text: Option<&str>, policy: Policy, nodes: u8) -> Result<Code, CliErr
 fn cluster_file(given: Option<&PathBuf>) -> PathBuf {
     let default = || Path::new(DEFAULT_CLUSTER_DIR).join(crate::node::launcher::CLUSTER_FILE);
     given.cloned().unwrap_or_else(default)
+}
+
+/// The option that names a cluster file in a printed command; empty for the default file.
+fn cluster_option(file: &Path) -> String {
+    if file == cluster_file(None) {
+        return String::new();
+    }
+    format!(" --cluster {}", shell_word(file.display()))
 }
 
 const EXAMPLES: &str = "\

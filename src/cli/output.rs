@@ -4,6 +4,7 @@
 //! a `tee` is closed.
 #![allow(unused_macros, reason = "not every command prints as it goes")]
 
+use distkv_store::system::quoting::abridged;
 use std::fmt::Display;
 use std::io::{self, Write};
 
@@ -16,10 +17,10 @@ pub fn print(text: impl Display) -> io::Result<()> {
     ignore_closed_pipe(write!(out, "{text}").and_then(|()| out.flush()))
 }
 
-/// Writes a line to standard error.
+/// Writes a message to standard error. It may quote input of any length, so it is abridged.
 pub fn note(text: impl Display) {
     // A failure cannot be reported anywhere.
-    let _ = writeln!(io::stderr(), "{text}");
+    let _ = writeln!(io::stderr(), "{}", abridged(text));
 }
 
 /// Like [`print`], but ends the program with a message if the output is lost.

@@ -112,7 +112,7 @@ fn draw_figures(run: &RunResults, out: &Path) -> Result<Vec<FigureData>, CliErro
 }
 
 /// Writes the report, the summary and the table of trials to `out`; `run` holds the results.
-/// Warns of a busy host.
+/// Warns of conditions that have distorted trials.
 fn write_report(
     Input { run: RunResults { experiments, results, set_aside, .. }, claims, prices }: &Input,
     figures: &[FigureData],
@@ -122,7 +122,7 @@ fn write_report(
     let text = summary::priced(experiments, figures, results, set_aside, Some(prices));
     write_atomically(&out.join("summary.md"), text.as_bytes())?;
     page::write_priced(out, run, experiments, figures, results, prices, claims)?;
-    print!("{}", summary::stolen_time(results));
+    print!("{}", summary::warnings(results));
     Ok(())
 }
 

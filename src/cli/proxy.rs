@@ -52,7 +52,7 @@ pub struct ProxyArgs {
     /// Time to wait for the cluster before a command fails, such as 10s
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = quantity::patience)]
     pub timeout: Quantity,
-    /// Maximum memory for requests and answers in progress, in MiB; commands beyond it are refused
+    /// Maximum memory for requests and answers in progress, in MiB; commands beyond it wait
     #[arg(long, value_name = "MIB", default_value_t = 1024,
         value_parser = clap::value_parser!(u32).range(128..))]
     pub max_memory: u32,

@@ -11,11 +11,13 @@ use crate::experiment::folder::folder_of;
 use crate::experiment::runner::{self, Reuse, RunTally};
 use crate::experiment::share::Share;
 use crate::experiment::spec::Experiment;
-use crate::experiment::{CancelFlag, Trial, TrialLauncher, guard, provenance};
+use crate::experiment::trial::TrialTarget;
+use crate::experiment::{CancelFlag, Trial, TrialLauncher, conditions, guard, provenance};
 use crate::report::page::Given;
 use crate::report::result::TrialResult;
-use crate::report::{findings, summary};
+use crate::report::{figure, findings, summary};
 use clap::ValueEnum;
+use distkv_store::system::quoting::shell_word;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -129,20 +131,19 @@ pub fn run(
     let needs = |trial: &Trial| !overrides.is_of(&trial.experiment) && claims.need(trial);
     let trials = runner::plan(&experiments, args.seed, needed, needs)?;
     check_plan(&args, &experiments, &trials)?;
+    check_figures(&args.experiments, &experiments, &overrides)?;
     let trials = if let Some(share) = args.share { share.of(trials) } else { trials };
     println!("profile {}, seed {}", args.profile.name(), args.seed);
     print_plan(&experiments, &trials);
     let folder = out.join("trials");
     let existing = if folder.is_dir() { read_with_notices(&folder)? } else { vec![] };
     let planned: BTreeSet<String> = trials.iter().map(Trial::id).collect();
-    let plot = format!("distkv plot --results {}", out.display());
+    let results = format!("--results {}", shell_word(out.display()));
     print_existing(&existing, &planned, &out, args.fresh);
     // Figures would mix the results of one machine with those of several.
     if existing.iter().any(|one| one.provenance.hosts.is_empty() == args.hosts.is_some()) {
-        bail!(
-            "{}: results of one machine and of several cannot be mixed: give another --out",
-            out.display()
-        );
+        let out = out.display();
+        bail!("{out}: results of one machine and of several cannot be mixed: give another --out");
     }
     if args.dry_run {
         return Ok(());
@@ -160,6 +161,9 @@ pub fn run(
     let own = Some(trials.as_slice()).filter(|_| args.share.is_none());
     let mut launcher = ReportingLauncher::new(launcher, folders, own);
     launcher.begin(&experiments, &args.options(needed))?;
+    if args.hosts.is_none() {
+        warn_of_machine(&trials, &out);
+    }
     let tally = runner::run_reusing(reuse, &trials, &mut launcher, &out, cancel);
     let ended = launcher.end(tally.as_ref().map_or(true, |tally| tally.cancelled));
     let RunTally { run, reused, shared, invalid, skipped, foreign, cancelled } = tally?;
@@ -172,25 +176,25 @@ pub fn run(
         println!("{foreign} of them {FOREIGN}: --fresh runs them anew");
     }
     if cancelled {
-        bail!("stopped; run the same command again to resume, or '{plot}' for figures so far");
+        bail!(
+            "stopped; run the same command again to resume, or draw the figures so far with: \
+             distkv plot {results}"
+        );
     }
     if run + reused + shared == invalid && !trials.is_empty() {
         bail!("no trial gave a number that counts: {}", reasons(&out, &planned, skipped));
     }
     if args.share.is_some() {
-        println!("when all shares are done: {}, then {plot}", plot.replace(" plot ", " claims "));
+        println!("when all shares are done: distkv claims {results} && distkv plot {results}");
         return Ok(());
     }
     // Uses only the planned points of this run's experiments, and all results of other experiments.
     let mut drawn = planned;
-    // Earlier calls may have run more repeats, which still count.
-    let repeats = existing.iter().map(|one| one.trial.repeat + 1).max().unwrap_or(0);
-    drawn.extend(runner::plan(&experiments, args.seed, repeats, |_| true)?.iter().map(Trial::id));
+    drawn.extend(known_trials(&experiments, args.seed, &existing));
     if overrides == Overrides::default() && !args.set.is_empty() {
         // `--set` has only selected trials of the files, and the others still count.
         let whole = ReproduceArgs { set: Vec::new(), ..args.clone() };
-        let all = runner::plan(&selected(&whole)?.0, args.seed, repeats, |_| true)?;
-        drawn.extend(all.iter().map(Trial::id));
+        drawn.extend(known_trials(&selected(&whole)?.0, args.seed, &existing));
     }
     let figures = plot::draw(&out, |result| {
         drawn.contains(&result.id)
@@ -223,6 +227,50 @@ fn check_plan(
         bail!("no trial to run: {}", notes.join("; "));
     }
     Ok(())
+}
+
+/// Refuses a figure that cannot be drawn, and names those that this run will not draw whole.
+fn check_figures(
+    path: &Path,
+    experiments: &[Experiment],
+    overrides: &Overrides,
+) -> Result<(), CliError> {
+    let mut planned: Vec<Experiment> =
+        experiments.iter().filter(|one| one.repeats > 0).cloned().collect();
+    overrides.let_follow(&mut planned);
+    for file in Experiment::all_in(path)? {
+        let Some(planned) = planned.iter().find(|one| one.id == file.id) else { continue };
+        let notices =
+            figure::check_plan(planned, &file).map_err(CliError::in_file(file.file.as_ref()))?;
+        notices.iter().for_each(|notice| eprintln!("{notice}"));
+    }
+    Ok(())
+}
+
+/// Warns of conditions of this machine that will distort the trials.
+fn warn_of_machine(trials: &[Trial], out: &Path) {
+    let mut real = trials.iter().filter(|trial| trial.config.target != TrialTarget::Sim).peekable();
+    if real.peek().is_some() {
+        let machine = provenance::collect(out);
+        let use_disk = real.any(|trial| trial.config.uses_disk());
+        for distortion in
+            conditions::distortions(&machine, &conditions::withheld(&machine), use_disk)
+        {
+            eprintln!("warning: {}", distortion.warning);
+        }
+    }
+}
+
+/// The ids of the trials of `experiments`, with as many repeats as `existing` results have. Earlier
+/// calls may have run more repeats, which still count.
+fn known_trials(experiments: &[Experiment], seed: u64, existing: &[TrialResult]) -> Vec<String> {
+    let ids = |experiment: &Experiment| {
+        let own = existing.iter().filter(|one| one.trial.experiment == experiment.id);
+        let repeats = own.map(|one| one.trial.repeat + 1).max().unwrap_or(0);
+        let trials = Experiment { repeats, ..experiment.clone() }.trials(seed);
+        trials.unwrap_or_default().iter().map(Trial::id).collect::<Vec<_>>()
+    };
+    experiments.iter().flat_map(ids).collect()
 }
 
 /// Prints how many planned trials are done already, and which builds have measured them.

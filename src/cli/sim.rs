@@ -8,6 +8,7 @@ use crate::experiment::CancelFlag;
 use crate::sim::{
     Plant, Scenario, ScenarioFile, Totals, TraceSink, failure_kind, run_scenario, shrink,
 };
+use distkv_store::system::quoting::shell_word;
 use indicatif::{ProgressBar, ProgressStyle};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -211,7 +212,9 @@ fn attempt(file: &ScenarioFile, plant: Plant, is_traced: bool) -> Result<Totals,
 fn explain(args: &SimArgs, file: &ScenarioFile, what: &str, cancel: &CancelFlag) -> String {
     let plant = args.plant;
     let whole = match &args.scenario {
-        Some(path) => format!("distkv sim --scenario {} --trace{}", path.display(), plant.flag()),
+        Some(path) => {
+            format!("distkv sim --scenario {} --trace{}", shell_word(path.display()), plant.flag())
+        }
         None => {
             let seed = file.seed;
             format!("distkv sim --seed {seed} --trace{}", plant.flag())
@@ -241,7 +244,7 @@ fn explain(args: &SimArgs, file: &ScenarioFile, what: &str, cancel: &CancelFlag)
         println!("the smallest scenario found with this failure, after {} runs:", shrunk.runs);
         println!("{}", shrunk.file.scenario);
     }
-    format!("distkv sim --scenario {} --trace{}", path.display(), plant.flag())
+    format!("distkv sim --scenario {} --trace{}", shell_word(path.display()), plant.flag())
 }
 
 fn read(path: &Path) -> Result<ScenarioFile, CliError> {

@@ -26,6 +26,9 @@ pub struct StatusArgs {
     /// Print the full state of the nodes as JSON, with more fields than the table
     #[arg(long)]
     pub json: bool,
+    /// Exit with 1 if the cluster cannot serve reads and writes
+    #[arg(long)]
+    pub check: bool,
 }
 
 pub fn run(args: &StatusArgs) -> Result<(), CliError> {
@@ -56,7 +59,41 @@ pub fn run(args: &StatusArgs) -> Result<(), CliError> {
         print!("{}", table(&statuses));
         print!("{}", remarks(&statuses));
     }
+    if args.check {
+        let known: Vec<_> = statuses.iter().filter_map(|(_, status)| status.as_ref()).collect();
+        // Only a read that the leader has confirmed shows that it still leads.
+        let unread = || client.scan(&[], 0).err().map(|error| error.to_string());
+        if let Some(reason) = obstacle(&known).or_else(unread) {
+            bail!("the cluster cannot serve: {reason}");
+        }
+    }
     Ok(())
+}
+
+/// The reason why the nodes that answer cannot take a write, if there is one.
+fn obstacle(known: &[&NodeStatus]) -> Option<String> {
+    let Some(leader) = NodeStatus::of_leader(known.iter().copied()) else {
+        return Some("no node leads".to_owned());
+    };
+    let needed = quorums(leader)?.working as usize;
+    let is_heard = |node: u8| {
+        node == leader.node || leader.peers.iter().any(|peer| peer.node == node && peer.alive)
+    };
+    let is_full = |node: u8| known.iter().any(|status| status.node == node && status.disk_full);
+    let members = leader.members.iter().map(|member| member.node);
+    let able = members.filter(|node| is_heard(*node) && !is_full(*node)).count();
+    (able < needed).then(|| {
+        format!(
+            "a write needs {needed} nodes that the leader hears and that have disk space, and \
+             there are {able}"
+        )
+    })
+}
+
+/// The quorums of the members that a node knows.
+fn quorums(status: &NodeStatus) -> Option<Quorums> {
+    let (policy, code) = (status.policy.parse().ok()?, status.code.parse().ok()?);
+    Some(Quorums::of(policy, code, u32::try_from(status.members.len()).ok()?))
 }
 
 /// A table with a row for each node. `lag` is the distance to the last slot known to be chosen.
@@ -183,8 +220,8 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)]) -> String {
         let by: Vec<String> = status.refused_by.iter().map(|id| NodeId(*id).to_string()).collect();
         let _ = writeln!(
             text,
-            "{} is refused by {}: its id belongs to a data directory that is gone; replace it with \
-             'distkv admin replace-node --old {}'",
+            "{} is refused by {}: its id belongs to a data directory that is gone; run \
+             'distkv admin replace-node' with --old {} and the id and address of a new node",
             NodeId(status.node),
             by.join(", "),
             status.node
@@ -200,9 +237,7 @@ fn leaderless(known: &[&NodeStatus]) -> Option<String> {
         return Some(reason.to_owned());
     }
     let newest = known.iter().max_by_key(|status| status.epoch)?;
-    let (policy, code) = (newest.policy.parse().ok()?, newest.code.parse().ok()?);
-    let nodes = newest.members.len();
-    let needed = Quorums::of(policy, code, u32::try_from(nodes).ok()?).prepare;
+    let Quorums { nodes, prepare: needed, .. } = quorums(newest)?;
     let answers = |node: u8| known.iter().any(|status| status.node == node);
     let answering = newest.members.iter().filter(|member| answers(member.node)).count();
     (answering < needed as usize).then(|| {
@@ -293,6 +328,7 @@ const EXAMPLES: &str = "\
 Examples:
   distkv status
   distkv status --cluster cluster.toml --json
+  distkv status --check
 
 Fields that only --json shows:
   last             last slot with an accepted value
@@ -384,6 +420,14 @@ mod tests {
         newcomer.storage = repairing;
         assert_eq!(told(&newcomer), "repairs shards, 3 of 9 keys");
         let member = |node| MemberStatus { node, address: "127.0.0.1:7000".parse().unwrap() };
+        let leader = NodeStatus {
+            members: (0..3).map(member).collect(),
+            code: "2+1".into(),
+            ..status(0, Role::Leader, 9)
+        };
+        assert_eq!(obstacle(&[&leader]), None);
+        let full = NodeStatus { disk_full: true, ..status(1, Role::Follower, 9) };
+        assert!(obstacle(&[&leader, &full]).unwrap().ends_with("there are 1"));
         let (leader, members) = (None, (0..5).map(member).collect());
         let left = NodeStatus { leader, members, ..status(0, Role::Candidate, 9) };
         let text = remarks(&[(NodeId(0), Some(left.clone())), (NodeId(1), None)]);

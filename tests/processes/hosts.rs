@@ -111,7 +111,7 @@ pub fn data(dir: &Path) -> Vec<PathBuf> {
         path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(with))
     };
     let folders = inside(dir.to_owned()).filter(|path| path.is_dir() && begins(path, "distkv-"));
-    folders.flat_map(inside).filter(|path| !begins(path, "program-")).collect()
+    folders.flat_map(inside).flat_map(inside).filter(|path| !begins(path, "program-")).collect()
 }
 
 pub fn until(what: &str, is_so: impl Fn() -> bool) {
@@ -154,6 +154,9 @@ fn hosts_on_loopback_need_no_root_and_get_the_program_once() {
     assert!(is_done && said.contains("host h3: "), "{said}");
     let result = results(dir.path()).remove(0);
     assert_eq!(result.provenance.hosts.len(), 3);
+    // They share `dir`, where a lock may hold on one host only, so none may look into another's.
+    let own = dir.path().join(format!("distkv-{}", rustix::process::getuid().as_raw()));
+    assert_eq!(fs::read_dir(own).unwrap().count(), 3);
     assert!(result.provenance.shared_machine, "three hosts of one boot are one machine");
     assert_eq!((processes(dir.path()), data(dir.path())), (vec![], vec![]));
     // The same trial without hosts, and one kind held against the other.

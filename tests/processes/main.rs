@@ -9,20 +9,24 @@
     missing_docs
 )]
 
+mod answers;
 mod balancers;
 mod check;
 mod client;
 mod cluster;
 mod crowd;
+mod disturbed;
 mod faults;
 mod hosts;
 mod load;
 mod manual;
 mod membership;
+mod operated;
 #[cfg(feature = "manual")]
 mod package;
 mod proxy;
 mod reclaim;
+mod redis_tools;
 mod released;
 mod sealed;
 mod shell;

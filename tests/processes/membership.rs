@@ -162,7 +162,7 @@ fn a_wiped_node_is_refused_and_replaced_under_load() {
     cluster.start_node(NodeId(2)).unwrap();
     await_node(&mut client, 2, |status| status.refused_by.len() == 2 && status.applied.0 == 0);
     let log = std::fs::read_to_string(cluster.log_file(NodeId(2))).unwrap();
-    assert!(log.contains("replace-node --old 2"), "{log}");
+    assert!(log.contains("replace-node' with --old 2"), "{log}");
     let shown =
         told(Command::new(PROGRAM).args(["status", "--cluster"]).arg(cluster.cluster_file()));
     assert!(shown.1.contains("n2 is refused by n0, n1"));

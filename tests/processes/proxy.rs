@@ -90,7 +90,7 @@ fn ask(mut stream: TcpStream, lines: &str) -> String {
 
 /// True if `program` can be run here. Otherwise this is reported, or the test fails if the program
 /// is required.
-fn is_there(program: &str, arguments: &[&str]) -> bool {
+pub fn is_there(program: &str, arguments: &[&str]) -> bool {
     let tried = Command::new(program).args(arguments).output();
     let is_there = tried.is_ok_and(|output| output.status.success());
     if !is_there {
@@ -99,7 +99,7 @@ fn is_there(program: &str, arguments: &[&str]) -> bool {
     is_there
 }
 
-fn run(program: &str, arguments: &[&str]) -> String {
+pub fn run(program: &str, arguments: &[&str]) -> String {
     let output = Command::new(program).args(arguments).output().unwrap();
     assert!(output.status.success(), "{program} {arguments:?}: {output:?}");
     said(&output.stdout)

@@ -86,7 +86,9 @@ impl Slurm {
         fs::write(self.path("munge.key-file"), key).unwrap();
         fs::set_permissions(self.path("munge.key-file"), Permissions::from_mode(0o600)).unwrap();
         // What machines have for themselves: an address, and a folder for what is temporary.
-        self.write_program("hostname", "echo \"127.0.0.${SLURMD_NODENAME#n} \"");
+        let shown = "[ \"$2\" != node ] || exec echo \"NodeAddr=127.0.0.${3#n} Port=1\"";
+        let noted = format!("[ \"$1\" != requeue ] || echo \"$2\" >> {dir}/requeued");
+        self.write_program("scontrol", &format!("{shown}\n{noted}\nexec /usr/bin/scontrol \"$@\""));
         self.write_program(
             "distkv",
             &format!(
@@ -188,14 +190,16 @@ fn a_job_resumes_after_its_time_and_an_array_divides_the_trials() {
     assert_eq!(slurm.said().matches("\n1 run, 0 shared").count(), 2, "{}", slurm.said());
     let first = there();
     write(5);
-    let job = slurm.submit(&[]);
+    let job = slurm.submit(&["--array=7"]);
     until("a third result is there", || there().len() > 2);
     // As Slurm does two minutes before the job's time is up.
     slurm.says("scancel", &["--batch", "--signal=USR1", &job]);
     slurm.until_done();
     is_whole(5);
+    let requeued = fs::read_to_string(dir.join("requeued")).unwrap();
+    assert_eq!(requeued, format!("{job}_7\n"), "the task alone, though it has the array's number");
     assert!(first.iter().all(|result| there().contains(result)), "they are not run again");
     let said = slurm.said();
-    assert!(said.contains("stopped; run the same") && said.contains("report: "), "{said}");
+    assert!(said.contains("stopped; run the same") && said.contains(" 0 invalid"), "{said}");
     assert_eq!((processes(dir), data(dir)), (vec![], vec![]));
 }

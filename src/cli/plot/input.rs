@@ -9,6 +9,7 @@ use crate::report::claims::Claims;
 use crate::report::cost::Prices;
 use crate::report::page::RunState;
 use crate::report::result::TrialResult;
+use distkv_store::system::quoting::file_name_part;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -93,7 +94,7 @@ fn defined_by_run(dir: &Path, results: &[TrialResult]) -> Result<Definitions, Cl
     for one in &mut experiments {
         for figure in &mut one.figures {
             if !taken.insert(figure.id.to_ascii_lowercase()) {
-                figure.id = format!("{}-{}", one.id, figure.id);
+                figure.id = format!("{}-{}", file_name_part(&one.id), figure.id);
             }
         }
     }

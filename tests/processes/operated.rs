@@ -1,0 +1,143 @@
+//! What an operator does to running nodes, and what `status` and the messages then say.
+
+use super::start::{PROGRAM, await_found, await_status, distkv, said, start, told};
+use distkv::client::Client;
+use distkv::config::Policy;
+use distkv::node::launcher::LocalCluster;
+use distkv::types::{Bytes, NodeId};
+use std::fs;
+use std::io::{BufRead as _, BufReader};
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+const LIMIT: Duration = Duration::from_secs(60);
+
+fn command(cluster: &LocalCluster, name: &str, arguments: &[&str]) -> (Option<i32>, String) {
+    let mut command = Command::new(PROGRAM);
+    told(command.arg(name).arg("--cluster").arg(cluster.cluster_file()).args(arguments))
+}
+
+fn delete_logs(dir: &Path) {
+    for file in fs::read_dir(dir).unwrap().map(Result::unwrap) {
+        if file.file_name().to_string_lossy().starts_with("log-") {
+            fs::remove_file(file.path()).unwrap();
+        }
+    }
+}
+
+#[test]
+fn nodes_whose_logs_are_deleted_acknowledge_nothing_more_and_lose_nothing() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
+    let mut client = Client::new(cluster.cluster(), LIMIT).unwrap();
+    client.put(b"before", Bytes::from_static(b"1")).unwrap();
+    cluster.nodes().into_iter().for_each(|node| delete_logs(&cluster.data_dir(node)));
+    let mut impatient = Client::new(cluster.cluster(), Duration::from_secs(1)).unwrap();
+    impatient.put(b"after", Bytes::from_static(b"2")).unwrap_err();
+    for node in cluster.nodes() {
+        await_found("the node does not say why it stops", LIMIT, || {
+            let tail = cluster.log_tail(node);
+            if tail.contains("deleted") { Ok(()) } else { Err(tail) }
+        });
+        cluster.restart(node).unwrap();
+    }
+    assert_eq!(client.get(b"before").unwrap().unwrap().1, b"1"[..]);
+}
+
+#[test]
+fn an_idle_node_notices_that_its_directory_was_moved() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
+    fs::rename(cluster.data_dir(NodeId(1)), dir.path().join("elsewhere")).unwrap();
+    let ended = await_found("the node runs on", LIMIT, || cluster.check().err().ok_or(()));
+    assert!(ended.to_string().contains("moved"), "{ended}");
+    assert!(!cluster.data_dir(NodeId(1)).exists(), "an empty directory would hide the loss");
+}
+
+#[test]
+fn only_with_check_does_status_fail_for_a_cluster_that_cannot_serve() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
+    let serves = |cluster: &LocalCluster| {
+        await_found("it does not serve", LIMIT, || {
+            match command(cluster, "status", &["--check"]) {
+                (Some(0), _) => Ok(()),
+                other => Err(other),
+            }
+        });
+    };
+    serves(&cluster);
+    cluster.kill(NodeId(0)).unwrap();
+    serves(&cluster);
+    cluster.kill(NodeId(1)).unwrap();
+    let (code, text) = command(&cluster, "status", &["--check"]);
+    assert!(code == Some(1) && text.contains("the cluster cannot serve: "), "{text}");
+    assert_eq!(command(&cluster, "status", &[]).0, Some(0));
+}
+
+#[test]
+fn status_finds_a_moved_node_though_a_restarted_one_tells_its_old_address() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
+    let address = cluster.start_newcomer(NodeId(3)).unwrap().to_string();
+    let replace = ["replace-node", "--old", "2", "--new", "3", "--address", &address];
+    for arguments in [&replace[..], &["transfer", "1"]] {
+        let (code, text) = command(&cluster, "admin", arguments);
+        assert_eq!(code, Some(0), "{text}");
+    }
+    cluster.kill(NodeId(2)).unwrap();
+    cluster.kill(NodeId(3)).unwrap();
+    let moved = cluster.start_newcomer(NodeId(3)).unwrap();
+    let mut client = Client::new(cluster.cluster(), LIMIT).unwrap();
+    await_status(&mut client, "node 1 does not learn the new address", |known| {
+        let members = &known.iter().find(|status| status.node == 1)?.members;
+        members.iter().any(|member| member.address == moved).then_some(())
+    });
+    cluster.restart(NodeId(0)).unwrap();
+    await_status(&mut client, "node 0 is away", |known| (known.first()?.node == 0).then_some(()));
+    for _ in 0..5 {
+        let (_, text) = command(&cluster, "status", &[]);
+        assert!(!text.contains("n3 does not answer"), "{text}");
+    }
+}
+
+#[test]
+fn the_commands_that_a_cluster_prints_can_be_pasted() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut command = Command::new(PROGRAM);
+    command.args(["cluster", "--nodes", "1", "--policy", "replicate", "--data", "it's $my data"]);
+    let mut cluster = command.current_dir(dir.path()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(cluster.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let put = lines.find(|line| line.contains(" kv ") && line.contains(" put ")).unwrap();
+    let script = format!("distkv() {{ '{PROGRAM}' \"$@\"; }}\n{put}");
+    let (code, text) = told(Command::new("sh").args(["-c", &script]).current_dir(dir.path()));
+    let pid = rustix::process::Pid::from_child(&cluster);
+    rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
+    cluster.wait().unwrap();
+    assert_eq!(code, Some(0), "{put}: {text}");
+}
+
+#[test]
+fn errors_name_the_real_cause_and_quote_little() {
+    let dir = tempfile::tempdir().unwrap();
+    let at = |name: &str| dir.path().join(name).display().to_string();
+    let ports = distkv(&["cluster", "--nodes", "3", "--port", "65534", "--data", &at("data")]);
+    let text = said(&ports.stderr);
+    assert!(text.contains("65535") && !text.contains("in use"), "{text}");
+    let (file, long) = (at("long.toml"), "x".repeat(100_000));
+    for content in [long.clone(), format!("policy = '{long}'"), format!("{long} = 1")] {
+        fs::write(&file, content).unwrap();
+        for arguments in [
+            &["status", "--cluster", &file][..],
+            &["reproduce", "--dry-run", "--experiments", &file],
+            &["reproduce", "--dry-run", "--hosts", &file],
+            &["check", &file],
+            &["bench", "--dry-run", "--workload", "workloada", "--clients", &long],
+        ] {
+            let output = distkv(arguments);
+            let length = output.stderr.len();
+            assert!(!output.status.success() && length < 5000, "{}: {length}", arguments[0]);
+        }
+    }
+}
