@@ -15,6 +15,7 @@
     )
 )]
 
+pub mod client;
 pub mod coding;
 pub mod config;
 pub mod driver;

@@ -9,9 +9,9 @@
 
 use super::CancelFlag;
 use crate::hosts::{Cluster, Site};
+use distkv_core::client::{ClientOutcome, Completion, SubmitError};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::{NodeStatus, Op, Outcome};
-use distkv_core::replica::client_machine::{ClientOutcome, Completion, SubmitError};
 use distkv_core::rng::Rng;
 use distkv_core::types::{Bytes, NodeId};
 use distkv_store::client::{ClientDriver, DriverError};

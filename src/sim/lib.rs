@@ -17,43 +17,23 @@
     )
 )]
 
-mod aimed;
 mod checks;
-mod clock;
-mod damage;
-mod disk_checks;
-mod draw;
-mod executed_log;
-mod fault;
 mod faults;
-mod former;
-mod load;
-mod lost;
-mod members;
-mod node;
-mod operator;
-mod outsider;
-mod phase;
-mod rare;
 mod scenario;
-mod setting;
-mod shape;
-mod shrink;
-mod surroundings;
 #[cfg(test)]
 mod tests;
 pub mod timed;
 mod totals;
 mod world;
 
-pub use clock::ClockSetting;
-pub use fault::{Act, Damage, Fault, Moment, Setting, Shape};
-/// The earlier name of [`Absence`].
-pub use phase::Absence as Way;
-pub use phase::{Absence, Missing};
+pub use scenario::fault::{Act, Damage, Fault, Moment, Setting, Shape};
+pub use scenario::shrink::{Shrunk, failure_kind, shrink};
 pub use scenario::{Plant, Scenario, ScenarioError, ScenarioFile};
-pub use shrink::{Shrunk, failure_kind, shrink};
 pub use totals::Totals;
+pub use world::clock::ClockSetting;
+/// The earlier name of [`Absence`].
+pub use world::phase::Absence as Way;
+pub use world::phase::{Absence, Missing};
 pub use world::{run, run_scenario};
 
 /// A seed that failed.

@@ -1,9 +1,9 @@
 //! A DistKV cluster behind its load balancers, which speak the Redis protocol.
 
-use super::redis_server::Server;
-use super::redis_store::{RedisTarget, Scans};
+use super::redis::server::Server;
+use super::redis::{RedisTarget, Scans};
+use super::target::Target;
 use super::{StoreAddressError, StoreOptions};
-use crate::Target;
 use distkv_core::types::ReadMode;
 use std::net::SocketAddr;
 

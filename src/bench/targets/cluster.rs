@@ -1,9 +1,10 @@
 //! A DistKV cluster as a target: all sessions share one client driver on the generator's thread.
 
-use crate::{CancelFlag, Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
+use super::target::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
+use crate::cancel::CancelFlag;
+use distkv_core::client::{ClientOutcome, SubmitError, Token};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::{Op, Outcome, Refusal};
-use distkv_core::replica::client_machine::{ClientOutcome, SubmitError, Token};
 use distkv_core::types::{NodeId, ReadMode};
 use distkv_store::client::{ClientDriver, DriverError};
 use std::sync::Arc;
@@ -106,7 +107,7 @@ impl Target for ClusterTarget {
         }
         let mut again = Vec::new();
         let (retries, current) = (&mut self.retries, &self.current);
-        let ended = |completion: distkv_core::replica::client_machine::Completion| {
+        let ended = |completion: distkv_core::client::Completion| {
             let client = completion.session_index;
             if current.get(client) != Some(&Some(completion.token)) {
                 return;

@@ -9,68 +9,51 @@
 //! Source: Lamport, Paxos Made Simple; RS-Paxos (HPDC'14); CRaft (FAST'20); docs/protocol.md.
 
 mod acceptor;
-mod accessors;
-mod barred;
-mod catching_up;
+mod candidate;
+mod catch_up;
 mod choice;
-mod closing;
 mod coders;
-mod confirmers;
-mod delay_model;
-mod doubts;
-mod effects;
-mod election;
-mod gather;
 mod leader;
-mod leader_messages;
-mod lease;
-mod membership;
+mod members;
 mod message;
-mod patience;
 mod policy;
-mod promise;
-mod promising;
-mod proposal;
-mod propose;
-mod restore;
-mod serving;
 mod slot_window;
 #[cfg(test)]
 mod tests;
 
+pub use acceptor::effects::Ticket;
+pub use candidate::Reach;
+pub use catch_up::gather::Gathered;
 pub use choice::is_chosen;
-pub use effects::Ticket;
-pub use election::Reach;
-pub use gather::Gathered;
 /// The earlier name of [`ChangeAnswer`].
-pub use membership::ChangeAnswer as Begun;
+pub use members::ChangeAnswer as Begun;
 /// The earlier name of [`MemberStanding`].
-pub use membership::MemberStanding as Standing;
-pub use membership::{ChangeAnswer, MemberStanding, OLD_COPY};
+pub use members::MemberStanding as Standing;
+pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};
 
 use crate::coding::Backend;
-use crate::config::{ClusterConfig, Configuration, Epochs, Limits};
+use crate::config::{ClusterConfig, Configuration, EpochConfig, Epochs, Limits, Quorums};
 use crate::mutant::{Mutant, breaks};
 use crate::storage::{Recovered, StoredValue};
 use crate::time::Instant;
 use crate::types::{Ballot, NodeId, NodeSet, Record, Slot, ValueMeta};
 use acceptor::Acceptor;
-use catching_up::CatchingUp;
+use acceptor::effects::Effects;
+use acceptor::promising::Promising;
+use candidate::Elections;
+use candidate::promises::Candidacy;
+use catch_up::CatchingUp;
+use catch_up::gather::Gathers;
+use catch_up::patience::LastAnswer;
+use catch_up::restore::Restoring;
+use catch_up::serving::Servings;
 use coders::Coders;
 pub use coders::{CodingTimes, Stopwatch};
-use effects::Effects;
-use election::Elections;
-use gather::Gathers;
 use leader::Leader;
-use lease::Granted;
-use membership::KnownNodes;
-use patience::LastAnswer;
-use promise::Candidacy;
-use promising::Promising;
-use restore::Restoring;
-use serving::Servings;
+use leader::lease::Granted;
+use members::KnownNodes;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -146,7 +129,7 @@ pub struct Paxos {
     coders: Coders,
     is_traced: bool,
     is_low: bool,
-    repairing: membership::Repairing,
+    repairing: members::Repairing,
 
     acceptor: Acceptor,
     effects: Effects,
@@ -208,7 +191,7 @@ impl Paxos {
             coders: Coders::new(backend),
             is_traced,
             is_low: false,
-            repairing: membership::Repairing::No,
+            repairing: members::Repairing::No,
             acceptor,
             effects: Effects::new(marked),
             role: Role::Follower,
@@ -455,5 +438,75 @@ impl Paxos {
     fn read(&mut self, slot: Slot, purpose: ReadPurpose) {
         self.reads.push_back((slot, purpose));
         self.outputs.push_back(Output::Read { slot });
+    }
+}
+
+impl Paxos {
+    /// This node's role.
+    pub fn role(&self) -> RoleName {
+        match &self.role {
+            Role::Follower => RoleName::Follower,
+            Role::PreCandidate { .. } | Role::Candidate(_) => RoleName::Candidate,
+            Role::Leader(_) => RoleName::Leader,
+        }
+    }
+
+    /// The leader that this node knows.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.leader.map(Ballot::owner)
+    }
+
+    /// The epoch in force: on a leader for new proposals, else after the last applied slot.
+    pub fn epoch(&self) -> EpochConfig {
+        match &self.role {
+            Role::Leader(leader) => *leader.rules(),
+            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => {
+                *self.acceptor.rules()
+            }
+        }
+    }
+
+    /// The epoch in force after the last applied slot, and the earlier ones.
+    pub fn applied_epochs(&self) -> &Epochs {
+        &self.acceptor.epochs
+    }
+
+    fn quorums(&self) -> Quorums {
+        self.epoch().quorums()
+    }
+
+    /// The highest ballot that this node has promised.
+    pub fn promised(&self) -> Ballot {
+        self.acceptor.promised
+    }
+
+    /// The last applied slot. All slots before it are applied, too.
+    pub fn applied(&self) -> Slot {
+        self.acceptor.applied
+    }
+
+    /// The last slot up to which all slots are known to be chosen.
+    pub fn commit(&self) -> Slot {
+        match &self.role {
+            Role::Leader(leader) => leader.commit.max(self.acceptor.commit),
+            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => self.acceptor.commit,
+        }
+    }
+
+    /// The last slot with an accepted value.
+    pub fn last(&self) -> Slot {
+        let last = self.acceptor.entries().iter().next_back().map(|(slot, _)| slot);
+        last.unwrap_or(self.acceptor.applied)
+    }
+
+    /// The number of values rebuilt from shards of peers since the start.
+    pub fn rebuilt_count(&self) -> u64 {
+        self.rebuilt_count
+    }
+
+    /// The number of requests for a value's shards that were made because a peer was late. If that
+    /// peer answers after all, each costs at most the value's bytes once more.
+    pub fn late_request_count(&self) -> u64 {
+        self.late_request_count
     }
 }

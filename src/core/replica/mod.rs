@@ -9,19 +9,12 @@
 
 mod admission;
 mod cache;
-pub mod client_machine;
-mod clients;
-mod garbage;
 mod greeting;
-mod hearing;
 mod notices;
-mod pace;
-mod read_ahead;
 mod reads;
+mod receive;
 mod scrub;
-mod scrub_walk;
 mod sending;
-mod snapshot_contents;
 mod snapshots;
 mod stages;
 mod status;
@@ -30,21 +23,22 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
 mod under_way;
+mod writes;
 
+pub use crate::client as client_machine;
 pub use crate::paxos::{CodingTimes, Stopwatch, Ticket};
-pub use clients::ControlCaller;
 /// The earlier name of [`SnapshotContents`].
-pub use snapshot_contents::SnapshotContents as IndexImage;
-pub use snapshot_contents::{SnapshotContents, encode_index};
+pub use snapshots::contents::SnapshotContents as IndexImage;
+pub use snapshots::contents::{SnapshotContents, encode_index};
 pub use stages::StageTimes;
 pub use status::{Counter, LATE_SHARD_REQUESTS};
+pub use writes::ControlCaller;
 
 use crate::coding::Backend;
 use crate::config::{Agreed, ClusterConfig};
 use crate::kv::{Command, CommandError, Execution, State};
 use crate::paxos::{self, Paxos, RoleName};
-use crate::storage::REPLACE;
-use crate::storage::{Recovered, StoredValue};
+use crate::storage::{REPLACE, Recovered, StoredValue};
 use crate::time::Instant;
 use crate::transport::seal::SealConfig;
 use crate::transport::{Transport, TransportConfig, TransportConfigError};
@@ -53,7 +47,6 @@ use crate::types::{
 };
 use admission::Admission;
 use cache::Cache;
-use clients::Writes;
 use greeting::Greetings;
 use reads::Reads;
 use scrub::Scrub;
@@ -63,6 +56,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use thiserror::Error;
+use writes::Writes;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The configuration of a replica.

@@ -16,14 +16,14 @@ mod tests;
 pub use costs::{Costs, Placement};
 
 use super::Plant;
-use super::clock::ClockSetting;
-use super::node::{NodeConfig, Pace, SimNode, StepOutput};
 use super::world::NEVER;
+use crate::world::clock::ClockSetting;
+use crate::world::node::{NodeConfig, Pace, SimNode, StepOutput};
 use costs::{Work, micros_of};
+use distkv_core::client::{ClientConfig, ClientMachine, Completion, SubmitError};
 use distkv_core::config::{ClusterConfig, SyncThread};
 use distkv_core::kv::{NodeStatus, Op};
 use distkv_core::netem::{LinkConfig, Netem};
-use distkv_core::replica::client_machine::{ClientConfig, ClientMachine, Completion, SubmitError};
 use distkv_core::resources::NodeResources;
 use distkv_core::rng::Rng;
 use distkv_core::storage::{LogUsage, SlowSyncs, SyncDelays};

@@ -1,10 +1,12 @@
 //! What must follow from the costs alone, without a real machine to compare with.
 
+mod slow;
+
 use super::{Costs, Placement, TimedCluster, TimedConfig};
+use distkv_core::client::ClientOutcome;
 use distkv_core::config::{ClusterConfig, Member, Policy};
 use distkv_core::kv::{NodeStatus, Op, Role};
 use distkv_core::netem::LinkConfig;
-use distkv_core::replica::client_machine::ClientOutcome;
 use distkv_core::storage::SlowSyncs;
 use distkv_core::time::{Duration, Instant};
 use distkv_core::transport::TransportConfig;
@@ -314,9 +316,6 @@ fn a_node_that_comes_back_receives_little_more_than_it_needs_of_each_missed_valu
     let shards = received as f64 / (values * shard_bytes) as f64;
     assert!(shards < 3.5, "{shards} shards for each value");
 }
-
-#[path = "slow_tests.rs"]
-mod slow;
 
 #[test]
 fn clients_follow_the_next_leader_before_they_give_up_the_last_one() {

@@ -3,9 +3,9 @@
 use super::answers::{WrongAnswer, found, removed, rows, swapped, written};
 use super::driver::{ClientDriver, DriverError};
 use crate::system::control::{LinkState, NetemCommand, decode_answer};
+use distkv_core::client::{ClientOutcome, Completion, SubmitError, Token};
 use distkv_core::config::{ClusterConfig, Limits};
 use distkv_core::kv::{Admin, NodeStatus, Op, Outcome, Refusal, Row};
-use distkv_core::replica::client_machine::{ClientOutcome, Completion, SubmitError, Token};
 use distkv_core::types::{Bytes, NodeId, ReadMode};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;

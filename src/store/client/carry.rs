@@ -7,9 +7,9 @@
 use super::archive::{ArchiveError, ArchiveReader, ArchiveRow, ArchiveWriter};
 use super::blocking::{Client, ClientError, check_bounds};
 use super::driver::ClientDriver;
+use distkv_core::client::{ClientOutcome, Token};
 use distkv_core::config::{ClusterConfig, Limits};
 use distkv_core::kv::{Op, Outcome};
-use distkv_core::replica::client_machine::{ClientOutcome, Token};
 use distkv_core::types::Bytes;
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};

@@ -7,11 +7,9 @@ use crate::system::process::random_u64;
 use crate::system::socket::{NodeSocket, SocketConfig, SocketError};
 use crate::system::tables::{TableError, transport_config};
 use crate::system::timer::Timer;
+use distkv_core::client::{ClientConfig, ClientMachine, Completion, SubmitError, Token};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::Op;
-use distkv_core::replica::client_machine::{
-    ClientConfig, ClientMachine, Completion, SubmitError, Token,
-};
 use distkv_core::types::{Bytes, NodeId, ReadMode, Slot};
 use std::future::{Future, pending};
 use std::net::SocketAddr;
@@ -331,9 +329,9 @@ impl Drop for ClientIo {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use distkv_core::client::ClientOutcome;
     use distkv_core::config::{Member, Policy};
     use distkv_core::kv::{Outcome, Request, Response};
-    use distkv_core::replica::client_machine::ClientOutcome;
     use distkv_core::transport::{Transport, TransportEvent};
     use distkv_core::types::Code;
     use std::net::UdpSocket;

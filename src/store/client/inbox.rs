@@ -5,10 +5,8 @@
 use super::asynchronous::{Answer, RequestError};
 use super::driver::ClientIo;
 use super::grouping::Grouping;
+use distkv_core::client::{ClientOutcome, ClientStats, Completion, NodeLoad, Token};
 use distkv_core::kv::Op;
-use distkv_core::replica::client_machine::{
-    ClientOutcome, ClientStats, Completion, NodeLoad, Token,
-};
 use distkv_core::types::{ReadMode, Slot};
 use std::collections::HashMap;
 use std::future::poll_fn;

@@ -3,7 +3,7 @@
 //! [`AsyncClient`] is for programs: async, pipelined, shared by any number of tasks.
 //! [`ClientDriver`] runs any number of sessions on one thread, and [`Client`] is a blocking session
 //! for commands. [`export`] and [`import`] carry all rows out of a cluster and into one. Retries,
-//! sessions and the search for the leader are in [`distkv_core::replica::client_machine`].
+//! sessions and the search for the leader are in [`distkv_core::client`].
 
 mod answers;
 mod archive;
@@ -20,5 +20,5 @@ pub use archive::{ArchiveError, ArchiveReader, ArchiveRow, ArchiveWriter};
 pub use asynchronous::{Answer, AsyncClient, AsyncClientStats, ClientOptions, RequestError};
 pub use blocking::{Client, ClientError};
 pub use carry::{Carried, CarryError, export, import, verify};
-pub use distkv_core::replica::client_machine::{ClientStats, NodeLoad};
+pub use distkv_core::client::{ClientStats, NodeLoad};
 pub use driver::{ClientDriver, DriverError};

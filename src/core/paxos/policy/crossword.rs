@@ -59,9 +59,10 @@ const GAIN_MIN: (u32, u32) = (4, 3);
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::delay_model::{DelayModel, tests::measure};
     use super::*;
     use crate::config::{EpochConfig, Policy};
+    use crate::paxos::leader::delay_model::DelayModel;
+    use crate::paxos::leader::delay_model::tests::measure;
     use crate::types::{Code, Epoch, NodeSet};
 
     fn picked(far: Duration, per_byte_nanos: u64, bytes: (usize, usize)) -> u8 {

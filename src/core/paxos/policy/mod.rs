@@ -10,7 +10,7 @@ mod hybrid;
 mod replicate;
 mod rs_paxos;
 
-use super::delay_model::DelayModel;
+use super::leader::delay_model::DelayModel;
 use crate::config::{EpochConfig, Policy, Quorums};
 use crate::mutant::{Rule, enforced};
 use crate::types::{Code, NodeSet, ShardSet, ValueMeta};

@@ -114,7 +114,7 @@ fn a_request_for_very_many_slots_is_cut() {
     cluster.pass(200, |_| false);
     let (now, asker) = (cluster.now, (leader + 1) % 3);
     let paxos = cluster.paxos_mut(leader);
-    let most = crate::paxos::serving::WANTS_MAX;
+    let most = crate::paxos::catch_up::serving::WANTS_MAX;
     let want = |slot| Want { slot: Slot(slot), is_all: true, held: None };
     let wants = (1000..200_000).map(want).collect();
     paxos.handle_message(now, asker, Message::Fetch { wants });

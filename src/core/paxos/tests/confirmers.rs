@@ -1,9 +1,9 @@
 //! Heartbeats for reads go to few nodes while these are quick, and no read waits long for that.
 
-use super::super::confirmers::{QUICK, QUICK_RUN};
 use super::cluster::{Cluster, Flight};
 use crate::config::Policy;
 use crate::paxos::Message;
+use crate::paxos::leader::confirmers::{QUICK, QUICK_RUN};
 use crate::rng::Rng;
 use crate::time::Duration;
 use crate::types::NodeSet;

@@ -1,15 +1,15 @@
 //! The new leader's decision as a function of the promises alone.
 
 use super::super::message::{PromiseEntry, ShardedValue};
-use super::super::promise::{self, Collected, Decision, SlotDecision};
 use crate::config::{Configuration, EpochConfig, Policy};
+use crate::paxos::candidate::promises::{self, Collected, Decision, SlotDecision};
 use crate::types::{
     Ballot, Bytes, Code, Digest, Epoch, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
 };
 
 /// The promises of the nodes 0, 1, ….
 fn decide(promises: &[Collected]) -> Decision {
-    promise::decide(&(0..).zip(promises.iter().cloned()).collect())
+    promises::decide(&(0..).zip(promises.iter().cloned()).collect())
 }
 
 fn ballot(round: u64) -> Ballot {

@@ -481,7 +481,7 @@ fn a_node_far_behind_leaves_the_lead_to_one_that_has_everything() {
         cluster.pass(300, |_| false);
         let behind = (first + 1) % nodes;
         cluster.pass(1000, |flight| flight.to == behind);
-        let missed = crate::paxos::lease::BEHIND_SLOTS_MAX * 3;
+        let missed = crate::paxos::leader::lease::BEHIND_SLOTS_MAX * 3;
         for text in 0..missed {
             cluster.propose(first, &text.to_string(), 10);
             cluster.settle(|flight| flight.to == behind);

@@ -4,10 +4,10 @@
 
 use super::super::super::choice::is_chosen;
 use super::super::super::message::{PromiseEntry, ShardedValue};
-use super::super::super::promise::{Collected, Decision, SlotDecision, decide};
 use super::setup::{Broken, K, Setup};
 use super::state::{APPLIED, BALLOTS_MAX, BLIND, FAULTY, IDS, Kept, NODES_MAX, State};
 use crate::config::{Configuration, EpochConfig, Policy};
+use crate::paxos::candidate::promises::{Collected, Decision, SlotDecision, decide};
 use crate::types::{
     Ballot, Bytes, Code, Digest, Epoch, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
 };

@@ -3,11 +3,11 @@
 //! To break a rule of these two, the model changes what they are given, and never the functions.
 
 use super::super::super::super::message::{PromiseEntry, ShardedValue};
-use super::super::super::super::promise::{Collected, Decision, SlotDecision, decide};
-use super::super::super::super::proposal::{Acks, Proposal};
 use super::setup::{Broken, Setup, stranger};
 use super::state::{Accepted, CLOSING, Kept, NEW, NODES};
 use crate::config::{Configuration, Seat};
+use crate::paxos::candidate::promises::{Collected, Decision, SlotDecision, decide};
+use crate::paxos::leader::proposal::{Acks, Proposal};
 use crate::time::Instant;
 use crate::types::{
     Ballot, Bytes, Digest, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,

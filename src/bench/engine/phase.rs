@@ -1,0 +1,128 @@
+//! The configuration of a phase, its progress, its end and its errors.
+
+use crate::metrics::measurement::Measurement;
+use crate::output::history::HistoryError;
+use crate::targets::target::TargetError;
+use crate::workload::kinds::Phase;
+use crate::workload::offered::OfferedLoad;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+use thiserror::Error;
+
+/// The reason why a phase could not start or could not be finished.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum BenchError {
+    #[error(transparent)]
+    Target(#[from] TargetError),
+    #[error(transparent)]
+    History(#[from] HistoryError),
+    #[error(
+        "the run has no end: set operationcount in the workload, or --operations or --duration"
+    )]
+    Endless,
+    #[error("a ramp of the rate goes over the measured time: set --duration")]
+    RampWithoutDuration,
+    #[error("stopped on request before its end")]
+    Stopped,
+}
+
+/// The end of a phase, whether it was finished or broken off.
+#[derive(Debug)]
+pub struct PhaseEnd {
+    /// All measurements. If the phase was broken off, the window ends at that time.
+    pub measurement: Measurement,
+    /// The reason, if the phase was broken off.
+    pub broken_off: Option<BenchError>,
+}
+
+impl PhaseEnd {
+    /// The measurement, unless the phase was broken off.
+    pub fn finished(self) -> Result<Measurement, BenchError> {
+        self.broken_off.map_or(Ok(self.measurement), Err)
+    }
+}
+
+/// The configuration of a phase.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PhaseConfig {
+    /// Number of sessions.
+    pub clients: usize,
+    /// Seed of all randomness of the phase.
+    pub seed: u64,
+    /// Length of the warm-up, which is not measured. The load phase has none.
+    pub warmup: Duration,
+    /// Number of operations to start after the warm-up. The load phase ignores it and inserts all
+    /// its records.
+    pub operations: Option<u64>,
+    /// Length of the measured window. If `operations` is set, too, the window ends at the limit
+    /// that is reached first.
+    pub duration: Option<Duration>,
+    /// The load of an open loop, or `None` for a closed loop. The load phase ignores it. Steps and
+    /// traces end the window when they end.
+    pub offered: Option<OfferedLoad>,
+    /// Time to wait at the end for outstanding operations before they count as lost.
+    pub drain_limit: Duration,
+    /// Length of an interval of the time series.
+    pub series_interval: Duration,
+}
+
+impl PhaseConfig {
+    /// The time limit of the measured window, if there is one: `duration` or the length of all
+    /// steps, whichever is shorter.
+    pub fn window(&self) -> Option<Duration> {
+        let own = match &self.offered {
+            Some(load @ OfferedLoad::Steps(_)) => load.duration(),
+            // A trace ends with its last operation, which may start at its very end, so it sets no
+            // time limit.
+            Some(
+                OfferedLoad::Constant(_) | OfferedLoad::Ramp { .. } | OfferedLoad::Trace { .. },
+            )
+            | None => None,
+        };
+        self.duration.into_iter().chain(own).min()
+    }
+
+    /// Checks that `phase` can run with this configuration.
+    pub fn check(&self, phase: Phase) -> Result<(), BenchError> {
+        let is_trace = matches!(self.offered, Some(OfferedLoad::Trace { .. }));
+        match (phase, &self.offered) {
+            (Phase::Load, _) => Ok(()),
+            (Phase::Run, Some(OfferedLoad::Ramp { .. })) if self.duration.is_none() => {
+                Err(BenchError::RampWithoutDuration)
+            }
+            (Phase::Run, _) if self.operations.or(self.window().map(|_| 0)).is_none() => {
+                if is_trace { Ok(()) } else { Err(BenchError::Endless) }
+            }
+            (Phase::Run, _) => Ok(()),
+        }
+    }
+}
+
+impl Default for PhaseConfig {
+    fn default() -> Self {
+        Self {
+            clients: 1,
+            seed: 1,
+            warmup: Duration::ZERO,
+            operations: None,
+            duration: None,
+            offered: None,
+            drain_limit: Duration::from_secs(60),
+            series_interval: Duration::from_secs(1),
+        }
+    }
+}
+
+/// The progress of a phase.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Progress {
+    /// Load or run.
+    pub phase: Phase,
+    /// Time since the start of the phase, including the warm-up.
+    pub elapsed: Duration,
+    /// Number of successful operations so far, without the warm-up.
+    pub operations: u64,
+    /// Number of failed operations so far, without the warm-up.
+    pub failures: u64,
+}

@@ -1,0 +1,149 @@
+//! Warms up a store until a statistical test finds it steady. The report records the test.
+//!
+//! The load runs in windows of one second. The store is steady if in the last five windows the
+//! throughput stays within 5 % of its mean (or within three standard deviations of a Poisson count
+//! with this mean, if that is more), and neither throughput nor mean latency has a trend by the
+//! test of Mann and Kendall: at least two of the ten pairs of windows contradict the others (|S| <
+//! 8, p = 0.083 for five windows). Each window is a phase of its own, so all operations end before
+//! the next one.
+
+use super::phase::{BenchError, PhaseConfig, Progress};
+use super::run_phase_until;
+use crate::cancel::CancelFlag;
+use crate::metrics::latencies::Latencies;
+use crate::metrics::measurement::{Timing, counter};
+use crate::output::report::WarmupReport;
+use crate::targets::target::Target;
+use crate::workload::Workload;
+use crate::workload::kinds::Phase;
+use std::time::Duration;
+
+/// Runs the load of `config` until the store is steady, or for `limit`, but for at least five
+/// windows.
+pub fn warm_up_until_steady(
+    target: &mut dyn Target,
+    workload: &Workload,
+    config: &PhaseConfig,
+    limit: Duration,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<WarmupReport, BenchError> {
+    warm_up_until_stopped(target, workload, config, limit, progress, None)
+}
+
+/// Like [`warm_up_until_steady`], but ends when `stop` is set.
+pub fn warm_up_until_stopped(
+    target: &mut dyn Target,
+    workload: &Workload,
+    config: &PhaseConfig,
+    limit: Duration,
+    progress: &mut dyn FnMut(Progress),
+    stop: Option<&CancelFlag>,
+) -> Result<WarmupReport, BenchError> {
+    let windows_max = usize::try_from(limit.as_secs()).unwrap_or(usize::MAX).max(WINDOWS);
+    let (mut throughput, mut mean_us, mut inserted) = (Vec::new(), Vec::new(), 0);
+    let mut is_steady = false;
+    // Ramps and traces begin with the measured time.
+    let offered = config.offered.as_ref();
+    let offered =
+        offered.map(|load| crate::workload::offered::OfferedLoad::Constant(load.warmup_rate()));
+    while !is_steady && throughput.len() < windows_max {
+        let window = PhaseConfig {
+            seed: config.seed ^ !(throughput.len() as u64),
+            warmup: Duration::ZERO,
+            operations: None,
+            duration: Some(WINDOW),
+            offered: offered.clone(),
+            ..config.clone()
+        };
+        let workload = workload.clone().grown(inserted);
+        let end = run_phase_until(target, &workload, Phase::Run, &window, None, progress, stop)?;
+        let measured = end.finished()?;
+        inserted += measured.count(counter::INSERTED);
+        let all = Latencies::sum(measured.wholes(Timing::Sent).map(|(_, all)| all));
+        throughput.push(measured.throughput());
+        mean_us.push(all.map_or(0.0, |all| all.mean() / 1e3));
+        is_steady = is_steady_by(&throughput, &mean_us);
+    }
+    let seconds = throughput.len() as f64 * WINDOW.as_secs_f64();
+    let note = if is_steady {
+        format!("steady after {seconds} s")
+    } else {
+        format!("NOT steady within {seconds} s: the measured time may still be warming up")
+    };
+    Ok(WarmupReport { is_steady, seconds, throughput, mean_us, inserted, note })
+}
+
+/// True if the last windows are steady.
+fn is_steady_by(throughput: &[f64], mean_us: &[f64]) -> bool {
+    let Some(first) = throughput.len().checked_sub(WINDOWS) else { return false };
+    let last = &throughput[first..];
+    let mean = last.iter().sum::<f64>() / last.len() as f64;
+    let bound = (BAND * mean).max(3.0 * mean.sqrt());
+    mean > 0.0
+        && last.iter().all(|each| (each - mean).abs() <= bound)
+        && mann_kendall(last).abs() < TREND
+        && mann_kendall(&mean_us[first..]).abs() < TREND
+}
+
+/// The number of rising pairs minus the number of falling ones: the sum S of Mann and Kendall.
+pub fn mann_kendall<T: PartialOrd>(series: &[T]) -> i64 {
+    let mut sum = 0;
+    for (index, earlier) in series.iter().enumerate() {
+        for later in &series[index + 1..] {
+            sum += i64::from(later > earlier) - i64::from(later < earlier);
+        }
+    }
+    sum
+}
+
+const WINDOW: Duration = Duration::from_secs(1);
+const WINDOWS: usize = 5;
+const BAND: f64 = 0.05;
+/// Five windows have a trend if |S| reaches this limit.
+const TREND: i64 = 8;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{MemoryTarget, OfferedLoad, Properties, run_phase};
+
+    #[test]
+    fn trends_and_swings_are_not_steady() {
+        let flat = [100.0, 101.0, 99.0, 102.0, 100.0];
+        assert!(is_steady_by(
+            &[9e4, 1e5, 101e3, 99e3, 102e3, 1e5],
+            &[1.0, 2.0, 3.0, 2.0, 1.0, 2.0]
+        ));
+        // These are not steady: too few windows, an outlier, a rising throughput, and a falling
+        // latency.
+        assert!(!is_steady_by(&[1e5; 4], &[1.0; 4]));
+        assert!(!is_steady_by(&[1e5, 1e5, 8e4, 1e5, 1e5], &flat));
+        assert!(!is_steady_by(&[1e5, 100_100.0, 100_200.0, 100_300.0, 100_400.0], &flat));
+        assert!(!is_steady_by(&[1e5; 5], &[5.0, 4.0, 3.0, 2.0, 1.0]));
+        // Counts around a hundred vary by chance.
+        assert!(is_steady_by(&[100.0, 90.0, 112.0, 95.0, 104.0], &flat));
+        assert!(!is_steady_by(&[0.0; 5], &flat));
+        assert_eq!(mann_kendall(&[1.0, 2.0, 3.0, 4.0, 5.0]), 10);
+        assert_eq!(mann_kendall(&[1.0, 3.0, 2.0, 2.0]), 1);
+    }
+
+    #[test]
+    fn an_offered_rate_that_is_met_is_steady_and_the_limit_holds() {
+        let properties = Properties::parse("w", "recordcount=10").unwrap();
+        let (workload, _) = Workload::from_properties(&properties).unwrap();
+        let mut target = MemoryTarget::new();
+        let config = PhaseConfig {
+            clients: 4,
+            operations: Some(10),
+            offered: Some(OfferedLoad::Constant(2000.0)),
+            ..PhaseConfig::default()
+        };
+        run_phase(&mut target, &workload, Phase::Load, &config, None, &mut |_| {}).unwrap();
+        let limit = Duration::from_secs(5);
+        let report =
+            warm_up_until_steady(&mut target, &workload, &config, limit, &mut |_| {}).unwrap();
+        assert_eq!((report.throughput.len(), report.seconds), (5, 5.0));
+        assert!(report.throughput.iter().all(|each| (500.0..=2500.0).contains(each)));
+        assert_eq!(report.is_steady, report.note.starts_with("steady"));
+    }
+}

@@ -1,0 +1,83 @@
+//! The time series of a phase: what was measured in each interval.
+
+use super::latencies::{HistogramError, Latencies, LatencySummary};
+use crate::workload::kinds::OperationKind;
+use serde::{Deserialize, Serialize};
+
+/// One interval of a phase's time series.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct SeriesPoint {
+    /// Start of the interval, from the start of the window.
+    pub start_seconds: f64,
+    pub operations: u64,
+    pub errors: u64,
+    /// Value bytes read and written.
+    pub bytes: u64,
+    /// Median latency; 0 without operations.
+    pub p50_us: f64,
+    pub p99_us: f64,
+    pub max_us: f64,
+    /// The numbers of each kind of operation. Kinds without operations and errors are left out.
+    #[serde(default)]
+    pub kinds: Vec<KindPoint>,
+}
+
+/// One kind of operation in one interval of a phase's time series.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct KindPoint {
+    pub metric: OperationKind,
+    pub operations: u64,
+    pub errors: u64,
+    /// Median latency from the due time; 0 without operations.
+    pub p50_us: f64,
+    pub p99_us: f64,
+    pub max_us: f64,
+    /// All latencies in nanoseconds, to two significant digits. They are stored as text, because
+    /// [`Latencies`] for every second of a day would take gigabytes.
+    pub histogram: Option<String>,
+}
+
+impl KindPoint {
+    fn of((metric, (latency, errors)): (OperationKind, &(Option<Latencies>, u64))) -> Self {
+        let of = latency.as_deref().map(LatencySummary::of).unwrap_or_default();
+        Self {
+            metric,
+            operations: of.count,
+            errors: *errors,
+            p50_us: of.p50_us,
+            p99_us: of.p99_us,
+            max_us: of.max_us,
+            histogram: latency.as_ref().map(Latencies::to_string),
+        }
+    }
+
+    /// The histogram, read from its text.
+    pub fn latencies(&self) -> Result<Option<Latencies>, HistogramError> {
+        self.histogram.clone().map(Latencies::try_from).transpose()
+    }
+}
+
+impl SeriesPoint {
+    pub(super) fn of(start_seconds: f64, kinds: &ByKind, bytes: u64) -> Self {
+        let all = Latencies::sum(kinds.iter().filter_map(|(latency, _)| latency.as_ref()));
+        let of = all.as_deref().map(LatencySummary::of).unwrap_or_default();
+        let used = OperationKind::ALL.into_iter().zip(kinds);
+        let used = used.filter(|(_, (latency, errors))| latency.is_some() || *errors > 0);
+        Self {
+            start_seconds,
+            operations: of.count,
+            errors: kinds.iter().map(|(_, errors)| errors).sum(),
+            bytes,
+            p50_us: of.p50_us,
+            p99_us: of.p99_us,
+            max_us: of.max_us,
+            kinds: used.map(KindPoint::of).collect(),
+        }
+    }
+}
+
+/// For each of [`OperationKind::ALL`], the latencies of successful operations in one interval and
+/// the number of failed ones.
+pub(super) type ByKind = [(Option<Latencies>, u64); 9];

@@ -1,0 +1,7 @@
+//! What is written of a run: its report, histogram logs and histories.
+
+pub(super) mod history;
+pub(super) mod history_file;
+pub(super) mod hlog;
+pub(super) mod merge;
+pub(super) mod report;

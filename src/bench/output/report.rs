@@ -1,0 +1,424 @@
+//! The format of `distkv bench --json`: measurements with derived numbers, and the configuration.
+//!
+//! Full histograms make it possible to derive other percentiles and to merge trials later.
+
+use super::hlog::{Interval, IntervalLogError, LogUnit, write_interval_log_from, write_intervals};
+use crate::metrics::details::PhaseDetails;
+use crate::metrics::latencies::{Latencies, LatencySummary, decode_histogram};
+use crate::metrics::measurement::{Measurement, Timing, counter, cpu_counts, nearest_count};
+use crate::metrics::series::SeriesPoint;
+use crate::workload::Workload;
+use crate::workload::choices::{RequestDistribution, UpdateMode};
+use crate::workload::kinds::{OperationKind, Phase};
+use crate::workload::offered::OfferedLoad;
+use distkv_core::types::ReadMode;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::io::Write;
+use std::time::Duration;
+
+/// The result of a whole benchmark.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct BenchReport {
+    /// Version of this format.
+    pub schema_version: u32,
+    /// The seed of all randomness.
+    pub seed: u64,
+    /// The workload as it was understood, including defaults.
+    pub workload: Workload,
+    /// The distribution of requests. `zipfian` is YCSB's scrambled Zipf distribution,
+    /// `zipfian-true` a true one.
+    pub request_distribution: RequestDistribution,
+    /// The effect of an update.
+    pub update: UpdateMode,
+    /// Number of sessions, each with at most one outstanding operation.
+    pub clients: usize,
+    /// True if the target was a map in memory instead of a store.
+    pub is_dry_run: bool,
+    /// The measured store: `distkv`, or the address of another store.
+    #[serde(default = "BenchReport::default_target")]
+    pub target: String,
+    /// The consistency of the reads.
+    #[serde(default)]
+    pub read_mode: ReadMode,
+    /// The seeds of all generators, if this result was merged from several results. Empty for a
+    /// single generator.
+    #[serde(default)]
+    pub merged_seeds: Vec<u64>,
+    /// The results that were merged into this one, each identified by its seed and start times.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub merged_of: Vec<String>,
+    /// The reason, if the benchmark was interrupted. The result then contains the measurements
+    /// until that time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub interrupted: Option<String>,
+    /// The result of the warm-up, if it was to last until the store is steady.
+    #[serde(default)]
+    pub warmup: Option<WarmupReport>,
+    /// The results of the phases: load, run, or both.
+    pub phases: Vec<PhaseReport>,
+}
+
+impl BenchReport {
+    /// Version of the format written by this code.
+    pub const SCHEMA_VERSION: u32 = 1;
+
+    /// A report for a DistKV cluster, without measurements.
+    pub fn new(workload: Workload, seed: u64, clients: usize) -> Self {
+        Self {
+            schema_version: Self::SCHEMA_VERSION,
+            seed,
+            request_distribution: workload.request_distribution,
+            update: workload.update,
+            workload,
+            clients,
+            is_dry_run: false,
+            target: Self::default_target(),
+            read_mode: ReadMode::default(),
+            merged_seeds: Vec::new(),
+            merged_of: Vec::new(),
+            interrupted: None,
+            warmup: None,
+            phases: Vec::new(),
+        }
+    }
+
+    fn default_target() -> String {
+        "distkv".to_owned()
+    }
+}
+
+impl PhaseReport {
+    /// Operations that failed or timed out, those that ended after the window included: a timeout
+    /// may be longer than the window.
+    #[must_use]
+    pub fn failed(&self) -> u64 {
+        let whole = self.errors.iter().filter(|error| !error.metric.is_part());
+        whole.map(|error| error.count).sum::<u64>().max(self.failures)
+    }
+
+    /// Writes the latencies of successful operations as an HdrHistogram interval log (`.hlog`), in
+    /// nanoseconds. Each kind of operation has one line for the whole window, tagged with its name.
+    /// In an open loop, another line, tagged `Intended-` as by YCSB, counts from when operations
+    /// were due. [`PhaseDetails::write_hlog`](crate::PhaseDetails::write_hlog) has a line for each
+    /// second.
+    pub fn write_hlog<W: Write>(&self, out: &mut W) -> Result<(), IntervalLogError> {
+        let histograms = self.metrics.iter().flat_map(|metric| {
+            let name = metric.metric.to_string();
+            let due = format!("Intended-{name}");
+            let both = [(name, &metric.histogram), (due, &metric.intended_histogram)];
+            both.into_iter().filter_map(|(name, one)| Some((name, one.as_deref()?.clone())))
+        });
+        let wall = Duration::from_secs_f64(self.wall_seconds);
+        let start = Some(self.window_start_unix).filter(|start| *start > 0.0);
+        write_interval_log_from(out, start, wall, LogUnit::Nanoseconds, histograms)
+    }
+}
+
+/// A [`Measurement`] of one phase in this format.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct PhaseReport {
+    pub phase: Phase,
+    /// Start of the window, in seconds since 1970.
+    #[serde(default)]
+    pub window_start_unix: f64,
+    /// Length of the window, without the warm-up.
+    pub wall_seconds: f64,
+    /// Length of the warm-up, whose measurements were discarded.
+    pub warmup_seconds: f64,
+    /// Operations that completed successfully in the window.
+    pub operations: u64,
+    /// Operations that failed or timed out in the window. They do not count in the throughput.
+    pub failures: u64,
+    /// Operations of an open loop that were due, but had no free session before the window ended.
+    /// The latencies from the due time include their waiting times, which are lower bounds of their
+    /// latencies.
+    #[serde(default)]
+    pub not_started: u64,
+    /// Records inserted by the run's mix of operations, inside or outside the window.
+    #[serde(default)]
+    pub inserted: u64,
+    pub throughput: f64,
+    /// Value bytes read and written per second.
+    pub bytes_per_second: f64,
+    /// Mean of the offered rate, or `None` for a closed loop.
+    pub target_rate: Option<f64>,
+    /// The offered load, or `None` for a closed loop.
+    #[serde(default)]
+    pub offered: Option<OfferedLoad>,
+    /// The reasons why the run measured the generator rather than the store. Empty for a valid run.
+    #[serde(default)]
+    pub invalid: Vec<String>,
+    /// The latencies of each kind of operation. Parts of operations follow the whole ones.
+    pub metrics: Vec<MetricReport>,
+    pub errors: Vec<ErrorCount>,
+    /// Delays with which the generator itself started operations.
+    pub lag: LatencySummary,
+    #[serde(default)]
+    pub lag_histogram: Option<Latencies>,
+    /// CPU time of the generator's thread, including the store's client, or `None` if unknown.
+    pub thread_cpu_seconds: Option<f64>,
+    /// Time for which the generator's thread was ready to run but had no core, or `None` if
+    /// unknown.
+    #[serde(default)]
+    pub thread_wait_seconds: Option<f64>,
+    /// CPU time of the generator's process, or `None` if unknown.
+    pub process_cpu_seconds: Option<f64>,
+    /// CPU time of the generator's thread per successful operation.
+    pub cpu_us_per_operation: Option<f64>,
+    /// Length of an interval of the time series.
+    pub series_interval_seconds: f64,
+    pub series: Vec<SeriesPoint>,
+    /// Other counts of the generator by name. Results and figures use the same names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub counts: BTreeMap<String, u64>,
+}
+
+/// Latencies of one kind of operation.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct MetricReport {
+    pub metric: OperationKind,
+    /// Latencies of successful operations, from the time of sending.
+    pub latency: Option<LatencySummary>,
+    pub histogram: Option<Latencies>,
+    /// Latencies of successful operations from the due time, and waiting times of operations that
+    /// never started, until the end of the window. Only present with a target rate.
+    pub intended_latency: Option<LatencySummary>,
+    pub intended_histogram: Option<Latencies>,
+    /// Latencies of failed operations, including timeouts.
+    pub failed_latency: Option<LatencySummary>,
+    pub failed_histogram: Option<Latencies>,
+}
+
+/// The number of errors of one kind in one kind of operation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct ErrorCount {
+    pub metric: OperationKind,
+    pub kind: String,
+    pub count: u64,
+}
+
+impl From<Measurement> for PhaseReport {
+    fn from(mut measured: Measurement) -> Self {
+        let summary = |all: &Option<Latencies>| all.as_deref().map(LatencySummary::of);
+        let metric = |metric| {
+            let all = Timing::ALL.map(|timing| measured.latencies.remove(&(metric, timing)));
+            all.iter().flatten().next()?;
+            let [latency, intended_latency, failed_latency] = all.each_ref().map(summary);
+            let [histogram, intended_histogram, failed_histogram] = all;
+            Some(MetricReport {
+                metric,
+                latency,
+                histogram,
+                intended_latency,
+                intended_histogram,
+                failed_latency,
+                failed_histogram,
+            })
+        };
+        let metrics = OperationKind::ALL.into_iter().filter_map(metric).collect();
+        let seconds = |name| measured.counts.get(name).map(|nanos| *nanos as f64 / 1e9);
+        let error = |((metric, kind), count)| ErrorCount { metric, kind, count };
+        Self {
+            phase: measured.phase,
+            window_start_unix: measured.start_unix,
+            wall_seconds: measured.seconds,
+            warmup_seconds: measured.warmup_seconds,
+            operations: measured.count(counter::OPERATIONS),
+            failures: measured.count(counter::FAILURES),
+            not_started: measured.count(counter::NOT_STARTED),
+            inserted: measured.count(counter::INSERTED),
+            throughput: measured.throughput(),
+            bytes_per_second: measured.per_second(counter::VALUE_BYTES),
+            thread_cpu_seconds: seconds(counter::THREAD_CPU_NANOS),
+            thread_wait_seconds: seconds(counter::THREAD_WAIT_NANOS),
+            process_cpu_seconds: seconds(counter::PROCESS_CPU_NANOS),
+            cpu_us_per_operation: measured.cpu_us_per_operation(),
+            counts: measured.other_counts().collect(),
+            target_rate: measured.target_rate,
+            offered: measured.offered,
+            invalid: measured.invalid,
+            metrics,
+            errors: measured.errors.into_iter().map(error).collect(),
+            lag: summary(&measured.lag).unwrap_or_default(),
+            lag_histogram: measured.lag,
+            series_interval_seconds: measured.interval_seconds,
+            series: measured.series,
+        }
+    }
+}
+
+impl From<PhaseReport> for Measurement {
+    fn from(report: PhaseReport) -> Self {
+        let counts = [
+            (counter::OPERATIONS, report.operations),
+            (counter::FAILURES, report.failures),
+            (counter::NOT_STARTED, report.not_started),
+            (counter::INSERTED, report.inserted),
+            (counter::VALUE_BYTES, nearest_count(report.bytes_per_second * report.wall_seconds)),
+        ];
+        let cpu =
+            [report.thread_cpu_seconds, report.thread_wait_seconds, report.process_cpu_seconds];
+        let counts = counts.map(|(name, count)| (name.to_owned(), count));
+        let latencies = report.metrics.into_iter().flat_map(|of| {
+            let keys = Timing::ALL.map(|timing| (of.metric, timing));
+            keys.into_iter().zip([of.histogram, of.intended_histogram, of.failed_histogram])
+        });
+        let errors = report.errors.into_iter();
+        Self {
+            phase: report.phase,
+            start_unix: report.window_start_unix,
+            seconds: report.wall_seconds,
+            warmup_seconds: report.warmup_seconds,
+            target_rate: report.target_rate,
+            offered: report.offered,
+            latencies: latencies.filter_map(|(key, all)| Some((key, all?))).collect(),
+            lag: report.lag_histogram,
+            errors: errors.map(|error| ((error.metric, error.kind), error.count)).collect(),
+            counts: report.counts.into_iter().chain(counts).chain(cpu_counts(cpu)).collect(),
+            interval_seconds: report.series_interval_seconds,
+            series: report.series,
+            invalid: report.invalid,
+            ..Self::default()
+        }
+    }
+}
+
+impl fmt::Display for BenchReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(
+            f,
+            "{}: workload {} ({} keys, update={}), seed {}, {} clients{}",
+            self.target,
+            self.workload.file,
+            self.request_distribution,
+            self.update,
+            self.seed,
+            self.clients,
+            if self.is_dry_run { ", DRY RUN in memory" } else { "" }
+        )?;
+        if let Some(reason) = &self.interrupted {
+            writeln!(f, "INTERRUPTED: {reason}; these are the numbers until then")?;
+        }
+        if let Some(warmup) = &self.warmup {
+            writeln!(f, "warm-up: {}", warmup.note)?;
+        }
+        self.phases.iter().try_for_each(|phase| write!(f, "{phase}"))
+    }
+}
+
+impl fmt::Display for PhaseReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(
+            f,
+            "\n{}: {} operations in {:.2} s = {:.0} ops/s, {:.2} MB/s; {} failed",
+            self.phase,
+            self.operations,
+            self.wall_seconds,
+            self.throughput,
+            self.bytes_per_second / 1e6,
+            self.failed()
+        )?;
+        if let Some(load) = &self.offered {
+            writeln!(f, "open loop: {load}; 'due' rows are from when operations were due")?;
+        }
+        if self.not_started > 0 {
+            let left = self.not_started;
+            writeln!(
+                f,
+                "NOT STARTED: {left} were due; 'due' rows have their wait, cut off at the end"
+            )?;
+        }
+        for reason in &self.invalid {
+            writeln!(f, "INVALID: {reason}")?;
+        }
+        if let (Some(cpu), Some(each)) = (self.thread_cpu_seconds, self.cpu_us_per_operation) {
+            writeln!(
+                f,
+                "generator: {cpu:.2} s CPU, {each:.2} µs per operation; lag p99 {} µs",
+                number(self.lag.p99_us)
+            )?;
+        }
+        writeln!(
+            f,
+            "{:<24}{:>10}{:>10}{:>10}{:>10}{:>10}{:>10}{:>10}",
+            "µs", "count", "mean", "p50", "p95", "p99", "p99.9", "max"
+        )?;
+        for metric in &self.metrics {
+            let name = metric.metric.to_string();
+            row(f, &name, metric.latency.as_ref())?;
+            row(f, &format!("{name} due"), metric.intended_latency.as_ref())?;
+            row(f, &format!("{name} FAILED"), metric.failed_latency.as_ref())?;
+        }
+        for error in &self.errors {
+            writeln!(f, "error {} {}: {}", error.metric, error.kind, error.count)?;
+        }
+        Ok(())
+    }
+}
+
+fn row(f: &mut fmt::Formatter<'_>, name: &str, of: Option<&LatencySummary>) -> fmt::Result {
+    let Some(of) = of else { return Ok(()) };
+    write!(f, "{name:<24}{:>10}", of.count)?;
+    for micros in [of.mean_us, of.p50_us, of.p95_us, of.p99_us, of.p999_us, of.max_us] {
+        write!(f, "{:>10}", number(micros))?;
+    }
+    writeln!(f)
+}
+
+fn number(micros: f64) -> String {
+    if micros < 100.0 { format!("{micros:.2}") } else { format!("{micros:.0}") }
+}
+
+impl PhaseDetails {
+    /// Writes the latencies of the successful operations of `phase` as an HdrHistogram interval log,
+    /// in nanoseconds. Each kind of operation has a line for each interval of the time series. The
+    /// lines of a tag add up to its histogram in `phase`.
+    ///
+    /// # Errors
+    /// If `out` cannot be written.
+    pub fn write_hlog<W: Write>(
+        &self,
+        phase: &PhaseReport,
+        out: &mut W,
+    ) -> Result<(), IntervalLogError> {
+        let lines = self.intervals.iter().enumerate().flat_map(|(index, histograms)| {
+            let start = index as f64 * phase.series_interval_seconds;
+            let is_last = index + 1 == self.intervals.len();
+            let seconds =
+                if is_last { phase.wall_seconds - start } else { phase.series_interval_seconds };
+            let span = |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default();
+            histograms.iter().map(move |(tag, text)| {
+                let histogram = decode_histogram(text)?;
+                Ok(Interval {
+                    tag: tag.clone(),
+                    start: span(start),
+                    length: span(seconds),
+                    histogram,
+                })
+            })
+        });
+        let start = Some(phase.window_start_unix).filter(|start| *start > 0.0);
+        write_intervals(out, start, LogUnit::Nanoseconds, lines)
+    }
+}
+
+/// The result of a warm-up.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct WarmupReport {
+    /// True if the store was steady before the time limit.
+    pub is_steady: bool,
+    pub seconds: f64,
+    /// Operations per second of each window.
+    pub throughput: Vec<f64>,
+    /// Mean latency of each window, from the sending of the operations.
+    pub mean_us: Vec<f64>,
+    #[serde(default)]
+    pub inserted: u64,
+    pub note: String,
+}

@@ -1,0 +1,225 @@
+//! The address of the store to measure: `distkv`, `memory`, `redis://host:port` or
+//! `etcd://host:port,…`.
+
+use super::redis::server::Server;
+use super::redis::{RedisTarget, Scans};
+use super::target::{MemoryTarget, Target};
+use crate::cancel::CancelFlag;
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+use thiserror::Error;
+
+/// The address of a store to measure.
+///
+/// Its text form hides the password, because results, errors and logs contain the text.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub enum StoreAddress {
+    /// A DistKV cluster, which is described by its cluster file.
+    #[default]
+    Distkv,
+    /// A map in this process.
+    Memory,
+    /// A server that speaks the Redis protocol (RESP).
+    Redis {
+        /// `redis://[[user]:password@]host:port[/database]`.
+        url: String,
+    },
+    /// An etcd v3 cluster.
+    Etcd {
+        /// `host:port` of each member.
+        endpoints: Vec<String>,
+    },
+}
+
+/// An invalid address, or a store that cannot be measured.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum StoreAddressError {
+    #[error("'{text}': write distkv, memory, redis://HOST:PORT or etcd://HOST:PORT,HOST:PORT,…")]
+    Form { text: String },
+    #[error("this distkv was built without {feature}: build it with --features {feature}")]
+    NotBuilt { feature: &'static str },
+    #[error("{store}: {reason}; check the address and that it runs")]
+    Unreachable { store: String, reason: String },
+}
+
+/// The options for access to a store.
+#[derive(Clone, Debug)]
+pub struct StoreOptions {
+    /// Number of sessions.
+    pub clients: usize,
+    /// Time after which an operation without an answer counts as a timeout.
+    pub timeout: Duration,
+    /// True if the workload has scans. Some stores need an index for them.
+    pub has_scans: bool,
+    /// Ends a phase with an error once it is set.
+    pub cancel: Option<CancelFlag>,
+}
+
+impl StoreAddress {
+    /// A target for this store, which must answer a first request. `Distkv` is refused, because it
+    /// needs a cluster file: see [`super::ClusterTarget`].
+    pub fn open(&self, options: &StoreOptions) -> Result<Box<dyn Target>, StoreAddressError> {
+        match self {
+            Self::Distkv => Err(StoreAddressError::Unreachable {
+                store: self.to_string(),
+                reason: "a cluster is opened by its cluster file".to_owned(),
+            }),
+            Self::Memory => Ok(Box::new(MemoryTarget::new())),
+            Self::Redis { url } => self.open_redis(url, options),
+            Self::Etcd { endpoints } => self.open_etcd(endpoints, options),
+        }
+    }
+
+    fn unreachable(&self, reason: impl fmt::Display) -> StoreAddressError {
+        StoreAddressError::Unreachable { store: self.to_string(), reason: reason.to_string() }
+    }
+
+    /// All sessions share one pipelined connection. Servers of this kind run one command at a time,
+    /// so answers in order cost nothing, and both sides save system calls.
+    fn open_redis(
+        &self,
+        url: &str,
+        options: &StoreOptions,
+    ) -> Result<Box<dyn Target>, StoreAddressError> {
+        let server = Server::parse(url).map_err(|error| self.unreachable(error))?;
+        let scans = match options.has_scans {
+            true if server.is_balancer() => Scans::Range,
+            true => Scans::Index,
+            false => Scans::None,
+        };
+        let target = RedisTarget::open(vec![server], 1, scans, options);
+        Ok(Box::new(target.map_err(|error| self.unreachable(error))?))
+    }
+
+    #[cfg(feature = "etcd")]
+    fn open_etcd(
+        &self,
+        endpoints: &[String],
+        options: &StoreOptions,
+    ) -> Result<Box<dyn Target>, StoreAddressError> {
+        let target = super::etcd::EtcdTarget::open(endpoints, options);
+        Ok(Box::new(target.map_err(|error| self.unreachable(error))?))
+    }
+
+    #[cfg(not(feature = "etcd"))]
+    fn open_etcd(
+        &self,
+        _: &[String],
+        _: &StoreOptions,
+    ) -> Result<Box<dyn Target>, StoreAddressError> {
+        Err(StoreAddressError::NotBuilt { feature: "etcd" })
+    }
+}
+
+impl FromStr for StoreAddress {
+    type Err = StoreAddressError;
+
+    fn from_str(text: &str) -> Result<Self, StoreAddressError> {
+        let refused = || StoreAddressError::Form { text: without_password(text) };
+        let has_port = |endpoint: &str| {
+            endpoint.rsplit_once(':').is_some_and(|(host, port)| {
+                !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0)
+            })
+        };
+        match text {
+            "distkv" => return Ok(Self::Distkv),
+            "memory" => return Ok(Self::Memory),
+            _ => {}
+        }
+        if let Some(list) = text.strip_prefix("etcd://") {
+            let endpoints: Vec<String> = list.split(',').map(|one| one.trim().to_owned()).collect();
+            let all = endpoints.iter().all(|endpoint| has_port(endpoint));
+            return if all { Ok(Self::Etcd { endpoints }) } else { Err(refused()) };
+        }
+        let server = text.strip_prefix("redis://").ok_or_else(refused)?;
+        let server = server.split_once('/').map_or(server, |(server, _)| server);
+        if has_port(server) { Ok(Self::Redis { url: text.to_owned() }) } else { Err(refused()) }
+    }
+}
+
+impl fmt::Display for StoreAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Distkv => f.write_str("distkv"),
+            Self::Memory => f.write_str("memory"),
+            Self::Redis { url } => f.write_str(&without_password(url)),
+            Self::Etcd { endpoints } => {
+                let shown: Vec<_> = endpoints.iter().map(|one| without_password(one)).collect();
+                write!(f, "etcd://{}", shown.join(","))
+            }
+        }
+    }
+}
+
+impl fmt::Debug for StoreAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "StoreAddress({self})")
+    }
+}
+
+/// `address` with `***` in place of everything that may be a password: the text before the last
+/// `@`, except for a user name that ends at the first colon. Also accepts invalid addresses.
+pub fn without_password(address: &str) -> String {
+    let start = address.find("://").map_or(0, |at| at + 3);
+    let (scheme, rest) = address.split_at(start);
+    let Some((login, host)) = rest.rsplit_once('@') else { return address.to_owned() };
+    let user = login.split_once(':').map_or("", |(user, _)| user);
+    format!("{scheme}{user}:***@{host}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_survive_their_text() {
+        for text in
+            ["distkv", "memory", "redis://127.0.0.1:6379", "redis://h:1/2", "etcd://a:1,b:2"]
+        {
+            assert_eq!(text.parse::<StoreAddress>().unwrap().to_string(), text);
+        }
+        for bad in ["", "redis", "redis://", "redis://h", "etcd://a:1,", "etcd://a:x", "http://a:1"]
+        {
+            assert!(bad.parse::<StoreAddress>().unwrap_err().to_string().contains(bad), "{bad}");
+        }
+    }
+
+    #[test]
+    fn no_text_of_an_address_has_its_password() {
+        for (text, shown) in [
+            ("redis://:secret@h:1/2", "redis://:***@h:1/2"),
+            ("redis://me:sec:ret@h:1", "redis://me:***@h:1"),
+            ("etcd://a:1,me:secret@b:2", "etcd://a:1,me:***@b:2"),
+        ] {
+            let address = text.parse::<StoreAddress>().unwrap();
+            assert_eq!(address.to_string(), shown);
+            assert!(!format!("{address:?}").contains("ret"));
+        }
+        for bad in
+            ["redis://:secret@h", "redis:/me:secret@h:1", "redis://:sec/ret@@h:1", "secret@h"]
+        {
+            let error = bad.parse::<StoreAddress>().unwrap_err();
+            assert!(!format!("{error} {error:?}").contains("ret"), "{error}");
+        }
+    }
+
+    #[test]
+    fn an_unreachable_store_is_reported_at_once() {
+        let options = StoreOptions {
+            clients: 1,
+            timeout: Duration::from_secs(1),
+            has_scans: false,
+            cancel: None,
+        };
+        // Port 1 of loopback: nothing listens there.
+        for (text, is_built) in
+            [("redis://127.0.0.1:1", true), ("etcd://127.0.0.1:1", cfg!(feature = "etcd"))]
+        {
+            let error = text.parse::<StoreAddress>().unwrap().open(&options).err().unwrap();
+            let expected = if is_built { text } else { "--features" };
+            assert!(error.to_string().contains(expected), "{error}");
+        }
+    }
+}

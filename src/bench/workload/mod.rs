@@ -1,0 +1,351 @@
+//! A YCSB core workload: its properties with their types, defaults and limits.
+//!
+//! YCSB's own files are read unchanged. Names and defaults are YCSB's; additional properties are
+//! called `distkv.*`. Properties that are unknown, or that only other YCSB bindings use, cause a
+//! warning. An impossible value causes an error that names file, line and property. The proportions
+//! must add up to 1; YCSB would scale them, and so measure another mix than the file says.
+
+pub(super) mod choices;
+pub(super) mod distributions;
+pub(super) mod keys;
+pub(super) mod kinds;
+pub(super) mod offered;
+pub(super) mod operations;
+pub(super) mod properties;
+pub(super) mod read;
+pub(super) mod record;
+#[cfg(test)]
+mod tests;
+
+use choices::{
+    Arrivals, InsertOrder, Interval, LengthDistribution, RecordFormat, RequestDistribution,
+    ScanDistribution, UpdateMode,
+};
+use distkv_store::system::text;
+use distributions::ParetoLengths;
+use offered::OfferedLoad;
+use properties::{Origin, Properties, PropertiesError};
+use read::{Reader, warnings};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::path::Path;
+use thiserror::Error;
+
+/// A workload that cannot be run.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum WorkloadError {
+    #[error("workload file {file}: {source}; check the path")]
+    Unreadable { file: String, source: std::io::Error },
+    #[error(transparent)]
+    Syntax(#[from] PropertiesError),
+    #[error("{origin}: {property}={value}: expected {expected}")]
+    Value { origin: Origin, property: String, value: String, expected: String },
+    #[error(
+        "{origin}: {property}: the proportions add up to {sum}, not 1 (read {read}, update {update}, \
+         insert {insert}, scan {scan}, readmodifywrite {read_modify_write}; those not set have \
+         YCSB's defaults, read .95 and update .05)"
+    )]
+    Proportions {
+        origin: Origin,
+        property: String,
+        sum: f64,
+        read: f64,
+        update: f64,
+        insert: f64,
+        scan: f64,
+        read_modify_write: f64,
+    },
+}
+
+/// A property in a workload file that has no effect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct WorkloadWarning {
+    pub origin: Origin,
+    pub property: String,
+    pub reason: &'static str,
+}
+
+impl fmt::Display for WorkloadWarning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}: {}", self.origin, self.property, self.reason)
+    }
+}
+
+/// The share of each kind of operation. The shares add up to 1.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "each field is the YCSB property of its name")]
+pub struct Proportions {
+    pub read: f64,
+    pub update: f64,
+    pub insert: f64,
+    pub scan: f64,
+    pub read_modify_write: f64,
+}
+
+/// A valid workload. Counts are in records or operations, lengths in bytes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "each field is the YCSB property of its name")]
+pub struct Workload {
+    /// The file that it was read from.
+    pub file: String,
+    pub record_count: u64,
+    pub operation_count: u64,
+    pub insert_start: u64,
+    pub insert_count: u64,
+    pub field_count: usize,
+    pub field_length: u64,
+    pub min_field_length: u64,
+    pub field_length_distribution: LengthDistribution,
+    /// The length of a block, then the weight of each bucket. Empty for other distributions.
+    pub field_length_histogram: Vec<u64>,
+    /// Set for the distribution `pareto`.
+    #[serde(default)]
+    pub field_length_pareto: Option<ParetoLengths>,
+    /// The share of each value's bytes that can be compressed away.
+    #[serde(default)]
+    pub compressible: f64,
+    pub field_name_prefix: String,
+    pub read_all_fields: bool,
+    pub write_all_fields: bool,
+    pub data_integrity: bool,
+    pub proportions: Proportions,
+    pub request_distribution: RequestDistribution,
+    pub min_scan_length: u64,
+    pub max_scan_length: u64,
+    pub scan_length_distribution: ScanDistribution,
+    pub insert_order: InsertOrder,
+    pub zero_padding: usize,
+    pub hotspot_data_fraction: f64,
+    pub hotspot_operation_fraction: f64,
+    pub exponential_percentile: f64,
+    pub exponential_fraction: f64,
+    pub thread_count: usize,
+    /// Operations per second; 0 for a closed loop.
+    pub target: f64,
+    /// Time limit of the run; 0 for none.
+    pub max_execution_seconds: u64,
+    pub status_interval_seconds: u64,
+    pub measurement_interval: Interval,
+    pub percentiles: Vec<f64>,
+    pub histogram_file_output: bool,
+    pub update: UpdateMode,
+    pub record: RecordFormat,
+    pub arrivals: Arrivals,
+    /// The load of an open loop, from `target`, `distkv.rate` or `distkv.trace`.
+    pub offered: Option<OfferedLoad>,
+    /// The numbers of new records, if other generators insert at the same time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_inserts: Option<OwnInserts>,
+}
+
+/// The records that this generator alone inserts: those from number `from` on. Their keys are made
+/// from their numbers plus `shift`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OwnInserts {
+    /// The lowest record number that this generator inserts.
+    pub from: u64,
+    /// The difference between the number in a key and the record number.
+    pub shift: u64,
+}
+
+impl Workload {
+    /// Reads the workload in the file `path`, or the built-in one of that name. `overrides`
+    /// (`key=value`) replace its properties.
+    pub fn load(
+        path: &Path,
+        overrides: &[String],
+    ) -> Result<(Self, Vec<WorkloadWarning>), WorkloadError> {
+        Self::load_all(&[path], overrides)
+    }
+
+    /// Reads a workload from several files, as YCSB does. Later files take precedence.
+    pub fn load_all(
+        paths: &[impl AsRef<Path>],
+        overrides: &[String],
+    ) -> Result<(Self, Vec<WorkloadWarning>), WorkloadError> {
+        let mut all: Option<Properties> = None;
+        for path in paths {
+            let one = read_file(path.as_ref())?;
+            match &mut all {
+                Some(all) => all.extend(one),
+                None => all = Some(one),
+            }
+        }
+        let mut properties = all.unwrap_or_default();
+        for text in overrides {
+            properties.set_override(text)?;
+        }
+        Self::from_properties(&properties)
+    }
+
+    /// This workload for one of several concurrent generators, which differ in their seeds: each
+    /// inserts its own records. `None` if the seed is too high for such numbers.
+    pub fn in_step(mut self, seed: u64) -> Option<Self> {
+        if self.proportions.insert > 0.0 {
+            let shift = seed.checked_mul(OWN_INSERTS_MAX).filter(|shift| *shift < 1 << 62)?;
+            self.own_inserts = Some(OwnInserts { from: self.record_count, shift });
+        }
+        Some(self)
+    }
+
+    /// This workload after `inserted` records were added: they can be read, and the next inserts
+    /// follow them.
+    #[must_use]
+    pub fn grown(mut self, inserted: u64) -> Self {
+        self.record_count += inserted;
+        self.insert_count += inserted;
+        self
+    }
+
+    /// The workload that `properties` describe, and a warning for each property without effect.
+    pub fn from_properties(
+        properties: &Properties,
+    ) -> Result<(Self, Vec<WorkloadWarning>), WorkloadError> {
+        let read = Reader { properties };
+        let record_count = read.count("recordcount", 0, 1..=KEYS_MAX)?;
+        let insert_start = read.count("insertstart", 0, 0..=record_count - 1)?;
+        let rest = record_count - insert_start;
+        let field_length = read.bytes("fieldlength", 100, 0..=VALUE_BYTES_MAX)?;
+        let max_scan_length = read.count("maxscanlength", 1000, 1..=SCAN_ROWS_MAX)?;
+        let lengths = read.choice("fieldlengthdistribution", LengthDistribution::Constant)?;
+        let workload = Self {
+            file: properties.file().to_owned(),
+            record_count,
+            operation_count: read.count("operationcount", 0, 0..=u64::MAX)?,
+            insert_start,
+            insert_count: read.count("insertcount", rest, 1..=rest)?,
+            field_count: read.size("fieldcount", 10, 1..=FIELDS_MAX)?,
+            field_length,
+            min_field_length: read.bytes(
+                "minfieldlength",
+                1.min(field_length),
+                0..=field_length,
+            )?,
+            field_length_distribution: lengths,
+            field_length_histogram: match lengths {
+                LengthDistribution::Histogram => read.histogram()?,
+                LengthDistribution::Constant
+                | LengthDistribution::Uniform
+                | LengthDistribution::Zipfian
+                | LengthDistribution::Pareto => Vec::new(),
+            },
+            field_length_pareto: match lengths {
+                LengthDistribution::Pareto => Some(read.pareto()?),
+                LengthDistribution::Constant
+                | LengthDistribution::Uniform
+                | LengthDistribution::Zipfian
+                | LengthDistribution::Histogram => None,
+            },
+            compressible: read.number("distkv.compressible", 0.0, 0.0, COMPRESSIBLE_MAX)?,
+            field_name_prefix: read.text("fieldnameprefix", "field").to_owned(),
+            read_all_fields: read.flag("readallfields", true)?,
+            write_all_fields: read.flag("writeallfields", false)?,
+            data_integrity: read.flag("dataintegrity", false)?,
+            proportions: read.proportions()?,
+            request_distribution: read
+                .choice("requestdistribution", RequestDistribution::Uniform)?,
+            min_scan_length: read.count("minscanlength", 1, 1..=max_scan_length)?,
+            max_scan_length,
+            scan_length_distribution: read
+                .choice("scanlengthdistribution", ScanDistribution::Uniform)?,
+            insert_order: read.choice("insertorder", InsertOrder::Hashed)?,
+            zero_padding: read.size("zeropadding", 1, 0..=ZERO_PADDING_MAX)?,
+            hotspot_data_fraction: read.number("hotspotdatafraction", 0.2, 0.0, 1.0)?,
+            hotspot_operation_fraction: read.number("hotspotopnfraction", 0.8, 0.0, 1.0)?,
+            exponential_percentile: read.number(
+                "exponential.percentile",
+                95.0,
+                1e-9,
+                99.999_999,
+            )?,
+            exponential_fraction: read.number("exponential.frac", 0.857_142_857_1, 1e-9, 1e9)?,
+            thread_count: read.size("threadcount", 1, 1..=CLIENTS_MAX)?,
+            target: read.target()?,
+            max_execution_seconds: read.seconds("maxexecutiontime", 0, 0..=SECONDS_MAX)?,
+            status_interval_seconds: read.seconds("status.interval", 10, 1..=SECONDS_MAX)?,
+            measurement_interval: read.choice("measurement.interval", Interval::Op)?,
+            percentiles: read.percentiles()?,
+            histogram_file_output: read.flag("hdrhistogram.fileoutput", false)?,
+            update: read.choice("distkv.update", UpdateMode::Ycsb)?,
+            record: read.choice("distkv.record", RecordFormat::Fields)?,
+            arrivals: read.choice("distkv.arrivals", Arrivals::Fixed)?,
+            offered: read.offered()?,
+            own_inserts: None,
+        };
+        workload.check_combinations(&read)?;
+        Ok((workload, warnings(properties)))
+    }
+
+    /// The length of the longest record, in bytes of its fields.
+    pub fn record_bytes_max(&self) -> u64 {
+        self.field_bytes_max().saturating_mul(self.field_count as u64)
+    }
+
+    /// The length of the longest field in bytes.
+    pub fn field_bytes_max(&self) -> u64 {
+        match self.field_length_histogram.split_first() {
+            Some((block, weights)) => block.saturating_mul(weights.len() as u64),
+            None => self.field_length,
+        }
+    }
+
+    fn check_combinations(&self, read: &Reader<'_>) -> Result<(), WorkloadError> {
+        if self.record == RecordFormat::Raw && self.field_count != 1 {
+            return Err(read.refused("distkv.record", "fields, unless fieldcount=1"));
+        }
+        if self.record_bytes_max() > VALUE_BYTES_MAX {
+            let expected = format!("records of at most {VALUE_BYTES_MAX} bytes in all");
+            return Err(read.refused("fieldlength", &expected));
+        }
+        if !CORE_WORKLOADS.contains(&read.text("workload", CORE_WORKLOADS[0])) {
+            return Err(read.refused("workload", "site.ycsb.workloads.CoreWorkload or core"));
+        }
+        Ok(())
+    }
+}
+
+macro_rules! built_in {
+    ($($name:literal)+) => {
+        &[$(($name, include_str!(concat!("../workloads/", $name)))),+]
+    };
+}
+
+/// The files in `workloads/`: YCSB's core workloads, unchanged, and the project's own workloads.
+pub const WORKLOADS: &[(&str, &str)] = built_in!(
+    "etc" "mixed-1k" "mixed-64k" "put-16k" "put-1k" "put-1m" "put-256k" "put-4k" "put-64k"
+    "workloada" "workloadb" "workloadc" "workloadd" "workloade" "workloadf" "zippydb"
+);
+
+/// The text of a workload that comes with the program.
+pub fn built_in_workload(name: &str) -> Option<&'static str> {
+    WORKLOADS.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
+}
+
+fn read_file(path: &Path) -> Result<Properties, WorkloadError> {
+    let file = path.display().to_string();
+    let text = match (text::read_properties(path), built_in_workload(&file)) {
+        (Ok(text), _) => text,
+        (Err(error), Some(text)) if error.kind() == std::io::ErrorKind::NotFound => text.to_owned(),
+        (Err(source), _) => return Err(WorkloadError::Unreadable { file, source }),
+    };
+    Ok(Properties::parse(&file, &text)?)
+}
+
+/// The maximum number of sessions of one generator.
+pub const CLIENTS_MAX: u64 = 65_536;
+/// The maximum length of a record in bytes.
+pub const VALUE_BYTES_MAX: u64 = 64 << 20;
+/// No two values are equal, so some bytes must differ.
+const COMPRESSIBLE_MAX: f64 = 0.95;
+const KEYS_MAX: u64 = 1 << 40;
+/// The maximum number of records that one of several generators can insert.
+const OWN_INSERTS_MAX: u64 = 1 << 36;
+/// The class names in current and earlier versions of YCSB, and the name in go-ycsb.
+const CORE_WORKLOADS: [&str; 3] =
+    ["site.ycsb.workloads.CoreWorkload", "com.yahoo.ycsb.workloads.CoreWorkload", "core"];
+const SCAN_ROWS_MAX: u64 = 1_000_000;
+const FIELDS_MAX: u64 = 4096;
+const ZERO_PADDING_MAX: u64 = 64;
+const SECONDS_MAX: u64 = 10_000_000;

@@ -1,0 +1,123 @@
+//! Which peers a gather asks for shards, and for how many.
+
+use super::Gather;
+use crate::paxos::catch_up::serving::WANTS_PER_MESSAGE;
+use crate::paxos::{Message, Paxos, Role, Want};
+use crate::time::Instant;
+use crate::types::{NodeSet, Slot};
+
+impl Paxos {
+    /// Asks peers for the missing shards of `slot`. As many new peers as shards are missing are
+    /// asked for one shard each; if fewer are left, they are asked for all that they hold. If none
+    /// is left, those that sent shards are asked again, once. `is_repeated` means that the resend
+    /// time has passed; in the end all peers are asked for all that they hold. Returns how many
+    /// peers were asked.
+    pub(in crate::paxos) fn ask(&mut self, now: Instant, slot: Slot, is_repeated: bool) -> u64 {
+        self.ask_beside(now, slot, is_repeated, 0)
+    }
+
+    /// Asks peers for the shards of a read before the own log answers, so that all disks work at
+    /// once. That log has `held_bytes` of the payload. The code in force is only a guess at the
+    /// value's: a wrong one costs needless shards or a second request.
+    pub(crate) fn ask_ahead(
+        &mut self,
+        now: Instant,
+        slot: Slot,
+        payload_bytes: usize,
+        held_bytes: usize,
+    ) {
+        let is_new = |gather: &Gather| gather.is_local && gather.asked.is_empty();
+        if held_bytes < payload_bytes && self.gathers.get(slot).is_some_and(is_new) {
+            let shard_bytes = self.acceptor.rules().code.shard_bytes(payload_bytes);
+            self.ask_beside(now, slot, false, held_bytes / shard_bytes);
+        }
+    }
+
+    /// As [`Self::ask`], while `expected_count` shards are on their way. If these suffice, nobody
+    /// is asked.
+    pub(super) fn ask_beside(
+        &mut self,
+        now: Instant,
+        slot: Slot,
+        is_repeated: bool,
+        expected_count: usize,
+    ) -> u64 {
+        let contacts = self.contacts();
+        let held = self.acceptor.entries().get(slot).filter(|entry| self.holds_own(entry));
+        let held = held.map(|e| e.meta.id).filter(|_| !self.acceptor.doubts().is_faulty(slot));
+        let dead: NodeSet = match &self.role {
+            Role::Leader(leader) => {
+                leader.peers.iter().filter(|(_, peer)| !peer.is_alive).map(|(id, _)| *id).collect()
+            }
+            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => NodeSet::EMPTY,
+        };
+        let is_leader_busy = self.is_leader_busy();
+        let Some(gather) = self.gathers.get_mut(slot) else { return 0 };
+        let like_last = self.catching_up.k.filter(|_| !gather.wants_payload);
+        let k = gather.meta.as_ref().map(|meta| meta.code.k()).or(like_last);
+        let needed = usize::from(k.unwrap_or_else(|| self.acceptor.rules().code.k()));
+        let lacking = needed.saturating_sub(gather.shards.len()).max(1);
+        let mut missing = lacking.saturating_sub(expected_count);
+        if missing == 0 {
+            return 0;
+        }
+        gather.tries = (gather.tries + u32::from(is_repeated)).min(DOUBLINGS_MAX);
+        let is_nobody_left = contacts.without(gather.asked).is_empty();
+        let is_everybody = is_repeated && (gather.tries > 1 || is_nobody_left);
+        if is_everybody {
+            (gather.asked, gather.answered) = (NodeSet::EMPTY, NodeSet::EMPTY);
+            missing = usize::MAX;
+        }
+        gather.try_again_at = now + self.config.timing.resend() * (1 << gather.tries);
+        // The leader comes first, because it has applied most; then the ids after the own one,
+        // which spreads load. Silent peers come last, or each value would wait for them again.
+        let leader = self.leader.map(|ballot| ballot.owner().0).filter(|id| contacts.contains(*id));
+        let (before, after): (Vec<u8>, Vec<u8>) = contacts.iter().partition(|id| *id < self.own);
+        let others = after.into_iter().chain(before).filter(|id| Some(*id) != leader);
+        let mut order: Vec<u8> = leader.into_iter().chain(others).collect();
+        // A repair asks the leader last, because clients depend on the leader. So does catching up
+        // under load: a full link of the leader would bring old values no faster than new ones.
+        let can_wait = gather.repair.is_some() || is_leader_busy && !gather.wants_payload;
+        let is_spared = |id: u8| can_wait && Some(id) == leader;
+        order.sort_by_key(|id| (self.silent.contains(*id), is_spared(*id)));
+        let is_left = |id: &&u8| !gather.asked.contains(**id) && !dead.contains(**id);
+        let left = order.iter().filter(is_left).filter(|id| !self.silent.contains(**id)).count();
+        let is_all = is_everybody || left < missing;
+        if left == 0 && !is_everybody && !gather.has_asked_givers {
+            // No other peer answers. Those that sent one shard may hold more, and are asked once;
+            // then the resend time decides.
+            gather.has_asked_givers = !gather.givers.is_empty();
+            gather.asked = gather.asked.without(gather.givers);
+        }
+        let held = if gather.is_for_applied() { None } else { held };
+        let mut asked = Vec::new();
+        for id in order {
+            let is_dead = dead.contains(id);
+            if missing == 0 || gather.asked.contains(id) || (is_dead && !is_everybody) {
+                continue;
+            }
+            gather.asked.insert(id);
+            missing -= 1;
+            asked.push(id);
+        }
+        if !asked.is_empty() {
+            gather.patience.note_asked(now);
+        }
+        for id in &asked {
+            self.wants.entry(*id).or_default().push(Want { slot, is_all, held });
+        }
+        asked.len() as u64
+    }
+
+    /// Sends the collected requests.
+    pub(in crate::paxos) fn flush_gathers(&mut self) {
+        while let Some((to, wants)) = self.wants.pop_first() {
+            for wants in wants.chunks(WANTS_PER_MESSAGE) {
+                self.send(to, Message::Fetch { wants: wants.to_vec() });
+            }
+        }
+    }
+}
+
+/// The most doublings of the resend time between repeated requests.
+const DOUBLINGS_MAX: u32 = 5;

@@ -1,0 +1,103 @@
+//! Patience: how long a gather waits for silent peers once others have answered.
+//!
+//! The answers that bring shards show how long an answer takes on these links. A peer that takes
+//! more than three times as long, and a little more, is dead or slow. Another peer is then asked,
+//! long before the resend time is over, and the slow one is asked last until it answers. A wrong
+//! guess costs as many extra shards as were missing, or all that the remaining peers hold if those
+//! are fewer. Before any shards have come nothing is known, and the resend time decides: more
+//! requests would only slow down a slow link. For the same reason no request is repeated while its
+//! peers are still answering earlier ones.
+
+use super::gather::Gather;
+use crate::paxos::Paxos;
+use crate::time::{Duration, Instant};
+use crate::types::{NodeSet, Slot};
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Patience {
+    asked_at: Instant,
+    /// The time that an answer may take from then on; zero before the first answer.
+    lasts: Duration,
+    /// The time at which silent peers are given up.
+    pub(super) until: Option<Instant>,
+}
+
+/// The times of the last shards from a peer, and of the request for them.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::paxos) struct LastAnswer {
+    came_at: Instant,
+    asked_at: Instant,
+}
+
+impl Patience {
+    pub(super) const fn new(now: Instant) -> Self {
+        Self { asked_at: now, lasts: Duration::ZERO, until: None }
+    }
+
+    /// Notes that peers were asked just now.
+    pub(super) fn note_asked(&mut self, now: Instant) {
+        self.asked_at = now;
+        self.until = (self.lasts > Duration::ZERO).then(|| now + self.lasts);
+    }
+
+    /// Notes that a peer has sent shards; an answer without shards comes too soon to measure
+    /// anything. `least` is the time that is always allowed.
+    pub(super) fn note_answered(&mut self, now: Instant, least: Duration) {
+        // A late answer may belong to an earlier request, so it never shortens the time allowed.
+        self.lasts = self.lasts.max(now.since(self.asked_at) * ANSWER_TIMES + least);
+        self.until = Some(self.asked_at + self.lasts);
+    }
+
+    /// An answer that has come just now.
+    pub(super) const fn answer(&self, now: Instant) -> LastAnswer {
+        LastAnswer { came_at: now, asked_at: self.asked_at }
+    }
+}
+
+impl Paxos {
+    /// True if all peers that owe `gather` an answer are sending answers to requests that are no
+    /// later. Peers answer in order, so the answer to a later one shows that the request was lost.
+    pub(super) fn is_queued_at_peers(&self, now: Instant, gather: &Gather) -> bool {
+        let is_queued = |peer: u8| match self.last_answers.get(&peer) {
+            Some(last) if last.asked_at > gather.patience.asked_at => false,
+            Some(last) if now.since(last.came_at) < self.config.timing.resend() => true,
+            Some(_) | None => self.is_receiving_answer(peer),
+        };
+        !gather.unanswered().is_empty() && gather.unanswered().iter().all(is_queued)
+    }
+
+    /// The least time allowed for an answer, since disks sync and processors are busy.
+    pub(super) fn least_patience(&self) -> Duration {
+        self.config.timing.resend() / RESEND_PART
+    }
+
+    /// The time at which [`Self::tick_patience`] is due.
+    pub(in crate::paxos) fn patience_timeout(&self) -> Option<Instant> {
+        self.gathers.iter().filter_map(|(_, gather)| gather.gives_up_at()).min()
+    }
+
+    /// Gives up peers whose time has passed, and asks others in their place.
+    ///
+    /// Invariant: afterwards no patience ends at or before `now`, or the timer would stay due.
+    pub(in crate::paxos) fn tick_patience(&mut self, now: Instant) {
+        let applied = self.acceptor.applied;
+        let is_late = |gather: &Gather| gather.gives_up_at().is_some_and(|at| at <= now);
+        let late = self.gathers.iter().filter(|(_, gather)| is_late(gather));
+        let late: Vec<(Slot, NodeSet)> =
+            late.map(|(slot, gather)| (slot, gather.unanswered())).collect();
+        for (slot, unanswered) in late {
+            let Some(gather) = self.gathers.get_mut(slot) else { continue };
+            gather.patience.until = None;
+            // A slot that was applied in the usual way meanwhile needs no request.
+            if slot > applied || gather.is_for_applied() {
+                self.silent = self.silent.union(unanswered);
+                self.late_request_count += self.ask(now, slot, false);
+            }
+        }
+    }
+}
+
+/// The time allowed for an answer, as a multiple of the slowest answer so far.
+const ANSWER_TIMES: u32 = 3;
+/// The part of a resend time that is always allowed.
+const RESEND_PART: u32 = 8;

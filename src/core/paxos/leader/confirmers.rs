@@ -1,0 +1,74 @@
+//! The nodes that are asked to confirm reads.
+//!
+//! A read needs answers from N - Q1 other nodes, and the work of all further ones is wasted. So
+//! while heartbeats are confirmed quickly, one for reads goes only to the nodes that confirmed the
+//! last. If they are late, it is repeated to all. Periodic heartbeats go to all, and so find the
+//! quickest nodes anew.
+//!
+//! This steers what is sent, never what counts: a heartbeat that is not sent is like a lost one.
+//! Invariants: a read waits at most twice [`QUICK`] before all nodes are asked, and all are then
+//! asked for [`QUICK_RUN`] heartbeats at least. On slow or lossy links, all are nearly always asked.
+
+use crate::time::{Duration, Instant};
+use crate::types::NodeSet;
+
+#[derive(Debug, Default)]
+pub(in crate::paxos) struct Confirmers {
+    /// True if a read waits for a heartbeat that was not sent yet.
+    pub(super) is_wanted: bool,
+    /// The heartbeat that is being timed, and the time from which it is late.
+    timed: Option<(u64, Instant)>,
+    /// The number of timed heartbeats in a row that were confirmed in time.
+    quick_count: u32,
+    /// The nodes that confirmed the last timed heartbeat.
+    quickest: NodeSet,
+}
+
+impl Confirmers {
+    /// The nodes that get a heartbeat now, if any. `is_due` means that all nodes must get one.
+    pub(super) fn take_receivers(&mut self, now: Instant, is_due: bool) -> Option<NodeSet> {
+        let is_late = self.poll_timeout().is_some_and(|at| at <= now);
+        if is_late {
+            self.quick_count = 0;
+        }
+        let is_wanted = std::mem::take(&mut self.is_wanted);
+        let asked = if self.asks_few() && !is_due { self.quickest } else { NodeSet::ALL };
+        (is_wanted || is_due || is_late).then_some(asked)
+    }
+
+    /// Times the heartbeat `sequence`, unless an earlier one is still being timed.
+    pub(super) fn note_sent(&mut self, now: Instant, sequence: u64) {
+        self.timed.get_or_insert((sequence, now + QUICK));
+    }
+
+    /// The heartbeat that is being timed.
+    pub(super) fn timed(&self) -> Option<u64> {
+        self.timed.map(|(sequence, _)| sequence)
+    }
+
+    /// Notes that the answers of `nodes` confirm the timed heartbeat. `latest` is the last one sent.
+    pub(super) fn note_confirmed(&mut self, now: Instant, nodes: NodeSet, latest: u64) {
+        let Some((sequence, late_at)) = self.timed.take() else { return };
+        self.quickest = nodes;
+        // While few are asked, only a repeat to all ends the run: later heartbeats may need it.
+        let is_quick = now < late_at || self.asks_few();
+        self.quick_count = if is_quick { self.quick_count.saturating_add(1) } else { 0 };
+        if latest > sequence {
+            self.note_sent(now, latest);
+        }
+    }
+
+    /// When all nodes must be asked, unless the timed heartbeat is confirmed before.
+    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+        self.timed.filter(|_| self.asks_few()).map(|(_, late_at)| late_at)
+    }
+
+    const fn asks_few(&self) -> bool {
+        self.quick_count >= QUICK_RUN
+    }
+}
+
+/// Longer than a round trip between busy machines of one site.
+pub(in crate::paxos) const QUICK: Duration = Duration::from_millis(2);
+/// So many that late heartbeats stay well below one in a hundred.
+pub(in crate::paxos) const QUICK_RUN: u32 = 256;

@@ -1,0 +1,177 @@
+//! Leases, and the hand-over of leadership.
+//!
+//! Rule: a node that answers a heartbeat refuses every Prepare for one lease, unless the leader
+//! that it granted to has released it. The leader counts from sending that heartbeat, less the
+//! drift that clocks may have. While more than N - Q1 nodes are bound, each Q1 contains one of
+//! them, so no other node can be elected. The leader's applied state is then current once it has
+//! applied all that it knows to be chosen, since followers may have applied that, and answered. A
+//! grant is not stored: after a restart a node refuses every Prepare for one whole lease, because
+//! it cannot name the leader that it granted to.
+
+use super::PeerState;
+use crate::mutant::{Mutant, Rule, breaks, enforced};
+use crate::paxos::message::Message;
+use crate::paxos::{Paxos, Role};
+use crate::time::{Duration, Instant};
+use crate::types::{Ballot, Slot};
+use std::collections::VecDeque;
+
+#[derive(Clone, Copy, Debug)]
+pub(in crate::paxos) struct Granted {
+    ballot: Ballot,
+    until: Instant,
+    /// The end of the lease that binds it after a start, whatever it had granted before.
+    silent_until: Instant,
+}
+
+impl Granted {
+    pub(in crate::paxos) fn at_start(now: Instant, lease: Duration) -> Self {
+        Self { ballot: Ballot::ZERO, until: now, silent_until: now + lease }
+    }
+
+    /// True if a Prepare must be refused, although the leader of `released` has released its lease.
+    pub(in crate::paxos) fn binds(&self, now: Instant, released: Ballot) -> bool {
+        let is_silent = !enforced(Rule::SilentAfterRestart, now >= self.silent_until);
+        let is_granted = now < self.until && self.ballot != released;
+        is_silent || !enforced(Rule::PromisesWithoutGrant, !is_granted)
+    }
+}
+
+/// The sending times of a leader's recent heartbeats.
+#[derive(Clone, Debug, Default)]
+pub(in crate::paxos) struct HeartbeatTimes {
+    times: VecDeque<(u64, Instant)>,
+}
+
+impl HeartbeatTimes {
+    pub(super) fn push(&mut self, sequence: u64, at: Instant, keep: Duration) {
+        while self.times.front().is_some_and(|(_, sent)| at.since(*sent) > keep) {
+            self.times.pop_front();
+        }
+        self.times.push_back((sequence, at));
+    }
+
+    fn at(&self, sequence: u64) -> Option<Instant> {
+        let place = self.times.binary_search_by_key(&sequence, |(sequence, _)| *sequence).ok()?;
+        self.times.get(place).map(|(_, at)| *at)
+    }
+}
+
+impl Paxos {
+    /// Grants the leader of `ballot` one lease from now on.
+    pub(in crate::paxos) fn grant_lease(&mut self, now: Instant, ballot: Ballot) {
+        let lease = self.config.timing.lease();
+        if !lease.is_zero() {
+            self.granted.ballot = ballot;
+            self.granted.until = now + lease;
+        }
+    }
+
+    /// True if this node may answer a read from its applied state alone.
+    pub fn holds_lease(&self, now: Instant) -> bool {
+        let Role::Leader(leader) = &self.role else { return false };
+        let (usable, lease) = (self.config.timing.usable_lease(), self.config.timing.lease());
+        // Followers may have applied, and answered from, everything up to the commit.
+        let is_current = self.acceptor.applied >= leader.recovered_until.max(leader.commit);
+        enforced(Rule::ReadsAfterRecovery, is_current)
+            && leader.transfer.is_none()
+            && leader.heartbeats.at(self.confirmed_sequence()).is_some_and(|sent| {
+                let age = now.since(sent);
+                let is_valid = age < lease && enforced(Rule::LeaseAllowsForDrift, age < usable);
+                enforced(Rule::LeaseEnds, is_valid)
+            })
+    }
+
+    /// Starts to hand the leadership to the member `to`, or keeps it if that is this node. False if
+    /// this node does not lead, or the other one is dead or far behind.
+    pub fn transfer(&mut self, now: Instant, to: u8) -> bool {
+        let until = now + self.config.timing.election();
+        let own = self.own;
+        let Role::Leader(leader) = &mut self.role else { return false };
+        if to == own {
+            leader.transfer = None;
+            return true;
+        }
+        if !leader.voters().any(|(node, peer)| node == to && peer.is_able()) {
+            return false;
+        }
+        // Nothing new is proposed until the other has applied everything, or time is up.
+        leader.transfer = Some((to, until));
+        leader.is_heartbeat_due = true;
+        true
+    }
+
+    /// Hands over if this disk is full and enough other nodes have space. A leader without space
+    /// refuses every put.
+    pub(super) fn leave_full_disk(&mut self, now: Instant) {
+        let Role::Leader(leader) = &self.role else { return };
+        let own = self.own;
+        let has_room =
+            |(node, peer): &(u8, &PeerState)| *node != own && peer.is_able() && !peer.is_low;
+        let others = leader.voters().filter(has_room).count();
+        let is_enough = others >= leader.rules().quorums().working as usize;
+        if self.is_low && is_enough && leader.transfer.is_none() {
+            self.hand_over(now);
+        }
+    }
+
+    /// Hands over while this node lacks what was chosen before it led, if another member has applied
+    /// much more. Clients would be answered only after this node has caught up.
+    pub(super) fn leave_if_behind(&mut self, now: Instant) {
+        let Role::Leader(leader) = &self.role else { return };
+        let applied = self.acceptor.applied;
+        if leader.transfer.is_some() || applied >= leader.recovered_until {
+            return;
+        }
+        let others = leader.voters().filter(|(_, peer)| peer.is_able() && !peer.is_low);
+        let most = others.map(|(_, peer)| peer.applied.0).max().unwrap_or(0);
+        if most.saturating_sub(applied.0) > self.limits().gathers.min(BEHIND_SLOTS_MAX) as u64 {
+            self.hand_over(now);
+        }
+    }
+
+    /// Completes a hand-over when the other node has everything, or gives it up when time is up.
+    pub(in crate::paxos) fn advance_transfer(&mut self, now: Instant) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        let Some((to, until)) = leader.transfer else { return };
+        if now >= until {
+            leader.transfer = None;
+            return;
+        }
+        if leader.has_all(to) {
+            let ballot = leader.ballot;
+            // This lease serves no more reads, so the next leader may campaign before it ends.
+            if breaks(Mutant::LeadsAfterTransfer) {
+                leader.transfer = None;
+            } else {
+                self.step_down(now, "hands over");
+            }
+            self.send(to, Message::TakeOver { ballot });
+        }
+    }
+
+    /// Campaigns, because the leader of `ballot` hands over and has released its lease.
+    pub(in crate::paxos) fn handle_take_over(&mut self, now: Instant, from: u8, ballot: Ballot) {
+        let is_own = ballot.owner().0 == from && self.has_vote();
+        let is_behind = self.acceptor.is_stateless() || self.restoring.is_under_way();
+        if !is_own || ballot != self.acceptor.promised || is_behind {
+            return;
+        }
+        self.trace(|| format!("takes over from {ballot}"));
+        self.leader = None;
+        self.elections.forget_leader();
+        self.reset_election(now);
+        self.campaign(self.next_ballot(), ballot);
+    }
+}
+
+impl super::Leader {
+    /// True if everything that was proposed is chosen, and applied by the node `to`.
+    fn has_all(&self, to: u8) -> bool {
+        let applied = self.peers.get(&to).map_or(Slot::ZERO, |peer| peer.applied);
+        self.recovered.is_empty() && applied.next() >= self.next_slot
+    }
+}
+
+/// A new leader that lacks more slots hands over, since their values may be large.
+pub(in crate::paxos) const BEHIND_SLOTS_MAX: usize = 32;

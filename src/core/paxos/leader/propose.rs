@@ -1,0 +1,262 @@
+//! Proposing: what phase 1 recovered, new values, configurations.
+//!
+//! Slots are proposed in order, each once per ballot (rule 6). Behind a configuration nothing is
+//! proposed before it is applied (rule 11).
+
+use super::confirmers::Confirmers;
+use super::delay_model::DelayModel;
+use super::lease::HeartbeatTimes;
+use super::proposal::{Acks, InFlight, Proposal};
+use super::{Leader, PATIENCE_RESENDS, PeerState, cut, place_of};
+use crate::config::{Configuration, EpochConfig};
+use crate::mutant::{Mutant, breaks};
+use crate::paxos::acceptor::effects::Effect;
+use crate::paxos::acceptor::{configuration, is_near};
+use crate::paxos::candidate::promises::SlotDecision;
+use crate::paxos::members::closing::{Closing, CommitHistory};
+use crate::paxos::message::ShardedValue;
+use crate::paxos::policy::{Pick, due, grown, pick};
+use crate::paxos::{Paxos, Role};
+use crate::time::Instant;
+use crate::types::{
+    Ballot, Bytes, NODES_MAX, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
+};
+use std::collections::BTreeMap;
+
+impl Paxos {
+    /// Leads after phase 1, and proposes what may have been chosen again under the same value ids.
+    pub(in crate::paxos) fn lead(
+        &mut self,
+        now: Instant,
+        ballot: Ballot,
+        (applied, configuration): (Slot, Configuration),
+        proposals: Vec<SlotDecision>,
+        applied_by: &BTreeMap<u8, Slot>,
+    ) {
+        let own = self.own;
+        let count = proposals.len();
+        let peers = configuration.seats().map(|seat| {
+            let applied = applied_by.get(&seat.id.0).copied().unwrap_or_default();
+            let has_spoken = seat.id.0 == own || applied_by.contains_key(&seat.id.0);
+            (seat.id.0, PeerState::new(now, applied, has_spoken))
+        });
+        let next_slot = Slot(applied.0 + 1 + count as u64);
+        self.acceptor.hear_chosen(applied);
+        self.leader = Some(ballot);
+        // A large message from the previous leader says nothing about what this leader lacks.
+        self.handle_receiving(NodeSet::EMPTY);
+        self.role = Role::Leader(Box::new(Leader {
+            ballot,
+            next_slot: applied.next(),
+            commit: applied,
+            in_flight: InFlight::default(),
+            recovered_until: Slot(next_slot.0 - 1),
+            peers: peers.collect(),
+            sequence: 0,
+            is_heartbeat_due: true,
+            heartbeat_at: now,
+            confirmers: Confirmers::default(),
+            tell_at: None,
+            configuration,
+            barrier: None,
+            recovered: proposals.into(),
+            delays: DelayModel::new(NODES_MAX.into()),
+            transfer: None,
+            closing: Closing::NotBefore(now),
+            commit_history: CommitHistory::new(now, applied),
+            entered_at: now,
+            heartbeats: HeartbeatTimes::default(),
+            lacking_since: None,
+        }));
+        self.elections.note_won();
+        self.trace(|| format!("leads at {ballot}: applied {applied}, {count} recovered"));
+        self.propose_recovered(now);
+        self.acceptor.apply_known();
+    }
+
+    /// Proposes what phase 1 decided, up to a configuration. The rest follows when that is applied.
+    fn propose_recovered(&mut self, now: Instant) {
+        let applied = self.acceptor.applied;
+        while let Role::Leader(leader) = &mut self.role
+            && leader.barrier.is_none()
+            && let Some(proposal) = leader.recovered.pop_front()
+        {
+            if leader.next_slot <= applied {
+                // The slot was gathered meanwhile: it is chosen, and nothing is proposed (rule 5).
+                leader.commit = leader.commit.max(leader.next_slot);
+                leader.next_slot = leader.next_slot.next();
+                continue;
+            }
+            match proposal {
+                SlotDecision::Value { meta, shards } => self.re_propose(now, meta, &shards),
+                SlotDecision::NoOp => self.propose_next(now, Bytes::new(), &Bytes::new()),
+            }
+        }
+    }
+
+    /// Puts the configuration in flight into force once it is applied.
+    pub(in crate::paxos) fn pass_barrier(&mut self, now: Instant) {
+        let applied = self.acceptor.applied;
+        let Role::Leader(leader) = &mut self.role else { return };
+        if leader.barrier.is_none_or(|barrier| barrier > applied) {
+            return;
+        }
+        leader.barrier = None;
+        let next = self.acceptor.epochs.current.clone();
+        self.trace(|| format!("in force: {next:?}"));
+        if !self.enter_configuration(now, next) {
+            return;
+        }
+        self.propose_recovered(now);
+        if let Role::Leader(leader) = &self.role
+            && leader.next_slot <= applied
+        {
+            self.step_down(now, "later slots are chosen already");
+        }
+    }
+
+    /// Proposes an epoch with the rules of `wanted`, numbered after the one in force. `None` if
+    /// this node does not lead, another configuration is in flight, or a change of members is under
+    /// way.
+    pub fn propose_epoch(&mut self, now: Instant, wanted: EpochConfig) -> Option<ValueId> {
+        let Role::Leader(leader) = &self.role else { return None };
+        if !leader.is_open() {
+            return None;
+        }
+        if leader.configuration.change.is_some() {
+            return None;
+        }
+        let next = leader.configuration.with_rules(wanted);
+        self.propose(now, next.encode(), &Bytes::new())
+    }
+
+    /// True if a value of `payload_bytes` may be proposed now.
+    pub fn can_propose(&self, payload_bytes: usize) -> bool {
+        match &self.role {
+            Role::Leader(leader) => {
+                leader.is_open() && !leader.in_flight.is_full(self.limits(), payload_bytes)
+            }
+            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => false,
+        }
+    }
+
+    /// Proposes a value for the next slot. `None` if this node does not lead, or if a configuration
+    /// is in flight ([`Self::can_propose`]).
+    pub fn propose(&mut self, now: Instant, header: Bytes, payload: &Bytes) -> Option<ValueId> {
+        let Role::Leader(leader) = &self.role else { return None };
+        if !leader.is_open() {
+            return None;
+        }
+        let (slot, origin) = (leader.next_slot, leader.ballot);
+        self.propose_next(now, header, payload);
+        Some(ValueId { origin, slot })
+    }
+
+    pub(in crate::paxos) fn propose_next(&mut self, now: Instant, header: Bytes, payload: &Bytes) {
+        let Role::Leader(leader) = &self.role else { return };
+        let Pick { code, c } = pick(&leader.policy_input(), payload.len());
+        let kind = self.config.digest;
+        let shards = self.coders.encode(code, kind, payload);
+        let has_list = self.config.cross_checksum && code.k() > 1;
+        let listed = has_list.then(|| shards.iter().map(|shard| shard.digest).collect());
+        let meta = ValueMeta {
+            id: ValueId { origin: leader.ballot, slot: leader.next_slot },
+            epoch: leader.rules().epoch,
+            code,
+            payload_bytes: u32::try_from(payload.len()).expect("values are at most 16 MiB"),
+            digest: kind.payload(payload),
+            protection: Protection { kind, shards: listed },
+            header,
+        };
+        self.start(now, meta, shards, c);
+    }
+
+    /// Proposes a recovered value again. It keeps its value id and its code (rule 3).
+    fn re_propose(&mut self, now: Instant, mut meta: ValueMeta, known: &[Shard]) {
+        let Some(payload) = self.coders.decode(&meta, known) else {
+            // Each shard matches its own digest, but the payload does not match the value's: the
+            // value is forged or mixed. Nothing may be proposed in its place, so this node cannot
+            // lead.
+            let id = meta.id;
+            self.trace(|| format!("cannot rebuild {id}: its digest does not match"));
+            self.step_down(now, "a recovered value does not match its digest");
+            return;
+        };
+        let Role::Leader(leader) = &self.role else { return };
+        if breaks(Mutant::RenamesValue) {
+            meta.id.origin = leader.ballot;
+        }
+        if meta.code.k() > 1 && breaks(Mutant::RecodesValue) {
+            meta.code = leader.rules().copies();
+        }
+        let shards = self.coders.encode(meta.code, meta.protection.kind, &payload);
+        let Role::Leader(leader) = &self.role else { return };
+        let c = grown(&leader.policy_input(), meta.code, 1);
+        self.start(now, meta, shards, c);
+    }
+
+    fn start(&mut self, now: Instant, meta: ValueMeta, shards: Vec<Shard>, c: u8) {
+        let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
+        let patience = self.config.timing.resend() * PATIENCE_RESENDS;
+        let message_bytes = self.limits().message_bytes();
+        // More shards on the leader do no harm: the choice rule counts what each node acknowledged.
+        let own_c = if self.config.leader_copy { meta.code.k() } else { c };
+        let Role::Leader(leader) = &mut self.role else { return };
+        let slot = meta.slot();
+        assert_eq!(slot, leader.next_slot, "slots are proposed in order");
+        leader.next_slot = slot.next();
+        let mut also = None;
+        if let Some(next) = configuration(&meta)
+            && next.rules.epoch > leader.rules().epoch
+        {
+            leader.barrier = Some(slot);
+            if next.members != leader.configuration.members {
+                also = Some((next.members.clone(), next.rules.quorums().prepare));
+            }
+            if breaks(Mutant::EpochBeforeApplied) {
+                (leader.barrier, leader.configuration) = (None, next);
+            }
+        }
+        let Leader { configuration, peers, ballot, delays, .. } = &mut **leader;
+        let ballot = *ballot;
+        let epochs = &self.acceptor.epochs;
+        let of = |node: u8, c: u8| {
+            let home = place_of(configuration, epochs, meta.epoch, node);
+            due(&meta, home, c, ShardSet::EMPTY, message_bytes)
+        };
+        let is_able =
+            |peer: &PeerState| peer.is_able() && is_near(peer.applied, meta.slot(), ahead_slots);
+        for (to, peer) in peers.iter_mut().filter(|(to, peer)| **to != own && is_able(peer)) {
+            let shards = cut(&shards, of(*to, c));
+            peer.outgoing.push(ShardedValue { meta: meta.clone(), shards });
+        }
+        if configuration.rules.policy.is_adaptive() {
+            let shard_bytes = shards.first().map_or(0, |shard| shard.bytes.len());
+            delays.handle_proposed(now, slot, shard_bytes * usize::from(c));
+        }
+        let own = cut(&shards, of(own, own_c));
+        let proposal = Proposal {
+            meta: meta.clone(),
+            shards,
+            acks: Acks::new(peers),
+            also,
+            c,
+            sent_at: now,
+            send_again_at: now + patience,
+            tries: 0,
+            is_chosen: false,
+        };
+        leader.in_flight.insert(proposal);
+        self.accept_own(ballot, ShardedValue { meta, shards: own });
+        self.advance_commit();
+    }
+
+    pub(super) fn accept_own(&mut self, ballot: Ballot, value: ShardedValue) {
+        if value.meta.slot() <= self.acceptor.applied {
+            return;
+        }
+        if let Some(ack) = self.accept(ballot, value) {
+            self.effects.hold(Effect::Ack { to: self.own, ballot, ack });
+        }
+    }
+}

@@ -1,0 +1,419 @@
+//! Client requests: refused, answered from stored results, proposed, or queued.
+
+#[cfg(test)]
+mod tests;
+
+use super::{Executed, Output, Replica};
+use crate::config::{Change, ChangeError, EpochConfig, Limits, Seat};
+use crate::kv::{
+    Admin, Applied, Bounds, Command, Execution, Op, Operation, Outcome, Refusal, Request, Response,
+};
+use crate::paxos::{ChangeAnswer, RoleName, SlotWindow};
+use crate::time::{Duration, Instant};
+use crate::transport::HEAD_BYTES;
+use crate::types::{Bytes, NodeId, Slot, ValueId, ValueMeta, pack};
+use hashbrown::HashMap;
+use rustc_hash::FxBuildHasher;
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+
+/// The client that waits for a reply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Caller {
+    pub(super) address: SocketAddr,
+    pub(super) session: u64,
+    pub(super) sequence: u64,
+}
+
+/// Identifies a repeated request by session and sequence, and by address while the session is not
+/// yet open. (Otherwise each repetition would open another session and evict the oldest, perhaps
+/// one in use.)
+type Name = (u64, u64, Option<SocketAddr>);
+
+impl Caller {
+    fn name(&self) -> Name {
+        (self.session, self.sequence, (self.session == 0).then_some(self.address))
+    }
+}
+
+/// The client that waits for the answer to a driver command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ControlCaller(Caller);
+
+/// The writes in progress on the leader.
+#[derive(Debug, Default)]
+pub(super) struct Writes {
+    /// Proposed writes, by slot.
+    proposed: SlotWindow<Proposed>,
+    /// All proposed or waiting writes, with the slot once there is one. Nothing depends on their
+    /// order.
+    known: HashMap<Name, Option<Slot>, FxBuildHasher>,
+    /// Accepted writes that are not yet proposed, because the window is full.
+    waiting: VecDeque<Waiting>,
+    waiting_bytes: usize,
+    /// The bytes of the waiting values that needed a turn. Only these hold back further turns.
+    long_bytes: usize,
+    /// Payload proposed, and writes answered, since the driver last took an output.
+    pub(super) proposed_bytes: usize,
+    pub(super) answered_count: usize,
+}
+
+#[derive(Debug)]
+struct Waiting {
+    arrived: Instant,
+    caller: Caller,
+    request: Request,
+}
+
+#[derive(Debug)]
+struct Proposed {
+    id: ValueId,
+    caller: Caller,
+    payload: Bytes,
+}
+
+impl Replica {
+    pub(super) fn handle_request(&mut self, now: Instant, address: SocketAddr, request: Request) {
+        let caller = Caller { address, session: request.session, sequence: request.sequence };
+        if let Some(refusal) = self.refusal(&request) {
+            return self.refuse(now, caller, refusal);
+        }
+        let is_change = matches!(request.op, Op::Admin(_) | Op::Control { .. });
+        if is_change && !self.transport.may_operate(address) {
+            let reason = format!("{}: {NO_OPERATOR}", self.config.node);
+            let answer = pack(&Err::<(), String>(reason)).into();
+            return self.reply(now, caller, self.state.applied(), Outcome::Controlled { answer });
+        }
+        match &request.op {
+            Op::Status => {
+                let outcome = Outcome::Status(Box::new(self.status(now)));
+                self.reply(now, caller, self.state.applied(), outcome);
+            }
+            Op::Get { .. } | Op::Scan { .. } => self.handle_read_request(now, caller, request),
+            Op::Admin(admin) => self.handle_admin(now, caller, &admin.clone()),
+            Op::Control { command } => {
+                let caller = ControlCaller(caller);
+                self.controls.push_back(Output::Control { caller, command: command.clone() });
+            }
+            Op::OpenSession
+            | Op::Put { .. }
+            | Op::Delete { .. }
+            | Op::CompareAndSet { .. }
+            | Op::CompareAndDelete { .. } => self.handle_write_request(now, caller, request),
+        }
+    }
+
+    /// Why a request is refused whoever leads; `None` if it is valid.
+    fn refusal(&self, request: &Request) -> Option<Refusal> {
+        let limits = &self.config.cluster.limits;
+        let is_bad_key = |key: &Bytes| key.is_empty() || key.len() > limits.key_bytes;
+        match &request.op {
+            Op::OpenSession | Op::Status | Op::Admin(_) | Op::Control { .. } => None,
+            Op::Get { key } | Op::Delete { key } | Op::CompareAndDelete { key, .. } => {
+                is_bad_key(key).then_some(Refusal::KeyBound)
+            }
+            // The successor of the longest key is one byte longer.
+            Op::Scan { start, .. } => {
+                (start.len() > limits.key_bytes + 1).then_some(Refusal::KeyBound)
+            }
+            Op::Put { key, value } | Op::CompareAndSet { key, value, .. } => {
+                if is_bad_key(key) {
+                    Some(Refusal::KeyBound)
+                } else {
+                    (value.len() > limits.value_bytes).then_some(Refusal::ValueBound)
+                }
+            }
+        }
+    }
+
+    fn handle_write_request(&mut self, now: Instant, caller: Caller, request: Request) {
+        let name = caller.name();
+        if caller.session != 0
+            && let Some((slot, applied)) = self.state.result(name.0, name.1)
+        {
+            return self.reply(now, caller, slot, outcome_of(applied));
+        }
+        if self.paxos.role() != RoleName::Leader {
+            let leader = self.paxos.leader().map(|node| node.0);
+            return self.refuse(now, caller, Refusal::NotLeader { leader });
+        }
+        // The request is already in progress: the answer goes to the address that sent it last.
+        if let Some(slot) = self.writes.known.get(&name) {
+            if let Some(proposed) = slot.and_then(|slot| self.writes.proposed.get_mut(slot)) {
+                proposed.caller = caller;
+            }
+            return;
+        }
+        // A client that had this session id in an earlier cluster must open another session.
+        if self.state.is_anothers(name.0, name.1) {
+            return self.refuse(now, caller, Refusal::SessionUnknown);
+        }
+        let takes_space = match &request.op {
+            Op::Put { .. } | Op::CompareAndSet { .. } => true,
+            Op::OpenSession
+            | Op::Delete { .. }
+            | Op::CompareAndDelete { .. }
+            | Op::Get { .. }
+            | Op::Scan { .. }
+            | Op::Status
+            | Op::Admin(_)
+            | Op::Control { .. } => false,
+        };
+        if takes_space && self.paxos.is_space_low() {
+            return self.refuse(now, caller, Refusal::DiskFull);
+        }
+        let value_bytes = request.op.value_bytes();
+        if self.writes.waiting.is_empty() && self.paxos.can_propose(value_bytes) {
+            return self.propose(now, Waiting { arrived: now, caller, request });
+        }
+        let limits = &self.config.cluster.limits;
+        let writes = &mut self.writes;
+        let is_full = writes.waiting.len() >= limits.waiting_requests
+            || writes.waiting_bytes + value_bytes > limits.waiting_bytes;
+        if is_full {
+            return self.refuse(now, caller, Refusal::Busy);
+        }
+        writes.known.insert(name, None);
+        writes.waiting_bytes += value_bytes;
+        writes.long_bytes += long_bytes(value_bytes);
+        writes.waiting.push_back(Waiting { arrived: now, caller, request });
+    }
+
+    fn propose(&mut self, now: Instant, waiting: Waiting) {
+        let Waiting { arrived, caller, request } = waiting;
+        let (operation, payload) = match request.op {
+            Op::OpenSession => (Operation::OpenSession(self.session_bounds()), Bytes::new()),
+            Op::Put { key, value } => (Operation::Put { key }, value),
+            Op::Delete { key } => (Operation::Delete { key }, Bytes::new()),
+            Op::CompareAndSet { key, expected, value } => {
+                (Operation::CompareAndSet { key, expected }, value)
+            }
+            Op::CompareAndDelete { key, expected } => {
+                (Operation::CompareAndDelete { key, expected }, Bytes::new())
+            }
+            Op::Get { .. } | Op::Scan { .. } | Op::Status | Op::Admin(_) | Op::Control { .. } => {
+                return;
+            }
+        };
+        let command = Command {
+            session: request.session,
+            sequence: request.sequence,
+            answered_below: request.answered_below,
+            operation,
+        };
+        let encoded = self.paxos.coding_times().encode_nanos;
+        let Some(id) = self.paxos.propose(now, command.encode(), &payload) else { return };
+        let encode = Duration::from_nanos(self.paxos.coding_times().encode_nanos - encoded);
+        self.stages.proposed(id.slot, (arrived, now), encode);
+        self.writes.proposed_bytes += payload.len();
+        self.writes.known.insert(caller.name(), Some(id.slot));
+        self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
+    }
+
+    /// The limits of the leader that opens a session. The log carries them to the other nodes.
+    fn session_bounds(&self) -> Bounds {
+        let limits = &self.config.cluster.limits;
+        let fitted = |of: usize| u32::try_from(of).unwrap_or(u32::MAX);
+        Bounds { sessions: fitted(limits.sessions), session_window: fitted(limits.session_window) }
+    }
+
+    /// Handles a change that an operator asks for. Only the leader does so.
+    fn handle_admin(&mut self, now: Instant, caller: Caller, admin: &Admin) {
+        if self.paxos.role() != RoleName::Leader {
+            let leader = self.paxos.leader().map(|node| node.0);
+            return self.refuse(now, caller, Refusal::NotLeader { leader });
+        }
+        match admin {
+            Admin::Policy { policy, hybrid_bytes, .. } => {
+                let current = self.paxos.epoch();
+                let hybrid_bytes = hybrid_bytes.unwrap_or(current.hybrid_bytes);
+                let wanted = admin.code().and_then(|code| {
+                    EpochConfig { policy: *policy, code, hybrid_bytes, ..current }.checked().ok()
+                });
+                let Some(wanted) = wanted else {
+                    return self.refuse(now, caller, Refusal::Unsafe);
+                };
+                match self.paxos.propose_epoch(now, wanted) {
+                    Some(id) => {
+                        let payload = Bytes::new();
+                        self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
+                    }
+                    None => self.refuse(now, caller, Refusal::Busy),
+                }
+            }
+            Admin::Change { joins, leaves, .. } => {
+                let Some(code) = admin.code() else {
+                    return self.refuse(now, caller, Refusal::Unsafe);
+                };
+                let seat = |(id, address): (u8, SocketAddr)| Seat {
+                    id: NodeId(id),
+                    address,
+                    incarnation: 0,
+                };
+                let change = Change { joins: joins.map(seat), leaves: leaves.map(NodeId), code };
+                let begun = self.paxos.begin_change(now, change);
+                self.answer_change(now, caller, begun);
+            }
+            Admin::CancelChange => {
+                let begun = self.paxos.cancel_change(now);
+                self.answer_change(now, caller, begun);
+            }
+            Admin::Transfer { to } => {
+                if self.paxos.transfer(now, *to) {
+                    self.reply(now, caller, self.state.applied(), Outcome::Done);
+                } else {
+                    self.refuse(now, caller, Refusal::Unavailable);
+                }
+            }
+        }
+    }
+
+    /// Answers the request for a change of members.
+    fn answer_change(&mut self, now: Instant, caller: Caller, begun: ChangeAnswer) {
+        let refusal = match begun {
+            ChangeAnswer::Proposed(id) => {
+                let payload = Bytes::new();
+                self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
+                return;
+            }
+            ChangeAnswer::Known => {
+                return self.reply(now, caller, self.state.applied(), Outcome::Done);
+            }
+            ChangeAnswer::NotYet => Refusal::Busy,
+            ChangeAnswer::Unsafe(_) | ChangeAnswer::Refused(ChangeError::Unsafe(_)) => {
+                Refusal::Unsafe
+            }
+            ChangeAnswer::Refused(ChangeError::UnderWay) => Refusal::ChangeUnderWay,
+            ChangeAnswer::Refused(ChangeError::IdUsed | ChangeError::AddressUsed) => {
+                Refusal::IdUsed
+            }
+            ChangeAnswer::Refused(ChangeError::NotMember) => Refusal::NotMember,
+        };
+        self.refuse(now, caller, refusal);
+    }
+
+    /// Proposes waiting writes while there is room, and lets clients send more.
+    pub(super) fn propose_waiting(&mut self, now: Instant) {
+        while let Some(waiting) = self.writes.waiting.front() {
+            let value_bytes = waiting.request.op.value_bytes();
+            if !self.paxos.can_propose(value_bytes) {
+                break;
+            }
+            if let Some(waiting) = self.writes.waiting.pop_front() {
+                self.writes.waiting_bytes -= value_bytes;
+                self.writes.long_bytes -= long_bytes(value_bytes);
+                self.propose(now, waiting);
+            }
+        }
+        // The other half is for short values, the last turn, and what comes out of turn.
+        let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
+        self.transport.admit(now, half.saturating_sub(self.writes.long_bytes));
+    }
+
+    /// Executes the chosen slots and answers the clients that wait here.
+    pub(super) fn apply_chosen(&mut self, now: Instant) {
+        self.state.prefetch(self.paxos.next_chosen());
+        while let Some(meta) = self.paxos.poll_chosen() {
+            let slot = meta.slot();
+            let execution =
+                self.state.apply(&meta).unwrap_or_else(|error| panic!("{slot}: {error}"));
+            if let Some(superseded) = execution.and_then(|execution| execution.superseded) {
+                self.cache.remove(superseded.version);
+            }
+            self.note_garbage(&meta, execution);
+            self.answer_write(now, &meta, execution);
+            if self.config.is_observed {
+                self.executed.push_back(Executed { meta, execution });
+            }
+        }
+    }
+
+    fn answer_write(&mut self, now: Instant, meta: &ValueMeta, execution: Option<Execution>) {
+        let Some(proposed) = self.writes.proposed.remove(meta.slot()) else { return };
+        self.stages.answered(now, meta.slot());
+        self.writes.answered_count += 1;
+        self.writes.known.remove(&proposed.caller.name());
+        // Another leader has used the slot for another value: the client will ask again.
+        if proposed.id != meta.id {
+            return;
+        }
+        let Some(execution) = execution else {
+            let outcome = Outcome::Written { version: meta.slot().0 };
+            return self.reply(now, proposed.caller, meta.slot(), outcome);
+        };
+        if execution.slot == meta.slot() && meta.payload_bytes > 0 {
+            self.cache.insert(meta.slot(), proposed.payload);
+        }
+        self.reply(now, proposed.caller, execution.slot, outcome_of(execution.applied));
+    }
+
+    /// Handles the loss of leadership. Proposed writes may still be chosen, so their clients get no
+    /// answer and ask again. Waiting writes are refused.
+    pub(super) fn drop_writes(&mut self, now: Instant) {
+        let writes = std::mem::take(&mut self.writes);
+        self.stages.clear();
+        let leader = self.paxos.leader().map(|node| node.0);
+        for waiting in writes.waiting {
+            self.refuse(now, waiting.caller, Refusal::NotLeader { leader });
+        }
+    }
+
+    /// Handles the driver's answer to [`Output::Control`].
+    pub fn handle_controlled(&mut self, now: Instant, caller: ControlCaller, answer: Vec<u8>) {
+        let outcome = Outcome::Controlled { answer: answer.into() };
+        self.reply(now, caller.0, self.state.applied(), outcome);
+    }
+
+    pub(super) fn refuse(&mut self, now: Instant, caller: Caller, refusal: Refusal) {
+        let applied = self.state.applied();
+        self.reply(now, caller, applied, Outcome::Refused(refusal));
+    }
+
+    pub(super) fn reply(&mut self, now: Instant, to: Caller, served_at: Slot, outcome: Outcome) {
+        let Caller { address, session, sequence } = to;
+        let response = Response { session, sequence, served_at, outcome };
+        if let Err(error) = self.transport.send(now, address, &response.encode()) {
+            self.trace(|| format!("no answer to {address}: {error}"));
+            // Without an answer the client would wait for its timeout. A refusal may still fit.
+            if matches!(response.outcome, Outcome::Value { .. } | Outcome::Rows(_)) {
+                self.refuse(now, to, Refusal::Busy);
+            }
+        }
+    }
+}
+
+impl Writes {
+    pub(super) fn check_invariants(&self, limits: &Limits) {
+        assert!(self.waiting.len() <= limits.waiting_requests, "too many waiting requests");
+        assert!(self.waiting_bytes <= limits.waiting_bytes, "waiting requests over their bytes");
+        let bytes: usize = self.waiting.iter().map(|w| w.request.op.value_bytes()).sum();
+        assert_eq!(bytes, self.waiting_bytes, "bytes of waiting requests");
+        let long: usize = self.waiting.iter().map(|w| long_bytes(w.request.op.value_bytes())).sum();
+        assert_eq!(long, self.long_bytes, "bytes of long values");
+        for (slot, proposed) in self.proposed.iter() {
+            assert_eq!(slot, proposed.id.slot, "misfiled write");
+        }
+        for slot in self.known.values().flatten() {
+            assert!(self.proposed.get(*slot).is_some(), "{slot} is known and not proposed");
+        }
+    }
+}
+
+const NO_OPERATOR: &str = "only operators change this cluster, and your key file has no \
+     operators' key: have one made with 'distkv keys --operator-of cluster.keys operator.keys' \
+     where the nodes' key file is, and name it in your cluster file (key_file)";
+
+const fn long_bytes(value_bytes: usize) -> usize {
+    if value_bytes > HEAD_BYTES as usize { value_bytes } else { 0 }
+}
+
+fn outcome_of(applied: Applied) -> Outcome {
+    match applied {
+        Applied::SessionOpened { session } => Outcome::SessionOpened { session },
+        Applied::Written { version } => Outcome::Written { version },
+        Applied::NotFound => Outcome::NotFound,
+        Applied::Mismatch { current } => Outcome::Mismatch { current },
+        Applied::SessionUnknown => Outcome::Refused(Refusal::SessionUnknown),
+        Applied::Stale => Outcome::Refused(Refusal::Stale),
+    }
+}
