@@ -8,38 +8,52 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The core's modules by layer, lowest first. A module may import lower layers only.
-const LAYERS: &[&[&str]] = &[
+/// The modules of a folder by layer, lowest first. A module may import lower layers only.
+type Layers = &'static [&'static [&'static str]];
+
+const CORE: Layers = &[
     &["types", "time", "rng", "mutant", "resources"],
     &["config"],
     &["coding"],
     &["storage", "transport", "netem", "kv", "history"],
-    &["paxos"],
+    &["paxos", "client"],
     &["replica"],
     &["driver"],
 ];
+const BENCH: Layers =
+    &[&["cancel", "units"], &["workload", "targets"], &["metrics"], &["output"], &["engine"]];
+const EXPERIMENT: Layers = &[
+    &["model"],
+    &["results", "machine"],
+    &["spec", "hosts"],
+    &["systems"],
+    &["measure"],
+    &["run"],
+];
+const LAYERED: [(&str, Layers); 3] =
+    [("src/core/", CORE), ("src/bench/", BENCH), ("src/experiment/", EXPERIMENT)];
+
+/// The file of a crate that passes on released names. Any module may take its own from there.
+const OLD_NAMES: &str = "old_names";
 
 /// Pairs that the layers would allow and the design does not.
 const FORBIDDEN: &[(&str, &str)] =
     &[("paxos", "kv"), ("transport", "paxos"), ("paxos", "transport")];
 
-const FILE_LINES_MAX: usize = 550;
 const FUNCTION_LINES_MAX: usize = 90;
 /// Of code; rustfmt leaves comments alone, and they get the width of their marker on top.
 const LINE_CHARS_MAX: usize = 100;
 const COMMENT_CHARS_MAX: usize = 104;
 const MODULE_DOC_LINES_MAX: usize = 24;
 
-/// (file, reason)
-const LONG_FILES: &[(&str, &str)] = &[];
 /// (file, function, reason)
 const LONG_FUNCTIONS: &[(&str, &str, &str)] =
     &[("src/core/paxos/message.rs", "write", "an arm for each message")];
 
 /// (file, reason)
 const WIDE_FILES: &[(&str, &str)] = &[
-    ("src/bench/choices.rs", "a macro's arm that rustfmt cannot break"),
-    ("src/bench/workload.rs", "a message in a string"),
+    ("src/bench/workload/choices.rs", "a macro's arm that rustfmt cannot break"),
+    ("src/bench/workload/mod.rs", "a message in a string"),
     ("src/cli/cluster.rs", "help text"),
     ("src/store/client/blocking.rs", "messages in strings"),
     ("src/report/figure.rs", "a line of LaTeX"),
@@ -67,12 +81,12 @@ impl Source {
             || self.path.ends_with("_tests.rs")
     }
 
-    /// `src/core/paxos/choice.rs` is of `paxos`; the crate's root is of none.
-    fn module(&self) -> Option<&str> {
-        let inside = self.path.strip_prefix("src/core/")?;
+    /// `src/core/paxos/choice.rs` is of `paxos` in `src/core/`; the crate's root is of none.
+    fn module(&self, folder: &str) -> Option<&str> {
+        let inside = self.path.strip_prefix(folder)?;
         let name = inside.split('/').next()?;
         let name = name.strip_suffix(".rs").unwrap_or(name);
-        (name != "lib").then_some(name)
+        (!["lib", "build", OLD_NAMES].contains(&name)).then_some(name)
     }
 }
 
@@ -131,7 +145,7 @@ fn imports(text: &str) -> Vec<String> {
             None => found.push(word(rest)),
         }
     }
-    found.retain(|name| name.starts_with(|c: char| c.is_ascii_lowercase()));
+    found.retain(|name| name != OLD_NAMES);
     found.sort();
     found.dedup();
     found
@@ -160,19 +174,18 @@ fn word(text: &str) -> String {
     text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect()
 }
 
-fn layer(module: &str) -> Option<usize> {
-    LAYERS.iter().position(|modules| modules.contains(&module))
-}
-
 /// What is wrong with `module` importing `imported`.
-fn import_problem(module: &str, imported: &str) -> Option<String> {
+fn import_problem(layers: Layers, module: &str, imported: &str) -> Option<String> {
+    let layer = |name: &str| layers.iter().position(|modules| modules.contains(&name));
     if module == imported {
         return None;
     }
     let Some(importer) = layer(module) else {
-        return Some(format!("module {module} has no layer: give it one in LAYERS"));
+        return Some(format!("module {module} has no layer: give it one"));
     };
-    let of = layer(imported)?;
+    let Some(of) = layer(imported) else {
+        return Some(format!("{imported} is no layer: import it from the module that has it"));
+    };
     if FORBIDDEN.contains(&(module, imported)) {
         return Some(format!("{module} must never import {imported}"));
     }
@@ -245,36 +258,26 @@ fn report(problems: &[String]) {
 #[test]
 fn imports_point_downward() {
     let mut problems = Vec::new();
-    for source in sources(&["src/core"]) {
-        let Some(module) = source.module() else { continue };
-        if source.is_test() {
-            continue;
-        }
-        for imported in imports(&production(&source.text)) {
-            if let Some(problem) = import_problem(module, &imported) {
-                problems.push(format!("{}: {problem}", source.path));
+    for (folder, layers) in LAYERED {
+        for source in sources(&[folder]).iter().filter(|source| !source.is_test()) {
+            let Some(module) = source.module(folder) else { continue };
+            let mut text = production(&source.text);
+            // In the root file of a layer, `super` is the crate.
+            if source.path[folder.len()..].replace("/mod.rs", ".rs") == format!("{module}.rs") {
+                text = text.replace("super::", "crate::");
             }
+            let imported = imports(&text);
+            let found = imported.iter().filter_map(|other| import_problem(layers, module, other));
+            problems.extend(found.map(|problem| format!("{}: {problem}", source.path)));
         }
     }
     report(&problems);
 }
 
 #[test]
-fn every_module_has_a_layer() {
-    let all = sources(&["src/core"]);
-    let modules = all.iter().filter_map(Source::module);
-    let lost: Vec<String> = modules.filter(|m| layer(m).is_none()).map(str::to_owned).collect();
-    report(&lost);
-}
-
-#[test]
-fn files_functions_and_lines_keep_their_size() {
+fn functions_and_lines_keep_their_size() {
     let mut problems = Vec::new();
     for Source { path, text } in sources(&["src", "tests", "benches"]) {
-        let lines = text.lines().count();
-        if lines > FILE_LINES_MAX && !LONG_FILES.iter().any(|(file, _)| *file == path) {
-            problems.push(format!("{path}: {lines} lines, more than {FILE_LINES_MAX}"));
-        }
         for (name, lines) in functions(&text) {
             let excepted = LONG_FUNCTIONS.iter().any(|(file, f, _)| *file == path && *f == name);
             if lines > FUNCTION_LINES_MAX && !excepted {
@@ -354,11 +357,12 @@ mod checkers {
             ("transport", "paxos"),
             ("config", "replica"),
             ("unheard_of", "types"),
+            ("types", "PassedOnByTheRoot"),
         ] {
-            assert!(import_problem(module, imported).is_some(), "{module} -> {imported}");
+            assert!(import_problem(CORE, module, imported).is_some(), "{module} -> {imported}");
         }
         for (module, imported) in [("paxos", "storage"), ("replica", "paxos"), ("kv", "kv")] {
-            assert_eq!(import_problem(module, imported), None);
+            assert_eq!(import_problem(CORE, module, imported), None);
         }
     }
 

@@ -4,7 +4,7 @@
 //! Nothing here reads a clock, a socket, a file, a thread or an environment variable: time and
 //! randomness are arguments, effects are outputs. Layers, lowest first: [`types`], [`time`], [`rng`],
 //! [`mutant`], [`resources`]; [`config`]; [`coding`]; [`storage`], [`transport`], [`netem`], [`kv`],
-//! [`history`]; [`paxos`]; [`replica`]; [`driver`]. Imports point downward only.
+//! [`history`]; [`paxos`], [`client`]; [`replica`]; [`driver`]. Imports point downward only.
 #![cfg_attr(
     test,
     allow(

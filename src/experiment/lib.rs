@@ -1,72 +1,42 @@
 //! Experiments: their files, their expansion to trials, and the runner.
 //!
-//! The runner starts no cluster; it calls a [`TrialLauncher`]. The report, a crate above this one,
-//! draws the figures.
+//! The folders follow a run, and each uses only those before it:
+//!
+//! 1. `model`: parameters, results and statistics.
+//! 2. `results` and `machine`: a run's files, and the machine that measures.
+//! 3. `spec`: from experiment files to trials.
+//! 4. `hosts`: other machines.
+//! 5. `systems`: what is measured.
+//! 6. `measure`: how one trial is measured, behind [`TrialLauncher`].
+//! 7. `run`: many trials. The report, a crate above this one, draws their figures.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
-mod assignment;
-pub mod atomic_file;
-pub mod calibrate;
-mod capacity;
-mod cluster_plan;
-pub mod codec;
-mod command;
-pub mod conditions;
-mod estimates;
-mod external;
-pub mod failover;
-pub mod faults;
-pub mod figure_spec;
-mod file_values;
-mod floor;
-pub mod folder;
-mod front;
-pub mod guard;
 pub mod hosts;
-mod kinds;
-pub mod launch;
-mod limits;
-mod machine_times;
-mod measured;
-pub mod metric;
-mod outcome;
-mod plain;
-mod processes;
-mod progress;
-pub mod provenance;
-pub mod quantity;
-mod recorded;
-pub mod remarks;
-mod repair;
-pub mod result;
-mod result_files;
-pub mod runner;
-#[doc(hidden)]
-pub mod sample;
-pub mod share;
-mod simulated;
+mod machine;
+mod measure;
+mod model;
+mod old_names;
+mod results;
+mod run;
 pub mod spec;
-pub mod stats;
-pub mod steady;
-pub mod stores;
-#[doc(hidden)]
-pub mod supervisor;
-mod suspension;
-mod tested_store;
-pub mod trial;
-pub mod trials_csv;
-mod unequal;
-
-/// The earlier path of these parts of a [`result`].
-pub mod phase_parts {
-    pub use crate::result::{Leadership, Probe, TimelineEvent, TimelineKind};
-}
+mod systems;
 
 pub use distkv_bench::CancelFlag;
+pub use machine::{guard, provenance};
 #[doc(hidden)]
-pub use floor::raw_file::RawFile;
-pub use outcome::{TrialError, TrialLauncher, TrialOutcome};
-pub use spec::{Experiment, SpecError};
-pub use stores::{ExternalStore, StoreError, StoreKind};
-pub use trial::{Trial, TrialConfig, TrialKind};
+pub use measure::supervisor;
+pub use measure::{TrialLauncher, codec, failover};
+pub use model::error::TrialError;
+pub use model::result::TrialOutcome;
+#[doc(hidden)]
+pub use model::sample;
+pub use model::trial::{StoreKind, Trial, TrialConfig, TrialKind};
+pub use model::{metric, quantity, remarks, stats, steady};
+pub use old_names::modules::*;
+pub use results::{atomic_file, trials_csv};
+pub use run::share;
+pub use spec::{Experiment, SpecError, figure as figure_spec, folder};
+#[doc(hidden)]
+pub use systems::floor::raw_file::RawFile;
+pub use systems::stores::{ExternalStore, StoreError};

@@ -6,7 +6,7 @@
 //! the latest with [`TargetOutcome::Timeout`]. [`MemoryTarget`] is a store in this process, for
 //! tests and for measuring the cost of the generator itself. It does not model a cluster.
 
-use crate::CancelFlag;
+use crate::cancel::CancelFlag;
 use distkv_core::types::{Bytes, NodeId, ReadMode};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};

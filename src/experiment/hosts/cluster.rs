@@ -8,14 +8,13 @@ use super::host_pipe::Pipes;
 use super::load::Sessions;
 use super::place::Place;
 use super::wire::{Answer, Ask, HostPlace, NodesAsk, Refusal};
-use crate::trial::TrialConfig;
+use crate::model::trial::TrialConfig;
 use distkv_core::config::{ClusterConfig, Keys, Member};
 use distkv_core::types::NodeId;
 use distkv_store::client::Client;
 use distkv_store::node::NodeReport;
-use distkv_store::node::launcher::ports_end;
 use distkv_store::node::launcher::{
-    LaunchError, LocalCluster, agreed_leader, loopback_members, reserve,
+    LaunchError, LocalCluster, agreed_leader, loopback_members, ports_end, reserve,
 };
 use distkv_store::system::keys::KeyFileError;
 use rustix::process::Signal;
@@ -45,7 +44,7 @@ impl Site {
 
     /// Other machines, reached through `pipes`. The hosts of `loads` load the cluster together with
     /// this process.
-    pub(super) const fn hosts(pipes: Pipes, places: Vec<HostPlace>, loads: Vec<HostPlace>) -> Self {
+    pub(crate) const fn hosts(pipes: Pipes, places: Vec<HostPlace>, loads: Vec<HostPlace>) -> Self {
         Self(Kind::Hosts(pipes, places, loads))
     }
 
@@ -335,7 +334,7 @@ impl RemoteMachine<'_> {
 
 /// The nodes of one cluster that run on this machine.
 #[derive(Debug)]
-pub(super) struct LocalNodes {
+pub(crate) struct LocalNodes {
     executable: PathBuf,
     dir: PathBuf,
     cluster: Option<LocalCluster>,
@@ -343,12 +342,12 @@ pub(super) struct LocalNodes {
 
 impl LocalNodes {
     /// Nodes run `executable`, with their files in `dir`.
-    pub(super) fn new(executable: &Path, dir: &Path) -> Self {
+    pub(crate) fn new(executable: &Path, dir: &Path) -> Self {
         Self { executable: executable.to_owned(), dir: dir.to_owned(), cluster: None }
     }
 
     /// Carries out a request. The nodes die with the calling thread.
-    pub(super) fn answer(&mut self, ask: NodesAsk) -> Result<Answer, LaunchError> {
+    pub(crate) fn answer(&mut self, ask: NodesAsk) -> Result<Answer, LaunchError> {
         let cluster = self.cluster.as_mut();
         match ask {
             NodesAsk::Ports(address, first, count) => {

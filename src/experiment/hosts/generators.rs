@@ -9,8 +9,8 @@ use super::load::{LoadAsk, LoadPart, Sessions};
 use super::place::Place;
 use super::preflight::now_ms;
 use super::wire::Answer;
-use crate::result::NodeResources;
-use crate::trial::TrialConfig;
+use crate::model::result::NodeResources;
+use crate::model::trial::TrialConfig;
 use distkv_bench::{
     CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseDetails, PhaseReport, Workload,
 };
@@ -64,7 +64,7 @@ impl BegunPhase {
 impl Generators {
     /// Opens sessions on as many hosts as there are sessions for; with `own`, this process has the
     /// first part.
-    pub(super) fn open(
+    pub(crate) fn open(
         places: Vec<Place>,
         own: usize,
         sessions: &Sessions,

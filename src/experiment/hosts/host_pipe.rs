@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 type Answered = Result<Answer, Refusal>;
 
 /// Sends requests and receives their answers, from any thread.
-pub(super) struct HostPipe {
+pub(crate) struct HostPipe {
     writer: Mutex<Box<dyn Write + Send>>,
     next: AtomicU64,
     /// Receivers of the answers by the number of the request; none after the pipe has ended.
@@ -26,7 +26,7 @@ impl std::fmt::Debug for HostPipe {
 }
 
 impl HostPipe {
-    pub(super) fn new(writer: Box<dyn Write + Send>) -> Self {
+    pub(crate) fn new(writer: Box<dyn Write + Send>) -> Self {
         Self {
             writer: Mutex::new(writer),
             next: AtomicU64::new(0),
@@ -36,27 +36,27 @@ impl HostPipe {
     }
 
     /// True if the other end is there, as far as is known.
-    pub(super) fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         held(&self.waiting).is_some()
     }
 
     /// True if the other end has been silent for so long that it must be gone.
-    pub(super) fn is_silent(&self) -> bool {
+    pub(crate) fn is_silent(&self) -> bool {
         held(&self.heard).elapsed() > SILENCE_MAX
     }
 
     /// Sends a message. An error is ignored, because the reader notices when the other end is gone.
-    pub(super) fn say(&self, message: &Message) {
+    pub(crate) fn say(&self, message: &Message) {
         let _ = wire::write(&mut **held(&self.writer), message);
     }
 
     /// Closes the pipe, which ends the agent at the other end.
-    pub(super) fn close(&self) {
+    pub(crate) fn close(&self) {
         *held(&self.writer) = Box::new(std::io::sink());
     }
 
     /// Sends a request. The receiver gets the answer, or is disconnected when the pipe ends.
-    pub(super) fn begin(&self, ask: Ask) -> Receiver<Answered> {
+    pub(crate) fn begin(&self, ask: Ask) -> Receiver<Answered> {
         let (sender, receiver) = channel();
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         if let Some(waiting) = held(&self.waiting).as_mut() {
@@ -74,7 +74,7 @@ impl HostPipe {
     }
 
     /// Reads until the pipe ends, and gives each request to `on_ask`.
-    pub(super) fn read(&self, mut from: impl Read, mut on_ask: impl FnMut(u64, Ask)) {
+    pub(crate) fn read(&self, mut from: impl Read, mut on_ask: impl FnMut(u64, Ask)) {
         while let Ok(message) = wire::read(&mut from) {
             *held(&self.heard) = Instant::now();
             match message {
@@ -93,7 +93,7 @@ impl HostPipe {
 
 /// The way to send a request to any host.
 #[derive(Clone, Debug)]
-pub(super) enum Pipes {
+pub(crate) enum Pipes {
     /// From an agent, which has one pipe. The program that started it passes the request on.
     OfAgent(Arc<HostPipe>),
     /// From the program that started all agents.
@@ -101,10 +101,10 @@ pub(super) enum Pipes {
 }
 
 /// Pipes by the hosts' places in the hosts file; none for a lost host.
-pub(super) type HostPipes = Arc<Mutex<Vec<Option<Arc<HostPipe>>>>>;
+pub(crate) type HostPipes = Arc<Mutex<Vec<Option<Arc<HostPipe>>>>>;
 
 impl Pipes {
-    pub(super) fn ask(&self, host: usize, ask: Ask) -> Answered {
+    pub(crate) fn ask(&self, host: usize, ask: Ask) -> Answered {
         match self {
             Self::OfAgent(pipe) => pipe.ask(Ask::At(host, Box::new(ask))),
             Self::Own(host_pipes) => {
@@ -116,12 +116,12 @@ impl Pipes {
 }
 
 /// Locks a mutex, even one whose holder panicked: each change is one step, so nothing is half done.
-pub(super) fn held<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn held<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Interval between the signs of life that both ends send.
-pub(super) const ALIVE_EVERY: Duration = Duration::from_secs(5);
+pub(crate) const ALIVE_EVERY: Duration = Duration::from_secs(5);
 /// Silence after which the other end counts as gone: a pulled cable does not end a pipe.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// Longer than the time that nodes have to report or to stop.

@@ -5,9 +5,9 @@
 use super::cluster::{as_text, with_keys};
 use super::preflight::now_ms;
 use super::wire::{Answer, Refusal};
-use crate::measured::process_used;
-use crate::quantity;
-use crate::trial::TrialConfig;
+use crate::machine::times::process_used;
+use crate::model::quantity;
+use crate::model::trial::TrialConfig;
 use distkv_bench::targets::{ClusterTarget, StoreAddress, StoreOptions};
 use distkv_bench::{
     CancelFlag, OfferedLoad, Phase, PhaseConfig, PhaseDetails, PhaseReport, Target, Workload,
@@ -24,7 +24,7 @@ use std::time::Duration;
 
 /// A request to a host that makes load.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum LoadAsk {
+pub(crate) enum LoadAsk {
     /// Opens sessions with a store, and closes those with any other.
     Open(Sessions),
     /// Runs a part from this time on, in milliseconds since 1970 by the host's own clock.
@@ -78,7 +78,7 @@ impl Sessions {
 
 /// One generator's part of a phase.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct LoadPart {
+pub(crate) struct LoadPart {
     pub workload: Workload,
     pub phase: Phase,
     pub config: PhaseConfig,
@@ -98,7 +98,7 @@ pub(in super::super) struct Done {
 
 /// The generator of this host. Dropping it breaks off the part that is under way.
 #[derive(Debug)]
-pub(super) struct Generator {
+pub(crate) struct Generator {
     parts: Sender<(LoadPart, f64)>,
     done: Receiver<Result<Option<Box<Done>>, String>>,
     stop: CancelFlag,
@@ -137,7 +137,7 @@ impl Drop for Generator {
 }
 
 /// Carries out a request to the generator of this host, of which there is one at a time.
-pub(super) fn answer(here: &mut Option<Generator>, ask: LoadAsk) -> Result<Answer, Refusal> {
+pub(crate) fn answer(here: &mut Option<Generator>, ask: LoadAsk) -> Result<Answer, Refusal> {
     let open = || Refusal::new("it has no sessions with any store");
     match ask {
         LoadAsk::Open(sessions) => {

@@ -14,22 +14,19 @@
 //! data. Nodes die with their agent, however it ends, and the next agent removes what a killed one
 //! left. A trial that lost a host does not count, and is run again.
 
-pub mod agent;
-mod cluster;
-pub mod facts;
-mod file;
-mod fleet;
-mod generators;
-mod host_pipe;
-mod load;
-mod place;
-mod preflight;
-mod probe;
-mod reach;
-mod wire;
+pub(super) mod cluster;
+pub(super) mod file;
+pub(super) mod generators;
+pub(super) mod host_pipe;
+pub(super) mod load;
+pub(super) mod place;
+pub(super) mod preflight;
+pub(super) mod probe;
+pub(super) mod reach;
+pub(super) mod wire;
 
+pub use crate::old_names::hosts::*;
 pub use cluster::{Cluster, Site};
 pub use file::{Host, HostRole, HostsError, HostsFile};
-pub use fleet::Fleet;
 pub use generators::{BegunPhase, Generators, MergedPhase};
 pub use load::Sessions;

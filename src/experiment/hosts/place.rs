@@ -8,13 +8,13 @@ use distkv_store::system::process::allow_open_files;
 use std::sync::Mutex;
 
 #[derive(Debug)]
-pub(super) enum Place {
+pub(crate) enum Place {
     Host(Pipes, HostPlace),
     Thread(Mutex<Option<Generator>>),
 }
 
 impl Place {
-    pub(super) fn hosts(pipes: &Pipes, hosts: &[HostPlace]) -> Vec<Self> {
+    pub(crate) fn hosts(pipes: &Pipes, hosts: &[HostPlace]) -> Vec<Self> {
         hosts.iter().map(|host| Self::Host(pipes.clone(), host.clone())).collect()
     }
 

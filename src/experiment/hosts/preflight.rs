@@ -2,12 +2,12 @@
 //!
 //! An error stops the run. A remark does not; the facts behind it are in every result.
 
-use super::facts::{HostFacts, LinkFacts};
 use super::file::{Host, HostsFile};
 use super::host_pipe::HostPipe;
 use super::wire::{Answer, Ask, Refusal};
-use crate::conditions::no_disk;
-use crate::stats::median;
+use crate::model::conditions::no_disk;
+use crate::model::facts::{HostFacts, LinkFacts};
+use crate::model::stats::median;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
@@ -16,7 +16,7 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 ///
 /// # Errors
 /// Everything that must be mended, host by host.
-pub(super) fn look(
+pub(crate) fn look(
     file: &HostsFile,
     host_pipes: &[Arc<HostPipe>],
 ) -> Result<Vec<HostFacts>, String> {
@@ -89,13 +89,13 @@ pub(super) fn clock(ask: impl Fn(Ask) -> Result<Answer, Refusal>) -> Result<(f64
 }
 
 /// Milliseconds since 1970 by the system's clock.
-pub(super) fn now_ms() -> f64 {
+pub(crate) fn now_ms() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64() * 1e3)
 }
 
 /// An error for each host with too little space for a trial that takes `disk_bytes` on all
 /// together.
-pub(super) fn errors(hosts: &[HostFacts], disk_bytes: u64) -> Vec<String> {
+pub(crate) fn errors(hosts: &[HostFacts], disk_bytes: u64) -> Vec<String> {
     let with_nodes = || hosts.iter().filter(|host| host.has_nodes);
     let needed = disk_bytes / with_nodes().count().max(1) as u64;
     let is_short = |host: &&HostFacts| host.free_bytes < needed;
@@ -114,7 +114,7 @@ pub(super) fn errors(hosts: &[HostFacts], disk_bytes: u64) -> Vec<String> {
 
 /// A line about each host, and a line for each fact that may make numbers worse than they should
 /// be.
-pub(super) fn remarks(hosts: &[HostFacts]) -> Vec<String> {
+pub(crate) fn remarks(hosts: &[HostFacts]) -> Vec<String> {
     let syncs: Vec<f64> = hosts.iter().map(|host| host.sync_us).collect();
     let usual_us = median(&syncs).unwrap_or(0.0);
     let mut said = Vec::new();

@@ -4,10 +4,10 @@
 //! bytes. For the bandwidth, one thread sends datagrams as fast as it can, and the receiver reports
 //! how many bytes arrived in which time, without those lost on the way.
 
-use super::facts::{HostFacts, LinkFacts};
-use crate::machine_times::MachineTimes;
-use crate::provenance;
-use crate::stats::median;
+use crate::machine::provenance;
+use crate::machine::times::MachineTimes;
+use crate::model::facts::{HostFacts, LinkFacts};
+use crate::model::stats::median;
 use distkv_store::system::free_bytes;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -22,7 +22,7 @@ use std::time::{Duration, Instant, SystemTime};
 ///
 /// # Errors
 /// If `dir` cannot be written.
-pub(super) fn facts(dir: &Path, address: IpAddr) -> io::Result<HostFacts> {
+pub(crate) fn facts(dir: &Path, address: IpAddr) -> io::Result<HostFacts> {
     let known = provenance::collect(dir);
     let (busy_cores, clock_jump_ms) = watch();
     let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
@@ -90,13 +90,13 @@ fn network_card(address: IpAddr) -> String {
 }
 
 /// Answers probes at one address, until it is dropped.
-pub(super) struct Echo {
+pub(crate) struct Echo {
     pub address: SocketAddr,
     stop: Arc<AtomicBool>,
 }
 
 impl Echo {
-    pub(super) fn at(address: SocketAddr) -> io::Result<Self> {
+    pub(crate) fn at(address: SocketAddr) -> io::Result<Self> {
         let socket = UdpSocket::bind(address)?;
         socket.set_read_timeout(Some(STOP_INTERVAL))?;
         let (address, stop) = (socket.local_addr()?, Arc::new(AtomicBool::new(false)));
@@ -150,7 +150,7 @@ fn echo(socket: &UdpSocket) {
 ///
 /// # Errors
 /// If `own` is no address of this machine.
-pub(super) fn link(own: IpAddr, to: SocketAddr) -> io::Result<Option<LinkFacts>> {
+pub(crate) fn link(own: IpAddr, to: SocketAddr) -> io::Result<Option<LinkFacts>> {
     let socket = UdpSocket::bind((own, 0))?;
     if socket.connect(to).is_err() {
         // No route leads there.

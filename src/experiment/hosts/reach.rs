@@ -4,9 +4,9 @@
 //! if the host already has this very program. If not, the program follows. Nothing is sent before
 //! the script asks for it, because some shells read ahead of what they run.
 
-use super::agent::GREETING;
 use super::file::Host;
 use super::host_pipe::held;
+use super::wire::GREETING;
 use distkv_store::system::process::{command, own_program};
 use distkv_store::system::quoting::shell_word;
 use rustix::process::getuid;
@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 /// This program, to be copied to hosts.
 #[derive(Clone, Debug)]
-pub(super) struct Program {
+pub(crate) struct Program {
     path: PathBuf,
     bytes: u64,
     digest: String,
@@ -30,7 +30,7 @@ pub(super) struct Program {
 }
 
 impl Program {
-    pub(super) fn this() -> io::Result<Self> {
+    pub(crate) fn this() -> io::Result<Self> {
         let path = own_program()?;
         let content = std::fs::read(&path)?;
         let uname = Command::new("uname").arg("-m").output()?;
@@ -44,7 +44,7 @@ impl Program {
 }
 
 /// An agent that runs and has sent its greeting.
-pub(super) struct StartedAgent {
+pub(crate) struct StartedAgent {
     pub process: Process,
     pub input: ChildStdin,
     pub output: BufReader<ChildStdout>,
@@ -52,7 +52,7 @@ pub(super) struct StartedAgent {
 
 /// The process of the command that reaches a host. It ends with the agent.
 #[derive(Debug)]
-pub(super) struct Process {
+pub(crate) struct Process {
     child: Child,
     errors: Errors,
 }
@@ -63,7 +63,7 @@ type Errors = Arc<Mutex<VecDeque<String>>>;
 impl Process {
     /// Gives an agent whose input has ended until `deadline` to remove its data, and then kills the
     /// command.
-    pub(super) fn end(&mut self, deadline: Instant) {
+    pub(crate) fn end(&mut self, deadline: Instant) {
         while matches!(self.child.try_wait(), Ok(None)) && Instant::now() < deadline {
             thread::sleep(Duration::from_millis(5));
         }
@@ -83,7 +83,7 @@ impl Process {
 ///
 /// # Errors
 /// What went wrong, and what to do.
-pub(super) fn reach(host: &Host, program: &Program) -> Result<StartedAgent, String> {
+pub(crate) fn reach(host: &Host, program: &Program) -> Result<StartedAgent, String> {
     let folder = host.dir.join(format!("distkv-{}", getuid().as_raw()));
     let folder = folder.join(host.address.to_string());
     let mut command = match &host.reach {

@@ -3,11 +3,11 @@
 //! Each message ends with a line break, because `srun` passes on only whole lines. Both ends run
 //! the same program, which is compared by its content, so that the format needs no versions.
 
-use super::facts::{HostFacts, LinkFacts};
 use super::load::{Done, LoadAsk};
-use crate::outcome::{TrialError, TrialOutcome};
-use crate::result::NodeResources;
-use crate::trial::TrialConfig;
+use crate::model::error::TrialError;
+use crate::model::facts::{HostFacts, LinkFacts};
+use crate::model::result::{NodeResources, TrialOutcome};
+use crate::model::trial::TrialConfig;
 use distkv_core::types::NodeId;
 use distkv_sim::timed::Costs;
 use distkv_store::node::NodeReport;
@@ -18,7 +18,7 @@ use std::net::{IpAddr, SocketAddr};
 
 /// One message.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Message {
+pub(crate) enum Message {
     /// A sign of life.
     Alive,
     /// A request, with a number.
@@ -29,7 +29,7 @@ pub(super) enum Message {
 
 /// A request to an agent. Agents themselves send only [`Ask::At`].
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Ask {
+pub(crate) enum Ask {
     /// A request to the nodes of the host.
     Nodes(NodesAsk),
     /// A request to the generator of the host.
@@ -55,7 +55,7 @@ pub(super) enum Ask {
 
 /// A host that takes part in a trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct HostPlace {
+pub(crate) struct HostPlace {
     /// The host's place in the hosts file.
     pub host: usize,
     /// Name of the host in errors.
@@ -119,7 +119,7 @@ pub(in super::super) struct Refusal {
 }
 
 impl Refusal {
-    pub(super) fn new(reason: impl ToString) -> Self {
+    pub(crate) fn new(reason: impl ToString) -> Self {
         Self { reason: reason.to_string(), ended: None }
     }
 }
@@ -150,6 +150,9 @@ pub(super) fn read(from: &mut dyn Read) -> io::Result<Message> {
 
 /// The histograms of a long trial take a few megabytes.
 const FRAME_BYTES_MAX: u32 = 256 << 20;
+
+/// The first line that an agent writes. A login may write other lines before it.
+pub(crate) const GREETING: &str = "distkv-agent";
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,7 @@
 //! The consensus core under `stateright`: every interleaving within bounds (docs/simulator.md).
 //!
 //! It asks the real `is_chosen`, `decide` and `wanted`. `acceptor` restates what an acceptor does
-//! with one slot, and must follow `paxos/acceptor.rs` and `gather.rs`. Left out: elections, pages,
+//! with one slot, and must follow `paxos::acceptor` and `gather`. Left out: elections, pages,
 //! timing, several slots.
 //!
 //! Two reductions are bounds: a node promises each ballot once, even if damage comes between two

@@ -2,7 +2,7 @@
 //! ends the change, and the slot behind it, under old members and new.
 //!
 //! It asks the real `decide` and the real `Proposal::is_chosen_in`. What nodes and leaders do with
-//! the answers is restated in `protocol`, and must follow `paxos/propose.rs`, `acceptor.rs` and
+//! the answers is restated in `protocol`, and must follow `paxos::leader`, `acceptor` and
 //! `Paxos::enter_configuration`. Left out: codes (k = 1), what was before the entry (every node
 //! holds it), the change after this one, pages, timing.
 //!

@@ -1,0 +1,177 @@
+//! Checks before a run: no other run on this machine, and enough disk space.
+//!
+//! Two runs at the same time would disturb each other. The lock is a file in the temporary
+//! directory, which the system releases when its holder ends for any reason. All users of the
+//! machine share it, so it is opened only for reading, never through a link, and nothing is written
+//! to it.
+
+use crate::model::trial::{Trial, TrialConfig};
+use rustix::fs::OFlags;
+use std::fs::{File, OpenOptions, Permissions, TryLockError};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+use thiserror::Error;
+
+/// The reason why a run must not begin.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum GuardError {
+    #[error(
+        "another run measures on this machine (process {holder}); wait for it, or stop it: two at \
+         once would measure each other ({path})"
+    )]
+    Busy { holder: String, path: PathBuf },
+    #[error(
+        "{dir}: {free_mib} MiB free, and one trial needs about {needed_mib} MiB; make room, or \
+         choose another disk with --out"
+    )]
+    Space { dir: PathBuf, free_mib: u64, needed_mib: u64 },
+    #[error("{path}: {source}")]
+    Io { path: PathBuf, source: std::io::Error },
+}
+
+/// Reserves this machine while it exists.
+#[derive(Debug)]
+pub struct Alone(#[expect(dead_code, reason = "held, not used")] File);
+
+/// Reserves this machine for one run.
+pub fn alone() -> Result<Alone, GuardError> {
+    take(&std::env::temp_dir().join("distkv-reproduce.lock"))
+}
+
+fn take(path: &Path) -> Result<Alone, GuardError> {
+    let io = |source| GuardError::Io { path: path.to_owned(), source };
+    let file = open(path).map_err(io)?;
+    match file.try_lock() {
+        Ok(()) => Ok(Alone(file)),
+        Err(TryLockError::WouldBlock) => {
+            let holder = holder_of(&file).unwrap_or_else(|| "unknown".to_owned());
+            Err(GuardError::Busy { holder, path: path.to_owned() })
+        }
+        Err(TryLockError::Error(source)) => Err(io(source)),
+    }
+}
+
+/// Opens the lock's file, or creates it. In a folder that all users share, Linux forbids to create
+/// or to open with `O_CREAT` a file of another user, so the first attempt is a plain open.
+fn open(path: &Path) -> io::Result<File> {
+    // Another user may have put a link there, or a pipe, on which an open would block.
+    let flags = (OFlags::NOFOLLOW | OFlags::NONBLOCK).bits().cast_signed();
+    for _ in 0..TRIES {
+        let known = OpenOptions::new().read(true).custom_flags(flags).open(path);
+        match known {
+            Ok(file) if file.metadata()?.is_file() => return Ok(file),
+            Ok(_) => return Err(io::Error::other("no plain file: remove it")),
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) if path.is_symlink() => {
+                return Err(io::Error::new(
+                    error.kind(),
+                    "a link, which is not followed: remove it",
+                ));
+            }
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                let remedy = "another user's, who must let all read it (chmod 644) or remove it";
+                return Err(io::Error::new(error.kind(), remedy));
+            }
+            Err(error) => return Err(error),
+        }
+        match OpenOptions::new().write(true).create_new(true).open(path) {
+            // All users must be able to open it, whatever the umask is.
+            Ok(file) => file.set_permissions(Permissions::from_mode(0o644))?,
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Err(io::Error::other("it comes and goes"))
+}
+
+/// The process that holds the lock, from the kernel's list.
+fn holder_of(file: &File) -> Option<String> {
+    let inode = file.metadata().ok()?.ino().to_string();
+    let locks = std::fs::read_to_string("/proc/locks").ok()?;
+    // A line is `1: FLOCK  ADVISORY  WRITE 1234 fe:00:5678 0 EOF`; 5678 is the inode.
+    let of_line = |line: &str| {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let [_, "FLOCK", _, "WRITE", holder, place, ..] = words.as_slice() else { return None };
+        (place.rsplit(':').next() == Some(&inode)).then(|| (*holder).to_owned())
+    };
+    locks.lines().find_map(of_line)
+}
+
+/// The cluster file's default of `reserve_bytes`.
+const RESERVE_BYTES: u64 = 192 << 20;
+/// Number of attempts: another process may create or remove the file in between.
+const TRIES: u32 = 10;
+
+/// The space of the largest trial. Each trial's data is removed before the next one.
+pub fn largest_bytes<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u64 {
+    trials.into_iter().map(TrialConfig::disk_bytes).max().unwrap_or(0)
+}
+
+/// The free space for the largest trial, and for the reserve below which nodes refuse values.
+#[must_use]
+pub fn needed_bytes(trials: &[Trial]) -> u64 {
+    let largest = largest_bytes(trials.iter().map(|trial| &trial.config));
+    if largest > 0 { largest + RESERVE_BYTES } else { 0 }
+}
+
+/// Checks that the disk has the [`needed_bytes`].
+pub(crate) fn check_space(out: &Path, trials: &[Trial]) -> Result<(), GuardError> {
+    let needed = needed_bytes(trials);
+    let Ok(free) = distkv_store::system::free_bytes(out) else { return Ok(()) };
+    if free >= needed {
+        return Ok(());
+    }
+    let (free_mib, needed_mib) = (free >> 20, needed.div_ceil(1 << 20));
+    Err(GuardError::Space { dir: out.to_owned(), free_mib, needed_mib })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_second_run_is_told_who_measures() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("lock");
+        let first = take(&path).unwrap();
+        let error = take(&path).unwrap_err().to_string();
+        assert!(error.contains(&format!("process {}", std::process::id())), "{error}");
+        drop(first);
+        take(&path).unwrap();
+    }
+
+    #[test]
+    fn the_lock_is_for_all_users_and_no_link_is_followed() {
+        let dir = tempfile::tempdir().unwrap();
+        let at = |name: &str| dir.path().join(name);
+        drop(take(&at("lock")).unwrap());
+        let mode = std::fs::metadata(at("lock")).unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o644, "whatever the umask is");
+        // Another user may read the file, but not write to it.
+        std::fs::set_permissions(at("lock"), Permissions::from_mode(0o444)).unwrap();
+        drop(take(&at("lock")).unwrap());
+        std::fs::write(at("precious"), "text").unwrap();
+        for (target, link) in [("precious", "planted"), ("nothing", "dangling")] {
+            std::os::unix::fs::symlink(at(target), at(link)).unwrap();
+            let error = take(&at(link)).unwrap_err().to_string();
+            assert!(error.contains("a link"), "{error}");
+        }
+        std::fs::hard_link(at("precious"), at("hard")).unwrap();
+        drop(take(&at("hard")).unwrap());
+        assert_eq!(std::fs::read_to_string(at("precious")).unwrap(), "text");
+        assert!(!at("nothing").exists());
+        assert!(take(dir.path()).unwrap_err().to_string().contains("no plain file"));
+    }
+
+    #[test]
+    fn a_disk_that_is_too_small_is_named() {
+        let config = TrialConfig { records: 1 << 40, ..TrialConfig::default() };
+        let trial = Trial { experiment: "E1".to_owned(), repeat: 0, config };
+        let dir = tempfile::tempdir().unwrap();
+        let error = check_space(dir.path(), &[trial]).unwrap_err().to_string();
+        assert!(error.contains("MiB free") && error.contains("--out"), "{error}");
+        check_space(dir.path(), &[]).unwrap();
+    }
+}

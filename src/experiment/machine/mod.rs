@@ -1,0 +1,8 @@
+//! The machine that measures: what it is, what disturbs it, and whether it is free.
+
+pub(super) mod costs;
+pub mod guard;
+pub mod provenance;
+pub(super) mod restrictions;
+pub(super) mod suspension;
+pub(super) mod times;

@@ -1,0 +1,102 @@
+//! The origin of a result: the commit, the machine and the time.
+//!
+//! Unknown facts are reported as `unknown`, never guessed. Only the program knows its own build,
+//! which it passes with [`set_build`].
+
+use super::restrictions::usable_bytes;
+use crate::model::result::Provenance;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::os::fd::AsRawFd as _;
+use std::path::Path;
+use std::sync::OnceLock;
+use std::time::SystemTime;
+
+const UNKNOWN: &str = "unknown";
+/// The facts about a program's build.
+#[derive(Clone, Debug)]
+pub struct Build {
+    /// The commit, if the checkout still matches the build.
+    pub commit: Option<String>,
+    /// True if the build differs from the commit.
+    pub dirty: bool,
+    /// A digest of all sources of the build.
+    pub source: Option<String>,
+    /// Version and flags of the compiler.
+    pub rustc: Option<String>,
+    /// Versions of the measured crates.
+    pub crate_versions: BTreeMap<String, String>,
+}
+
+static BUILD: OnceLock<fn() -> Build> = OnceLock::new();
+
+/// Sets the function that describes the build. Only the first call counts.
+pub fn set_build(describe: fn() -> Build) {
+    BUILD.get_or_init(|| describe);
+}
+
+/// Describes the program and the machine, with the disk of `data_dir`, which must exist. Start time
+/// and durability belong to the trial: see [`now_rfc3339`].
+pub fn collect(data_dir: &Path) -> Provenance {
+    let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
+    let (disk, file_system) = mount_of(data_dir).unwrap_or((UNKNOWN.into(), UNKNOWN.into()));
+    let build = BUILD.get().map(|describe| describe());
+    Provenance {
+        dirty: build.as_ref().is_none_or(|build| build.dirty),
+        source: build.as_ref().and_then(|build| build.source.clone()),
+        rustc: build.as_ref().and_then(|build| build.rustc.clone()),
+        crate_versions: build.as_ref().map_or_else(BTreeMap::new, |b| b.crate_versions.clone()),
+        commit: build.and_then(|build| build.commit).unwrap_or_else(|| UNKNOWN.to_owned()),
+        store_version: None,
+        cpu_model: model.map_or_else(|| UNKNOWN.to_owned(), |(_, name)| name.trim().to_owned()),
+        cores: std::thread::available_parallelism()
+            .map_or(0, |count| u32::try_from(count.get()).unwrap_or(u32::MAX)),
+        memory_bytes: usable_bytes(),
+        kernel: read_line("/proc/sys/kernel/osrelease"),
+        governor: read_line("/sys/devices/system/cpu/cpu0/cpufreq/scaling_governor"),
+        disk,
+        file_system,
+        durability: String::new(),
+        shared_machine: true,
+        simulated: false,
+        started_at: String::new(),
+        hosts: Vec::new(),
+    }
+}
+
+/// The present time in UTC, such as `2026-01-31T12:00:00Z`.
+pub fn now_rfc3339() -> String {
+    humantime::format_rfc3339_seconds(SystemTime::now()).to_string()
+}
+
+fn read_line(path: &str) -> String {
+    fs::read_to_string(path).map_or_else(|_| UNKNOWN.to_owned(), |text| text.trim().to_owned())
+}
+
+/// The device and the file system of `dir`. The kernel is asked for the mount of the open folder,
+/// because paths mislead where mounts hide each other.
+fn mount_of(dir: &Path) -> Option<(String, String)> {
+    let open = File::open(dir).ok()?;
+    let facts = fs::read_to_string(format!("/proc/self/fdinfo/{}", open.as_raw_fd())).ok()?;
+    let id = facts.lines().find_map(|line| line.strip_prefix("mnt_id:"))?.trim();
+    let mounts = fs::read("/proc/self/mountinfo").ok()?;
+    let mounts = String::from_utf8_lossy(&mounts);
+    let line = mounts.lines().find(|line| line.split(' ').next() == Some(id))?;
+    let mut words = line.split_once(" - ")?.1.split(' ');
+    let (file_system, device) = (words.next()?, words.next()?);
+    Some((device.to_owned(), file_system.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_system_is_that_of_the_folder_behind_a_link() {
+        let dir = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink("/proc/sys", dir.path().join("a link")).unwrap();
+        assert_eq!(collect(&dir.path().join("a link")).file_system, "proc");
+        assert_eq!(collect(&dir.path().join("none")).file_system, UNKNOWN);
+    }
+}

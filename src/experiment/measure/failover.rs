@@ -1,0 +1,410 @@
+//! Measures how long a cluster is without a leader after its leader is killed.
+//!
+//! The cluster is under light load. Its leader is killed with SIGKILL; from then on the survivors
+//! are asked for their role every few milliseconds, while clients put new values and read old ones,
+//! of which a follower has only a shard. All times count from the kill: until a node says that it
+//! leads at a higher ballot, and until the first put and the first linearizable read that were
+//! submitted after the kill succeed. The killed node is then started again, and the next kill waits
+//! until it has caught up. The nodes end with the calling thread.
+
+use crate::hosts::{Cluster, Site};
+use distkv_bench::CancelFlag;
+use distkv_core::client::{ClientOutcome, Completion, SubmitError};
+use distkv_core::config::ClusterConfig;
+use distkv_core::kv::{NodeStatus, Op, Outcome};
+use distkv_core::rng::Rng;
+use distkv_core::types::{Bytes, NodeId};
+use distkv_store::client::{ClientDriver, DriverError};
+use distkv_store::node::launcher::LaunchError;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
+use std::time::{Duration, Instant};
+use thiserror::Error;
+
+/// The parameters of a measurement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct FailoverPlan {
+    pub kills: usize,
+    pub value_bytes: usize,
+    /// Seed of the pauses between kills. Their lengths are random, so that kills happen at all
+    /// times between two heartbeats.
+    pub seed: u64,
+    pub nice: u8,
+}
+
+/// One leader killed.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Kill {
+    /// The node killed.
+    pub killed: u8,
+    /// The next leader.
+    pub leader: u8,
+    /// Time from the kill until the next leader says that it leads.
+    pub leader_ms: f64,
+    /// Time from the kill until a put submitted after it was acknowledged.
+    pub commit_ms: f64,
+    /// Time from the kill until a linearizable read submitted after it was answered.
+    pub read_ms: f64,
+    /// Campaigns of the survivors in this time; all but one of them failed.
+    pub campaigns: u64,
+}
+
+/// The distribution of one time over all kills.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct Spread {
+    pub median_ms: f64,
+    /// 99th percentile, by nearest rank.
+    pub p99_ms: f64,
+    pub min_ms: f64,
+    pub max_ms: f64,
+    /// Start and count of every bucket of [`BUCKET_MS`] that is not empty.
+    pub histogram: Vec<(u64, u64)>,
+}
+
+/// The whole result.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct FailoverReport {
+    pub schema_version: u32,
+    pub policy: String,
+    pub code: String,
+    pub nodes: usize,
+    /// Shortest election timeout of the cluster.
+    pub election_ms: u64,
+    pub leader: Spread,
+    pub commit: Spread,
+    pub read: Spread,
+    pub kills: Vec<Kill>,
+}
+
+/// The reason why a measurement ended early.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum FailoverError {
+    #[error(transparent)]
+    Launch(#[from] LaunchError),
+    #[error(transparent)]
+    Driver(#[from] DriverError),
+    #[error(transparent)]
+    Submit(#[from] SubmitError),
+    #[error(
+        "{what} did not happen within {seconds} s; see the nodes' logs in the cluster's folder"
+    )]
+    Stuck { what: &'static str, seconds: f64 },
+    #[error("cancelled")]
+    Cancelled,
+}
+
+/// Runs `plan` on a new cluster of `config` in `dir`, and calls `progress` after each kill. After
+/// an error, [`FailoverReport::of`] makes a report of the kills before it.
+///
+/// # Errors
+/// [`FailoverError`]. No node is left running.
+pub fn run_failover(
+    site: &Site,
+    config: ClusterConfig,
+    dir: &Path,
+    plan: FailoverPlan,
+    cancel: &CancelFlag,
+    mut progress: impl FnMut(usize, &Kill),
+) -> Result<FailoverReport, FailoverError> {
+    let mut cluster = site.start(config.clone(), plan.nice, dir)?;
+    cluster.wait_for_leader(LIMIT)?;
+    let mut watch = Watch::new(&cluster, plan)?;
+    watch.load()?;
+    let mut kills = Vec::with_capacity(plan.kills);
+    while kills.len() < plan.kills {
+        if cancel.is_cancelled() {
+            return Err(FailoverError::Cancelled);
+        }
+        let before = watch.settle(&cluster)?;
+        let killed = NodeId(before.node);
+        let kill = watch.kill(&mut cluster, &before)?;
+        cluster.start_node(killed)?;
+        progress(kills.len() + 1, &kill);
+        kills.push(kill);
+    }
+    cluster.stop();
+    Ok(FailoverReport::of(&config, kills))
+}
+
+impl FailoverReport {
+    /// The version that this program writes.
+    pub const SCHEMA_VERSION: u32 = 2;
+
+    /// The report of `kills` in a cluster of `config`.
+    pub fn of(config: &ClusterConfig, kills: Vec<Kill>) -> Self {
+        let spread = |of: fn(&Kill) -> f64| Spread::of(kills.iter().map(of).collect());
+        Self {
+            schema_version: Self::SCHEMA_VERSION,
+            policy: config.policy.to_string(),
+            code: config.code.to_string(),
+            nodes: config.members.len(),
+            election_ms: config.timing.election_ms,
+            leader: spread(|kill| kill.leader_ms),
+            commit: spread(|kill| kill.commit_ms),
+            read: spread(|kill| kill.read_ms),
+            kills,
+        }
+    }
+}
+
+impl Spread {
+    /// The distribution of `times_ms`; all zero if there are none.
+    pub fn of(mut times_ms: Vec<f64>) -> Self {
+        times_ms.sort_by(f64::total_cmp);
+        let at = |hundredths: usize| {
+            let rank = (times_ms.len() * hundredths).div_ceil(100).max(1);
+            times_ms.get(rank - 1).copied().unwrap_or(0.0)
+        };
+        let mut histogram: BTreeMap<u64, u64> = BTreeMap::new();
+        for time in &times_ms {
+            let millis = Duration::try_from_secs_f64(time / 1e3).map_or(0, |span| span.as_millis());
+            let millis = u64::try_from(millis).unwrap_or(u64::MAX);
+            *histogram.entry(millis / BUCKET_MS * BUCKET_MS).or_default() += 1;
+        }
+        Self {
+            median_ms: at(50),
+            p99_ms: at(99),
+            min_ms: at(0),
+            max_ms: at(100),
+            histogram: histogram.into_iter().collect(),
+        }
+    }
+}
+
+/// A client that loads the cluster and asks its nodes for their roles.
+///
+/// Its first sessions put, the next ones read, and each of the last asks one node for its status. A
+/// session has one request at a time.
+struct Watch {
+    driver: ClientDriver,
+    nodes: Vec<NodeId>,
+    value: Bytes,
+    rng: Rng,
+    /// Submission time of the request under way, by session.
+    submitted: Vec<Option<Instant>>,
+    seen: BTreeMap<NodeId, NodeStatus>,
+    /// Submission and end of the last successful put.
+    last_put: Option<(Instant, Instant)>,
+    /// Submission and end of the last successful read.
+    last_read: Option<(Instant, Instant)>,
+    next_load_at: Instant,
+    next_question_at: Instant,
+}
+
+impl Watch {
+    fn new(cluster: &Cluster, plan: FailoverPlan) -> Result<Self, FailoverError> {
+        let nodes = cluster.nodes();
+        let sessions = FIRST_STATUS + nodes.len();
+        let driver = ClientDriver::with(cluster.cluster(), sessions, |config| {
+            // Short timeouts, because the client's own waits are part of the measured times.
+            config.attempt_timeout = Duration::from_millis(15);
+            config.backoff_min = Duration::from_millis(2);
+            config.backoff_max = Duration::from_millis(5);
+            config.operation_timeout = LIMIT;
+        })?;
+        let now = Instant::now();
+        Ok(Self {
+            driver,
+            nodes,
+            value: vec![7; plan.value_bytes].into(),
+            rng: Rng::new(plan.seed),
+            submitted: vec![None; sessions],
+            seen: BTreeMap::new(),
+            last_put: None,
+            last_read: None,
+            next_load_at: now,
+            next_question_at: now,
+        })
+    }
+
+    /// Writes the values that are read later.
+    fn load(&mut self) -> Result<(), FailoverError> {
+        let deadline = Instant::now() + LIMIT;
+        for number in 0..OLD_KEYS {
+            let op = Op::Put { key: old_key(number), value: self.value.clone() };
+            let token = self.driver.submit(0, op)?;
+            let mut is_written = false;
+            while !is_written {
+                self.driver.wait(deadline, |ended| is_written |= ended.token == token)?;
+                if Instant::now() >= deadline {
+                    return Err(stuck("that the values to be read are written"));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The first session in `sessions` without a request.
+    fn idle(&self, mut sessions: Range<usize>) -> Option<usize> {
+        sessions.find(|session| self.submitted[*session].is_none())
+    }
+
+    /// Submits the requests that are due and handles answers until the next ones are. The node
+    /// `dead` is not asked.
+    fn turn(&mut self, dead: Option<NodeId>) -> Result<(), FailoverError> {
+        let now = Instant::now();
+        if now >= self.next_load_at {
+            self.next_load_at = now + LOAD_EVERY;
+            if let Some(session) = self.idle(PUTS) {
+                let key = Bytes::from(format!("key-{session}"));
+                self.driver.submit(session, Op::Put { key, value: self.value.clone() })?;
+                self.submitted[session] = Some(now);
+            }
+            if let Some(session) = self.idle(READS) {
+                let key = old_key(self.rng.below(OLD_KEYS));
+                self.driver.submit(session, Op::Get { key })?;
+                self.submitted[session] = Some(now);
+            }
+        }
+        if now >= self.next_question_at {
+            self.next_question_at = now + ASK_EVERY;
+            for (session, node) in (FIRST_STATUS..).zip(&self.nodes) {
+                if Some(*node) != dead && self.submitted[session].is_none() {
+                    self.driver.submit_status(session, *node, LIMIT)?;
+                    self.submitted[session] = Some(now);
+                }
+            }
+        }
+        let mut ended = Vec::new();
+        let until = self.next_load_at.min(self.next_question_at);
+        self.driver.wait(until, |completion| ended.push(completion))?;
+        for Completion { session_index, outcome, .. } in ended {
+            let submitted = self.submitted[session_index].take().unwrap_or(now);
+            match outcome {
+                ClientOutcome::Done(Outcome::Written { .. }) => {
+                    self.last_put = Some((submitted, Instant::now()));
+                }
+                ClientOutcome::Done(Outcome::Value { .. }) => {
+                    self.last_read = Some((submitted, Instant::now()));
+                }
+                ClientOutcome::Done(Outcome::Status(status)) => {
+                    self.seen.insert(NodeId(status.node), *status);
+                }
+                ClientOutcome::Done(_) | ClientOutcome::Failed(_) | ClientOutcome::Unknown => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until all nodes have caught up with the leader, and then for a random time.
+    fn settle(&mut self, cluster: &Cluster) -> Result<NodeStatus, FailoverError> {
+        let deadline = Instant::now() + LIMIT;
+        let mut quiet_until = None;
+        loop {
+            self.turn(None)?;
+            let now = Instant::now();
+            let leader = NodeStatus::of_leader(self.seen.values()).cloned();
+            let is_even = leader.as_ref().is_some_and(|leader| {
+                let ballot = leader.ballot;
+                let known = cluster.nodes().into_iter().filter_map(|node| self.seen.get(&node));
+                let even = known.filter(|status| {
+                    status.ballot == ballot && status.applied.0 + EVEN_SLOTS >= leader.applied.0
+                });
+                even.count() == cluster.nodes().len() && leader.peers.iter().all(|peer| peer.alive)
+            });
+            if !is_even {
+                quiet_until = None;
+            } else if let Some(leader) = leader
+                && now
+                    >= *quiet_until
+                        .get_or_insert(now + Duration::from_millis(400 + self.rng.below(200)))
+            {
+                return Ok(leader);
+            }
+            if now >= deadline {
+                return Err(stuck("that all nodes follow one leader"));
+            }
+        }
+    }
+
+    /// Kills the leader, and waits for the next one, a commit and a read.
+    fn kill(&mut self, cluster: &mut Cluster, before: &NodeStatus) -> Result<Kill, FailoverError> {
+        let killed = NodeId(before.node);
+        let campaigns_before = self.campaigns(killed);
+        let (at, deadline) = (Instant::now(), Instant::now() + LIMIT);
+        cluster.kill(killed)?;
+        self.seen.remove(&killed);
+        if let Some(at) = self.nodes.iter().position(|node| *node == killed) {
+            // The killed node's status request gets no answer and must not block the next one.
+            self.submitted[FIRST_STATUS + at] = None;
+        }
+        let (mut led, mut committed, mut read) = (None, None, None);
+        loop {
+            self.turn(Some(killed))?;
+            self.seen.remove(&killed);
+            let now = Instant::now();
+            let next = NodeStatus::of_leader(self.seen.values());
+            let next = next.filter(|status| status.ballot > before.ballot);
+            led = led.or(next.map(|status| (status.node, now)));
+            let first = |known: Option<Instant>, last: Option<(Instant, Instant)>| {
+                known.or(last.filter(|(submitted, _)| *submitted > at).map(|(_, ended)| ended))
+            };
+            committed = first(committed, self.last_put);
+            read = first(read, self.last_read);
+            if let (Some((leader, led_at)), Some(committed_at), Some(read_at)) =
+                (led, committed, read)
+            {
+                return Ok(Kill {
+                    killed: killed.0,
+                    leader,
+                    leader_ms: (led_at - at).as_secs_f64() * 1e3,
+                    commit_ms: (committed_at - at).as_secs_f64() * 1e3,
+                    read_ms: (read_at - at).as_secs_f64() * 1e3,
+                    campaigns: self.campaigns(killed).saturating_sub(campaigns_before),
+                });
+            }
+            if now >= deadline {
+                return Err(stuck("a commit and a read after the leader was killed"));
+            }
+        }
+    }
+
+    fn campaigns(&self, without: NodeId) -> u64 {
+        let others = self.seen.iter().filter(|(node, _)| **node != without);
+        others.map(|(_, status)| status.campaigns).sum()
+    }
+}
+
+fn old_key(number: u64) -> Bytes {
+    Bytes::from(format!("old-{number}"))
+}
+
+fn stuck(what: &'static str) -> FailoverError {
+    FailoverError::Stuck { what, seconds: LIMIT.as_secs_f64() }
+}
+
+/// Width of a bucket of the histograms.
+pub const BUCKET_MS: u64 = 50;
+/// The longest wait for any event.
+const LIMIT: Duration = Duration::from_secs(30);
+const PUTS: Range<usize> = 0..8;
+const READS: Range<usize> = 8..12;
+/// The first of the sessions that ask for the status, one for each node.
+const FIRST_STATUS: usize = READS.end;
+/// Number of values that are read and never written again.
+const OLD_KEYS: u64 = 64;
+const LOAD_EVERY: Duration = Duration::from_millis(10);
+const ASK_EVERY: Duration = Duration::from_millis(4);
+/// A node counts as caught up if it is at most this many slots behind the leader. These may be in
+/// flight.
+const EVEN_SLOTS: u64 = 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_spread_takes_the_nearest_rank() {
+        let spread = Spread::of((1..=100).map(f64::from).collect());
+        assert_eq!((spread.median_ms, spread.p99_ms), (50.0, 99.0));
+        assert_eq!((spread.min_ms, spread.max_ms), (1.0, 100.0));
+        assert_eq!(spread.histogram, [(0, 49), (50, 50), (100, 1)]);
+        assert_eq!(Spread::of(Vec::new()).histogram, []);
+    }
+}

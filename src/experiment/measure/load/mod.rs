@@ -1,0 +1,461 @@
+//! Plain trials of any store: load the records, warm up, then measure.
+//!
+//! A trial of kind `capacity` offers one load after the other instead, in search of the highest
+//! that holds.
+
+#[cfg(test)]
+mod tests;
+
+use super::capacity::{self, CapacitySearch, ProbeVerdict};
+use super::faults::FaultedTarget;
+use super::phase::phase_result;
+use crate::hosts::{BegunPhase, Site};
+use crate::model::error::{TrialError, failed};
+use crate::model::quantity;
+use crate::model::result::{Leadership, NodeResources, Probe, TrialOutcome};
+use crate::model::trial::cluster::workload;
+use crate::model::trial::faults::FaultAction;
+use crate::model::trial::store::MeasuredStore;
+use crate::model::trial::{Front, TrialConfig, TrialKind, TrialTarget};
+use crate::systems::floor::Floor;
+use crate::systems::processes::ProcessStore;
+use crate::systems::simulated::SimulatedStore;
+use crate::systems::stores::ExternalTestedStore;
+use crate::systems::{Rest, TestedStore};
+use distkv_bench::{
+    BenchError, CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Target, Watched,
+    Workload, counter, nearest_count, run_phase_after,
+};
+use distkv_core::config::{Policy, Quorums};
+use distkv_core::types::ReadMode;
+use std::path::Path;
+use std::time::Duration;
+
+/// Starts the store of a trial, with its files in `dir`, and runs the trial on it.
+pub(super) fn measure(
+    site: &Site,
+    trial: &TrialConfig,
+    dir: &Path,
+    cancel: &CancelFlag,
+) -> Result<TrialOutcome, TrialError> {
+    check_return(trial)?;
+    let mut tested: Box<dyn TestedStore> = match (trial.measured_store(), trial.target) {
+        (Some(MeasuredStore::External(kind)), _) => {
+            Box::new(ExternalTestedStore::start(kind, trial, dir, cancel)?)
+        }
+        (Some(MeasuredStore::Floor(kind, _)), _) => {
+            Box::new(Floor::start(kind, trial, dir, cancel)?)
+        }
+        (_, TrialTarget::Sim) => Box::new(SimulatedStore::start(trial, cancel)?),
+        (_, TrialTarget::Processes) => Box::new(ProcessStore::start(site, trial, dir, cancel)?),
+    };
+    run(&mut *tested, trial, cancel)
+}
+
+/// Skips a trial that would overwrite all records without its failed nodes, if no write is possible
+/// without them.
+fn check_return(trial: &TrialConfig) -> Result<(), TrialError> {
+    if !trial.failed_nodes_return {
+        return Ok(());
+    }
+    let policy: Policy = trial.policy.parse().map_err(failed)?;
+    let code = trial.parsed_code().map_err(failed)?;
+    let most = Quorums::of(policy, code, u32::from(trial.nodes)).tolerated;
+    let count = trial.failed_nodes;
+    if u32::from(count) <= most {
+        return Ok(());
+    }
+    let why = format!("{policy} {code} serves without {most} at most");
+    Err(TrialError::Skipped(format!("failed_nodes {count}: skipped, {why}")))
+}
+
+/// Loads, measures and stops a started store.
+pub(crate) fn run(
+    tested: &mut dyn TestedStore,
+    trial: &TrialConfig,
+    cancel: &CancelFlag,
+) -> Result<TrialOutcome, TrialError> {
+    let workload = workload(trial)?;
+    let (trial, records) = (trial.clone(), workload.record_count);
+    let (probes, invalid) = (Vec::new(), Vec::new());
+    let mut plain = PlainTrial { tested, trial, cancel, workload, records, probes, invalid };
+    let measured = plain.phases()?;
+    // A cancelled phase ends without its last checks.
+    if cancel.is_cancelled() {
+        return Err(TrialError::Cancelled);
+    }
+    plain.check(&measured[0]);
+    let unclean = plain.tested.stop();
+    plain.invalid.extend(unclean);
+    let result = |phase| phase_result(phase, &plain.trial, &plain.workload, plain.records);
+    let mut phases: Vec<_> = measured.into_iter().map(result).collect();
+    if let Some(run) = phases.last_mut() {
+        run.probes = plain.probes;
+    }
+    Ok(TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() })
+}
+
+struct PlainTrial<'a> {
+    tested: &'a mut dyn TestedStore,
+    /// After a search for the number of clients, `clients` has the number found.
+    trial: TrialConfig,
+    cancel: &'a CancelFlag,
+    /// The workload of this process, with the records that it has inserted.
+    workload: Workload,
+    /// Number of records, with those that all generators have inserted.
+    records: u64,
+    /// The loads that a search for a capacity has offered.
+    probes: Vec<Probe>,
+    invalid: Vec<String>,
+}
+
+impl PlainTrial<'_> {
+    fn phases(&mut self) -> Result<Vec<Measurement>, TrialError> {
+        let mut phases = Vec::new();
+        self.tested.set_loading(true);
+        let load = PhaseConfig { offered: None, ..self.config(Duration::ZERO) };
+        phases.push(self.measured(Phase::Load, &load)?);
+        self.tested.set_loading(false);
+        for _ in 0..self.trial.failed_nodes {
+            self.tested.inject(FaultAction::KillDataHolder).map_err(failed)?;
+        }
+        if self.trial.failed_nodes_return {
+            self.bring_back(&load)?;
+        }
+        if self.trial.clients_max > self.trial.clients {
+            self.trial.clients = self.best_clients(&phases[0])?;
+        }
+        let trial = &self.trial.clone();
+        if trial.overwrite_rounds > 0 {
+            let operations = Some(trial.records * u64::from(trial.overwrite_rounds));
+            let config = PhaseConfig { operations, ..self.config(Duration::ZERO) };
+            phases.push(self.measured(Phase::Run, &config)?);
+        } else if trial.duration_ms > 0 {
+            // The warm-up is a phase of its own, so that its use of resources does not count as
+            // measured.
+            let warmup = Duration::from_millis(trial.warmup_ms);
+            let mut warm = None;
+            if !warmup.is_zero() {
+                let config = PhaseConfig { seed: !trial.seed, ..self.config(warmup) };
+                let run = self.phase(Phase::Run, &config, false)?;
+                self.workload.operation_count = operations_within(trial, run.throughput());
+                warm = Some(run);
+            }
+            let mut config = self.config(Duration::from_millis(trial.duration_ms));
+            if let Some(operations) = slow_operations(trial, warm.as_ref(), &phases[0]) {
+                (config.operations, config.duration) = (Some(operations), None);
+            }
+            phases.push(match trial.kind {
+                TrialKind::Capacity => self.capacity(&config)?,
+                TrialKind::Cluster
+                | TrialKind::Codec
+                | TrialKind::Failover
+                | TrialKind::Rejoin
+                | TrialKind::Replace => self.measured(Phase::Run, &config)?,
+            });
+        }
+        Ok(phases)
+    }
+
+    /// Overwrites every record without the failed nodes, starts these again, and waits until they
+    /// hold all that they should.
+    fn bring_back(&mut self, load: &PhaseConfig) -> Result<(), TrialError> {
+        self.tested.set_loading(true);
+        self.phase(Phase::Load, load, false)?;
+        self.tested.set_loading(false);
+        self.tested.inject(FaultAction::Restart).map_err(failed)?;
+        let lacking = self.tested.settle(Rest::Whole)?;
+        self.invalid.extend(lacking);
+        Ok(())
+    }
+
+    /// The smallest number of clients that reaches nine tenths of the highest throughput found.
+    /// Each is tried for half as long as the run, in whole rounds if that would hold only a few.
+    fn best_clients(&mut self, load: &Measurement) -> Result<u32, TrialError> {
+        let mut trial = self.trial.clone();
+        let span = Duration::from_millis(trial.duration_ms) / 2;
+        trial.duration_ms /= 2;
+        let (mut tried, mut before) = (Vec::new(), None);
+        for clients in self.trial.clients_tried() {
+            trial.clients = clients;
+            let seed = !trial.seed;
+            let mut config = PhaseConfig { clients: clients as usize, seed, ..self.config(span) };
+            if let Some(operations) = slow_operations(&trial, before.as_ref(), load) {
+                (config.operations, config.duration) = (Some(operations), None);
+            }
+            let run = self.phase(Phase::Run, &config, false)?;
+            // A run with a number at which the generator is late would be invalid.
+            if run.invalid.is_empty() {
+                tried.push((clients, run.throughput()));
+            }
+            before = Some(run);
+        }
+        let most = tried.iter().map(|(_, throughput)| *throughput).fold(0.0, f64::max);
+        let best = tried.into_iter().find(|(_, throughput)| *throughput >= 0.9 * most);
+        Ok(best.map_or(self.trial.clients, |(clients, _)| clients))
+    }
+
+    /// Searches for the capacity. Returns the measurement of the highest load that held, with the
+    /// bracket of the capacity.
+    fn capacity(&mut self, config: &PhaseConfig) -> Result<Measurement, TrialError> {
+        let first = capacity::first_load(self.trial.offered_ops_per_s, self.trial.seed);
+        let mut search = CapacitySearch::new(first);
+        let mut run = Measurement { phase: Phase::Run, ..Measurement::default() };
+        let mut records = self.records;
+        while let Some(load) = search.next_load() {
+            match self.offer(config, load)? {
+                Ok(held) => {
+                    search.take(load, held.is_some());
+                    if let Some(held) = held {
+                        (run, records) = (held, self.records);
+                    }
+                }
+                Err(late) => {
+                    self.invalid.push(late);
+                    break;
+                }
+            }
+        }
+        // The space at rest is that after this load, without the inserts of later ones.
+        self.records = records;
+        match search.bracket() {
+            Ok((held, over)) => {
+                run.numbers.insert(quantity::CAPACITY_OPS_PER_S.to_owned(), held);
+                run.numbers.insert(quantity::CAPACITY_ABOVE_OPS_PER_S.to_owned(), over);
+            }
+            // If the generator was late, `invalid` has the reason already.
+            Err(why) if self.invalid.is_empty() => self.invalid.push(why),
+            Err(_) => {}
+        }
+        Ok(run)
+    }
+
+    /// Offers a load until it holds once or fails `TRIES_PER_LOAD` times, and returns the
+    /// measurement if it held. The inner error says why there is no verdict: the generator was late
+    /// each time.
+    fn offer(
+        &mut self,
+        config: &PhaseConfig,
+        load: f64,
+    ) -> Result<Result<Option<Measurement>, String>, TrialError> {
+        let (mut over, mut late) = (0, 0);
+        // One stall of a shared machine must not send the search away from a load that holds.
+        while over < TRIES_PER_LOAD {
+            let seed = self.trial.seed.wrapping_add(self.probes.len() as u64 + 1);
+            let offered = Some(OfferedLoad::Constant(load));
+            let config = PhaseConfig { seed, offered, ..config.clone() };
+            let run = self.with_resources(Phase::Run, &config, false)?;
+            let p99s = run.wholes(run.user_timing()).map(|(_, all)| all.value_at_quantile(0.99));
+            let p99_us = nearest_count(p99s.max().unwrap_or(0) as f64 / 1e3);
+            let verdict = ProbeVerdict::of(&run, load, p99_us, self.trial.p99_objective_ms);
+            let held = verdict == ProbeVerdict::Held;
+            let reason = match &verdict {
+                ProbeVerdict::Held => String::new(),
+                ProbeVerdict::Over(why) | ProbeVerdict::Late(why) => why.clone(),
+            };
+            self.probes.push(Probe { load_ops_per_s: load, held, reason, p99_us });
+            match verdict {
+                ProbeVerdict::Held => return Ok(Ok(Some(run))),
+                ProbeVerdict::Over(_) => over += 1,
+                ProbeVerdict::Late(_) if late + 1 < TRIES_WHEN_LATE => late += 1,
+                ProbeVerdict::Late(why) => {
+                    let tries = TRIES_WHEN_LATE;
+                    return Ok(Err(format!("{tries} times at {load:.1} op/s {why}")));
+                }
+            }
+        }
+        Ok(Ok(None))
+    }
+
+    /// Counts the elections of a phase that no fault was to cause.
+    fn count_elections(&self, measured: &mut Measurement) {
+        let actions = self.trial.faults.iter().map(|step| step.action.parse::<FaultAction>());
+        let is_planned =
+            measured.phase == Phase::Run && actions.flatten().any(FaultAction::can_elect);
+        let (first, last) = (measured.leader_at_start, Leadership::among(&measured.processes));
+        if !is_planned && first != last {
+            let round = |at: Option<Leadership>| at.map_or(0, |leader| leader.round);
+            let count = round(last).saturating_sub(round(first)).max(1) as f64;
+            measured.numbers.insert(quantity::UNPLANNED_ELECTIONS.to_owned(), count);
+        }
+    }
+
+    fn config(&self, duration: Duration) -> PhaseConfig {
+        let trial = &self.trial;
+        PhaseConfig {
+            clients: trial.clients.max(1) as usize,
+            seed: trial.seed,
+            duration: Some(duration).filter(|duration| !duration.is_zero()),
+            offered: (trial.offered_ops_per_s > 0.0)
+                .then_some(OfferedLoad::Constant(trial.offered_ops_per_s)),
+            series_interval: Duration::from_millis(trial.interval_ms),
+            ..PhaseConfig::default()
+        }
+    }
+
+    /// Runs a phase that is part of the trial's result.
+    fn measured(&mut self, phase: Phase, config: &PhaseConfig) -> Result<Measurement, TrialError> {
+        let mut measured = self.with_resources(phase, config, true)?;
+        // Injecting the faults delays the generator.
+        if phase == Phase::Run && self.trial.faults.is_empty() {
+            self.invalid.append(&mut measured.invalid);
+        }
+        if phase == Phase::Run && self.trial.clients_max > 0 {
+            let clients = f64::from(self.trial.clients);
+            measured.numbers.insert(quantity::CLIENTS_COUNT.to_owned(), clients);
+        }
+        Ok(measured)
+    }
+
+    /// Like [`Self::phase`], but with the resources that the phase used, and its leaders.
+    fn with_resources(
+        &mut self,
+        phase: Phase,
+        config: &PhaseConfig,
+        has_faults: bool,
+    ) -> Result<Measurement, TrialError> {
+        let before = self.tested.used()?;
+        let times = self.tested.machine_times();
+        let mut measured = self.phase(phase, config, has_faults)?;
+        measured.numbers.extend(self.tested.machine_times().since(times).numbers());
+        let apart = self.tested.settle(Rest::Level)?;
+        // With faults or unequal links, nodes may lag behind each other.
+        let may_lag = !self.trial.faults.is_empty() || !self.trial.node_rate_shares.is_empty();
+        self.invalid.extend(apart.filter(|_| !may_lag));
+        measured.processes = NodeResources::between(&before, self.tested.used()?);
+        measured.leader_at_start = Leadership::among(&before);
+        self.count_elections(&mut measured);
+        Ok(measured)
+    }
+
+    /// Runs a phase on all generators. If it `has_faults`, a run has those of the trial.
+    fn phase(
+        &mut self,
+        phase: Phase,
+        config: &PhaseConfig,
+        has_faults: bool,
+    ) -> Result<Measurement, TrialError> {
+        if self.cancel.is_cancelled() {
+            return Err(TrialError::Cancelled);
+        }
+        let others = self.tested.generators().filter(|_| phase == Phase::Run);
+        let begun = others.map(|others| others.begin(&self.workload, config));
+        let begun = begun.transpose().map_err(failed)?;
+        let config = begun.as_ref().map_or(config, |begun| &begun.own);
+        let has_faults = has_faults && phase == Phase::Run;
+        let steps = if has_faults { self.trial.faults.as_slice() } else { &[] };
+        let mut faulted = FaultedTarget::new(self.tested, steps, config.clients);
+        // The search for stale reads costs the generator time, and only eventual reads can be
+        // stale. Balancers do not report the version that a write made.
+        let is_watched = self.trial.read_mode == ReadMode::Eventual
+            && self.trial.read_share > 0.0
+            && self.trial.front == Front::Direct;
+        let wait = || begun.iter().for_each(BegunPhase::wait);
+        let run = |target: &mut dyn Target| {
+            run_phase_after(&wait, target, &self.workload, phase, config, None)?.finished()
+        };
+        let ran = if is_watched {
+            let mut watched = Watched::new(&mut faulted, self.trial.seed);
+            let ran = run(&mut watched);
+            let ages = watched.into_ages();
+            let ages_ms = ages.samples().iter().map(|age| age.as_secs_f64() * 1e3).collect();
+            faulted.noted.samples.insert(quantity::STALENESS_MS.to_owned(), ages_ms);
+            faulted.noted.numbers.insert(quantity::STALE_SHARE.to_owned(), ages.stale_share());
+            ran
+        } else {
+            run(&mut faulted)
+        };
+        let mut noted = faulted.noted;
+        let own = ran.map_err(|error| self.explain(&error))?;
+        // Records that one phase inserted exist in the next.
+        self.workload = self.workload.clone().grown(own.count(counter::INSERTED));
+        let all = match (&begun, self.tested.generators()) {
+            (Some(begun), Some(others)) => {
+                let all = others.finish(begun, Some(own), self.cancel).map_err(failed)?;
+                if let Some(why) = all.broken_off {
+                    return Err(if self.cancel.is_cancelled() {
+                        TrialError::Cancelled
+                    } else {
+                        failed(why)
+                    });
+                }
+                noted.numbers.insert(quantity::CLOCK_WITHIN_MS.to_owned(), all.clock_within_ms);
+                all.measurement
+            }
+            _ => own,
+        };
+        self.records += all.count(counter::INSERTED);
+        let Measurement { events, samples, numbers, .. } = noted;
+        Ok(Measurement { events, samples, numbers, ..all })
+    }
+
+    /// The cause of a phase's error: a cancellation, a store that broke by itself, or else the
+    /// error.
+    fn explain(&mut self, error: &BenchError) -> TrialError {
+        if self.cancel.is_cancelled() {
+            return TrialError::Cancelled;
+        }
+        self.tested.broken().map_or_else(|| failed(error), failed)
+    }
+
+    /// Collects the reasons why the trial does not count. A run without any completed operation
+    /// does count: the store failed, and its throughput is 0.
+    fn check(&mut self, load: &Measurement) {
+        let (errors, timeouts) = load.errors_and_timeouts();
+        let (bad, loaded) = (errors + timeouts, load.count(counter::OPERATIONS));
+        if bad > 0 || loaded == 0 {
+            self.invalid.push(format!("not loaded: {bad} records failed, {loaded} did not"));
+        }
+        self.invalid.extend(self.tested.broken());
+    }
+}
+
+/// The number of operations that the measured window will hold at the pace of the warm-up. YCSB
+/// leaves room for that many inserts among the keys that it draws.
+fn operations_within(trial: &TrialConfig, ops_per_s: f64) -> u64 {
+    nearest_count(ops_per_s * Duration::from_millis(trial.duration_ms).as_secs_f64())
+}
+
+/// The number of operations to measure in a closed loop whose window would hold only a few rounds;
+/// none if the window is to be timed.
+///
+/// A round is one operation of every client. A timed window does not count the round that is still
+/// under way, so that the throughput comes out low by up to one round. A store that completes all
+/// operations at once, every few seconds, would complete none in most windows. Rounds that start
+/// together end together, so that whole rounds avoid this error.
+///
+/// The pace is that of the warm-up. If the warm-up was too short for one round, the pace is that of
+/// the load phase, provided that the run has only puts.
+fn slow_operations(
+    trial: &TrialConfig,
+    warm: Option<&Measurement>,
+    load: &Measurement,
+) -> Option<u64> {
+    let clients = u64::from(trial.clients.max(1));
+    let is_closed = trial.offered_ops_per_s <= 0.0 && trial.kind == TrialKind::Cluster;
+    if !is_closed || !trial.faults.is_empty() {
+        return None;
+    }
+    let is_of_puts = trial.workload.is_empty() && trial.read_share <= 0.0;
+    let warm = warm.filter(|warm| warm.count(counter::OPERATIONS) >= clients);
+    let paced = warm.or(is_of_puts.then_some(load))?;
+    let window = Duration::from_millis(trial.duration_ms).as_secs_f64();
+    let rounds = paced.throughput() / clients as f64 * window;
+    if rounds <= 0.0 || rounds >= COUNTED_ROUNDS {
+        return None;
+    }
+    let fewest = (rounds * STRETCH).floor().clamp(1.0, FEWEST_ROUNDS);
+    Some(nearest_count(rounds.floor().max(fewest)) * clients)
+}
+
+/// A window that would hold fewer rounds than this is measured by the number of operations.
+const COUNTED_ROUNDS: f64 = 50.0;
+/// The least number of such rounds to measure, if they fit into `STRETCH` windows.
+const FEWEST_ROUNDS: f64 = 5.0;
+/// The longest time for `FEWEST_ROUNDS`, in windows. One round is measured in any case.
+const STRETCH: f64 = 12.0;
+
+/// Failed probes of one load after which the load counts as too high.
+const TRIES_PER_LOAD: u32 = 2;
+/// Probes of one load spoilt by the generator alone, after which the search gives up.
+const TRIES_WHEN_LATE: u32 = 4;

@@ -1,0 +1,189 @@
+//! The launcher that runs trials from here.
+//!
+//! It runs each trial by the module for its kind. For a trial under load, `cluster_plan.rs` makes
+//! the cluster's configuration and the workload, and `plain.rs` starts, loads, measures and stops
+//! the store.
+
+pub(super) mod capacity;
+pub mod codec;
+pub(super) mod command;
+pub mod failover;
+pub(super) mod faults;
+pub(super) mod load;
+pub(super) mod phase;
+pub(super) mod repair;
+#[doc(hidden)]
+pub mod supervisor;
+
+use crate::hosts::Site;
+use crate::machine::costs::machine_costs;
+use crate::model::calibration::CalibrationError;
+use crate::model::error::{TrialError, failed};
+use crate::model::quantity;
+use crate::model::result::{PhaseResult, Provenance, TrialOutcome};
+use crate::model::trial::store::MeasuredStore;
+use crate::model::trial::{TrialConfig, TrialKind};
+use crate::systems::processes::config_at;
+use distkv_bench::{CancelFlag, Phase};
+use distkv_core::coding::{Backend, Coder};
+use distkv_sim::timed::Costs;
+use distkv_store::system::process::own_program;
+use failover::{FailoverError, FailoverPlan, Kill, run_failover};
+use std::path::{Path, PathBuf};
+use thiserror::Error;
+
+/// The reason why a launcher cannot be created.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum LauncherError {
+    #[error("cannot find this program's own file, which the nodes are to run: {0}")]
+    Executable(std::io::Error),
+}
+
+/// Runs trials on clusters of processes of one executable, with the load from this process.
+#[derive(Clone, Debug)]
+pub struct ProcessLauncher {
+    site: Site,
+    has_supervisor: bool,
+}
+
+impl ProcessLauncher {
+    /// A launcher whose nodes run this program.
+    pub fn of_this_program() -> Result<Self, LauncherError> {
+        let executable = own_program().map_err(LauncherError::Executable)?;
+        Ok(Self::new(executable))
+    }
+
+    /// A launcher whose nodes run `executable`, a `distkv` program, on this machine.
+    pub const fn new(executable: PathBuf) -> Self {
+        Self::at(Site::here(executable))
+    }
+
+    /// A launcher whose nodes run at `site`.
+    pub const fn at(site: Site) -> Self {
+        Self { site, has_supervisor: false }
+    }
+
+    /// Lets the `distkv` program supervise the programs of `command` stores, so that nothing that
+    /// they start outlives this process.
+    #[must_use]
+    pub const fn with_supervisor(mut self) -> Self {
+        self.has_supervisor = true;
+        self
+    }
+}
+
+impl TrialLauncher for ProcessLauncher {
+    fn run(
+        &mut self,
+        trial: &TrialConfig,
+        dir: &Path,
+        cancel: &CancelFlag,
+    ) -> Result<TrialOutcome, TrialError> {
+        if let Some(fault) = trial.fault() {
+            return Err(TrialError::Failed(fault));
+        }
+        if let Some(note) = trial.not_simulated() {
+            return Err(TrialError::Skipped(note));
+        }
+        let site = &self.site;
+        if !trial.measures_distkv() && site.executable().is_none() {
+            let note = "no store but distkv is started on several machines";
+            return Err(TrialError::Skipped(note.to_owned()));
+        }
+        match trial.kind {
+            TrialKind::Codec => measure_codec(trial, cancel),
+            TrialKind::Failover => measure_failover(site, trial, dir, cancel),
+            TrialKind::Rejoin | TrialKind::Replace => {
+                repair::measure(site, trial, &dir.join("cluster"), cancel)
+            }
+            TrialKind::Cluster if trial.measured_store() == Some(MeasuredStore::Command) => {
+                command::measure(
+                    trial,
+                    site.executable().filter(|_| self.has_supervisor),
+                    dir,
+                    cancel,
+                )
+            }
+            TrialKind::Cluster | TrialKind::Capacity => load::measure(site, trial, dir, cancel),
+        }
+    }
+}
+
+fn measure_failover(
+    site: &Site,
+    trial: &TrialConfig,
+    dir: &Path,
+    cancel: &CancelFlag,
+) -> Result<TrialOutcome, TrialError> {
+    let config = config_at(site, trial)?;
+    let plan = FailoverPlan {
+        kills: usize::try_from(trial.kills).map_err(failed)?,
+        value_bytes: usize::try_from(trial.value_bytes).map_err(failed)?,
+        seed: trial.seed,
+        nice: trial.nice,
+    };
+    // The cluster makes its own folder.
+    let report = run_failover(site, config, &dir.join("cluster"), plan, cancel, |_, _| {});
+    let report = report.map_err(|error| match error {
+        FailoverError::Cancelled => TrialError::Cancelled,
+        FailoverError::Launch(_)
+        | FailoverError::Driver(_)
+        | FailoverError::Submit(_)
+        | FailoverError::Stuck { .. } => failed(error),
+    })?;
+    let all = |of: fn(&Kill) -> f64| report.kills.iter().map(of).collect::<Vec<f64>>();
+    let samples = [
+        (quantity::NEW_LEADER_MS.to_owned(), all(|kill| kill.leader_ms)),
+        (quantity::FIRST_COMMIT_MS.to_owned(), all(|kill| kill.commit_ms)),
+        (quantity::FIRST_READ_MS.to_owned(), all(|kill| kill.read_ms)),
+    ];
+    let run = PhaseResult {
+        name: Phase::Run.to_string(),
+        operations: report.kills.len() as u64,
+        samples: samples.into(),
+        ..PhaseResult::default()
+    };
+    Ok(TrialOutcome { phases: vec![run], ..TrialOutcome::default() })
+}
+
+fn measure_codec(trial: &TrialConfig, cancel: &CancelFlag) -> Result<TrialOutcome, TrialError> {
+    let backend: Backend = trial.backend.parse().map_err(failed)?;
+    let code = trial.parsed_code().map_err(failed)?;
+    codec::measure(&mut Coder::new(backend, code), trial, cancel)
+}
+
+/// Runs trials: on this machine, on several machines, or as a fake in tests.
+pub trait TrialLauncher {
+    /// Checks the machines before the first measurement, if there are several. `disk_bytes` is the
+    /// disk space of the largest trial on all machines together. Returns remarks about the
+    /// machines.
+    fn prepare(&mut self, disk_bytes: u64) -> Result<Vec<String>, TrialError> {
+        let _ = disk_bytes;
+        Ok(Vec::new())
+    }
+
+    /// The program and the machine of this launcher's results. `here` describes this process.
+    fn provenance(&self, here: Provenance) -> Provenance {
+        here
+    }
+
+    /// Measures the costs of a node's machine that need no trial: its disk, a wake-up, and the
+    /// network to other machines, if any. `dir` is a folder of this machine, on the disk to be
+    /// measured.
+    fn machine_costs(&mut self, dir: &Path) -> Result<Costs, CalibrationError> {
+        machine_costs(dir)
+    }
+
+    /// Runs `trial` with its files under `dir`, and leaves no process behind whatever happens.
+    ///
+    /// # Errors
+    /// [`TrialError::Cancelled`] soon after `cancel` is set, [`TrialError::Skipped`] if the trial
+    /// cannot run here, [`TrialError::Failed`] otherwise.
+    fn run(
+        &mut self,
+        trial: &TrialConfig,
+        dir: &Path,
+        cancel: &CancelFlag,
+    ) -> Result<TrialOutcome, TrialError>;
+}

@@ -1,0 +1,242 @@
+//! Measures how long a returning or new node needs until it holds all its data, and the cost.
+//!
+//! A local cluster holds all records and is idle. In a trial of kind `rejoin`, a follower is
+//! killed, every record is overwritten, and the node is started again with its old data. In a trial
+//! of kind `replace`, a follower is killed for good and an operator's command puts a new node in
+//! its place. Time counts from the start of the node's process until the node has applied what the
+//! leader has and lacks no shard; for a new node, until the change of members is settled as well.
+//! The cost is the bytes that all other nodes sent in this time. The nodes end with the calling
+//! thread.
+
+use crate::hosts::{Cluster, Site};
+use crate::model::error::{TrialError, failed};
+use crate::model::quantity;
+use crate::model::result::{PhaseResult, TrialOutcome};
+use crate::model::trial::{TrialConfig, TrialKind};
+use crate::systems::processes::config_at;
+use distkv_bench::{CancelFlag, Phase};
+use distkv_core::kv::{Admin, NodeStatus, Role};
+use distkv_core::replica::LATE_SHARD_REQUESTS;
+use distkv_core::rng::Rng;
+use distkv_core::types::{Bytes, Code, NodeId};
+use distkv_store::client::Client;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+#[derive(Clone, Copy, Debug)]
+struct Repair {
+    took: Duration,
+    bytes: u64,
+    late_requests: u64,
+}
+
+/// Runs a trial of kind `rejoin` or `replace`, with the cluster's files in `dir`.
+pub(super) fn measure(
+    site: &Site,
+    trial: &TrialConfig,
+    dir: &Path,
+    cancel: &CancelFlag,
+) -> Result<TrialOutcome, TrialError> {
+    let config = config_at(site, trial)?;
+    let code = config.code;
+    let mut cluster = site.start(config, trial.nice, dir)?;
+    cluster.wait_for_leader(LIMIT)?;
+    let client = Client::new(cluster.cluster(), trial.operation_timeout()).map_err(failed)?;
+    let operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
+    let watcher = Client::new(cluster.cluster(), WATCH_TIMEOUT).map_err(failed)?;
+    let value_bytes = usize::try_from(trial.value_bytes).map_err(failed)?;
+    let rng = Rng::new(trial.seed);
+    let mut repaired = RepairedCluster {
+        cluster,
+        client,
+        operator,
+        watcher,
+        cancel,
+        records: trial.records,
+        value_bytes,
+        rng,
+    };
+    repaired.write_all()?;
+    let mut repairs = Vec::new();
+    for round in 0..trial.kills {
+        let is_replaced = trial.kind == TrialKind::Replace;
+        repairs.push(if is_replaced {
+            repaired.replace(round, trial.nodes, code)?
+        } else {
+            repaired.rejoin()?
+        });
+    }
+    let unclean = repaired.cluster.stop();
+    let all = |of: fn(&Repair) -> f64| repairs.iter().map(of).collect::<Vec<f64>>();
+    let samples = [
+        (quantity::REPAIR_SECONDS.to_owned(), all(|repair| repair.took.as_secs_f64())),
+        (quantity::REPAIR_BYTES.to_owned(), all(|repair| repair.bytes as f64)),
+        (quantity::REPAIR_LATE_COUNT.to_owned(), all(|repair| repair.late_requests as f64)),
+    ];
+    let run = PhaseResult {
+        name: Phase::Run.to_string(),
+        operations: repairs.len() as u64,
+        seconds: repairs.iter().map(|repair| repair.took.as_secs_f64()).sum(),
+        live_user_bytes: trial.records * trial.value_bytes,
+        samples: samples.into(),
+        ..PhaseResult::default()
+    };
+    let invalid = unclean.into_iter().map(|node| format!("{node} did not stop by itself"));
+    let invalid = invalid.collect();
+    Ok(TrialOutcome { phases: vec![run], invalid, ..TrialOutcome::default() })
+}
+
+struct RepairedCluster<'a> {
+    cluster: Cluster,
+    client: Client,
+    /// Finds the leader. It asks all nodes, and waits for the dead ones.
+    operator: Client,
+    /// Asks single nodes while a repair is timed.
+    watcher: Client,
+    cancel: &'a CancelFlag,
+    records: u64,
+    value_bytes: usize,
+    rng: Rng,
+}
+
+impl RepairedCluster<'_> {
+    /// Writes every record with new random bytes.
+    fn write_all(&mut self) -> Result<(), TrialError> {
+        for record in 0..self.records {
+            self.check_cancelled()?;
+            let mut value = vec![0; self.value_bytes];
+            self.rng.fill(&mut value);
+            let key = format!("record-{record}");
+            self.client.put(key.as_bytes(), Bytes::from(value)).map_err(failed)?;
+        }
+        Ok(())
+    }
+
+    fn check_cancelled(&self) -> Result<(), TrialError> {
+        if self.cancel.is_cancelled() { Err(TrialError::Cancelled) } else { Ok(()) }
+    }
+
+    /// Kills a follower, overwrites every record, and starts the follower again.
+    fn rejoin(&mut self) -> Result<Repair, TrialError> {
+        let (node, leader) = self.kill_follower()?;
+        self.write_all()?;
+        let sent_before = self.sent_bytes(node)?;
+        let began = Instant::now();
+        self.cluster.start_node(node)?;
+        self.until(began, leader, |repaired, leader| {
+            let own = repaired.watcher.status(node).map_err(failed)?;
+            Ok(own.is_some_and(|own| {
+                let lacks = (own.storage.restoring.is_some(), own.storage.repairing.is_some());
+                own.applied >= leader.applied && lacks == (false, false)
+            }))
+        })?;
+        self.repair(began, node, sent_before)
+    }
+
+    /// Kills a follower, and puts a node with the next free id in its place.
+    fn replace(&mut self, round: u32, nodes: u8, code: Code) -> Result<Repair, TrialError> {
+        let (old, leader) = self.kill_follower()?;
+        let number = u32::from(nodes) + round;
+        let new = NodeId(u8::try_from(number).map_err(failed)?);
+        let sent_before = self.sent_bytes(new)?;
+        let began = Instant::now();
+        let address = self.cluster.start_newcomer(new)?;
+        let (joins, leaves) = (Some((new.0, address)), Some(old.0));
+        let change = Admin::Change { joins, leaves, k: code.k(), m: code.m() };
+        self.client.admin(change).map_err(failed)?;
+        self.until(began, leader, |_, leader| {
+            let is_member = leader.members.iter().any(|member| member.node == new.0);
+            Ok(is_member && leader.change.is_none() && leader.settled)
+        })?;
+        self.repair(began, new, sent_before)
+    }
+
+    fn repair(
+        &mut self,
+        began: Instant,
+        node: NodeId,
+        sent_before: u64,
+    ) -> Result<Repair, TrialError> {
+        let took = began.elapsed();
+        let bytes = self.sent_bytes(node)?.saturating_sub(sent_before);
+        // The node counts from its start, with which its repair began.
+        let own = self.cluster.reports()?.remove(&node);
+        let late = own.and_then(|mut own| own.resources.counts.remove(LATE_SHARD_REQUESTS));
+        Ok(Repair { took, bytes, late_requests: late.unwrap_or(0) })
+    }
+
+    /// Bytes that all nodes but `node` have sent since their start.
+    fn sent_bytes(&mut self, node: NodeId) -> Result<u64, TrialError> {
+        let reports = self.cluster.reports()?;
+        let others = reports.iter().filter(|(other, _)| **other != node);
+        Ok(others.map(|(_, report)| report.bytes_sent).sum())
+    }
+
+    /// Kills the member before the leader in the order of ids. Returns its id and the leader's.
+    fn kill_follower(&mut self) -> Result<(NodeId, NodeId), TrialError> {
+        let leader = self.leader()?;
+        let members: Vec<u8> = leader.members.iter().map(|member| member.node).collect();
+        let place = members.iter().position(|member| *member == leader.node).unwrap_or(0);
+        let node = NodeId(members[(place + members.len() - 1) % members.len()]);
+        self.cluster.kill(node)?;
+        Ok((node, NodeId(leader.node)))
+    }
+
+    /// The status of the leader. Waits until there is one.
+    fn leader(&mut self) -> Result<NodeStatus, TrialError> {
+        let deadline = Instant::now() + LIMIT;
+        loop {
+            self.check_cancelled()?;
+            let statuses = self.operator.statuses().map_err(failed)?;
+            let known = statuses.into_iter().filter_map(|(_, status)| status);
+            if let Some(leader) = NodeStatus::of_leader(known) {
+                return Ok(leader);
+            }
+            wait(deadline, "that a node leads")?;
+        }
+    }
+
+    /// Asks the leader for its status until `is_over` holds.
+    fn until(
+        &mut self,
+        began: Instant,
+        leader: NodeId,
+        is_over: impl Fn(&mut Self, &NodeStatus) -> Result<bool, TrialError>,
+    ) -> Result<(), TrialError> {
+        let mut leader = leader;
+        let mut unanswered = 0;
+        loop {
+            self.check_cancelled()?;
+            let status = self.watcher.status(leader).map_err(failed)?;
+            match status.filter(|status| status.role == Role::Leader) {
+                Some(status) if is_over(self, &status)? => return Ok(()),
+                Some(_) => unanswered = 0,
+                // Single questions may be lost on a busy machine.
+                None if unanswered < UNANSWERED_MAX => unanswered += 1,
+                None => leader = NodeId(self.leader()?.node),
+            }
+            wait(began + LIMIT, "that the node holds all it should")?;
+        }
+    }
+}
+
+fn wait(deadline: Instant, what: &str) -> Result<(), TrialError> {
+    if Instant::now() >= deadline {
+        let seconds = LIMIT.as_secs();
+        return Err(failed(format!("{what} did not happen within {seconds} s")));
+    }
+    std::thread::sleep(ASK_EVERY);
+    Ok(())
+}
+
+/// The longest wait for any event.
+const LIMIT: Duration = Duration::from_secs(60);
+/// The wait for one answer; after it the question is repeated.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(250);
+/// The wait for one answer while a repair is timed. It is short, because questions to a process
+/// that is still starting are lost.
+const WATCH_TIMEOUT: Duration = Duration::from_millis(15);
+/// Unanswered questions to the leader after which all nodes are asked who leads.
+const UNANSWERED_MAX: u32 = 20;
+/// The pause between two questions. With [`WATCH_TIMEOUT`] it is the resolution of the times.
+const ASK_EVERY: Duration = Duration::from_millis(5);

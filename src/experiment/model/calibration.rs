@@ -1,0 +1,83 @@
+//! The file `calibration.json`: the costs of virtual time, and the trials that they were fitted to.
+
+use super::error::TrialError;
+use super::result::Provenance;
+use super::trial::TrialConfig;
+use distkv_core::storage::DiskError;
+use distkv_sim::timed::Costs;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use thiserror::Error;
+
+/// The contents of `experiments/calibration.json`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Calibration {
+    /// The costs for trials in virtual time.
+    pub costs: Costs,
+    /// The machine on which the costs were measured.
+    pub machine: Provenance,
+    /// The trials to which the costs were fitted, with their simulated results.
+    pub points: Vec<CalibrationPoint>,
+}
+
+/// Results of one trial, real and simulated.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[expect(missing_docs, reason = "the names of the fields say what they are")]
+pub struct CalibrationPoint {
+    pub config: TrialConfig,
+    pub measured_ops_per_s: f64,
+    pub simulated_ops_per_s: f64,
+    /// Median put latency of the real trial, in ms.
+    pub measured_p50_ms: f64,
+    pub simulated_p50_ms: f64,
+}
+
+/// The reason why a calibration failed.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum CalibrationError {
+    #[error("calibration: {what}: {source}")]
+    Io { what: String, source: std::io::Error },
+    #[error("calibration: {0}")]
+    Disk(#[from] DiskError),
+    #[error("calibration: {0}")]
+    Trial(#[from] TrialError),
+    #[error("calibration: a trial of {config} is invalid: {reason}; run it on a quiet machine")]
+    Invalid { config: String, reason: String },
+    #[error("{file}: {reason}; make it anew with 'distkv calibrate'")]
+    Format { file: PathBuf, reason: String },
+}
+
+impl Calibration {
+    /// The calibration that is built into the program.
+    pub fn built_in() -> Option<Self> {
+        serde_json::from_str(super::trial::CALIBRATION).ok()
+    }
+
+    /// Reads a calibration file and checks its costs.
+    pub fn read(file: &Path) -> Result<Self, CalibrationError> {
+        let text =
+            distkv_store::system::text::read(file).map_err(io(&file.display().to_string()))?;
+        let format = |reason| CalibrationError::Format { file: file.to_owned(), reason };
+        let read: Self = serde_json::from_str(&text).map_err(|error| format(error.to_string()))?;
+        read.costs.validate().map_err(format)?;
+        Ok(read)
+    }
+
+    /// The greatest and the median error of simulated throughput, relative to the measured one.
+    pub fn throughput_errors(&self) -> (f64, f64) {
+        let error = |point: &CalibrationPoint| {
+            (point.simulated_ops_per_s / point.measured_ops_per_s - 1.0).abs()
+        };
+        let errors: Vec<f64> = self.points.iter().map(error).collect();
+        let worst = errors.iter().copied().fold(0.0, f64::max);
+        (worst, super::stats::median(&errors).unwrap_or(0.0))
+    }
+}
+
+pub(crate) fn io(what: &str) -> impl FnOnce(std::io::Error) -> CalibrationError + use<> {
+    let what = what.to_owned();
+    move |source| CalibrationError::Io { what, source }
+}

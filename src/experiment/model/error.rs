@@ -1,0 +1,29 @@
+//! Why a trial has no outcome.
+
+use distkv_store::node::launcher::LaunchError;
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+/// The reason why a trial has no outcome.
+#[derive(Debug, Error, Serialize, Deserialize)]
+pub enum TrialError {
+    /// Stopped on request.
+    #[error("stopped on request")]
+    Cancelled,
+    /// The trial cannot run here, for this reason; no result is kept.
+    #[error("{0}")]
+    Skipped(String),
+    /// The trial failed, for this reason; it is kept as an invalid result.
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl From<LaunchError> for TrialError {
+    fn from(error: LaunchError) -> Self {
+        Self::Failed(error.to_string())
+    }
+}
+
+pub(crate) fn failed(reason: impl std::fmt::Display) -> TrialError {
+    TrialError::Failed(reason.to_string())
+}

@@ -1,0 +1,16 @@
+//! Parameters, results and their statistics. Nothing here starts a process or runs a trial.
+
+pub(super) mod calibration;
+pub mod conditions;
+pub(super) mod error;
+pub mod facts;
+pub mod metric;
+pub mod quantity;
+pub(super) mod recorded;
+pub mod remarks;
+pub mod result;
+#[doc(hidden)]
+pub mod sample;
+pub mod stats;
+pub mod steady;
+pub mod trial;

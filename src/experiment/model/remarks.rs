@@ -1,0 +1,118 @@
+//! Remarks on valid trials: facts that a reader of their numbers must know.
+
+use super::conditions::{self, Distortion};
+use super::quantity;
+use super::result::{PhaseResult, TrialResult};
+use super::trial::TrialKind;
+use distkv_bench::Phase;
+use std::collections::BTreeMap;
+
+/// A leader was elected, and no fault of the trial was meant to cause that.
+pub const ELECTION: &str = "unplanned election";
+/// A fault of the trial could not be carried out.
+pub const NOT_DONE: &str = "a fault was not carried out";
+/// Some operations that were due had found no session when the run ended.
+pub const NOT_STARTED: &str = "operations not started";
+
+/// The trial emulates disks whose syncs take longer than those of the real ones.
+pub const SLOW_DISKS: &str = "emulated slow disks";
+
+/// More operations were due than were completed. Latencies from due time then are those of the
+/// queue: they grow with the window, and say nothing else of the store.
+pub const BEHIND: &str = "more offered than served";
+
+/// Throughput was still rising or falling during the measurement.
+pub const UNSTEADY: &str = "no steady state";
+
+/// The search for the number of clients chose the highest one that it tried: more may be better.
+pub const MOST_CLIENTS: &str = "best with the most clients tried";
+
+/// The load generator took much of the processor time of the machine that it shares with the store.
+pub const BUSY_GENERATOR: &str = "generator took over a quarter of the processor time";
+
+/// The host of this virtual machine gave its cores to other guests for part of the run.
+pub const STOLEN: &str = "over 5 % of CPU time stolen";
+
+/// True if a run completed fewer operations than a store that keeps up with Poisson arrivals would.
+pub fn fell_behind(ops_per_s: f64, seconds: f64, completed: u64) -> bool {
+    let due = ops_per_s * seconds;
+    (completed as f64) < 0.95 * due - 3.0 * due.sqrt()
+}
+
+/// True if the offered load of an open loop was more than the store could serve.
+pub fn is_overrun(result: &TrialResult) -> bool {
+    remarks(result).iter().any(|remark| [BEHIND, NOT_STARTED].contains(remark))
+}
+
+/// All remarks on the run of a trial.
+pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
+    let Some(run) = result.phase(Phase::Run) else { return Vec::new() };
+    let has = |name: &str| run.numbers.get(name).is_some_and(|count| *count > 0.0);
+    let config = &result.trial.config;
+    // With faults and in a search for a capacity, falling behind is what the trial measures.
+    let is_judged = config.kind == TrialKind::Cluster && config.faults.is_empty();
+    let offered = config.offered_ops_per_s;
+    let is_behind = is_judged && offered > 0.0 && fell_behind(offered, run.seconds, run.operations);
+    let found = run.numbers.get(quantity::CLIENTS_COUNT).copied().unwrap_or(0.0);
+    // The search doubles the number until it would exceed `clients_max`.
+    let is_at_limit =
+        config.clients_max > config.clients && 2.0 * found > f64::from(config.clients_max);
+    let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
+    let all = [
+        (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
+        (has(quantity::FAULTS_NOT_DONE), NOT_DONE),
+        (run.not_started > 0, NOT_STARTED),
+        (is_behind, BEHIND),
+        (run.steady == Some(false), UNSTEADY),
+        (config.has_slow_disks(), SLOW_DISKS),
+        (is_at_limit, MOST_CLIENTS),
+        (is_generator_busy(result, run), BUSY_GENERATOR),
+        (stolen > STOLEN_SHARE_MAX, STOLEN),
+    ];
+    let own = all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, remark)| remark);
+    own.chain(distortions(result).into_iter().map(|one| one.remark)).collect()
+}
+
+/// The conditions of its machine that distort a trial. None affects virtual time.
+pub fn distortions(result: &TrialResult) -> Vec<Distortion> {
+    if result.provenance.simulated {
+        return Vec::new();
+    }
+    let none = BTreeMap::new();
+    let numbers = result.phase(Phase::Run).map_or(&none, |run| &run.numbers);
+    conditions::distortions(&result.provenance, numbers, result.trial.config.uses_disk())
+}
+
+fn is_generator_busy(result: &TrialResult, run: &PhaseResult) -> bool {
+    let machine = &result.provenance;
+    let generators = run.nodes.iter().filter(|process| process.role == quantity::GENERATOR);
+    let used: f64 = generators.map(|process| process.cpu_seconds).sum();
+    let whole = f64::from(machine.cores) * run.seconds;
+    // Of several hosts, some may be for generators alone.
+    machine.hosts.is_empty() && whole > 0.0 && used > BUSY_SHARE * whole
+}
+
+const BUSY_SHARE: f64 = 0.25;
+const STOLEN_SHARE_MAX: f64 = 0.05;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::result::NodeResources;
+    use crate::model::sample::sample;
+    use crate::model::trial::TrialConfig;
+
+    #[test]
+    fn a_generator_that_takes_much_of_the_machine_is_noted() {
+        let is_noted = |cores: u32, cpu_seconds: f64| {
+            let mut result = sample("X", 0, TrialConfig::default(), 900);
+            result.provenance.cores = cores;
+            let role = quantity::GENERATOR.to_owned();
+            let generator = NodeResources { role, cpu_seconds, ..NodeResources::default() };
+            result.phases[1].nodes.push(generator);
+            remarks(&result).contains(&BUSY_GENERATOR)
+        };
+        // The run lasts 1.5 s, so that two cores have 3 s.
+        assert!(is_noted(2, 0.8) && !is_noted(2, 0.7) && !is_noted(4, 0.8));
+    }
+}

@@ -1,0 +1,142 @@
+//! Judges by the time line if a trial was in its steady state while it was measured.
+//!
+//! A window is steady unless its throughput drifts: the later half differs from the earlier one by
+//! more than `DRIFT`, and chance does not explain the trend (Mann and Kendall's test, two-sided 5
+//! %, corrected for ties). Recurring reclaims and syncs are no trend.
+
+use super::result::{PhaseResult, TimelinePoint};
+use super::trial::{TrialConfig, TrialKind};
+use distkv_bench::{Phase, mann_kendall};
+
+/// Notes if the run of a timed trial was steady. Runs with faults or without a fixed time are not
+/// judged.
+pub(crate) fn note(trial: &TrialConfig, phases: &mut [PhaseResult]) {
+    let is_timed = trial.kind == TrialKind::Cluster && trial.overwrite_rounds == 0;
+    if !is_timed || !trial.faults.is_empty() {
+        return;
+    }
+    for run in phases.iter_mut().filter(|result| result.phase() == Some(Phase::Run)) {
+        run.steady = is_steady(&run.timeline, run.seconds);
+    }
+}
+
+/// True if throughput did not drift over the `seconds` of this time line. None if the time line has
+/// fewer than [`INTERVALS_MIN`] whole intervals, which show nothing.
+pub fn is_steady(timeline: &[TimelinePoint], seconds: f64) -> Option<bool> {
+    let is_whole =
+        |point: &&TimelinePoint| (point.at_ms + point.interval_ms) as f64 <= seconds * 1e3 + 1.0;
+    let completed = |point: &TimelinePoint| point.operations.values().sum::<u64>();
+    let counts: Vec<u64> = timeline.iter().filter(is_whole).map(completed).collect();
+    if counts.len() < INTERVALS_MIN {
+        return None;
+    }
+    let half = counts.len() / 2;
+    let [early, late] = [&counts[..half], &counts[counts.len() - half..]]
+        .map(|half| half.iter().sum::<u64>() as f64);
+    let has_moved = early.max(late) > early.min(late) * (1.0 + DRIFT);
+    Some(!has_moved || kendall(&counts).abs() <= NORMAL_95)
+}
+
+/// The trend of a series, in standard deviations of a series without a trend.
+fn kendall(counts: &[u64]) -> f64 {
+    let spread = |count: f64| count * (count - 1.0) * (2.0 * count + 5.0);
+    let mut sorted = counts.to_vec();
+    sorted.sort_unstable();
+    let tied = sorted.chunk_by(|one, other| one == other).map(|equal| spread(equal.len() as f64));
+    let variance = (spread(counts.len() as f64) - tied.sum::<f64>()) / 18.0;
+    let trend = mann_kendall(counts) as f64;
+    if variance <= 0.0 || trend == 0.0 {
+        return 0.0;
+    }
+    // Continuity correction: the sum is a whole number, and the normal distribution is continuous.
+    (trend - trend.signum()) / variance.sqrt()
+}
+
+/// Halves of a window that differ by a smaller share count as equal, whatever the trend.
+const DRIFT: f64 = 0.1;
+/// With fewer intervals, a trend cannot be told from chance.
+pub const INTERVALS_MIN: usize = 8;
+const NORMAL_95: f64 = 1.96;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::result::TrialResult;
+    use distkv_core::rng::Rng;
+    use std::path::Path;
+
+    fn judged(counts: impl IntoIterator<Item = u64>) -> Option<bool> {
+        let point = |(index, count): (usize, u64)| TimelinePoint {
+            at_ms: 500 * index as u64,
+            interval_ms: 500,
+            operations: [("put".to_owned(), count)].into(),
+            ..TimelinePoint::default()
+        };
+        let line: Vec<TimelinePoint> = counts.into_iter().enumerate().map(point).collect();
+        is_steady(&line, 0.5 * line.len() as f64)
+    }
+
+    #[test]
+    fn a_log_that_fills_up_and_a_cache_that_warms_up_are_no_steady_state() {
+        assert_eq!(judged((0..12).map(|at| 1000 - 40 * at)), Some(false));
+        assert_eq!(judged((0..12).map(|at| 500 + 30 * at)), Some(false));
+        let reclaims_begin = [900, 910, 905, 900, 915, 908, 500, 510, 490, 505, 495, 500];
+        assert_eq!(judged(reclaims_begin), Some(false));
+    }
+
+    #[test]
+    fn what_comes_again_and_again_is_steady() {
+        assert_eq!(judged([100; 12]), Some(true));
+        assert_eq!(judged((0..12).map(|at| if at % 3 == 0 { 300 } else { 900 })), Some(true));
+        // The trend is certain, but too small to matter.
+        assert_eq!(judged((0..12).map(|at| 1000 + 2 * at)), Some(true));
+    }
+
+    #[test]
+    fn noise_alone_is_rarely_called_a_drift() {
+        let mut rng = Rng::new(3);
+        let drifts =
+            (0..1000).filter(|_| judged((0..12).map(|_| 700 + rng.below(600))) == Some(false));
+        let count = drifts.count();
+        assert!(count < 60, "{count} of 1000");
+    }
+
+    #[test]
+    fn a_short_window_shows_nothing_and_a_part_of_an_interval_is_none() {
+        assert_eq!(judged([100; 7]), None);
+        let point = |at_ms: u64, count: u64| TimelinePoint {
+            at_ms,
+            interval_ms: 500,
+            operations: [("put".to_owned(), count)].into(),
+            ..TimelinePoint::default()
+        };
+        let mut line: Vec<TimelinePoint> = (0..8).map(|at| point(500 * at, 100)).collect();
+        line.push(point(4000, 1));
+        assert_eq!(is_steady(&line, 4.01), Some(true));
+        assert_eq!(is_steady(&line[1..], 4.01), None);
+    }
+
+    /// An hour of overwriting at one rate is steady; a run whose links become ten times slower is
+    /// not.
+    #[test]
+    fn committed_time_lines_are_told_apart() {
+        let trials =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/2026-12-25-paper/trials");
+        let (mut hours, mut changes) = (Vec::new(), Vec::new());
+        for result in TrialResult::read_all(&trials).unwrap() {
+            let Some(run) = result.phase(Phase::Run) else { continue };
+            match result.trial.experiment.as_str() {
+                "S5" if run.seconds > 3000.0 => hours.push(is_steady(&run.timeline, run.seconds)),
+                // In the last four of the first eight seconds, links have a tenth of their
+                // bandwidth.
+                "E13" => changes.push(is_steady(&run.timeline, 8.0)),
+                _ => {}
+            }
+        }
+        assert!(!hours.is_empty() && hours.iter().all(|one| *one == Some(true)), "{hours:?}");
+        assert!(
+            !changes.is_empty() && changes.iter().all(|one| *one == Some(false)),
+            "{changes:?}"
+        );
+    }
+}

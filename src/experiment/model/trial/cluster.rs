@@ -1,0 +1,186 @@
+//! Makes the configuration of a trial's cluster, and its workload, from the trial's parameters.
+//!
+//! The workload is either puts and reads of raw values of the trial's size, or one of YCSB's core
+//! workloads with the trial's number of records. The generator interprets YCSB's properties.
+
+use super::{TrialConfig, TrialKind, unequal};
+use crate::model::error::{TrialError, failed};
+use distkv_bench::{Arrivals, Properties, Workload, built_in_workload};
+use distkv_core::config::{ClusterConfig, Member, SyncThread};
+use distkv_core::types::NodeId;
+use distkv_store::system::keys;
+use distkv_store::system::tables::{self, EmulatedNetwork};
+use std::net::SocketAddr;
+
+impl TrialConfig {
+    /// True if the trial's workload has scans.
+    pub(crate) fn has_scans(&self) -> bool {
+        workload(self).is_ok_and(|workload| workload.proportions.scan > 0.0)
+    }
+
+    /// The reason why the trial's cluster is impossible, if so. For a trial without a DistKV
+    /// cluster, only names such as that of the backend are checked.
+    pub(super) fn cluster_fault(&self) -> Option<String> {
+        let is_ours = self.measures_distkv() && self.kind != TrialKind::Codec;
+        let mut wanted = self.clone();
+        if !is_ours {
+            let Self { backend, durability, .. } = self.clone();
+            wanted = Self { backend, durability, ..Self::default() };
+            if self.measures_distkv() {
+                wanted.policy.clone_from(&self.policy);
+                wanted.normalise();
+            }
+        }
+        let address = |id: u8| SocketAddr::from(([127, 0, 0, 1], 1 + u16::from(id)));
+        let member = |id: u8| Member { id: NodeId(id), address: address(id) };
+        let members = (0..wanted.nodes).map(member).collect();
+        let config = match cluster_config(&wanted, members, 1) {
+            Ok(config) => config,
+            // The user has no cluster file here, so the message must not name one.
+            Err(error) => return Some(error.to_string().replace("cluster file: ", "")),
+        };
+        let most = config.limits.value_bytes as u64;
+        (wanted.value_bytes > most).then(|| {
+            format!("value_bytes {} is above {most}, the store's limit", wanted.value_bytes)
+        })
+    }
+}
+
+pub(crate) fn cluster_config(
+    trial: &TrialConfig,
+    members: Vec<Member>,
+    name: u64,
+) -> Result<ClusterConfig, TrialError> {
+    let policy = trial.policy.parse().map_err(failed)?;
+    let code = trial.parsed_code().map_err(failed)?;
+    let mut config = ClusterConfig::new(name, policy, code, members).map_err(failed)?;
+    config.backend.clone_from(&trial.backend);
+    config.durability.clone_from(&trial.durability);
+    config.leader_copy = trial.leader_copy;
+    let network = EmulatedNetwork {
+        loss_percent: trial.loss_percent,
+        delay_ms: trial.delay_ms,
+        rate_mbit: trial.rate_mbit,
+        datagram_bytes: trial.datagram_bytes,
+        seed: trial.seed,
+    };
+    network.write_to(&mut config);
+    unequal::write_to(trial, &mut config)?;
+    if !trial.transport.is_plain() {
+        keys::seal(&mut config).map_err(failed)?;
+    }
+    if !trial.faults.is_empty() {
+        tables::allow_netem_control(&mut config);
+    }
+    config.limits.cache_bytes = usize::try_from(trial.cache_bytes).map_err(failed)?;
+    if trial.garbage_bytes > 0 {
+        config.limits.garbage_bytes = trial.garbage_bytes;
+        // With large values, what is kept for followers that are behind (256 MiB) would be all
+        // values of a trial, and no space would be given back.
+        let kept_slots = (KEPT_BYTES / trial.value_bytes.max(1)).max(KEPT_SLOTS_MIN);
+        config.limits.kept_slots = config.limits.kept_slots.min(kept_slots);
+    }
+    let segment_bytes = toml::Value::Integer(i64::from(trial.segment_bytes));
+    let mut storage = toml::Table::from_iter([("segment_bytes".to_owned(), segment_bytes)]);
+    if trial.has_slow_disks() {
+        let slow = toml::Value::try_from(trial.slow_syncs()).map_err(failed)?;
+        storage.insert(tables::SLOW_SYNCS.to_owned(), slow);
+    }
+    if trial.sync_thread != SyncThread::Auto {
+        let setting = toml::Value::try_from(trial.sync_thread).map_err(failed)?;
+        storage.insert(SyncThread::KEY.to_owned(), setting);
+    }
+    if !trial.direct_writes {
+        storage.insert(tables::DIRECT_WRITES.to_owned(), false.into());
+    }
+    config.tables.insert("storage".to_owned(), toml::Value::Table(storage));
+    tables::check(&config).map_err(failed)?;
+    Ok(config)
+}
+
+/// The text of a YCSB core workload, by its letter.
+fn ycsb_text(letter: &str) -> Option<&'static str> {
+    built_in_workload(&format!("workload{letter}"))
+}
+
+/// Size of a value in every core workload: ten fields of a hundred bytes.
+pub(super) const YCSB_VALUE_BYTES: u64 = 1000;
+
+/// True if `name` is the letter of a core workload.
+pub(super) fn is_ycsb_workload(name: &str) -> bool {
+    ycsb_text(name).is_some()
+}
+
+/// The distribution of keys in the core workload `name`.
+pub(super) fn ycsb_distribution(name: &str) -> Option<String> {
+    let properties = Properties::parse(name, ycsb_text(name)?).ok()?;
+    let (workload, _) = Workload::from_properties(&properties).ok()?;
+    Some(workload.request_distribution.to_string())
+}
+
+pub(crate) fn workload(trial: &TrialConfig) -> Result<Workload, TrialError> {
+    let records = trial.records.max(1);
+    let text = match ycsb_text(&trial.workload) {
+        Some(text) => format!("{text}\nrecordcount={records}\n"),
+        None => raw_workload(trial, records),
+    };
+    let name = if trial.workload.is_empty() { "trial" } else { &trial.workload };
+    let properties = Properties::parse(name, &text).map_err(failed)?;
+    let (mut workload, _) = Workload::from_properties(&properties).map_err(failed)?;
+    // YCSB's files do not define arrival times, and evenly spaced operations would not queue.
+    workload.arrivals = Arrivals::Poisson;
+    Ok(workload)
+}
+
+/// Properties of a load of raw values. If every record is to be overwritten, keys are in order.
+fn raw_workload(trial: &TrialConfig, records: u64) -> String {
+    let choice = if trial.overwrite_rounds > 0 { "sequential" } else { &trial.distribution };
+    format!(
+        "recordcount={records}\nfieldcount=1\nfieldlength={}\nreadproportion={}\n\
+         updateproportion={}\nrequestdistribution={choice}\ndistkv.update=put\n\
+         distkv.record=raw\n",
+        trial.value_bytes,
+        trial.read_share,
+        1.0 - trial.read_share,
+    )
+}
+
+/// Size of the values in the kept slots, for trials that set `garbage_bytes`.
+const KEPT_BYTES: u64 = 16 << 20;
+/// With fewer slots, a follower that is a few values behind would need an index snapshot.
+const KEPT_SLOTS_MIN: u64 = 64;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use distkv_store::node::launcher::loopback_members;
+
+    #[test]
+    fn every_trial_of_every_experiment_makes_a_cluster_and_a_workload() {
+        for experiment in crate::Experiment::built_in().unwrap() {
+            for trial in experiment.trials(1).unwrap() {
+                let is_ours = trial.config.measures_distkv();
+                if matches!(trial.config.kind, TrialKind::Cluster | TrialKind::Capacity) && is_ours
+                {
+                    let members = loopback_members(trial.config.nodes, None).unwrap();
+                    cluster_config(&trial.config, members, 7).unwrap();
+                    let workload = workload(&trial.config).unwrap();
+                    let fields = workload.field_count as u64 * workload.field_length;
+                    assert_eq!(fields, trial.config.value_bytes);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn space_of_large_values_is_given_back_within_a_trial() {
+        let kept_slots = |value_bytes: u64, garbage_bytes: u64| {
+            let trial = TrialConfig { value_bytes, garbage_bytes, ..TrialConfig::default() };
+            let members = loopback_members(trial.nodes, None).unwrap();
+            cluster_config(&trial, members, 7).unwrap().limits.kept_slots
+        };
+        let usual = kept_slots(262_144, 0);
+        assert_eq!([kept_slots(262_144, 1 << 20), kept_slots(16_384, 1 << 20)], [64, 1024]);
+        assert_eq!([kept_slots(1024, 1 << 20), usual], [usual, 4096]);
+    }
+}

@@ -1,0 +1,134 @@
+//! The time and the space that a trial is expected to need, and the limits of its sizes.
+
+use super::store::KEPT_BYTES;
+use super::{TrialConfig, TrialKind, TrialTarget};
+use distkv_bench::{CLIENTS_MAX, VALUE_BYTES_MAX};
+use std::time::Duration;
+
+impl TrialConfig {
+    /// True if the trial's numbers depend on a real disk.
+    pub fn uses_disk(&self) -> bool {
+        let is_in_memory = self.durability == distkv_core::types::Durability::Memory.name();
+        self.disk_bytes() > 0 && !is_in_memory
+    }
+
+    /// Roughly the space that the trial needs on disk: two segments of each node, and three times
+    /// the loaded data. Where more is free, logs keep overwritten values for longer.
+    pub fn disk_bytes(&self) -> u64 {
+        if self.kind == TrialKind::Codec || self.target == TrialTarget::Sim {
+            return 0;
+        }
+        if self.is_floor_of_new_files() {
+            return KEPT_BYTES * u64::from(self.nodes);
+        }
+        let code = self.parsed_code().ok();
+        let overhead = code.map_or(1.0, |code| f64::from(code.n()) / f64::from(code.k()));
+        let data = self.records as f64 * self.value_bytes as f64 * overhead * 3.0;
+        let segments = 2.0 * f64::from(self.segment_bytes) * f64::from(self.nodes);
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
+        let bytes = (data + segments) as u64;
+        bytes
+    }
+
+    /// Expected time of the measurement itself, without start-up, load and warm-up.
+    pub fn measuring_time(&self) -> Duration {
+        let all = self.estimated_time();
+        let duration = Duration::from_millis(self.duration_ms);
+        match (self.target, self.kind) {
+            (TrialTarget::Sim, _) | (_, TrialKind::Codec) => all,
+            // The load phase does not count.
+            (_, TrialKind::Cluster) if self.overwrite_rounds > 0 => {
+                let rounds = f64::from(self.overwrite_rounds);
+                all.saturating_sub(START_TIME).mul_f64(rounds / (rounds + 1.0))
+            }
+            (_, TrialKind::Cluster) => duration,
+            (_, TrialKind::Capacity) => duration * PROBES_EXPECTED * 3 / 2,
+            (_, TrialKind::Failover | TrialKind::Rejoin | TrialKind::Replace) => {
+                all.saturating_sub(START_TIME)
+            }
+        }
+    }
+
+    /// Expected time of the trial: start-up and stop, load, warm-up and measurement.
+    pub fn estimated_time(&self) -> Duration {
+        let duration = Duration::from_millis(self.duration_ms);
+        if self.target == TrialTarget::Sim {
+            let due = self.offered_ops_per_s * duration.as_secs_f64();
+            return SIMULATED_TIME + SIMULATED_OPERATION.mul_f64(due.max(0.0));
+        }
+        // The slower one counts: the shared disk that all nodes write to, or the leader's link.
+        let parts = self.parsed_code().map_or(1.0, |code| f64::from(code.k()));
+        let part_bytes = self.records as f64 * self.value_bytes as f64 / parts;
+        let link = if self.rate_mbit > 0.0 { self.rate_mbit * 125_000.0 } else { f64::MAX };
+        let nodes = f64::from(self.nodes);
+        let moved = (part_bytes * nodes / DISK_BYTES_PER_S).max(part_bytes * (nodes - 1.0) / link);
+        let round = moved + self.records as f64 / SMALL_PUTS_PER_S;
+        let round = Duration::from_secs_f64(round.min(ROUND_SECONDS_MAX));
+        let writing = |rounds: u32| round * rounds;
+        // What is written without the failed nodes is sent to them when they return.
+        let returning = if self.failed_nodes_return { 2 } else { 0 };
+        let loaded = START_TIME + writing(1 + returning + self.overwrite_rounds);
+        let warm = loaded + Duration::from_millis(self.warmup_ms);
+        match self.kind {
+            TrialKind::Cluster if self.overwrite_rounds > 0 => loaded,
+            TrialKind::Cluster => {
+                let tries = u32::try_from(self.clients_tried().count()).unwrap_or(0);
+                warm + duration + duration / 2 * tries
+            }
+            TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
+            TrialKind::Codec => duration * 2,
+            TrialKind::Failover => START_TIME + KILL_TIME * self.kills,
+            TrialKind::Rejoin | TrialKind::Replace => START_TIME + writing(1 + 2 * self.kills),
+        }
+    }
+}
+
+/// A longer estimate for writing all records tells nothing more, and sums of such would overflow.
+const ROUND_SECONDS_MAX: f64 = 1e7;
+/// Time to start and stop a cluster.
+const START_TIME: Duration = Duration::from_secs(1);
+/// Time from a kill until the node has caught up and the next pause is over.
+const KILL_TIME: Duration = Duration::from_millis(1300);
+/// Rate at which all nodes together write to one disk, with its syncs.
+const DISK_BYTES_PER_S: f64 = 100e6;
+/// Rate of puts that are so small that their bytes do not count.
+const SMALL_PUTS_PER_S: f64 = 4000.0;
+/// Time after a probe for a capacity, in which operations still end and the nodes catch up.
+const PROBE_TIME: Duration = Duration::from_millis(300);
+/// Real time that a simulated trial takes. The true time depends on the events in it.
+const SIMULATED_TIME: Duration = Duration::from_secs(1);
+/// Real time for each operation of a simulated open loop.
+const SIMULATED_OPERATION: Duration = Duration::from_micros(250);
+
+/// Expected number of probes in a search that begins within a factor of eight of the capacity.
+pub(crate) const PROBES_EXPECTED: u32 = 8;
+
+impl TrialConfig {
+    /// Names a parameter that is above its limit, if there is one.
+    pub(super) fn limit_fault(&self) -> Option<String> {
+        // Virtual disks are in this process's memory.
+        let simulated = if self.target == TrialTarget::Sim { self.records } else { 0 };
+        let sizes = [
+            ("clients", f64::from(self.clients), CLIENTS_MAX),
+            ("clients_max", f64::from(self.clients_max), CLIENTS_MAX),
+            ("value_bytes", self.value_bytes as f64, VALUE_BYTES_MAX),
+            ("records", self.records as f64, 1_000_000_000),
+            ("records of a simulation", simulated as f64, 10_000_000),
+            (
+                "bytes of a simulation's records",
+                simulated as f64 * self.value_bytes as f64,
+                4 << 30,
+            ),
+            ("overwrite_rounds", f64::from(self.overwrite_rounds), 1_000_000),
+            ("kills", f64::from(self.kills), 10_000),
+            ("offered_ops_per_s", self.offered_ops_per_s, 100_000_000),
+            ("duration_ms", self.duration_ms as f64, WEEK_MS),
+            ("warmup_ms", self.warmup_ms as f64, WEEK_MS),
+        ];
+        let (name, count, most) =
+            sizes.into_iter().find(|(_, count, most)| *count > *most as f64)?;
+        Some(format!("{name}: {count} is above the limit of {most}"))
+    }
+}
+
+const WEEK_MS: u64 = 7 * 86_400_000;

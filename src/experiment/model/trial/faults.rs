@@ -1,0 +1,148 @@
+//! The faults of an experiment file.
+//!
+//! `faults = [{ at_ms = 2000, do = "kill leader" }, { at_ms = 5000, do = "restart" }]` counts from
+//! the start of the measured window.
+
+use distkv_core::config::Policy;
+use distkv_core::types::Code;
+use serde::{Deserialize, Serialize};
+use std::str::FromStr;
+
+/// One fault of a time line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FaultStep {
+    /// Time from the start of the measured window.
+    pub at_ms: u64,
+    /// The action; see [`FaultAction`].
+    #[serde(rename = "do")]
+    pub action: String,
+}
+
+/// An action on a cluster.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum FaultAction {
+    /// `kill leader`: kills its process without warning.
+    KillLeader,
+    /// `kill follower`: kills a node that does not lead.
+    KillFollower,
+    /// `kill data holder`: kills a follower whose home shard is a data shard, so that coded reads
+    /// must decode; any follower if none has one.
+    KillDataHolder,
+    /// `kill balancer`: kills the first balancer that runs.
+    KillBalancer,
+    /// `restart`: starts all killed processes again.
+    Restart,
+    /// `pause leader`: pauses its process.
+    PauseLeader,
+    /// `resume`: ends the pause.
+    Resume,
+    /// `loss 5`: loses this percentage of the datagrams between nodes.
+    Loss(f64),
+    /// `delay 10`: delays datagrams between nodes by this many milliseconds.
+    Delay(f64),
+    /// `rate 50`: limits what each node sends, in Mbit/s; 0 is no limit.
+    Rate(f64),
+    /// `partition leader`: separates the largest minority of nodes that includes the leader.
+    PartitionLeader,
+    /// `partition followers`: separates the largest minority of nodes, all of them followers.
+    PartitionFollowers,
+    /// `heal`: ends partitions, and restores the trial's own loss and delay.
+    Heal,
+    /// `size 4096`: sets the length of later values, up to that of the trial.
+    Size(u32),
+    /// `policy craft 3+2`: sets the policy and the code of later values.
+    Policy(Policy, Code),
+}
+
+impl FaultAction {
+    /// True if the action can cause an election, at once or when it is undone.
+    pub(crate) const fn can_elect(self) -> bool {
+        match self {
+            Self::KillLeader
+            | Self::PauseLeader
+            | Self::PartitionLeader
+            | Self::PartitionFollowers => true,
+            Self::KillFollower
+            | Self::KillDataHolder
+            | Self::KillBalancer
+            | Self::Size(_)
+            | Self::Restart
+            | Self::Resume
+            | Self::Loss(_)
+            | Self::Delay(_)
+            | Self::Rate(_)
+            | Self::Heal
+            | Self::Policy(..) => false,
+        }
+    }
+}
+
+impl FromStr for FaultAction {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let number = |word: &str, high: f64| {
+            let number = word.parse::<f64>().ok().filter(|number| (0.0..=high).contains(number));
+            number.ok_or_else(|| format!("'{text}': {word} is not a number in 0..={high}"))
+        };
+        Ok(match words.as_slice() {
+            ["kill", "leader"] => Self::KillLeader,
+            ["kill", "follower"] => Self::KillFollower,
+            ["kill", "data", "holder"] => Self::KillDataHolder,
+            ["kill", "balancer"] => Self::KillBalancer,
+            ["restart"] => Self::Restart,
+            ["pause", "leader"] => Self::PauseLeader,
+            ["resume"] => Self::Resume,
+            ["loss", percent] => Self::Loss(number(percent, 100.0)?),
+            ["delay", millis] => Self::Delay(number(millis, 10_000.0)?),
+            ["rate", mbit] => Self::Rate(number(mbit, 1e6)?),
+            ["size", bytes] => Self::Size(
+                bytes.parse().map_err(|_| format!("'{text}': {bytes} is no number of bytes"))?,
+            ),
+            ["partition", "leader"] => Self::PartitionLeader,
+            ["partition", "followers"] => Self::PartitionFollowers,
+            ["heal"] => Self::Heal,
+            ["policy", policy, code] => Self::Policy(
+                policy.parse().map_err(|error| format!("'{text}': {error}"))?,
+                code.parse().map_err(|error| format!("'{text}': {error}"))?,
+            ),
+            _ => {
+                return Err(format!(
+                    "'{text}' is no fault; there are: kill leader, kill follower, kill data \
+                     holder, kill balancer, restart, pause leader, resume, loss PERCENT, \
+                     delay MS, rate MBIT, size BYTES, partition leader, partition followers, heal, \
+                     policy NAME K+M"
+                ));
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_action_is_read_and_others_are_refused_with_what_there_is() {
+        for text in [
+            "kill leader",
+            "kill balancer",
+            "restart",
+            "loss 5",
+            "rate 50",
+            "heal",
+            "policy craft 3+2",
+        ] {
+            text.parse::<FaultAction>().unwrap();
+        }
+        assert_eq!("delay 2.5".parse(), Ok(FaultAction::Delay(2.5)));
+        assert_eq!("size 4096".parse(), Ok(FaultAction::Size(4096)));
+        assert_eq!("kill data holder".parse(), Ok(FaultAction::KillDataHolder));
+        for text in ["kill", "loss 200", "rate x", "policy craft", "policy none 3+2", ""] {
+            let error = text.parse::<FaultAction>().unwrap_err();
+            assert!(error.contains(&format!("'{text}'")), "{error}");
+        }
+    }
+}

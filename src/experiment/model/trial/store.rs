@@ -1,0 +1,212 @@
+//! The stores that a trial can measure besides DistKV: etcd, Redis, those of a user's command, and
+//! floors.
+
+use super::{DISTKV, TrialConfig, TrialKind};
+use distkv_core::types::Durability;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// The store that a trial measures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MeasuredStore {
+    /// DistKV.
+    Distkv,
+    /// Another store, which the trial starts.
+    External(StoreKind),
+    /// A store that a program of the user measures; see [`crate::measure::command`].
+    Command,
+    /// Input and output without a store; see [`crate::systems::floor`].
+    Floor(FloorKind, FloorFiles),
+}
+
+impl TrialConfig {
+    /// The store that `store` names; None for an unknown name.
+    pub(crate) fn measured_store(&self) -> Option<MeasuredStore> {
+        match self.store.as_str() {
+            DISTKV => Some(MeasuredStore::Distkv),
+            "command" => Some(MeasuredStore::Command),
+            "bare" => Some(MeasuredStore::Floor(FloorKind::Bare, FloorFiles::Reused)),
+            "disk" => Some(MeasuredStore::Floor(FloorKind::Disk, FloorFiles::Reused)),
+            "bare-new" => Some(MeasuredStore::Floor(FloorKind::Bare, FloorFiles::New)),
+            "disk-new" => Some(MeasuredStore::Floor(FloorKind::Disk, FloorFiles::New)),
+            name => {
+                let mut kinds = [StoreKind::Etcd, StoreKind::Redis].into_iter();
+                kinds.find(|kind| kind.name() == name).map(MeasuredStore::External)
+            }
+        }
+    }
+
+    /// True if the trial measures DistKV.
+    pub(crate) fn measures_distkv(&self) -> bool {
+        self.measured_store() == Some(MeasuredStore::Distkv)
+    }
+
+    /// The store of another system that the trial starts, if any.
+    pub fn external_store(&self) -> Option<StoreKind> {
+        match self.measured_store()? {
+            MeasuredStore::External(kind) => Some(kind),
+            MeasuredStore::Distkv | MeasuredStore::Command | MeasuredStore::Floor(..) => None,
+        }
+    }
+
+    /// Resets the parameters that do not apply to the trial's store, so that equal trials have
+    /// equal configurations.
+    pub(super) fn normalise_store(&mut self) {
+        let blank = Self::default();
+        if self.measured_store() == Some(MeasuredStore::Command) {
+            // The command gets all parameters, so none is reset. In results, its label or `command`
+            // takes the place of the policy.
+            let name = if self.label.is_empty() { &self.store } else { &self.label };
+            self.policy.clone_from(name);
+            return;
+        }
+        self.command = blank.command;
+        if self.measures_distkv() {
+            return;
+        }
+        let is_floor = matches!(self.measured_store(), Some(MeasuredStore::Floor(..)));
+        if !is_floor || self.policy == "replicate" {
+            self.code = format!("1+{}", self.nodes.saturating_sub(1));
+        }
+        // Figures tell series apart by their policy, and each code has its own floor.
+        let Self { store, code, .. } = &self;
+        self.policy = if is_floor { format!("{store} {code}") } else { store.clone() };
+        (self.cache_bytes, self.leader_copy) = (blank.cache_bytes, blank.leader_copy);
+        (self.transport, self.sync_thread) = (blank.transport, blank.sync_thread);
+        self.direct_writes = blank.direct_writes;
+        // etcd always writes files, and its results must say so.
+        if self.external_store() == Some(StoreKind::Etcd)
+            && self.durability == Durability::Memory.name()
+        {
+            Durability::Os.name().clone_into(&mut self.durability);
+        }
+    }
+
+    /// The reason why the trial is impossible with its store, if so.
+    pub(super) fn store_fault(&self) -> Option<String> {
+        let is_command = match self.measured_store() {
+            Some(MeasuredStore::Distkv) => return None,
+            Some(MeasuredStore::Floor(..)) if self.floor_fault().is_some() => {
+                return self.floor_fault();
+            }
+            Some(MeasuredStore::External(_) | MeasuredStore::Floor(..)) => false,
+            Some(MeasuredStore::Command) => true,
+            None => {
+                let known = "distkv, etcd, redis, command, bare, disk, bare-new, disk-new";
+                return Some(format!("store '{}' is none of {known}", self.store));
+            }
+        };
+        if is_command && (self.command.is_empty() || self.kind != TrialKind::Cluster) {
+            return Some(
+                "store 'command': needs command, what to run, and kind cluster".to_owned(),
+            );
+        }
+        let is_plain = self.faults.is_empty() && self.failed_nodes == 0;
+        // A command gets the network's parameters and may emulate it.
+        let has_network =
+            !is_command && (self.loss_percent > 0.0 || self.delay_ms > 0.0 || self.rate_mbit > 0.0);
+        (!is_plain || has_network)
+            .then(|| format!("store '{}': no faults or emulated network", self.store))
+    }
+}
+
+/// A store that a trial can start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum StoreKind {
+    /// etcd: Raft over as many members as the trial has nodes.
+    Etcd,
+    /// One Redis server.
+    Redis,
+}
+
+impl StoreKind {
+    /// Name of the store in experiment files.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Etcd => "etcd",
+            Self::Redis => "redis",
+        }
+    }
+}
+
+/// The work that a floor does for a put.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FloorKind {
+    /// The value travels to a leader and a share of it to each follower. All write their share.
+    Bare,
+    /// Each node writes its share when the generator says so. No value travels.
+    Disk,
+}
+
+/// The files of a floor's nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FloorFiles {
+    /// One file each, which is overwritten again and again.
+    Reused,
+    /// Files that are written once, as in a new or growing log.
+    New,
+}
+
+impl TrialConfig {
+    /// True if the store is a floor whose nodes keep up to [`KEPT_BYTES`] of new files each.
+    pub(crate) fn is_floor_of_new_files(&self) -> bool {
+        matches!(self.measured_store(), Some(MeasuredStore::Floor(_, FloorFiles::New)))
+    }
+
+    /// The reason why a floor cannot serve the trial's load, if so.
+    pub(super) fn floor_fault(&self) -> Option<String> {
+        if self.is_floor_of_new_files() && self.durability != Durability::Sync.name() {
+            let remedy = "use bare or disk for others";
+            return Some(format!("store '{}': only durability sync; {remedy}", self.store));
+        }
+        let is_of_puts = self.workload.is_empty() && self.read_share == 0.0;
+        let is_closed = self.kind == TrialKind::Cluster && self.offered_ops_per_s == 0.0;
+        (!is_of_puts || !is_closed).then(|| {
+            let keys = "no workload, read_share, offered_ops_per_s or other kind";
+            format!("store '{}': only puts in a closed loop, so {keys}", self.store)
+        })
+    }
+}
+
+/// A node deletes new files beyond this. Deletions slow a disk, so short trials should need none.
+pub(crate) const KEPT_BYTES: u64 = 1 << 30;
+
+/// The command of a trial with `store = "command"`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum CommandLine {
+    /// A line for `sh`.
+    Shell(String),
+    /// A program and its arguments.
+    Program(Vec<String>),
+}
+
+impl CommandLine {
+    /// True if there is nothing to run.
+    pub fn is_empty(&self) -> bool {
+        self.to_string().trim().is_empty()
+    }
+
+    pub(crate) fn words(&self) -> Vec<&str> {
+        match self {
+            Self::Shell(line) => vec!["sh", "-c", line],
+            Self::Program(words) => words.iter().map(String::as_str).collect(),
+        }
+    }
+}
+
+impl Default for CommandLine {
+    fn default() -> Self {
+        Self::Shell(String::new())
+    }
+}
+
+impl fmt::Display for CommandLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Shell(line) => f.write_str(line),
+            Self::Program(words) => f.write_str(&words.join(" ")),
+        }
+    }
+}

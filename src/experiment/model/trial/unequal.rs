@@ -1,0 +1,179 @@
+//! Unequal nodes: each has its own share of the rate, its own delay and its own disk.
+//!
+//! A slow node is slow in both directions: its network card limits what it sends, and the links to
+//! it limit what others send. One of the fastest nodes leads, so that slow nodes are followers in
+//! every trial. Slow disks are emulated where the sync blocks, as `slow_syncs` in the cluster file.
+
+use super::TrialConfig;
+use crate::model::error::{TrialError, failed};
+use distkv_core::config::{ClusterConfig, Member};
+use distkv_core::netem::{CardConfig, CardOverride, LinkConfig, LinkOverride};
+use distkv_core::storage::SlowSyncs;
+use distkv_core::types::Durability;
+use distkv_store::system::tables;
+
+impl TrialConfig {
+    pub(super) const fn has_unequal_nodes(&self) -> bool {
+        !self.node_rate_shares.is_empty() || !self.node_delays_ms.is_empty()
+    }
+
+    /// True if the trial emulates disks that are slower than the real ones.
+    pub(crate) fn has_slow_disks(&self) -> bool {
+        self.slow_syncs() != SlowSyncs::default()
+    }
+
+    /// The emulated delays of syncs.
+    pub(super) fn slow_syncs(&self) -> SlowSyncs {
+        SlowSyncs {
+            node_delays_ms: self.node_disk_delays_ms.clone(),
+            tail_percent: self.disk_tail_percent,
+            tail_ms: self.disk_tail_ms,
+        }
+    }
+
+    /// What is wrong with the rates and delays of single nodes, if anything.
+    pub(super) fn unequal_fault(&self) -> Option<String> {
+        for (name, list) in [
+            ("node_rate_shares", &self.node_rate_shares),
+            ("node_delays_ms", &self.node_delays_ms),
+            ("node_disk_delays_ms", &self.node_disk_delays_ms),
+        ] {
+            if !list.is_empty() && list.len() != usize::from(self.nodes) {
+                return Some(format!("{name} has a number for each of the {} nodes", self.nodes));
+            }
+        }
+        let is_share = |share: &f64| *share > 0.0 && *share <= 1.0;
+        if !self.node_rate_shares.iter().all(is_share) {
+            return Some("node_rate_shares are above 0 and at most 1".to_owned());
+        }
+        if !self.node_rate_shares.is_empty() && self.rate_mbit <= 0.0 {
+            return Some("node_rate_shares are shares of rate_mbit, which must be above 0".into());
+        }
+        if self.node_delays_ms.iter().any(|delay| !delay.is_finite() || *delay < 0.0) {
+            return Some("node_delays_ms must not be negative".to_owned());
+        }
+        (self.has_unequal_nodes() && !self.measures_distkv())
+            .then(|| format!("store '{}': no emulated network", self.store))
+    }
+
+    /// What is wrong with the emulated disks, if anything.
+    pub(super) fn disk_fault(&self) -> Option<String> {
+        if !self.has_slow_disks() {
+            return None;
+        }
+        if !self.measures_distkv() {
+            return Some(format!("store '{}': no emulated disks", self.store));
+        }
+        if (self.disk_tail_percent == 0.0) != (self.disk_tail_ms == 0.0) {
+            return Some("disk_tail_percent and disk_tail_ms are set together".to_owned());
+        }
+        if self.durability != Durability::Sync.name() {
+            let mode = &self.durability;
+            return Some(format!("durability '{mode}' waits for no disk: slow ones need 'sync'"));
+        }
+        self.slow_syncs().problem().map(|problem| format!("emulated disks: {problem}"))
+    }
+
+    fn rate_share(&self, node: usize) -> f64 {
+        self.node_rate_shares.get(node).copied().unwrap_or(1.0)
+    }
+
+    /// The fastest node, if `leader` is slower.
+    pub(crate) fn faster_than(&self, leader: u8) -> Option<u8> {
+        let slowness = |node: u8| {
+            let delay_ms = self.node_disk_delays_ms.get(usize::from(node)).copied();
+            (delay_ms.unwrap_or(0.0), -self.rate_share(usize::from(node)))
+        };
+        let faster = |best: u8, node: u8| if slowness(node) < slowness(best) { node } else { best };
+        let fastest = (0..self.nodes).reduce(faster)?;
+        (slowness(fastest) < slowness(leader)).then_some(fastest)
+    }
+}
+
+/// Adds the nodes' own rates and delays to the emulated network of a new cluster.
+pub(super) fn write_to(trial: &TrialConfig, config: &mut ClusterConfig) -> Result<(), TrialError> {
+    if !trial.has_unequal_nodes() {
+        return Ok(());
+    }
+    let known = tables::netem_config(config).map_err(failed)?;
+    let (mut netem, seed) = known.unwrap_or_default();
+    let delay_ms = |node: usize| trial.node_delays_ms.get(node).copied().unwrap_or(0.0);
+    let rate_mbit = |node: usize| trial.rate_mbit * trial.rate_share(node);
+    let members = || config.members.iter().map(|member: &Member| member.address).enumerate();
+    for (to, receiver) in members() {
+        for (from, sender) in members().filter(|(from, _)| *from != to) {
+            let is_slow = trial.rate_share(to) < 1.0;
+            let link = LinkConfig {
+                loss: trial.loss_percent / 100.0,
+                delay_ms: trial.delay_ms + delay_ms(from) + delay_ms(to),
+                rate_mbit: if is_slow { rate_mbit(to) } else { 0.0 },
+                ..LinkConfig::default()
+            };
+            netem.links.push(LinkOverride { from: Some(sender), to: Some(receiver), link });
+        }
+        let card = CardConfig { rate_mbit: rate_mbit(to), ..CardConfig::default() };
+        netem.cards.push(CardOverride { node: receiver, card });
+    }
+    let mut table = toml::Table::try_from(&netem).map_err(failed)?;
+    table.insert("seed".to_owned(), i64::try_from(seed).map_err(failed)?.into());
+    config.tables.insert("netem".to_owned(), toml::Value::Table(table));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::trial::cluster::cluster_config;
+    use distkv_store::node::launcher::loopback_members;
+
+    #[test]
+    fn a_slow_node_is_slow_in_both_directions() {
+        let node_rate_shares = vec![1.0, 1.0, 0.5, 0.4, 0.1];
+        let node_delays_ms = vec![0.0, 0.0, 0.0, 0.0, 7.0];
+        let trial = TrialConfig {
+            rate_mbit: 200.0,
+            node_rate_shares,
+            node_delays_ms,
+            ..TrialConfig::default()
+        };
+        assert_eq!(trial.fault(), None);
+        let config = cluster_config(&trial, loopback_members(5, None).unwrap(), 7).unwrap();
+        let (netem, _) = tables::netem_config(&config).unwrap().unwrap();
+        let at = |node: usize| config.members[node].address;
+        let way = |from: usize, to: usize| {
+            let link = netem.link_between(at(from), at(to));
+            (link.rate_mbit, link.delay_ms)
+        };
+        assert_eq!((way(0, 1), way(0, 4), way(4, 0)), ((0.0, 0.0), (20.0, 7.0), (0.0, 7.0)));
+        assert_eq!(netem.card_of(at(3)).rate_mbit, 80.0);
+        for wrong in [vec![1.0; 4], vec![0.0; 5], vec![2.0; 5]] {
+            let trial = TrialConfig { node_rate_shares: wrong, ..trial.clone() };
+            assert!(trial.fault().is_some_and(|why| why.contains("node_rate_shares")));
+        }
+    }
+
+    #[test]
+    fn a_slow_disk_reaches_its_node_and_does_not_lead() {
+        let slow = TrialConfig {
+            node_disk_delays_ms: vec![5.0, 0.0, 0.0, 0.0, 0.0],
+            disk_tail_percent: 1.0,
+            disk_tail_ms: 10.0,
+            ..TrialConfig::default()
+        };
+        assert_eq!(slow.fault(), None);
+        assert_eq!((slow.faster_than(0), slow.faster_than(4)), (Some(1), None));
+        let config = cluster_config(&slow, loopback_members(5, None).unwrap(), 7).unwrap();
+        let config = ClusterConfig::from_toml(&config.to_toml()).unwrap();
+        assert_eq!(tables::slow_syncs(&config).unwrap(), slow.slow_syncs());
+        for (wrong, why) in [
+            (TrialConfig { disk_tail_ms: 0.0, ..slow.clone() }, "set together"),
+            (TrialConfig { disk_tail_ms: -1.0, ..slow.clone() }, "tail_ms -1"),
+            (TrialConfig { node_disk_delays_ms: vec![5.0], ..slow.clone() }, "each of the 5 nodes"),
+            (TrialConfig { durability: "os".to_owned(), ..slow.clone() }, "'sync'"),
+            (TrialConfig { store: "redis".to_owned(), ..slow.clone() }, "no emulated disks"),
+        ] {
+            let fault = wrong.fault().unwrap();
+            assert!(fault.contains(why), "{fault}");
+        }
+    }
+}

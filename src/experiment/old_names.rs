@@ -1,0 +1,65 @@
+//! Released names and paths whose code has another place in this crate.
+
+/// Modules at the crate's root.
+pub mod modules {
+    /// Fits the costs of virtual time to real trials.
+    pub mod calibrate {
+        pub use crate::machine::costs::machine_costs;
+        pub use crate::model::calibration::*;
+        pub use crate::run::calibrate::*;
+    }
+
+    /// Conditions of a machine that distort its trials.
+    pub mod conditions {
+        pub use crate::machine::restrictions::withheld;
+        pub use crate::model::conditions::*;
+    }
+
+    /// The faults of an experiment file.
+    pub mod faults {
+        pub use crate::model::trial::faults::*;
+    }
+
+    /// Runs trials with processes of this program.
+    pub mod launch {
+        pub use crate::measure::{LauncherError, ProcessLauncher};
+    }
+
+    /// Parts of a [`result`].
+    pub mod phase_parts {
+        pub use crate::model::result::{Leadership, Probe, TimelineEvent, TimelineKind};
+    }
+
+    /// The result of a trial, and its file.
+    pub mod result {
+        pub use crate::model::result::*;
+        pub use crate::results::atomic_file::{ResultError, check_writable, write_atomically};
+
+        /// The earlier name of [`StoredLatency`].
+        pub type LatencySummary = StoredLatency;
+    }
+
+    /// Plans trials and runs them.
+    pub mod runner {
+        pub use crate::run::*;
+    }
+
+    /// Starts etcd and Redis.
+    pub mod stores {
+        pub use crate::model::trial::StoreKind;
+        pub use crate::systems::stores::*;
+    }
+
+    /// One trial: its parameters, its id and its outcome.
+    pub mod trial {
+        pub use crate::model::trial::*;
+        pub use crate::{CancelFlag, TrialError, TrialLauncher, TrialOutcome};
+    }
+}
+
+/// Names in [`crate::hosts`].
+pub mod hosts {
+    pub use crate::model::facts;
+    pub use crate::run::agent;
+    pub use crate::run::fleet::Fleet;
+}

@@ -1,0 +1,239 @@
+//! Files that are written whole or not at all, at any path that a user names.
+//!
+//! A regular file is written beside its place, synced, and renamed into place with the permissions
+//! of the former file. A link stays a link, and its target is replaced. Pipes, devices and standard
+//! output are written directly.
+
+use crate::model::result::SCHEMA_VERSION;
+use std::fs::{File, OpenOptions};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::fd::AsFd as _;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use thiserror::Error;
+
+/// What a path leads to.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Destination {
+    /// A regular file, or nothing yet.
+    File(PathBuf),
+    /// A pipe, a device or an open file, which is written to and not replaced.
+    Stream(PathBuf),
+    /// Standard output of this process. Opened anew, it would be overwritten from its start.
+    Stdout,
+}
+
+/// Writes `bytes` to what `path` leads to.
+pub fn write_atomically(path: &Path, bytes: &[u8]) -> Result<(), ResultError> {
+    let all = |mut to: &File| to.write_all(bytes);
+    let write = || {
+        let destination = Destination::of(path)?;
+        match (destination.write(all), &destination) {
+            (Err(error), Destination::File(file)) => {
+                let file = open_own(file, error)?;
+                file.set_len(0)?;
+                all(&file)?;
+                file.sync_all()
+            }
+            (written, _) => written,
+        }
+    };
+    write().map_err(|source| ResultError::Io { path: path.to_owned(), source })
+}
+
+/// Fails if no file can be written at `path`. This check comes before the time that the contents
+/// cost. An existing file stays as it is.
+pub fn check_writable(path: &Path) -> Result<(), ResultError> {
+    let check = || match Destination::of(path)? {
+        Destination::File(file) => match create_beside(&file) {
+            Ok((beside, _)) => std::fs::remove_file(beside),
+            Err(error) => open_own(&file, error).map(drop),
+        },
+        // Opening and closing a pipe would end it for its reader.
+        Destination::Stream(_) | Destination::Stdout => Ok(()),
+    };
+    check().map_err(|source| ResultError::Io { path: path.to_owned(), source })
+}
+
+impl Destination {
+    /// The destination at the end of all links.
+    pub fn of(path: &Path) -> io::Result<Self> {
+        let mut at = path.to_owned();
+        for _ in 0..LINKS_MAX {
+            if STDOUT.iter().any(|name| at == Path::new(name)) {
+                return Ok(Self::Stdout);
+            }
+            if OPEN_FILES.iter().any(|folder| at.starts_with(folder)) {
+                return Ok(Self::Stream(at));
+            }
+            let Ok(target) = std::fs::read_link(&at) else {
+                return match std::fs::metadata(&at) {
+                    Ok(known) if known.is_dir() => Err(ErrorKind::IsADirectory.into()),
+                    Ok(known) if !known.is_file() => Ok(Self::Stream(at)),
+                    Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
+                    Err(_) if at.as_os_str().as_encoded_bytes().ends_with(b"/") => {
+                        let why = "there is no such folder: make it, or name a file";
+                        Err(io::Error::new(ErrorKind::NotFound, why))
+                    }
+                    Ok(_) | Err(_) => Ok(Self::File(at)),
+                };
+            };
+            at = at.parent().unwrap_or(Path::new("")).join(target);
+        }
+        Err(io::Error::other("a link that leads to itself"))
+    }
+
+    /// Calls `write` with the file to write. A regular file gets its name only when all has
+    /// succeeded, so that an error leaves the former file as it was.
+    pub fn write<T, E: From<io::Error>>(
+        &self,
+        write: impl FnOnce(&File) -> Result<T, E>,
+    ) -> Result<T, E> {
+        let path = match self {
+            Self::File(path) => path,
+            Self::Stream(path) => return write(&OpenOptions::new().append(true).open(path)?),
+            Self::Stdout => {
+                io::stdout().flush()?;
+                return write(&File::from(io::stdout().as_fd().try_clone_to_owned()?));
+            }
+        };
+        let (beside, file) = create_beside(path)?;
+        unfinished().push(beside.clone());
+        let finish = || -> Result<T, E> {
+            // Whoever could not read the former contents must not read the new ones.
+            if let Ok(known) = std::fs::metadata(path) {
+                file.set_permissions(known.permissions())?;
+            }
+            let written = write(&file)?;
+            file.sync_all()?;
+            match std::fs::rename(&beside, path) {
+                // A file that is a mount of its own, as in containers, cannot be replaced.
+                Err(error) if error.kind() == ErrorKind::ResourceBusy => {
+                    let mut from = File::open(&beside)?;
+                    let mut to = OpenOptions::new().write(true).truncate(true).open(path)?;
+                    io::copy(&mut from, &mut to)?;
+                    to.sync_all()?;
+                    std::fs::remove_file(&beside)?;
+                }
+                renamed => renamed?,
+            }
+            Ok(written)
+        };
+        let finished = finish().inspect_err(|_| drop(std::fs::remove_file(&beside)));
+        unfinished().retain(|other| *other != beside);
+        finished
+    }
+}
+
+/// Removes the files that are not complete, for a process that ends at once.
+pub fn remove_unfinished() {
+    for file in unfinished().iter() {
+        let _ = std::fs::remove_file(file);
+    }
+}
+
+/// The files of this process that have no final name yet.
+fn unfinished() -> MutexGuard<'static, Vec<PathBuf>> {
+    static FILES: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+    FILES.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Creates a new file in the folder of `path`. Its name is short, and unique because two processes
+/// may write at once.
+fn create_beside(path: &Path) -> io::Result<(PathBuf, File)> {
+    let mut number = 0_u32;
+    loop {
+        let beside = path.with_file_name(format!(".distkv-{}-{number}.tmp", std::process::id()));
+        match OpenOptions::new().write(true).create_new(true).open(&beside) {
+            Ok(file) => return Ok((beside, file)),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => number += 1,
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Err(io::Error::new(ErrorKind::NotFound, "its folder is not there"));
+            }
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// Opens the file itself if `error` says that its folder allows no new file: users may own a file
+/// in a folder that is not theirs.
+fn open_own(path: &Path, error: io::Error) -> io::Result<File> {
+    if error.kind() != ErrorKind::PermissionDenied {
+        return Err(error);
+    }
+    OpenOptions::new().write(true).open(path).map_err(|_| error)
+}
+
+/// The number of links that Linux follows.
+const LINKS_MAX: usize = 40;
+const STDOUT: [&str; 2] = ["/proc/self/fd/1", "/dev/fd/1"];
+/// Folders of files that are already open, whatever their kind.
+const OPEN_FILES: [&str; 2] = ["/proc", "/dev/fd"];
+
+/// A result file that cannot be used.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum ResultError {
+    #[error("{path}: {source}")]
+    Io { path: PathBuf, source: io::Error },
+    #[error("{path}: not a result of schema version {SCHEMA_VERSION}: {reason}; run it anew")]
+    Format { path: PathBuf, reason: String },
+    /// A copy of a result beside it, which would count twice.
+    #[error("{path}: a copy of {id}.json beside it")]
+    Copy { path: PathBuf, id: String },
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+    use std::os::unix::fs::{PermissionsExt as _, symlink};
+
+    #[test]
+    fn a_file_is_replaced_and_a_link_stays_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let at = |name: &str| dir.path().join(name);
+        std::fs::create_dir(at("deep")).unwrap();
+        std::fs::write(at("deep/real"), "old and longer").unwrap();
+        let mode = std::fs::Permissions::from_mode(0o640);
+        std::fs::set_permissions(at("deep/real"), mode).unwrap();
+        symlink("deep/real", at("link")).unwrap();
+        symlink("deep/new", at("dangling")).unwrap();
+        symlink("round", at("round")).unwrap();
+        for (name, target) in [("link", "deep/real"), ("dangling", "deep/new")] {
+            check_writable(&at(name)).unwrap();
+            write_atomically(&at(name), b"new").unwrap();
+            assert!(at(name).is_symlink(), "{name}");
+            assert_eq!(std::fs::read_to_string(at(target)).unwrap(), "new");
+        }
+        let failing = |mut to: &File| to.write_all(b"half").and(Err(io::Error::other("stopped")));
+        let failed: io::Result<()> = Destination::of(&at("link")).unwrap().write(failing);
+        assert_eq!(failed.unwrap_err().to_string(), "stopped");
+        assert_eq!(std::fs::read_to_string(at("link")).unwrap(), "new");
+        let mode = std::fs::metadata(at("deep/real")).unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o640);
+        assert_eq!(std::fs::read_dir(at("deep")).unwrap().count(), 2, "nothing is left beside");
+        for name in ["deep", "round", "no/such/folder", "folder/", "deep/real/"] {
+            let checked = check_writable(&at(name)).unwrap_err().to_string();
+            assert!(checked.contains(name), "{checked}");
+            assert_eq!(write_atomically(&at(name), b"x").unwrap_err().to_string(), checked);
+        }
+    }
+
+    #[test]
+    fn a_pipe_is_written_to() {
+        let dir = tempfile::tempdir().unwrap();
+        let pipe = dir.path().join("pipe");
+        let made = std::process::Command::new("mkfifo").arg(&pipe).status().unwrap();
+        assert!(made.success());
+        check_writable(&pipe).unwrap();
+        let reader = std::thread::spawn({
+            let pipe = pipe.clone();
+            move || std::fs::read_to_string(pipe).unwrap()
+        });
+        write_atomically(&pipe, b"through").unwrap();
+        assert_eq!(reader.join().unwrap(), "through");
+        assert!(!std::fs::metadata(&pipe).unwrap().is_file());
+        assert_eq!(Destination::of(Path::new("/dev/stdout")).unwrap(), Destination::Stdout);
+    }
+}

@@ -1,0 +1,7 @@
+//! A run's folder on disk: the files of its results.
+
+pub mod atomic_file;
+pub(super) mod files;
+#[cfg(test)]
+mod tests;
+pub mod trials_csv;

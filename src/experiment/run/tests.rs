@@ -1,0 +1,152 @@
+//! Tests of the runner, with a launcher that starts nothing.
+
+use super::*;
+use crate::model::sample::sample;
+
+#[derive(Default)]
+struct Fake {
+    runs: usize,
+    cancel_at: Option<usize>,
+    fail_at: Option<usize>,
+}
+
+impl TrialLauncher for Fake {
+    fn run(
+        &mut self,
+        trial: &TrialConfig,
+        dir: &Path,
+        cancel: &CancelFlag,
+    ) -> Result<TrialOutcome, TrialError> {
+        assert!(dir.is_dir());
+        self.runs += 1;
+        if self.cancel_at == Some(self.runs) {
+            cancel.cancel();
+            return Err(TrialError::Cancelled);
+        }
+        if self.fail_at == Some(self.runs) {
+            return Err(TrialError::Failed("no leader".to_owned()));
+        }
+        let phases = sample("E1", 0, trial.clone(), 900).phases;
+        Ok(TrialOutcome { phases, ..TrialOutcome::default() })
+    }
+}
+
+fn trials() -> Vec<Trial> {
+    let mut experiment = Experiment::built_in().unwrap().remove(0);
+    experiment.set("value_bytes=4096").unwrap();
+    experiment.set("repeats=2").unwrap();
+    plan(&[experiment], 1, 0, |_| false).unwrap()
+}
+
+#[test]
+fn what_is_needed_is_repeated_after_the_whole_repeats() {
+    let mut experiment = Experiment::built_in().unwrap().remove(0);
+    experiment.set("repeats=2").unwrap();
+    let whole = experiment.trials(1).unwrap();
+    let like = |trial: &Trial| TrialConfig { seed: 0, ..trial.config.clone() };
+    let wanted = like(&whole[0]);
+    let more = plan(&[experiment], 1, 4, |trial| like(trial) == wanted).unwrap();
+    assert_eq!(more[..whole.len()], whole);
+    let repeats: Vec<u32> = more[whole.len()..].iter().map(|trial| trial.repeat).collect();
+    assert_eq!(repeats, [2, 3]);
+}
+
+#[test]
+fn an_interrupted_run_resumes_and_runs_each_trial_once() {
+    let out = tempfile::tempdir().unwrap();
+    let trials = trials();
+    let mut first = Fake { cancel_at: Some(4), ..Fake::default() };
+    let tally = run(&trials, &mut first, out.path(), &CancelFlag::default()).unwrap();
+    assert_eq!((tally.run, tally.cancelled), (3, true));
+    let mut second = Fake::default();
+    let tally = run(&trials, &mut second, out.path(), &CancelFlag::default()).unwrap();
+    assert_eq!((tally.reused, tally.run), (3, trials.len() - 3));
+    assert_eq!(second.runs, trials.len() - 3);
+}
+
+#[test]
+fn a_packed_run_resumes_with_its_missing_and_invalid_trials() {
+    let out = tempfile::tempdir().unwrap();
+    let (trials, folder) = (trials(), out.path().join("trials"));
+    let mut first = Fake { fail_at: Some(2), cancel_at: Some(4), ..Fake::default() };
+    run(&trials, &mut first, out.path(), &CancelFlag::default()).unwrap();
+    crate::results::files::tests::pack(&folder);
+    let tally = run(&trials, &mut Fake::default(), out.path(), &CancelFlag::default()).unwrap();
+    assert_eq!((tally.reused, tally.run), (2, trials.len() - 2));
+    let results = TrialResult::read_all(&folder).unwrap();
+    assert!(results.len() == trials.len() && results.iter().all(TrialResult::is_valid));
+}
+
+#[test]
+fn results_are_shared_only_for_whole_comparisons() {
+    let trial = |experiment: &str, backend: &str, policy: &str| Trial {
+        experiment: experiment.to_owned(),
+        repeat: 0,
+        config: TrialConfig {
+            backend: backend.to_owned(),
+            policy: policy.to_owned(),
+            ..TrialConfig::default()
+        },
+    };
+    let trials = [
+        trial("A", "rusty-erasure", "craft"),
+        trial("A", "rusty-erasure", "crossword"),
+        // Only one of the two libraries was measured before, so that both are run.
+        trial("B", "rusty-erasure", "craft"),
+        trial("B", "reed-solomon-simd", "craft"),
+        trial("C", "rusty-erasure", "craft"),
+        trial("C", "rusty-erasure", "crossword"),
+    ];
+    assert_eq!(shared(&trials), [false, false, false, false, true, true]);
+    let out = tempfile::tempdir().unwrap();
+    let tally = run(&trials, &mut Fake::default(), out.path(), &CancelFlag::default()).unwrap();
+    assert_eq!((tally.run, tally.shared), (4, 2));
+}
+
+#[test]
+fn results_of_another_build_are_counted_and_run_anew_on_request() {
+    let out = tempfile::tempdir().unwrap();
+    let trials = trials();
+    run(&trials, &mut Fake::default(), out.path(), &CancelFlag::default()).unwrap();
+    let folder = out.path().join("trials");
+    let mut other = TrialResult::read_all(&folder).unwrap().remove(0);
+    other.provenance.source = Some("another".to_owned());
+    other.write(&folder).unwrap();
+    let again = |reuse: Reuse| {
+        let (mut fake, cancel) = (Fake::default(), CancelFlag::default());
+        run_reusing(reuse, &trials, &mut fake, out.path(), &cancel).unwrap()
+    };
+    let tally = again(Reuse::All);
+    assert_eq!((tally.reused, tally.foreign, tally.run), (trials.len(), 1, 0));
+    let tally = again(Reuse::Own);
+    assert_eq!((tally.reused, tally.foreign, tally.run), (trials.len() - 1, 0, 1));
+    assert_eq!(again(Reuse::Own).run, 0, "once is enough");
+    let kept = TrialResult::read_all(&out.path().join(REPLACED)).unwrap();
+    assert_eq!(kept, [other], "it was measured, and stays");
+}
+
+#[test]
+fn a_folder_that_cannot_be_written_is_named_before_the_first_trial() {
+    let out = tempfile::tempdir().unwrap();
+    std::fs::write(out.path().join("figures"), "a file").unwrap();
+    let mut fake = Fake::default();
+    let error = run(&trials(), &mut fake, out.path(), &CancelFlag::default()).unwrap_err();
+    assert!(error.to_string().contains("figures") && fake.runs == 0, "{error}");
+}
+
+#[test]
+fn a_failed_trial_is_kept_with_its_reason_and_run_again_next_time() {
+    let out = tempfile::tempdir().unwrap();
+    let trials = trials();
+    let mut fake = Fake { fail_at: Some(2), ..Fake::default() };
+    let tally = run(&trials, &mut fake, out.path(), &CancelFlag::default()).unwrap();
+    assert_eq!((tally.run, tally.invalid), (trials.len(), 1));
+    let results = TrialResult::read_all(&out.path().join("trials")).unwrap();
+    let invalid: Vec<_> = results.iter().filter(|result| !result.is_valid()).collect();
+    assert_eq!(invalid[0].invalid_reasons, ["no leader"]);
+    let tally = run(&trials, &mut fake, out.path(), &CancelFlag::default()).unwrap();
+    assert_eq!((tally.run, tally.invalid), (1, 0));
+    let set_aside = TrialResult::read_all(&out.path().join(SET_ASIDE)).unwrap();
+    assert_eq!(set_aside.len(), 1);
+    assert_eq!(set_aside[0].invalid_reasons, ["no leader"]);
+}

@@ -1,0 +1,196 @@
+//! An assignment `KEY=VALUE` for `--set`: a parameter and its value, which may have a unit.
+//!
+//! Only an unambiguous unit is accepted: `64KiB`, but not `64KB`. With a unit, the ending of the
+//! parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
+
+use super::{SpecError, parameter_names, unknown_key};
+use crate::model::trial::TrialConfig;
+use distkv_bench::units;
+use std::collections::BTreeSet;
+
+/// One assignment. Its value is valid by itself, not yet together with other parameters.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Assignment {
+    /// Name of a parameter, or [`REPEATS`].
+    pub(super) key: String,
+    /// The value in the parameter's type.
+    pub(super) value: toml::Value,
+    /// The assignment in its canonical form, `KEY=VALUE`.
+    pub(super) text: String,
+}
+
+impl Assignment {
+    pub(super) fn parse(text: &str) -> Result<Self, SpecError> {
+        let text = text.trim();
+        let known = parameter_names();
+        let (key, written) = text.split_once('=').unwrap_or((text, ""));
+        let (key, written) = (key.trim(), written.trim());
+        let fault = |reason| SpecError::Value { file: text.to_owned(), reason };
+        if key == "seed" {
+            return Err(fault(
+                "the run gives each repeat its own seed; choose them by --seed".to_owned(),
+            ));
+        }
+        let (key, value) = match with_unit(key, written, &known) {
+            Some(pair) => pair,
+            None if known.contains(key) || key == REPEATS => (key.to_owned(), parse_value(written)),
+            None => return Err(unknown_key("--set", key, &known)),
+        };
+        // A string may look like a number: `label=2`.
+        let name = toml::Value::String(written.to_owned());
+        let (value, reason) = match type_fault(&key, &value) {
+            Some(_) if type_fault(&key, &name).is_none() => (name, None),
+            reason => (value, reason),
+        };
+        if let Some(reason) = reason {
+            return Err(fault(reason));
+        }
+        let is_number = value.is_integer() || value.is_float();
+        let text = if is_number { value.to_string() } else { written.to_owned() };
+        Ok(Self { text: format!("{key}={text}"), key, value })
+    }
+}
+
+/// Key for the number of repeats of every trial. It is set like a parameter, but is not one.
+pub(super) const REPEATS: &str = "repeats";
+
+/// The reason why `key` cannot have this value, whatever the other parameters are.
+pub(super) fn type_fault(key: &str, value: &toml::Value) -> Option<String> {
+    if key == REPEATS {
+        let count = value.as_integer().and_then(|count| u32::try_from(count).ok());
+        let is_count = count.is_some_and(|count| count > 0);
+        return (!is_count).then(|| "repeats must be a whole number above 0".to_owned());
+    }
+    let alone = serde_json::json!({ key: value });
+    let error = serde_json::from_value::<TrialConfig>(alone).err()?;
+    let units = UNITS.iter().find(|(ending, _)| key.ends_with(ending) && value.is_str());
+    let remedy = units.map(|(_, units)| {
+        let names: Vec<&str> = units.iter().map(|unit| unit.0).collect();
+        format!("; {key} is a number, or one with a unit of {}", names.join(", "))
+    });
+    Some(format!("{error}{}", remedy.unwrap_or_default()))
+}
+
+/// The parameter and its value, if `written` is a number with a unit that fits. The name of the
+/// parameter is `key`, or `key` with the ending for the unit.
+fn with_unit(key: &str, written: &str, known: &BTreeSet<String>) -> Option<(String, toml::Value)> {
+    let written = written.trim_matches('"');
+    UNITS.iter().find_map(|(ending, _)| {
+        let whole = if key.ends_with(ending) { key.to_owned() } else { format!("{key}{ending}") };
+        let number = in_own_unit(&whole, written)?;
+        known.contains(&whole).then_some((whole, number))
+    })
+}
+
+/// The number in the unit of the parameter `key`, if `written` is one with a unit that fits.
+fn in_own_unit(key: &str, written: &str) -> Option<toml::Value> {
+    let (_, units) = UNITS.iter().find(|(ending, _)| key.ends_with(ending))?;
+    units::number(&written.replace('_', ""), units).map(shortest)
+}
+
+/// Replaces a number with a unit, or those in a list, by numbers in the unit of the parameter
+/// `key`.
+pub(super) fn convert_units(key: &str, value: &mut toml::Value) {
+    if let Some(number) = value.as_str().and_then(|written| in_own_unit(key, written)) {
+        *value = number;
+    }
+    for one in value.as_array_mut().into_iter().flatten() {
+        convert_units(key, one);
+    }
+}
+
+/// An integer if the number is whole, because most parameters accept only integers.
+fn shortest(number: f64) -> toml::Value {
+    // Multiplication by a factor such as 0.01 leaves an error in the last digit.
+    let number = (number * 1e9).round() / 1e9;
+    #[expect(clippy::cast_possible_truncation, reason = "it is whole, and in range")]
+    let whole = number as i64;
+    let is_whole = number.abs() < 9e15 && number.fract() == 0.0;
+    if is_whole { toml::Value::Integer(whole) } else { toml::Value::Float(number) }
+}
+
+/// A TOML value, or the text itself as a string.
+fn parse_value(text: &str) -> toml::Value {
+    let as_table = format!("v = {text}").parse::<toml::Table>();
+    match as_table.ok().and_then(|mut table| table.remove("v")) {
+        Some(toml::Value::Float(number)) => shortest(number),
+        Some(value) => value,
+        None => toml::Value::String(text.to_owned()),
+    }
+}
+
+type Unit = (&'static str, f64);
+
+/// Units by the ending of a parameter's name, with their factors to the parameter's own unit.
+const UNITS: [(&str, &[Unit]); 6] = [
+    ("_bytes", &[("KiB", 1024.0), ("MiB", 1_048_576.0), ("GiB", 1_073_741_824.0), ("B", 1.0)]),
+    ("_ms", &[("ms", 1.0), ("us", 0.001), ("\u{b5}s", 0.001), ("s", 1e3), ("min", 6e4)]),
+    ("_percent", &[("%", 1.0)]),
+    ("_share", &[("%", 0.01)]),
+    (
+        "_mbit",
+        &[
+            ("Mbit/s", 1.0),
+            ("Gbit/s", 1e3),
+            ("kbit/s", 0.001),
+            ("Mbit", 1.0),
+            ("Gbit", 1e3),
+            ("kbit", 0.001),
+        ],
+    ),
+    ("_ops_per_s", &[("op/s", 1.0), ("ops/s", 1.0)]),
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_is_taken_where_it_means_one_thing() {
+        let cases = [
+            ("value_bytes=64KiB", "value_bytes=65536"),
+            ("value_bytes = 1.5 KiB", "value_bytes=1536"),
+            ("value_bytes=\"1MiB\"", "value_bytes=1048576"),
+            ("value=512B", "value_bytes=512"),
+            ("loss=1%", "loss_percent=1"),
+            ("loss_percent=0.5%", "loss_percent=0.5"),
+            ("delay=5ms", "delay_ms=5"),
+            ("delay_ms=250us", "delay_ms=0.25"),
+            ("duration=2s", "duration_ms=2000"),
+            ("rate=1Gbit/s", "rate_mbit=1000"),
+            ("read=35%", "read_share=0.35"),
+            ("offered=200op/s", "offered_ops_per_s=200"),
+            ("value_bytes=4096", "value_bytes=4096"),
+            ("records=1e3", "records=1000"),
+            ("policy=craft", "policy=craft"),
+            ("label=2", "label=2"),
+            ("repeats=3", "repeats=3"),
+        ];
+        for (written, meant) in cases {
+            let read = Assignment::parse(written).unwrap();
+            assert_eq!(read.text, meant, "{written}");
+            assert_eq!(Assignment::parse(&read.text).unwrap(), read, "{written}");
+        }
+    }
+
+    #[test]
+    fn an_invalid_assignment_is_named_with_the_valid_forms() {
+        let cases = [
+            ("value_bytes=64KB", "KiB"),
+            ("value_bytes=64K", "KiB"),
+            ("value_bytes=0.3B", "u64"),
+            ("value_bytes=-1", "u64"),
+            ("duration_ms=5m", "min"),
+            ("clients=many", "u32"),
+            ("kind=clustre", "cluster"),
+            ("repeats=0", "above 0"),
+        ];
+        for (written, remedy) in cases {
+            let error = Assignment::parse(written).unwrap_err().to_string();
+            assert!(error.starts_with(written) && error.contains(remedy), "{error}");
+        }
+        // This could be a share or a percentage.
+        let error = Assignment::parse("loss=1").unwrap_err().to_string();
+        assert!(error.contains("'loss'") && error.contains("loss_percent"), "{error}");
+    }
+}

@@ -1,0 +1,440 @@
+//! One `[[figures]]` block of an experiment file: the data and the kind of a figure.
+//!
+//! A block is parsed once, into a form that has everything its kind needs. This module draws
+//! nothing.
+
+use crate::model::metric::Metric;
+use distkv_store::system::quoting::one_line;
+use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+
+/// One figure of an experiment.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[serde(try_from = "Block")]
+pub struct FigureSpec {
+    /// File name without its extension.
+    pub id: String,
+    /// Title above the plot.
+    pub title: String,
+    /// Parameter on the x axis; empty if the kind has its own x axis (time line, distribution).
+    pub x: String,
+    /// The metric that is drawn; in a stacked figure, the first part.
+    pub y: Metric,
+    /// Parameters whose values name the series. If empty, there is one series.
+    pub series: Vec<String>,
+    /// Values of parameters that select the trials to draw.
+    pub only: BTreeMap<String, toml::Value>,
+    /// The theoretical bound to draw.
+    pub bound: Option<BoundKind>,
+    /// The kind of plot.
+    pub kind: FigureKind,
+    /// The settings that change how the figure looks.
+    pub adjusted: Adjusted,
+}
+
+/// The kind of a figure, with the settings that only this kind has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FigureKind {
+    /// Points over x, joined by lines if x is a number.
+    Lines,
+    /// A bar for each series at each x.
+    Bars,
+    /// A bar for each series at each x, made of parts.
+    Stacked {
+        /// Metrics from the axis upwards, all with the same unit.
+        parts: Vec<Metric>,
+    },
+    /// `y` in each interval of the run over time, with the run's events.
+    Timeline,
+    /// Cumulative distribution of the samples that `y` names, over all trials.
+    Cdf,
+    /// Ratio of one series to the baseline over two parameters, with the line where the ratio is 1.
+    Surface {
+        /// Parameter on the y axis.
+        y_axis: String,
+        /// The series that is compared with the baseline; needed if there are several.
+        of: Option<String>,
+    },
+}
+
+/// Adjustments of a figure that need no new trials. Settings that are absent follow from the data.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Adjusted {
+    /// True for a main figure. Main figures lead the report, and a paper is made of them.
+    pub paper: bool,
+    /// Place where the figure is shown.
+    pub width: Width,
+    /// True if the figure has no title and footnote, because a caption beside it has them.
+    pub bare: bool,
+    /// The x axis.
+    pub x: AxisSpec,
+    /// The y axis.
+    pub y: AxisSpec,
+    /// New names in the legend, by the original names.
+    pub names: BTreeMap<String, String>,
+    /// Original names of the series that come first, in order.
+    pub order: Vec<String>,
+    /// True if y is the ratio to the experiment's baseline.
+    pub ratio: bool,
+    /// Parameter with one panel for each of its values.
+    pub facet: Option<String>,
+    /// True if each panel has its own y axis.
+    pub own_y: bool,
+}
+
+/// Adjustments of an axis.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct AxisSpec {
+    /// Label in words; the unit is added if the label has none.
+    pub label: Option<String>,
+    /// Start and end of the axis.
+    pub range: Option<[f64; 2]>,
+    /// Linear or logarithmic.
+    pub scale: Option<ScaleKind>,
+}
+
+/// Scale of an axis.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ScaleKind {
+    /// Linear scale.
+    Linear,
+    /// Logarithmic scale.
+    Log,
+}
+
+/// Place where a figure is shown. It determines the width and the size of the text.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Width {
+    /// One of two columns.
+    #[default]
+    Column,
+    /// Both columns.
+    Text,
+    /// A slide of a presentation.
+    Slide,
+}
+
+/// A theoretical bound.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BoundKind {
+    /// Storage over user bytes is at least n/k.
+    NOverK,
+    /// Most puts per second on the leader's link, with full copies to N - 1 other nodes.
+    LinkFullCopies,
+    /// Limit of the leader's link, with a line for each code: the most operations per second, or
+    /// the lowest latency of a put (its bytes on the link and one round trip, or the queue of
+    /// clients for the link if that takes longer).
+    Link,
+    /// Lowest latency of a put: one round trip, and one sync as measured in the trials.
+    RoundTripAndSync,
+    /// Bytes sent to N - 1 other nodes per user byte, (N - 1)/k, with a line for each code.
+    WireShards,
+}
+
+/// The block as written in the file.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Block {
+    id: String,
+    title: String,
+    #[serde(default)]
+    kind: KindName,
+    x: Option<String>,
+    y: Option<Metric>,
+    #[serde(default)]
+    series: Vec<String>,
+    #[serde(default)]
+    only: BTreeMap<String, toml::Value>,
+    bound: Option<BoundKind>,
+    parts: Option<Vec<Metric>>,
+    y_axis: Option<String>,
+    of: Option<String>,
+    #[serde(default)]
+    paper: bool,
+    #[serde(default)]
+    width: Width,
+    #[serde(default)]
+    bare: bool,
+    x_label: Option<String>,
+    y_label: Option<String>,
+    x_range: Option<[f64; 2]>,
+    y_range: Option<[f64; 2]>,
+    x_scale: Option<ScaleKind>,
+    y_scale: Option<ScaleKind>,
+    #[serde(default)]
+    names: BTreeMap<String, String>,
+    #[serde(default)]
+    order: Vec<String>,
+    #[serde(default)]
+    ratio: bool,
+    facet: Option<String>,
+    #[serde(default)]
+    own_y: bool,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum KindName {
+    #[default]
+    Lines,
+    Bars,
+    Stacked,
+    Timeline,
+    Cdf,
+    Surface,
+}
+
+impl FigureSpec {
+    /// True if `other` draws the same data in the same kind of plot, whatever its id and title.
+    pub fn is_like(&self, other: &Self) -> bool {
+        let drawn = |of: &Self| {
+            let what = (of.kind.clone(), of.x.clone(), of.y.clone(), of.series.clone());
+            (what, of.only.clone(), of.adjusted.ratio, of.adjusted.facet.clone())
+        };
+        drawn(self) == drawn(other)
+    }
+
+    /// Every parameter that the figure names. The parser of experiments checks that all exist.
+    pub fn parameters(&self) -> impl Iterator<Item = &String> {
+        let y_axis = match &self.kind {
+            FigureKind::Surface { y_axis, .. } => Some(y_axis),
+            FigureKind::Lines
+            | FigureKind::Bars
+            | FigureKind::Stacked { .. }
+            | FigureKind::Timeline
+            | FigureKind::Cdf => None,
+        };
+        let x = Some(&self.x).filter(|x| !x.is_empty());
+        let facet = self.adjusted.facet.as_ref();
+        self.series.iter().chain(x).chain(y_axis).chain(facet).chain(self.only.keys())
+    }
+
+    /// The metrics that the figure needs of a result: its parts, or `y`.
+    pub fn metrics(&self) -> Vec<&Metric> {
+        match &self.kind {
+            FigureKind::Stacked { parts } => parts.iter().collect(),
+            FigureKind::Lines
+            | FigureKind::Bars
+            | FigureKind::Timeline
+            | FigureKind::Cdf
+            | FigureKind::Surface { .. } => vec![&self.y],
+        }
+    }
+}
+
+impl TryFrom<Block> for FigureSpec {
+    type Error = String;
+
+    fn try_from(block: Block) -> Result<Self, String> {
+        let fault = |what: &str| format!("figure {}: {what}", block.id);
+        if !is_file_name(&block.id) {
+            return Err(fault("id must be letters, digits and '-', as it names files"));
+        }
+        let parts_given = block.parts.is_some();
+        if parts_given && block.kind != KindName::Stacked {
+            return Err(fault("parts belong to kind = \"stacked\" alone"));
+        }
+        if (block.y_axis.is_some() || block.of.is_some()) && block.kind != KindName::Surface {
+            return Err(fault("y_axis and of belong to kind = \"surface\" alone"));
+        }
+        let needs_x = !matches!(block.kind, KindName::Timeline | KindName::Cdf);
+        match (&block.x, needs_x) {
+            (None, true) => return Err(fault("x is missing: the parameter on the x axis")),
+            (Some(_), false) => {
+                return Err(fault(
+                    "x is not a parameter in a time line or distribution; leave it out",
+                ));
+            }
+            (Some(_), true) | (None, false) => {}
+        }
+        let kind = match block.kind {
+            KindName::Lines => FigureKind::Lines,
+            KindName::Bars => FigureKind::Bars,
+            KindName::Timeline => FigureKind::Timeline,
+            KindName::Cdf => FigureKind::Cdf,
+            KindName::Stacked => {
+                let parts = block.parts.clone().unwrap_or_default();
+                let Some(first) = parts.first() else {
+                    return Err(fault("parts are missing: the metrics to stack"));
+                };
+                if let Some(other) = parts.iter().find(|part| part.unit_kind() != first.unit_kind())
+                {
+                    let units = format!("{} and {}", first.unit_kind(), other.unit_kind());
+                    return Err(fault(&format!("parts have two units: {units}")));
+                }
+                FigureKind::Stacked { parts }
+            }
+            KindName::Surface => {
+                let y_axis = block.y_axis.clone();
+                let y_axis = y_axis.ok_or_else(|| fault("y_axis is missing: a parameter"))?;
+                FigureKind::Surface { y_axis, of: block.of.clone() }
+            }
+        };
+        let first_part = block.parts.iter().flatten().next().cloned();
+        let y = block.y.clone().or(first_part);
+        let y = y.ok_or_else(|| fault("y is missing: what is measured"))?;
+        if kind == FigureKind::Timeline && !y.is_in_time_lines() {
+            return Err(fault(&format!("a time line has no {y}; it has {}", Metric::TIMED_NAMES)));
+        }
+        if kind == FigureKind::Cdf && !matches!(y, Metric::Quantity(_)) {
+            return Err(fault(&format!("{y} is no sample; y names samples, as first_commit_ms")));
+        }
+        let adjusted = adjusted(&block).map_err(|reason| fault(&reason))?;
+        Ok(Self {
+            id: block.id,
+            title: one_line(&block.title),
+            x: block.x.unwrap_or_default(),
+            y,
+            series: block.series,
+            only: block.only,
+            bound: block.bound,
+            kind,
+            adjusted,
+        })
+    }
+}
+
+impl Adjusted {
+    /// The name in the legend for the series `name`: the adjusted one, if there is one.
+    pub fn shown(&self, name: &str) -> String {
+        self.names.get(name).map_or_else(|| name.to_owned(), Clone::clone)
+    }
+}
+
+/// The adjustments of a block, or the reason why one of them is invalid.
+fn adjusted(block: &Block) -> Result<Adjusted, String> {
+    let axis = |label: &Option<String>, range, scale| AxisSpec {
+        label: label.as_deref().map(one_line),
+        range,
+        scale,
+    };
+    let x = axis(&block.x_label, block.x_range, block.x_scale);
+    let y = axis(&block.y_label, block.y_range, block.y_scale);
+    for (name, axis) in [("x", &x), ("y", &y)] {
+        let Some([from, to]) = axis.range else { continue };
+        // This comparison also refuses NaN.
+        if from.partial_cmp(&to) != Some(Ordering::Less) || !(to - from).is_finite() {
+            return Err(format!("{name}_range must rise: [from, to]"));
+        }
+        if axis.scale == Some(ScaleKind::Log) && from <= 0.0 {
+            return Err(format!("{name}_range must begin above 0 where {name}_scale = \"log\""));
+        }
+    }
+    let has_numbers_on_x =
+        matches!(block.kind, KindName::Lines | KindName::Timeline | KindName::Cdf);
+    if !has_numbers_on_x && (x.range.is_some() || x.scale.is_some()) {
+        return Err("x_range and x_scale need numbers on x; select places with only".to_owned());
+    }
+    let has_y = !matches!(block.kind, KindName::Surface | KindName::Cdf);
+    if !has_y && (y.range.is_some() || y.scale.is_some()) {
+        return Err("y_range and y_scale mean nothing in a surface or distribution".to_owned());
+    }
+    if block.kind == KindName::Stacked && y.scale == Some(ScaleKind::Log) {
+        return Err("parts add up on a linear y_scale alone".to_owned());
+    }
+    if block.ratio && !matches!(block.kind, KindName::Lines | KindName::Bars) {
+        return Err("ratio belongs to kind = \"lines\" and \"bars\"".to_owned());
+    }
+    if block.own_y && block.facet.is_none() {
+        return Err("own_y is of panels; facet is missing".to_owned());
+    }
+    Ok(Adjusted {
+        paper: block.paper,
+        width: block.width,
+        bare: block.bare,
+        x,
+        y,
+        names: block.names.iter().map(|(name, new)| (name.clone(), one_line(new))).collect(),
+        order: block.order.clone(),
+        ratio: block.ratio,
+        facet: block.facet.clone(),
+        own_y: block.own_y,
+    })
+}
+
+fn is_file_name(id: &str) -> bool {
+    !id.is_empty() && id.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parsed(rest: &str) -> Result<FigureSpec, String> {
+        let text = format!("id = \"e2-a\"\ntitle = \"T\"\n{rest}");
+        toml::from_str(&text).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn lines_are_the_default_and_every_kind_is_read() {
+        let lines = parsed("x = \"nodes\"\ny = \"throughput\"").unwrap();
+        assert_eq!(lines.kind, FigureKind::Lines);
+        let bars = parsed("kind = \"bars\"\nx = \"workload\"\ny = \"get_p99\"").unwrap();
+        assert_eq!(bars.kind, FigureKind::Bars);
+        let stacked = "kind = \"stacked\"\nx = \"value_bytes\"\n\
+            parts = [\"stage_queue_us\", \"stage_sync_us\"]";
+        assert_eq!(parsed(stacked).unwrap().metrics().len(), 2);
+        let line = parsed("kind = \"timeline\"\ny = \"throughput\"").unwrap();
+        assert_eq!((line.kind, line.x.as_str()), (FigureKind::Timeline, ""));
+        let cdf = parsed("kind = \"cdf\"\ny = \"first_commit_ms\"").unwrap();
+        assert_eq!(cdf.kind, FigureKind::Cdf);
+        let surface = "kind = \"surface\"\nx = \"value_bytes\"\ny_axis = \"rate_mbit\"\n\
+            y = \"put_p50\"\nof = \"craft\"\nseries = [\"policy\"]";
+        let surface = parsed(surface).unwrap();
+        let named: Vec<_> = surface.parameters().cloned().collect();
+        assert_eq!(named, ["policy", "value_bytes", "rate_mbit"]);
+    }
+
+    #[test]
+    fn what_a_person_adjusts_is_read() {
+        let text = "x = \"nodes\"\ny = \"throughput\"\npaper = true\nwidth = \"text\"\n\
+            y_range = [1, 4.5]\ny_scale = \"log\"\nx_label = \"N\"\norder = [\"craft\"]\n\
+            names = { craft = \"coded\" }\nratio = true\nfacet = \"rate_mbit\"\nbare = true";
+        let figure = parsed(text).unwrap();
+        assert!(figure.parameters().any(|key| key == "rate_mbit"));
+        let adjusted = figure.adjusted;
+        assert!(adjusted.paper && adjusted.ratio && adjusted.bare && !adjusted.own_y);
+        assert_eq!((adjusted.width, adjusted.y.range), (Width::Text, Some([1.0, 4.5])));
+        assert_eq!((adjusted.x.label.as_deref(), adjusted.order[0].as_str()), (Some("N"), "craft"));
+        assert_eq!((adjusted.shown("craft"), adjusted.shown("x")), ("coded".into(), "x".into()));
+    }
+
+    #[test]
+    fn what_a_kind_lacks_is_named_with_the_figure() {
+        for (rest, wanted) in [
+            ("y = \"throughput\"", "x is missing"),
+            ("x = \"nodes\"", "y is missing"),
+            ("x = \"nodes\"\ny = \"thruput\"", "thruput"),
+            ("x = \"nodes\"\ny = \"throughput\"\nparts = []", "parts belong"),
+            ("x = \"nodes\"\ny = \"throughput\"\nof = \"craft\"", "of belong"),
+            ("x = \"nodes\"\ny = \"throughput\"\ncolour = 1", "colour"),
+            ("kind = \"stacked\"\nx = \"nodes\"", "parts are missing"),
+            (
+                "kind = \"stacked\"\nx = \"nodes\"\nparts = [\"put_p50\", \"stage_sync_us\"]",
+                "two units",
+            ),
+            ("kind = \"surface\"\nx = \"nodes\"\ny = \"throughput\"", "y_axis is missing"),
+            ("kind = \"timeline\"\nx = \"nodes\"\ny = \"throughput\"", "leave it out"),
+            ("kind = \"timeline\"\ny = \"encode_speed\"", "time line has no"),
+            ("kind = \"cdf\"\ny = \"throughput\"", "no sample"),
+            ("x = \"nodes\"\ny = \"throughput\"\ny_range = [5, 1]", "y_range must rise"),
+            (
+                "x = \"nodes\"\ny = \"throughput\"\ny_range = [0, 1]\ny_scale = \"log\"",
+                "begin above 0",
+            ),
+            ("kind = \"bars\"\nx = \"nodes\"\ny = \"throughput\"\nx_range = [0, 1]", "only"),
+            ("kind = \"timeline\"\ny = \"throughput\"\nratio = true", "ratio belongs"),
+            ("x = \"nodes\"\ny = \"throughput\"\nown_y = true", "facet is missing"),
+            ("x = \"nodes\"\ny = \"throughput\"\nwidth = \"page\"", "slide"),
+        ] {
+            let error = parsed(rest).unwrap_err();
+            assert!(error.contains(wanted), "{rest}: {error}");
+        }
+        let error = parsed("y = \"throughput\"").unwrap_err();
+        assert!(error.contains("figure e2-a"), "{error}");
+    }
+}

@@ -1,0 +1,137 @@
+//! Finds the experiments that a path means: those of a folder, that of one file, or the built-in
+//! ones.
+
+use super::{Experiment, SpecError};
+use crate::model::calibration::Calibration;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+impl Experiment {
+    /// The experiments in the folder `path` (every `*.toml`, by name), or the one in the file
+    /// `path`. If the folder does not exist, or has only costs or claims, the built-in experiments
+    /// are used. So a file can be changed or added without a new build.
+    ///
+    /// # Errors
+    /// [`SpecError`] as for [`Experiment::parse`], and if a file cannot be read, a folder has no
+    /// experiment, or two experiments have the same id.
+    pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
+        let files = files_of(path)?;
+        let read = |file: &PathBuf| {
+            let text = distkv_store::system::text::read(file);
+            let text = text.map_err(|error| unreadable(file, &error))?;
+            Self::parse(&file.display().to_string(), &text)
+        };
+        let mut all = if files.is_empty() {
+            Self::built_in()?
+        } else {
+            files.iter().map(read).collect::<Result<Vec<_>, _>>()?
+        };
+        check_ids(&all)?;
+        let calibration = folder_of(path).join(CALIBRATION_FILE);
+        if calibration.is_file() {
+            let read = Calibration::read(&calibration);
+            let costs = read.map_err(|error| unreadable(&calibration, &error))?.costs;
+            all.iter_mut().try_for_each(|experiment| experiment.calibrate(&costs))?;
+        }
+        Ok(all)
+    }
+}
+
+/// The folder `path`, or the folder of the file `path`. Claims and costs are beside the
+/// experiments.
+pub fn folder_of(path: &Path) -> &Path {
+    if path.is_file() { path.parent().unwrap_or(path) } else { path }
+}
+
+/// The files with experiments; empty for the built-in ones.
+fn files_of(path: &Path) -> Result<Vec<PathBuf>, SpecError> {
+    if !path.is_dir() {
+        let is_file = path.exists() || is_toml(path);
+        return Ok(if is_file { vec![path.to_owned()] } else { Vec::new() });
+    }
+    let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let entries = entries.map_err(|error| unreadable(path, &error))?;
+    let mut files: Vec<PathBuf> = entries.iter().map(std::fs::DirEntry::path).collect();
+    files.retain(|file| is_toml(file));
+    files.sort();
+    // A folder from `distkv calibrate` has costs but no experiments. The default folder may belong
+    // to something else, so it may be empty, too.
+    let is_for_built_in =
+        [CALIBRATION_FILE, CLAIMS_FILE].iter().any(|name| path.join(name).is_file());
+    if files.is_empty() && !is_for_built_in && path != Path::new(DEFAULT_FOLDER) {
+        let reason = "no experiment (*.toml) in this folder".to_owned();
+        return Err(SpecError::Value { file: path.display().to_string(), reason });
+    }
+    Ok(files)
+}
+
+/// True for a `*.toml` file that is not hidden: macOS and editors leave hidden copies behind.
+fn is_toml(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+    !name.starts_with(b".") && path.extension().is_some_and(|extension| extension == "toml")
+}
+
+/// Refuses an id that is used twice. Two experiments with one id would be drawn as one, and of two
+/// figures with one id the second would overwrite the first.
+fn check_ids(all: &[Experiment]) -> Result<(), SpecError> {
+    let mut known: BTreeMap<(&str, String), &str> = BTreeMap::new();
+    for experiment in all {
+        let file = &experiment.file;
+        let figures = experiment.figures.iter().map(|figure| ("figure", &figure.id));
+        for (what, id) in [("experiment", &experiment.id)].into_iter().chain(figures) {
+            if let Some(other) = known.insert((what, id.to_ascii_lowercase()), file) {
+                let reason =
+                    format!("{what} '{id}' is in {other} too: give one of them another id");
+                return Err(SpecError::Value { file: file.clone(), reason });
+            }
+        }
+    }
+    Ok(())
+}
+
+fn unreadable(file: &Path, error: &dyn std::fmt::Display) -> SpecError {
+    SpecError::Syntax { file: file.display().to_string(), reason: error.to_string() }
+}
+
+/// The costs in virtual time, in the folder of the experiments.
+const CALIBRATION_FILE: &str = "calibration.json";
+const CLAIMS_FILE: &str = "claims/claims.toml";
+const DEFAULT_FOLDER: &str = "experiments";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::spec::BUILT_IN;
+
+    #[test]
+    fn a_path_means_what_is_there() {
+        let dir = tempfile::tempdir().unwrap();
+        let at = |name: &str| dir.path().join(name);
+        let write = |name: &str, text: &str| std::fs::write(at(name), text).unwrap();
+        let error = |path: &Path| Experiment::all_in(path).unwrap_err().to_string();
+        let ids = |path: &Path| {
+            let all = Experiment::all_in(path).unwrap().into_iter();
+            all.map(|experiment| experiment.id).collect::<Vec<String>>()
+        };
+        assert!(error(dir.path()).contains("no experiment"));
+        assert!(error(&at("gone.toml")).contains("gone.toml"));
+        assert_eq!(ids(&at("gone")).len(), BUILT_IN.len());
+        write(CALIBRATION_FILE, include_str!("../experiments/calibration.json"));
+        assert_eq!(ids(dir.path()).len(), BUILT_IN.len(), "costs alone");
+        let text = BUILT_IN[0].1;
+        write("one.toml", text);
+        write("._one.toml", "\0\u{5}\u{16}\u{7}Mac OS X");
+        assert_eq!(
+            (ids(&at("one.toml")), ids(dir.path())),
+            (ids(dir.path()), vec!["AA".to_owned()])
+        );
+        let one = &Experiment::all_in(&at("one.toml")).unwrap()[0];
+        assert!(one.fixed.contains_key("costs"), "the costs beside it are its own");
+        write("one (copy).toml", text);
+        let copied = error(dir.path());
+        let names = ["one.toml", "one (copy).toml", "experiment 'AA'"];
+        assert!(names.iter().all(|name| copied.contains(name)), "{copied}");
+        write("one (copy).toml", &text.replacen("id = \"AA\"", "id = \"mine\"", 1));
+        assert!(error(dir.path()).contains("figure '"), "one would be drawn over the other");
+    }
+}

@@ -1,0 +1,546 @@
+//! Experiment files: read, narrowed by a profile, changed by `--set`, and expanded to trials.
+//!
+//! Every key is a field of [`TrialConfig`] or `data_bytes`. An unknown key is an error that names
+//! the file and the key. Trials are the cross product of the axes and the cases, which are tables
+//! that set several keys at once.
+
+pub(super) mod assignment;
+pub mod figure;
+pub mod folder;
+pub(super) mod limits;
+pub(super) mod values;
+
+use crate::model::trial::{Trial, TrialConfig};
+use assignment::{Assignment, REPEATS, type_fault};
+use distkv_core::rng::Rng;
+use distkv_sim::timed::Costs;
+use distkv_store::system::quoting::one_line;
+use figure::FigureSpec;
+use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
+use thiserror::Error;
+
+/// The experiment files that come with the program: name and text of each, by name.
+pub const BUILT_IN: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/experiments.rs"));
+
+/// The claims that come with the program.
+pub const BUILT_IN_CLAIMS: &str = include_str!("../experiments/claims/claims.toml");
+
+/// The prices that come with the program.
+pub const BUILT_IN_PRICES: &str = include_str!("../experiments/claims/prices.toml");
+
+/// The profiles that every experiment has.
+pub const PROFILES: [&str; 2] = ["quick", "paper"];
+
+pub(super) type Values = BTreeMap<String, toml::Value>;
+
+/// One experiment file.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Experiment {
+    /// Name of the file, for messages.
+    #[serde(skip)]
+    pub file: String,
+    /// Id, such as `E1`, or `E7-e2e` for a part of E7.
+    pub id: String,
+    /// Title of a few words.
+    pub title: String,
+    /// The claim in one sentence, committed before the run that decides it.
+    pub claim: String,
+    /// The series that ratios are taken against, if any.
+    #[serde(default)]
+    pub baseline: Option<String>,
+    /// Number of trials of each point.
+    pub repeats: u32,
+    /// Parameters that all trials share.
+    #[serde(default)]
+    pub fixed: Values,
+    /// Parameters that vary, in all combinations.
+    #[serde(default)]
+    pub axes: BTreeMap<String, Vec<toml::Value>>,
+    /// Sets of parameters that vary together.
+    #[serde(default)]
+    pub cases: Vec<Values>,
+    /// The figures to draw.
+    pub figures: Vec<FigureSpec>,
+    /// The profiles `quick` and `paper`.
+    #[serde(default)]
+    pub profile: BTreeMap<String, Profile>,
+    /// The assignments of `--set`, if they gave trials that the file does not have.
+    #[serde(skip)]
+    pub overridden: Vec<String>,
+}
+
+/// The parts of an experiment that a profile replaces.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Profile {
+    /// Number of trials of each point.
+    pub repeats: Option<u32>,
+    /// Parameters that all trials share.
+    #[serde(default)]
+    pub fixed: Values,
+    /// Axes, each replaced whole.
+    #[serde(default)]
+    pub axes: BTreeMap<String, Vec<toml::Value>>,
+    /// Cases, replaced whole if any are given.
+    #[serde(default)]
+    pub cases: Vec<Values>,
+}
+
+/// An experiment that cannot be run as written.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum SpecError {
+    #[error("{file}: {reason}")]
+    Syntax { file: String, reason: String },
+    #[error("{file}: unknown parameter '{key}'; known: {known}")]
+    UnknownKey { file: String, key: String, known: String },
+    #[error("{file}: {reason}")]
+    Value { file: String, reason: String },
+    #[error("{file}: no profile '{profile}': add the line [profile.{profile}] at its end")]
+    Profile { file: String, profile: String },
+}
+
+impl Experiment {
+    /// Reads the text of an experiment file.
+    pub fn parse(file: &str, text: &str) -> Result<Self, SpecError> {
+        let mut experiment: Self = toml::from_str(text).map_err(|error| SpecError::Syntax {
+            file: file.to_owned(),
+            reason: error.to_string(),
+        })?;
+        let mut known = parameter_names();
+        known.insert(DATA_BYTES.to_owned());
+        let profiles = experiment.profile.values();
+        let profile_keys = profiles.flat_map(|profile| {
+            profile
+                .fixed
+                .keys()
+                .chain(profile.axes.keys())
+                .chain(profile.cases.iter().flat_map(BTreeMap::keys))
+        });
+        let figure_keys = experiment.figures.iter().flat_map(FigureSpec::parameters);
+        let keys = experiment.fixed.keys().chain(experiment.axes.keys());
+        let cases = experiment.cases.iter().flat_map(BTreeMap::keys);
+        for key in keys.chain(cases).chain(profile_keys).chain(figure_keys) {
+            if !known.contains(key) {
+                return Err(unknown_key(file, key, &known));
+            }
+        }
+        file.clone_into(&mut experiment.file);
+        (experiment.title, experiment.claim) =
+            (one_line(&experiment.title), one_line(&experiment.claim));
+        experiment.convert_units();
+        experiment.check_baseline()?;
+        Ok(experiment)
+    }
+
+    /// The experiments that come with the program.
+    pub fn built_in() -> Result<Vec<Self>, SpecError> {
+        BUILT_IN.iter().map(|(file, text)| Self::parse(file, text)).collect()
+    }
+
+    /// True if `--only name` selects this one of all experiments. The id of a figure selects the
+    /// experiment that has it, without its parts.
+    pub fn is_selected(&self, all: &[Self], name: &str) -> bool {
+        let is_figure = all.iter().any(|one| one.has_figure(name));
+        if is_figure { self.has_figure(name) } else { self.is_named(name) }
+    }
+
+    /// True if `name` is the id of one of its figures.
+    pub fn has_figure(&self, name: &str) -> bool {
+        self.figures.iter().any(|figure| figure.id.eq_ignore_ascii_case(name))
+    }
+
+    /// True if `name` is the id of this experiment, or of one that it is a part of: `E7` names `E7`
+    /// and `E7-e2e`. Also if the id of one of its figures follows its own: reports name a figure so
+    /// if another experiment has one with the same id.
+    pub fn is_named(&self, name: &str) -> bool {
+        let (id, name) = (self.id.to_ascii_lowercase(), name.to_ascii_lowercase());
+        let figure = name.strip_prefix(&id).and_then(|rest| rest.strip_prefix('-'));
+        id == name
+            || id.strip_prefix(&name).is_some_and(|rest| rest.starts_with('-'))
+            || figure.is_some_and(|figure| self.has_figure(figure))
+    }
+
+    /// Applies a profile.
+    pub fn under_profile(mut self, name: &str) -> Result<Self, SpecError> {
+        let Some(profile) = self.profile.remove(name) else {
+            return Err(SpecError::Profile { file: self.file, profile: name.to_owned() });
+        };
+        self.repeats = profile.repeats.unwrap_or(self.repeats);
+        self.fixed.extend(profile.fixed);
+        self.axes.extend(profile.axes);
+        if !profile.cases.is_empty() {
+            self.cases = profile.cases;
+        }
+        Ok(self)
+    }
+
+    /// Sets the costs of virtual time, unless the file sets them.
+    pub(super) fn calibrate(&mut self, costs: &Costs) -> Result<(), SpecError> {
+        let value = toml::Value::try_from(costs).map_err(|error| SpecError::Value {
+            file: self.id.clone(),
+            reason: format!("costs: {error}"),
+        })?;
+        self.fixed.entry("costs".to_owned()).or_insert(value);
+        Ok(())
+    }
+
+    /// Overrides one parameter with `key=value`, which ends its axis. The value may have a unit.
+    pub fn set(&mut self, assignment: &str) -> Result<(), SpecError> {
+        let Assignment { key, value, .. } = Assignment::parse(assignment)?;
+        if key == REPEATS {
+            let repeats = value.as_integer().and_then(|count| u32::try_from(count).ok());
+            self.repeats = repeats.unwrap_or(self.repeats);
+            return Ok(());
+        }
+        self.axes.remove(&key);
+        for case in &mut self.cases {
+            case.remove(&key);
+        }
+        self.fixed.insert(key, value);
+        Ok(())
+    }
+
+    /// True if any trial has the value that `assignment` set. Another parameter may decide the
+    /// value, as a YCSB workload decides the size of its values. Lists, tables and repeats always
+    /// count as taken.
+    pub fn has_taken(&self, assignment: &str) -> Result<bool, SpecError> {
+        let Assignment { key, value, .. } = Assignment::parse(assignment)?;
+        let set = serde_json::json!(value);
+        let is_set = |config: &TrialConfig| {
+            let has = config.parameters().remove(&key).unwrap_or_default();
+            has == set || (has.is_number() && has.as_f64() == set.as_f64())
+        };
+        let is_plain = !set.is_array() && !set.is_object() && key != REPEATS;
+        Ok(!is_plain || self.points()?.iter().any(is_set))
+    }
+
+    /// Overrides parameters with `key=value`. True if there are now trials that the file does not
+    /// have: then the figures must [`Self::follow`]. Assignments that only narrow an axis give
+    /// none.
+    pub fn set_all(&mut self, assignments: &[String]) -> Result<bool, SpecError> {
+        let before: BTreeSet<String> = self.points()?.iter().map(seedless).collect();
+        for assignment in assignments {
+            self.set(assignment)?;
+        }
+        Ok(self.points()?.iter().any(|config| !before.contains(&seedless(config))))
+    }
+
+    /// Adapts the figures to `assignments`. A figure for one value of a parameter now shows the
+    /// value that was set, and the titles name the assignments. Of figures that have become equal,
+    /// one stays.
+    pub fn follow(&mut self, assignments: &[String]) {
+        let set = assignments.iter().filter_map(|text| Assignment::parse(text).ok());
+        let set: Vec<Assignment> = set.collect();
+        let mut kept: Vec<FigureSpec> = Vec::new();
+        for mut figure in std::mem::take(&mut self.figures) {
+            for Assignment { key, value, .. } in &set {
+                if let Some(pinned) = figure.only.get_mut(key) {
+                    pinned.clone_from(value);
+                }
+            }
+            if !kept.iter().any(|other| figure.is_like(other)) {
+                kept.push(figure);
+            }
+        }
+        let notes: Vec<&str> = set.iter().map(|assignment| assignment.text.as_str()).collect();
+        for figure in &mut kept {
+            figure.title = format!("{}; but {}", figure.title, one_line(&notes.join(", ")));
+        }
+        self.figures = kept;
+        self.overridden = assignments.to_vec();
+    }
+
+    /// All trials in blocks. A block is one repeat of every point, in a random order of its own.
+    /// The trials of one repeat share a workload seed, and so are paired.
+    pub fn trials(&self, seed: u64) -> Result<Vec<Trial>, SpecError> {
+        let points = self.points()?;
+        let mut order = Rng::new(seed ^ xxhash_rust::xxh3::xxh3_64(self.id.as_bytes()));
+        let mut trials = Vec::new();
+        for repeat in 0..self.repeats {
+            let mut block: Vec<Trial> = points
+                .iter()
+                .map(|config| Trial {
+                    experiment: self.id.clone(),
+                    repeat,
+                    config: TrialConfig {
+                        // Kept under 2^53 so that any JSON reader holds it exactly.
+                        seed: Rng::new(seed.wrapping_add(u64::from(repeat))).next_u64() >> 11,
+                        ..config.clone()
+                    },
+                })
+                .collect();
+            for last in (1..block.len()).rev() {
+                let other = order.below(last as u64 + 1);
+                block.swap(last, usize::try_from(other).unwrap_or(last));
+            }
+            trials.extend(block);
+        }
+        Ok(trials)
+    }
+
+    /// The points under a profile, with the overrides and without seeds; empty if they cannot be
+    /// run.
+    pub fn points_under(&self, profile: &str) -> BTreeSet<String> {
+        let points = self.clone().under_profile(profile).and_then(|mut one| {
+            self.overridden.iter().try_for_each(|assignment| one.set(assignment))?;
+            one.points()
+        });
+        points.unwrap_or_default().iter().map(seedless).collect()
+    }
+
+    /// The points under any profile.
+    pub fn all_points(&self) -> BTreeSet<String> {
+        PROFILES.iter().flat_map(|name| self.points_under(name)).collect()
+    }
+
+    /// The parameters of each case, without the axes.
+    pub(super) fn tables(&self) -> Vec<Values> {
+        if self.cases.is_empty() {
+            return vec![self.fixed.clone()];
+        }
+        self.cases.iter().map(|case| merged(&self.fixed, case)).collect()
+    }
+
+    fn points(&self) -> Result<Vec<TrialConfig>, SpecError> {
+        self.check_size()?;
+        let mut tables = self.tables();
+        for (key, values) in &self.axes {
+            let extended = tables.iter().flat_map(|table| {
+                values.iter().map(|value| {
+                    let mut table = table.clone();
+                    table.insert(key.clone(), value.clone());
+                    table
+                })
+            });
+            tables = extended.collect();
+        }
+        let mut seen = BTreeSet::new();
+        let mut points = Vec::new();
+        for mut table in tables {
+            let value = |reason: String| SpecError::Value { file: self.id.clone(), reason };
+            replace_data_bytes(&mut table).map_err(value)?;
+            let json = serde_json::to_value(&table).map_err(|error| value(error.to_string()))?;
+            let mut config: TrialConfig = serde_json::from_value(json).map_err(|error| {
+                let mut faults = table.iter().filter_map(|(key, found)| {
+                    Some(format!("{key} = {found}: {}", type_fault(key, found)?))
+                });
+                value(faults.next().unwrap_or_else(|| error.to_string()))
+            })?;
+            config.normalise();
+            if let Some(fault) = config.fault() {
+                return Err(value(fault));
+            }
+            if seen.insert(serde_json::json!(config).to_string()) {
+                points.push(config);
+            }
+        }
+        Ok(points)
+    }
+}
+
+/// The names of all parameters of a trial.
+pub fn parameter_names() -> BTreeSet<String> {
+    TrialConfig::default().parameters().into_iter().map(|(key, _)| key).collect()
+}
+
+/// The canonical form of an assignment for [`Experiment::set`]: `value_bytes=4KiB` becomes
+/// `value_bytes=4096`.
+pub fn assignment_text(assignment: &str) -> Result<String, SpecError> {
+    Ok(Assignment::parse(assignment)?.text)
+}
+
+/// A point as JSON, with the seed 0.
+pub fn seedless(config: &TrialConfig) -> String {
+    serde_json::json!(TrialConfig { seed: 0, ..config.clone() }).to_string()
+}
+
+pub(super) fn unknown_key(file: &str, key: &str, known: &BTreeSet<String>) -> SpecError {
+    let known = known.iter().cloned().collect::<Vec<_>>().join(", ");
+    SpecError::UnknownKey { file: file.to_owned(), key: key.to_owned(), known }
+}
+
+/// The key of experiment files for the amount of data to load, for any size of values. With a fixed
+/// number of records, small values would all fit in a cache, and loading large ones would take up
+/// the time of the trial. Trials do not have this parameter.
+const DATA_BYTES: &str = "data_bytes";
+
+/// Replaces [`DATA_BYTES`] with the number of records of that total size, at least 1. If `table`
+/// has both, `records` counts.
+///
+/// # Errors
+/// If `data_bytes` is not a whole number above 0.
+fn replace_data_bytes(table: &mut Values) -> Result<(), String> {
+    let Some(data) = table.remove(DATA_BYTES) else { return Ok(()) };
+    let usual = i64::try_from(TrialConfig::default().value_bytes).ok();
+    let value = table.get("value_bytes").map_or(usual, toml::Value::as_integer);
+    let is_size = |bytes: &i64| *bytes > 0;
+    match (data.as_integer().filter(is_size), value.filter(is_size)) {
+        (Some(data), Some(value)) => {
+            let records = toml::Value::Integer((data / value).max(1));
+            table.entry("records".to_owned()).or_insert(records);
+            Ok(())
+        }
+        (None, _) => Err(format!("{DATA_BYTES} = {data}: it must be a whole number above 0")),
+        // An invalid `value_bytes` is reported when all parameters are read.
+        (Some(_), None) => Ok(()),
+    }
+}
+
+fn merged(fixed: &Values, case: &Values) -> Values {
+    let mut all = fixed.clone();
+    all.extend(case.clone());
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run;
+    use std::time::Duration;
+
+    fn quick() -> Vec<Experiment> {
+        let all = Experiment::built_in().unwrap().into_iter();
+        all.map(|experiment| experiment.under_profile("quick").unwrap()).collect()
+    }
+
+    #[test]
+    fn built_in_files_expand_under_both_profiles_and_quick_is_ten_minutes() {
+        let trials = run::plan(&quick(), 1, 0, |_| false).unwrap();
+        let new = trials.iter().zip(run::shared(&trials)).filter(|(_, is_shared)| !is_shared);
+        let total: Duration = new.map(|(trial, _)| trial.config.estimated_time()).sum();
+        assert!(total < Duration::from_secs(600), "{total:?}");
+        // Whichever experiment the report puts first has the first figures.
+        for experiment in quick() {
+            let time = run::estimated_time(&experiment.trials(1).unwrap());
+            assert!(time < Duration::from_secs(120), "{}: {time:?}", experiment.id);
+        }
+        for experiment in Experiment::built_in().unwrap() {
+            let mut experiment = experiment.under_profile("paper").unwrap();
+            // Some are left out by the profile, and run by their name.
+            experiment.repeats = experiment.repeats.max(1);
+            assert!(!experiment.trials(1).unwrap().is_empty());
+        }
+    }
+
+    #[test]
+    fn an_unknown_key_is_named_with_its_file() {
+        let text = BUILT_IN[0].1.replace("[fixed]", "[fixed]\nnodez = 5");
+        let error = Experiment::parse("x.toml", &text).unwrap_err().to_string();
+        assert!(error.contains("x.toml") && error.contains("nodez"), "{error}");
+        let error = quick()[0].set("cleints=3").unwrap_err().to_string();
+        assert!(error.contains("cleints") && error.contains("clients"), "{error}");
+    }
+
+    #[test]
+    fn a_missing_profile_is_named_with_its_file_and_the_line_to_add() {
+        let experiment = Experiment::parse("x.toml", BUILT_IN[0].1).unwrap();
+        let error = experiment.under_profile("long").unwrap_err().to_string();
+        assert!(error.starts_with("x.toml: ") && error.contains("[profile.long]"), "{error}");
+    }
+
+    #[test]
+    fn blocks_hold_every_point_once_in_an_order_that_the_seed_decides() {
+        let experiment = quick().remove(0);
+        let trials = experiment.trials(7).unwrap();
+        assert_eq!(trials, experiment.trials(7).unwrap());
+        assert_ne!(trials, experiment.trials(8).unwrap());
+        let block = trials.len() / experiment.repeats as usize;
+        let ids: BTreeSet<String> = trials.iter().map(Trial::id).collect();
+        assert_eq!(ids.len(), trials.len());
+        for (index, trial) in trials.iter().enumerate() {
+            assert_eq!(trial.repeat as usize, index / block);
+        }
+    }
+
+    #[test]
+    fn what_results_leave_out_is_a_parameter_too() {
+        // Otherwise the plain series of E4-sealed would be called null.
+        let usual = TrialConfig::default();
+        assert!(serde_json::json!(usual).get("transport").is_none());
+        assert_eq!(usual.parameters()["transport"], "plain");
+        assert!(parameter_names().contains("nice"));
+    }
+
+    #[test]
+    fn a_value_that_cannot_be_is_named_by_its_parameter() {
+        let text = BUILT_IN[0].1.replace("policy = \"craft\"", "policy = 5");
+        let error = Experiment::parse("x.toml", &text).unwrap().trials(1).unwrap_err();
+        assert!(error.to_string().starts_with("AA: policy = 5: "), "{error}");
+        let names = ["policy=raft", "backend=isal", "durability=fsync", "value_bytes=64MiB"];
+        for set in names {
+            let (key, value) = set.split_once('=').unwrap();
+            let is_named = |experiment: &mut Experiment| {
+                let error = experiment.set_all(&[set.to_owned()]).unwrap_err().to_string();
+                error.contains(key) && (error.contains(value) || error.contains("67108864"))
+            };
+            assert!(is_named(&mut quick()[0]), "{set}");
+        }
+        // The code alone has no policy, but an unknown policy is refused all the same.
+        let codec = quick().into_iter().find(|experiment| experiment.id == "E7").unwrap();
+        assert!(codec.clone().set_all(&["policy=raft".to_owned()]).is_err());
+        assert!(codec.clone().set_all(&["policy=replicate".to_owned()]).is_ok());
+    }
+
+    #[test]
+    fn a_value_that_something_else_decides_is_not_taken() {
+        let find = |id: &str| quick().into_iter().find(|experiment| experiment.id == id).unwrap();
+        let is_taken = |id: &str, set: &str| {
+            let mut experiment = find(id);
+            experiment.set(set).unwrap();
+            experiment.has_taken(set).unwrap()
+        };
+        assert!(is_taken("E1", "value_bytes=64KiB") && !is_taken("E8", "value_bytes=64KiB"));
+        assert!(is_taken("E1", "delay=5ms") && is_taken("E1", "repeats=2"));
+        assert!(!is_taken("E1", "placement=apart"), "real nodes share this machine");
+    }
+
+    #[test]
+    fn set_replaces_an_axis() {
+        let mut experiment = quick().remove(0);
+        experiment.set("value_bytes=4096").unwrap();
+        let trials = experiment.trials(1).unwrap();
+        assert!(trials.iter().all(|trial| trial.config.value_bytes == 4096));
+    }
+
+    #[test]
+    fn figures_follow_what_was_set() {
+        let find = || quick().into_iter().find(|experiment| experiment.id == "E1").unwrap();
+        let set = |value: &str| vec![format!("rate_mbit={value}"), "repeats=2".to_owned()];
+        assert!(!find().set_all(&set("200")).unwrap(), "one of its own values");
+        let mut other = find();
+        assert!(other.set_all(&set("100")).unwrap());
+        assert_eq!(other.repeats, 2);
+        other.follow(&set("100")[..1]);
+        let hundred = toml::Value::Integer(100);
+        assert!(other.figures.iter().all(|figure| figure.only["rate_mbit"] == hundred));
+        assert!(other.figures.iter().all(|figure| figure.title.ends_with("; but rate_mbit=100")));
+        let is_of_rate = |id: &str| other.figures.iter().any(|figure| figure.id == id);
+        assert!(is_of_rate("e1-throughput") && !is_of_rate("e1-throughput-550"));
+    }
+
+    #[test]
+    fn as_much_is_loaded_of_small_values_as_of_large_ones() {
+        let experiment = |fixed: &str| {
+            let text = format!(
+                "id = \"X\"\ntitle = \"x\"\nclaim = \"x\"\nrepeats = 1\nfigures = []\n\
+                 [fixed]\n{fixed}\n[axes]\nvalue_bytes = [1024, 65536, 1048576]\n"
+            );
+            Experiment::parse("x.toml", &text).unwrap()
+        };
+        let loaded = |experiment: &Experiment| {
+            let trials = experiment.trials(1).unwrap();
+            let mut records: Vec<u64> = trials.iter().map(|trial| trial.config.records).collect();
+            records.sort_unstable();
+            records
+        };
+        let mut all = experiment("data_bytes = 524288");
+        assert_eq!(loaded(&all), [1, 8, 512], "one value at least");
+        all.set("records=5").unwrap();
+        assert_eq!(loaded(&all), [5, 5, 5], "what is set counts");
+        let error = experiment("data_bytes = \"8 MB\"").trials(1).unwrap_err().to_string();
+        assert!(error.starts_with("X: data_bytes = "), "{error}");
+    }
+}

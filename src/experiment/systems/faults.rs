@@ -1,0 +1,99 @@
+//! Turns the faults of an experiment file into what a real or simulated cluster carries out.
+
+use super::data_holder;
+use crate::model::trial::faults::FaultAction;
+use crate::model::trial::{ClientSide, TrialConfig};
+use distkv_core::kv::Admin;
+use distkv_core::types::NodeId;
+use distkv_store::system::control::NetemCommand;
+
+impl FaultAction {
+    /// Converts the action to a fault of the cluster of `trial`, and returns its name for the time
+    /// line, too. `ranks` finds the running nodes in order, from the leader on.
+    ///
+    /// # Errors
+    /// The reason why the action is impossible.
+    pub(super) fn on_cluster(
+        self,
+        trial: &TrialConfig,
+        ranks: impl FnOnce() -> Result<Vec<NodeId>, String>,
+    ) -> Result<(ClusterFault, String), String> {
+        let kill = |ranks: &[NodeId], place: usize| -> Result<(ClusterFault, String), String> {
+            let node = *ranks.get(place).ok_or("too few nodes run")?;
+            Ok((ClusterFault::Kill(node), format!("kill {node}")))
+        };
+        let network = |loss, delay_ms, rate_mbit| {
+            let command = NetemCommand { loss, delay_ms, rate_mbit, ..NetemCommand::default() };
+            ClusterFault::Network(command)
+        };
+        match self {
+            Self::KillLeader => kill(&ranks()?, 0),
+            Self::KillFollower => kill(&ranks()?, 1),
+            Self::KillDataHolder => {
+                let code = trial.parsed_code().map_err(|error| error.to_string())?;
+                let ranks = ranks()?;
+                kill(&ranks, data_holder(&ranks, code.k()))
+            }
+            Self::KillBalancer => Err("there is no balancer".to_owned()),
+            Self::Size(_) => Err("the size of values is the generator's".to_owned()),
+            Self::Restart => Ok((ClusterFault::Restart, "restart".to_owned())),
+            Self::PauseLeader => {
+                let node = *ranks()?.first().ok_or("no node runs")?;
+                Ok((ClusterFault::Pause(node), format!("pause {node}")))
+            }
+            Self::Resume => Ok((ClusterFault::Resume, "resume".to_owned())),
+            Self::Loss(percent) => {
+                Ok((network(Some(percent / 100.0), None, None), format!("loss {percent} %")))
+            }
+            Self::Delay(ms) => Ok((network(None, Some(ms), None), format!("delay {ms} ms"))),
+            Self::Rate(mbit) => Ok((network(None, None, Some(mbit)), format!("{mbit} Mbit/s"))),
+            Self::PartitionLeader => Ok(partition(trial, ranks()?, 0)),
+            Self::PartitionFollowers => Ok(partition(trial, ranks()?, 1)),
+            Self::Heal => {
+                // Partitions, loss and delay end, and the bandwidth stays.
+                let (loss, delay_ms) = (Some(trial.loss_percent / 100.0), Some(trial.delay_ms));
+                let heal = Some(Vec::new());
+                let command = NetemCommand { heal, loss, delay_ms, ..NetemCommand::default() };
+                Ok((ClusterFault::Network(command), "heal".to_owned()))
+            }
+            Self::Policy(policy, code) => {
+                let admin = Admin::Policy { policy, k: code.k(), m: code.m(), hybrid_bytes: None };
+                Ok((ClusterFault::Ask(admin), format!("policy {policy} {code}")))
+            }
+        }
+    }
+}
+
+/// A fault as a cluster carries it out.
+pub(crate) enum ClusterFault {
+    Kill(NodeId),
+    /// Starts all killed processes again.
+    Restart,
+    Pause(NodeId),
+    Resume,
+    /// Separates the first nodes from all others, and the clients from the second ones.
+    Part(Vec<NodeId>, Vec<NodeId>),
+    /// Changes the network between all nodes.
+    Network(NetemCommand),
+    Ask(Admin),
+}
+
+/// Separates the largest minority of the nodes from the others. `skip` is 0 to begin with the
+/// leader, 1 to spare it.
+pub(crate) fn partition(
+    trial: &TrialConfig,
+    ranks: Vec<NodeId>,
+    skip: usize,
+) -> (ClusterFault, String) {
+    let minority = (usize::from(trial.nodes) - 1) / 2;
+    let side: Vec<NodeId> = ranks.into_iter().skip(skip).take(minority).collect();
+    let others = (0..trial.nodes).map(NodeId).filter(|node| !side.contains(node));
+    let unreached = match trial.client_side {
+        ClientSide::Both => Vec::new(),
+        ClientSide::Minority => others.collect(),
+        ClientSide::Majority => side.clone(),
+    };
+    let names: Vec<String> = side.iter().map(ToString::to_string).collect();
+    let name = format!("partition: {} apart", names.join(", "));
+    (ClusterFault::Part(side, unreached), name)
+}

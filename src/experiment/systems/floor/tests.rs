@@ -1,0 +1,138 @@
+//! A floor is a baseline only if it does all the work that it claims.
+
+use super::*;
+use crate::measure::load;
+use crate::model::result::PhaseResult;
+use crate::model::trial::store::MeasuredStore;
+
+fn trial(store: &str, policy: &str) -> TrialConfig {
+    let (store, policy) = (store.to_owned(), policy.to_owned());
+    let mut trial = TrialConfig { store, policy, value_bytes: 3000, ..TrialConfig::default() };
+    (trial.records, trial.duration_ms) = (PUTS, 0);
+    trial.normalise();
+    trial
+}
+
+/// The load of a trial, which has a known number of puts.
+fn load(trial: &TrialConfig) -> PhaseResult {
+    load_into(tempfile::tempdir().unwrap().path(), trial)
+}
+
+fn load_into(dir: &Path, trial: &TrialConfig) -> PhaseResult {
+    let Some(MeasuredStore::Floor(kind, _)) = trial.measured_store() else { panic!("no floor") };
+    let cancel = CancelFlag::default();
+    let mut floor = Floor::start(kind, trial, dir, &cancel).unwrap();
+    let mut outcome = load::run(&mut floor, trial, &cancel).unwrap();
+    assert_eq!(outcome.invalid, [""; 0]);
+    assert_eq!(outcome.phases[0].operations, PUTS);
+    outcome.phases.remove(0)
+}
+
+#[test]
+fn a_coded_put_is_answered_after_every_node_has_synced_its_share() {
+    for store in ["bare", "disk", "bare-new", "disk-new"] {
+        let nodes = load(&TrialConfig { clients: 1, ..trial(store, "craft") }).nodes;
+        let written: Vec<_> = nodes.iter().map(|node| (node.bytes_written, node.syncs)).collect();
+        assert_eq!(written, [(PUTS * 1100, PUTS); 5], "{store}");
+        let is_sent = nodes[0].bytes_sent >= 4 * PUTS * 1100;
+        assert_eq!(is_sent, store.starts_with("bare"), "{store}: {}", nodes[0].bytes_sent);
+    }
+}
+
+/// The number of written bytes in each of the first four new files; `None` for a missing one.
+fn written_in(dir: &Path) -> [Option<usize>; 4] {
+    let written = |bytes: Vec<u8>| bytes.into_iter().filter(|byte| *byte != 0).count();
+    ["1", "2", "3", "4"].map(|name| std::fs::read(dir.join(name)).ok().map(written))
+}
+
+#[test]
+fn new_files_hold_every_share() {
+    for store in ["bare-new", "disk-new"] {
+        let dir = tempfile::tempdir().unwrap();
+        let trial = TrialConfig { clients: 1, segment_bytes: 22_500, ..trial(store, "craft") };
+        load_into(dir.path(), &trial);
+        let written = written_in(&dir.path().join("floor-4"));
+        assert_eq!(written, [Some(22_000), Some(22_000), Some(11_000), None], "{store}");
+    }
+}
+
+#[test]
+fn new_files_take_long_batches_and_bounded_space() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut files = new_files::NewFiles::create(dir.path(), 1000, 3500).unwrap();
+    for bytes in [600, 700, 800, 2500] {
+        files.write(bytes).unwrap();
+    }
+    assert_eq!(written_in(dir.path()), [None, None, Some(800), Some(2500)]);
+}
+
+#[test]
+fn a_copied_put_is_answered_after_a_majority_has_written_it() {
+    // Values of several datagrams, and several of them under way.
+    let trial = TrialConfig { clients: 2, value_bytes: 70_000, ..trial("bare", "replicate") };
+    let nodes = load(&TrialConfig { durability: "os".to_owned(), ..trial }).nodes;
+    assert!(nodes.iter().filter(|node| node.bytes_written == PUTS * 70_100).count() >= 3);
+    assert!(nodes.iter().all(|node| node.syncs == 0));
+}
+
+#[test]
+fn unsynced_bytes_are_sent_to_the_disk_before_they_are_overwritten() {
+    // A share is 1 MiB with its header, and a quarter of a node's file holds four.
+    let value_bytes = 3 * ((1 << 20) - HEADER_BYTES as u64);
+    let trial = TrialConfig { clients: 1, value_bytes, ..trial("disk", "craft") };
+    let nodes = load(&TrialConfig { durability: "os".to_owned(), ..trial }).nodes;
+    let written: Vec<_> = nodes.iter().map(|node| (node.bytes_written, node.syncs)).collect();
+    assert_eq!(written, [(PUTS << 20, PUTS / 4); 5]);
+}
+
+#[test]
+fn a_put_is_acknowledged_by_a_quorum_and_the_slowest_is_not_flooded() {
+    let mut leader = Link::new().unwrap();
+    let mut followers = [(); 3].map(|()| Link::new().unwrap());
+    leader.lead(&mut followers, 2, 1000);
+    leader.pass_on(u64::MAX).unwrap();
+    let mut acknowledged = Vec::new();
+    for (follower, written) in followers.iter_mut().zip([7, 3, 5]) {
+        follower.receive().unwrap();
+        follower.pass_on(follower.received).unwrap();
+        follower.answer(written).unwrap();
+        leader.receive().unwrap();
+        acknowledged.push(leader.acknowledged());
+    }
+    assert_eq!(acknowledged, [0, 3, 5]);
+    assert_eq!(leader.bytes_sent, 3 * 1000 * followers[0].received, "nothing was lost");
+}
+
+#[test]
+fn datagrams_of_strangers_are_no_puts() {
+    let [mut former, mut leader] = [(); 2].map(|()| Link::new().unwrap());
+    let mut follower = [Link::new().unwrap()];
+    former.lead(&mut follower, 1, 0);
+    leader.lead(&mut follower, 1, 0);
+    former.pass_on(9).and_then(|()| leader.pass_on(2)).unwrap();
+    follower[0].receive().unwrap();
+    assert_eq!(follower[0].received, 2);
+}
+
+#[test]
+fn each_code_is_a_series_of_its_own() {
+    for (policy, name) in [("replicate", "bare 1+4"), ("craft", "bare 3+2")] {
+        let mut trial = trial("bare", policy);
+        assert_eq!((trial.policy.as_str(), trial.fault()), (name, None));
+        trial.normalise();
+        assert_eq!(trial.policy, name);
+    }
+}
+
+#[test]
+fn loads_that_a_floor_would_distort_are_refused() {
+    let reads = TrialConfig { read_share: 0.5, ..trial("disk", "craft") };
+    assert!(reads.fault().unwrap().contains("read_share"));
+    let unsynced = TrialConfig { durability: "os".to_owned(), ..trial("disk-new", "craft") };
+    assert!(unsynced.fault().unwrap().contains("only durability sync"));
+    let many = TrialConfig { clients: 1000, value_bytes: 16 << 20, ..trial("bare", "craft") };
+    let started = Floor::start(FloorKind::Bare, &many, Path::new(""), &CancelFlag::default());
+    assert!(matches!(started, Err(TrialError::Skipped(note)) if note.contains("rmem_max")));
+}
+
+const PUTS: u64 = 50;

@@ -1,0 +1,285 @@
+//! A trial's cluster as processes of this program, on loopback or on hosts.
+//!
+//! This process makes the load, beside the nodes. No process outlives the trial: the cluster is
+//! killed when it goes out of scope.
+
+use super::balancers::Balancers;
+use super::faults::ClusterFault;
+use super::{Rest, TestedStore, Used};
+use crate::hosts::{Cluster, Generators, Site};
+use crate::model::error::{TrialError, failed};
+use crate::model::quantity;
+use crate::model::trial::TrialConfig;
+use crate::model::trial::cluster::cluster_config;
+use crate::model::trial::faults::FaultAction;
+use crate::model::trial::front::Front;
+use distkv_bench::targets::ClusterTarget;
+use distkv_bench::{CancelFlag, Target};
+use distkv_core::config::ClusterConfig;
+use distkv_core::kv::{Admin, NodeStatus};
+use distkv_core::types::NodeId;
+use distkv_store::client::Client;
+use distkv_store::node::launcher::CLUSTER_FILE;
+use distkv_store::system::control::NetemCommand;
+use distkv_store::system::process;
+use rustix::process::Signal;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// A cluster of processes, and the sessions that load it.
+pub(crate) struct ProcessStore {
+    // Fields are dropped in this order. Balancers wait until their clients have left, and need the
+    // nodes until then.
+    target: Box<dyn Target>,
+    generators: Option<Generators>,
+    balancers: Option<Balancers>,
+    cluster: Cluster,
+    operator: Client,
+    cancel: CancelFlag,
+    trial: TrialConfig,
+    paused: Vec<NodeId>,
+}
+
+impl ProcessStore {
+    /// Starts a fresh cluster with its files in `dir`, and waits for a leader.
+    pub(crate) fn start(
+        site: &Site,
+        trial: &TrialConfig,
+        dir: &Path,
+        cancel: &CancelFlag,
+    ) -> Result<Self, TrialError> {
+        let config = config_at(site, trial)?;
+        let mut cluster = site.start(config, trial.nice, dir).map_err(failed)?;
+        cluster.wait_for_leader(START_TIMEOUT).map_err(failed)?;
+        let mut operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
+        let_fast_node_lead(trial, &mut operator)?;
+        let balancers = match (trial.front, site.executable()) {
+            (Front::Direct, _) => None,
+            (Front::Balancer, Some(executable)) => {
+                Some(Balancers::start(executable, trial, dir.join(CLUSTER_FILE))?)
+            }
+            (Front::Balancer, None) => {
+                let note = "load balancers: skipped on several hosts";
+                return Err(TrialError::Skipped(note.to_owned()));
+            }
+        };
+        let target = match &balancers {
+            Some(balancers) => balancers.target(trial, cancel)?,
+            None => direct(trial, &cluster, cancel)?,
+        };
+        let generators = site.generators(cluster.cluster(), trial).map_err(failed)?;
+        let (cancel, trial, paused) = (cancel.clone(), trial.clone(), Vec::new());
+        Ok(Self { target, generators, balancers, cluster, operator, cancel, trial, paused })
+    }
+
+    /// The running nodes in order, from the leader by the newest ballot on. Waits for an election
+    /// that is under way.
+    fn ranks(&mut self) -> Result<Vec<NodeId>, String> {
+        let deadline = Instant::now() + ELECTION_TIMEOUT;
+        loop {
+            match self.ranks_now() {
+                Err(_) if Instant::now() < deadline && !self.cancel.is_cancelled() => {
+                    std::thread::sleep(POLL_INTERVAL);
+                }
+                known => return known,
+            }
+        }
+    }
+
+    fn ranks_now(&mut self) -> Result<Vec<NodeId>, String> {
+        let known = self.statuses()?.into_iter().flatten();
+        let leader = NodeStatus::of_leader(known).ok_or("no node leads")?;
+        let mut nodes = self.cluster.nodes();
+        nodes.retain(|node| self.cluster.is_running(*node));
+        let place = nodes.iter().position(|node| node.0 == leader.node).unwrap_or(0);
+        nodes.rotate_left(place);
+        Ok(nodes)
+    }
+
+    /// The status of every running node; None if it does not answer. Killed nodes are not asked:
+    /// the wait for their answers would last until the timeout.
+    fn statuses(&mut self) -> Result<Vec<Option<NodeStatus>>, String> {
+        let mut nodes = self.cluster.nodes();
+        nodes.retain(|node| self.cluster.is_running(*node));
+        let status = |node| self.operator.status(node).map_err(|error| error.to_string());
+        nodes.into_iter().map(status).collect()
+    }
+
+    fn tell(&mut self, node: NodeId, command: &NetemCommand) -> Result<(), String> {
+        self.operator.change_netem(node, command).map(drop).map_err(|error| error.to_string())
+    }
+
+    fn signal(&mut self, node: NodeId, signal: Signal) -> Result<(), String> {
+        self.cluster.signal(node, signal).map_err(|error| error.to_string())
+    }
+}
+
+/// Sessions that speak to the nodes directly.
+fn direct(
+    trial: &TrialConfig,
+    cluster: &Cluster,
+    cancel: &CancelFlag,
+) -> Result<Box<dyn Target>, TrialError> {
+    let timeout = trial.operation_timeout();
+    let target = ClusterTarget::new(cluster.cluster(), trial.sessions(), timeout);
+    let mut target = target.map_err(failed)?;
+    target.set_cancel(cancel.clone());
+    target.set_read_mode(trial.read_mode);
+    Ok(Box::new(target))
+}
+
+impl TestedStore for ProcessStore {
+    fn target(&mut self) -> &mut dyn Target {
+        &mut *self.target
+    }
+
+    fn now(&self) -> Instant {
+        self.target.now()
+    }
+
+    fn generators(&mut self) -> Option<&mut Generators> {
+        self.generators.as_mut()
+    }
+
+    fn set_loading(&mut self, is_loading: bool) {
+        self.target.set_put_attempts(if is_loading { LOAD_ATTEMPTS } else { 1 });
+    }
+
+    fn used(&mut self) -> Result<Used, TrialError> {
+        let reports = self.cluster.reports().map_err(failed)?;
+        let nodes = reports.into_values().map(|report| report.resources);
+        let generator = crate::machine::times::process_used(quantity::GENERATOR, 0, None);
+        let balancers = self.balancers.iter().flat_map(Balancers::used);
+        let others = self.generators.as_ref().map(Generators::used).transpose().map_err(failed)?;
+        let others = others.into_iter().flatten();
+        Ok(nodes.chain(balancers).chain([generator]).chain(others).collect())
+    }
+
+    fn settle(&mut self, rest: Rest) -> Result<Option<String>, TrialError> {
+        let limit = match rest {
+            Rest::Level => SETTLE_TIMEOUT,
+            Rest::Whole => REPAIR_TIMEOUT,
+        };
+        let deadline = Instant::now() + limit;
+        while !self.cancel.is_cancelled() {
+            if rest.is_reached(&self.statuses().map_err(failed)?) {
+                return Ok(None);
+            }
+            if Instant::now() >= deadline {
+                return Ok(Some(rest.missed(limit)));
+            }
+            std::thread::sleep(Duration::from_millis(5));
+        }
+        Ok(None)
+    }
+
+    fn inject(&mut self, action: FaultAction) -> Result<String, String> {
+        if let (FaultAction::KillBalancer, Some(balancers)) = (action, &mut self.balancers) {
+            return balancers.kill_one();
+        }
+        let trial = self.trial.clone();
+        let (fault, name) = action.on_cluster(&trial, || self.ranks())?;
+        match fault {
+            ClusterFault::Kill(node) => {
+                self.cluster.kill(node).map_err(|error| error.to_string())?;
+            }
+            ClusterFault::Restart => {
+                let mut names = Vec::new();
+                for node in self.cluster.nodes() {
+                    if !self.cluster.is_running(node) {
+                        self.cluster.start_node(node).map_err(|error| error.to_string())?;
+                        names.push(node.to_string());
+                    }
+                }
+                if let Some(balancers) = &mut self.balancers {
+                    names.extend(balancers.restart().map_err(|error| error.to_string())?);
+                }
+                return Ok(format!("{name} {}", names.join(", ")));
+            }
+            ClusterFault::Pause(node) => {
+                self.signal(node, Signal::STOP)?;
+                self.paused.push(node);
+            }
+            ClusterFault::Resume => {
+                for node in std::mem::take(&mut self.paused) {
+                    self.signal(node, Signal::CONT)?;
+                }
+            }
+            ClusterFault::Part(side, unreached) => {
+                let others = self.cluster.nodes().into_iter().filter(|node| !side.contains(node));
+                let cut = others.map(|node| node.0).collect();
+                let command = NetemCommand { cut, ..NetemCommand::default() };
+                side.into_iter().try_for_each(|node| self.tell(node, &command))?;
+                self.target.set_cut(&unreached);
+            }
+            ClusterFault::Network(command) => {
+                if command.heal.is_some() {
+                    self.target.set_cut(&[]);
+                }
+                let mut nodes = self.cluster.nodes();
+                nodes.retain(|node| self.cluster.is_running(*node) && !self.paused.contains(node));
+                nodes.into_iter().try_for_each(|node| self.tell(node, &command))?;
+            }
+            ClusterFault::Ask(admin) => {
+                self.operator.admin(admin).map_err(|error| error.to_string())?;
+            }
+        }
+        Ok(name)
+    }
+
+    fn broken(&mut self) -> Option<String> {
+        let node = self.cluster.check().err().map(|error| error.to_string());
+        node.or_else(|| self.balancers.as_mut()?.broken())
+    }
+
+    fn stop(&mut self) -> Vec<String> {
+        for node in std::mem::take(&mut self.paused) {
+            // The node may have ended meanwhile.
+            let _ = self.signal(node, Signal::CONT);
+        }
+        // No client waits for the balancers any more, so they are killed.
+        while self.balancers.as_mut().is_some_and(|all| all.kill_one().is_ok()) {}
+        let unclean = self.cluster.stop();
+        unclean.into_iter().map(|node| format!("{node} did not stop by itself")).collect()
+    }
+}
+
+const START_TIMEOUT: Duration = Duration::from_secs(20);
+const LOAD_ATTEMPTS: u32 = 3;
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest wait for nodes that were away while every record was overwritten.
+const REPAIR_TIMEOUT: Duration = Duration::from_secs(60);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
+/// The longest wait for a leader before a fault that needs one.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Hands the leadership to one of the fastest nodes, if a slower one was elected.
+pub(super) fn let_fast_node_lead(
+    trial: &TrialConfig,
+    operator: &mut Client,
+) -> Result<(), TrialError> {
+    if (0..trial.nodes).all(|node| trial.faster_than(node).is_none()) {
+        return Ok(());
+    }
+    let deadline = Instant::now() + LEAD_LIMIT;
+    while Instant::now() < deadline {
+        let statuses = operator.statuses().map_err(failed)?;
+        let known = statuses.into_iter().filter_map(|(_, status)| status);
+        if let Some(leader) = NodeStatus::of_leader(known) {
+            let Some(to) = trial.faster_than(leader.node) else { return Ok(()) };
+            // The leader refuses while another change is under way. The next turn asks again.
+            let _ = operator.admin(Admin::Transfer { to });
+        }
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    Err(failed(format!("no fast node led within {} s", LEAD_LIMIT.as_secs())))
+}
+
+/// The configuration of the trial's cluster, at free ports of `site` and with a random name.
+pub(crate) fn config_at(site: &Site, trial: &TrialConfig) -> Result<ClusterConfig, TrialError> {
+    let members = site.members(trial.nodes)?;
+    cluster_config(trial, members, process::random_u64() >> 16)
+}
+
+const LEAD_LIMIT: Duration = Duration::from_secs(20);

@@ -1,0 +1,522 @@
+//! Other stores as processes of a trial: etcd and Redis, if they are installed.
+//!
+//! With durability `sync`, etcd syncs every commit; Redis, alone on one node, appends to its file
+//! and syncs before it answers. With `os`, both write without syncs. Ports are free ones of
+//! loopback, and data and logs are in the trial's directory. No process outlives its [`Running`] or
+//! this program, not even when the program is killed, if `setpriv` is installed.
+
+use super::{Rest, TestedStore, Used};
+use crate::hosts::{Generators, Sessions};
+use crate::machine::times::process_used;
+use crate::model::error::{TrialError, failed};
+use crate::model::quantity;
+use crate::model::result::NodeResources;
+use crate::model::trial::TrialConfig;
+use crate::model::trial::faults::FaultAction;
+use crate::model::trial::store::StoreKind;
+use distkv_bench::targets::{self, StoreAddress, StoreAddressError, StoreOptions};
+use distkv_bench::{CancelFlag, Target};
+use distkv_core::types::Durability;
+use distkv_store::system::process;
+use distkv_store::system::text::last_lines;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Read as _, Write as _};
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+use thiserror::Error;
+
+impl StoreKind {
+    /// The store's program, and the Debian package that has it.
+    pub const fn program(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Etcd => ("etcd", "etcd-server"),
+            Self::Redis => ("redis-server", "redis-server"),
+        }
+    }
+
+    /// The first line of the store's `--version`; none if the store is not installed.
+    pub fn version(self) -> Option<String> {
+        let program = find_program(self.program().0)?;
+        let said = Command::new(program).arg("--version").stdin(Stdio::null()).output().ok()?;
+        let text = String::from_utf8_lossy(&said.stdout);
+        text.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
+    }
+
+    /// True if support for the store was built into this program.
+    pub const fn is_built(self) -> bool {
+        match self {
+            Self::Etcd => targets::HAS_ETCD,
+            Self::Redis => true,
+        }
+    }
+
+    /// The reason why trials skip this store; none if it can be started.
+    pub fn missing(self) -> Option<String> {
+        let (program, package) = self.program();
+        if !self.is_built() {
+            let name = self.name();
+            return Some(format!("{name}: skipped, build distkv with --features {name}"));
+        }
+        let is_there = find_program(program).is_some();
+        (!is_there).then(|| format!("{program}: skipped, not installed (Debian: {package})"))
+    }
+}
+
+/// A store that does not start.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum StoreError {
+    #[error("{what}: {source}")]
+    Io { what: String, source: io::Error },
+    #[error("{name} has ended ({status}); the end of {log}:\n{tail}")]
+    Ended { name: String, status: String, log: String, tail: String },
+    #[error("no answer within {seconds} s: {reason}; the end of {log}:\n{tail}")]
+    NoAnswer { seconds: u64, reason: StoreAddressError, log: String, tail: String },
+    #[error(transparent)]
+    Address(#[from] StoreAddressError),
+}
+
+/// Starts the servers of etcd or Redis for a trial.
+#[derive(Clone, Copy, Debug)]
+pub struct ExternalStore;
+
+impl ExternalStore {
+    /// Starts `kind` with `nodes` members (Redis: always one) at niceness `nice`, with all files in
+    /// `dir`, and waits until it answers. None if the store is not installed or not built in:
+    /// [`StoreKind::missing`] says which.
+    ///
+    /// # Errors
+    /// [`StoreError`]. The processes that were started are then killed.
+    pub fn start(
+        kind: StoreKind,
+        nodes: u8,
+        nice: u8,
+        dir: &Path,
+    ) -> Result<Option<Running>, StoreError> {
+        Self::start_with(kind, nodes, Durability::Sync, nice, dir)
+    }
+
+    /// As [`Self::start`], with any durability.
+    pub(super) fn start_with(
+        kind: StoreKind,
+        nodes: u8,
+        durability: Durability,
+        nice: u8,
+        dir: &Path,
+    ) -> Result<Option<Running>, StoreError> {
+        if kind.missing().is_some() {
+            return Ok(None);
+        }
+        let members = match kind {
+            StoreKind::Etcd => nodes.max(1),
+            StoreKind::Redis => 1,
+        };
+        let ports = free_ports(usize::from(members) * 2)?;
+        let (client_ports, peer_ports) = ports.split_at(usize::from(members));
+        let host = |port: &u16| format!("127.0.0.1:{port}");
+        let address = match kind {
+            StoreKind::Etcd => {
+                StoreAddress::Etcd { endpoints: client_ports.iter().map(host).collect() }
+            }
+            StoreKind::Redis => {
+                StoreAddress::Redis { url: format!("redis://127.0.0.1:{}", client_ports[0]) }
+            }
+        };
+        let mut running = Running { address, processes: Vec::new(), before: Vec::new() };
+        for index in 0..usize::from(members) {
+            let data = dir.join(format!("{}-{index}", kind.name()));
+            std::fs::create_dir_all(&data).map_err(|source| io_error(&data, source))?;
+            let arguments = match kind {
+                StoreKind::Etcd => {
+                    etcd_arguments(index, client_ports, peer_ports, durability, &data)
+                }
+                StoreKind::Redis => redis_arguments(client_ports[0], durability, &data),
+            };
+            let port = client_ports[index];
+            running.processes.push(Process::spawn(kind, nice, &arguments, port, data)?);
+        }
+        running.wait_until_it_answers(START_TIMEOUT)?;
+        running.mark();
+        Ok(Some(running))
+    }
+}
+
+/// A running store. Dropping this kills its processes.
+#[derive(Debug)]
+pub struct Running {
+    address: StoreAddress,
+    processes: Vec<Process>,
+    /// The resources that each process had used at the last [`Running::mark`].
+    before: Used,
+}
+
+impl Running {
+    /// Address of the store.
+    pub const fn address(&self) -> &StoreAddress {
+        &self.address
+    }
+
+    /// Opens a target with `clients` sessions. An operation ends after `timeout`, and a phase soon
+    /// after `cancel` is set.
+    pub fn target(
+        &self,
+        clients: usize,
+        timeout: Duration,
+        has_scans: bool,
+        cancel: Option<CancelFlag>,
+    ) -> Result<Box<dyn Target>, StoreError> {
+        Ok(self.address.open(&StoreOptions { clients, timeout, has_scans, cancel })?)
+    }
+
+    /// Process ids, in the order of the members.
+    pub fn pids(&self) -> Vec<u32> {
+        self.processes.iter().map(|process| process.child.id()).collect()
+    }
+
+    /// Fails if a process has ended.
+    pub fn check(&mut self) -> Result<(), StoreError> {
+        self.processes.iter_mut().try_for_each(Process::check)
+    }
+
+    /// Sets the moment from which [`Running::resources`] counts.
+    pub fn mark(&mut self) {
+        self.before = self.used();
+    }
+
+    /// Resources that each process used since the last [`Running::mark`]: CPU time, bytes sent and
+    /// bytes written to disk. The space allocated in the data directory is that of now; the peak
+    /// memory is since the process's start.
+    pub fn resources(&self) -> Vec<NodeResources> {
+        NodeResources::between(&self.before, self.used())
+    }
+
+    fn used(&self) -> Used {
+        let used = |(process, node): (&Process, u32)| {
+            let pid = process.child.id();
+            let io = std::fs::read_to_string(format!("/proc/{pid}/io")).unwrap_or_default();
+            let mut lines = io.lines();
+            let written = lines.find_map(|line| line.strip_prefix("write_bytes: ")?.parse().ok());
+            NodeResources {
+                // Tried twice: without a count at its start, a run would have the load's bytes too.
+                bytes_sent: process.sent_bytes().or_else(|_| process.sent_bytes()).unwrap_or(0),
+                bytes_written: written.unwrap_or(0),
+                allocated_bytes: allocated_bytes(&process.data),
+                ..process_used(quantity::STORE, node, Some(pid))
+            }
+        };
+        self.processes.iter().zip(0..).map(used).collect()
+    }
+
+    fn wait_until_it_answers(&mut self, limit: Duration) -> Result<(), StoreError> {
+        let deadline = Instant::now() + limit;
+        loop {
+            self.check()?;
+            match self.target(1, PROBE_TIMEOUT, false, None) {
+                Ok(_) => return Ok(()),
+                Err(StoreError::Address(reason)) if Instant::now() >= deadline => {
+                    let process = &self.processes[0];
+                    return Err(StoreError::NoAnswer {
+                        seconds: limit.as_secs(),
+                        reason,
+                        log: process.log.display().to_string(),
+                        tail: last_lines(&process.log),
+                    });
+                }
+                Err(_) => std::thread::sleep(Duration::from_millis(50)),
+            }
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Process {
+    kind: StoreKind,
+    name: String,
+    /// Where the process serves clients.
+    port: u16,
+    child: Child,
+    data: PathBuf,
+    log: PathBuf,
+}
+
+impl Process {
+    fn spawn(
+        kind: StoreKind,
+        nice: u8,
+        arguments: &[OsString],
+        port: u16,
+        data: PathBuf,
+    ) -> Result<Self, StoreError> {
+        let (program, _) = kind.program();
+        let name = data.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let log = data.with_extension("log");
+        let out = File::create(&log).map_err(|source| io_error(&log, source))?;
+        let errors = out.try_clone().map_err(|source| io_error(&log, source))?;
+        let child = bound_to_us(program, nice)
+            .args(arguments)
+            .stdin(Stdio::null())
+            .stdout(out)
+            .stderr(errors)
+            // Debian's unit files set this for architectures that etcd does not know. It is
+            // harmless elsewhere.
+            .env("ETCD_UNSUPPORTED_ARCH", std::env::consts::ARCH)
+            // In a group of its own, the process gets no Ctrl-C: this program handles it.
+            .process_group(0)
+            .spawn()
+            .map_err(|source| StoreError::Io { what: format!("cannot start {program}"), source })?;
+        Ok(Self { kind, name, port, child, data, log })
+    }
+
+    /// Bytes sent to clients and other members since the start, as the store itself counts them.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a count of bytes")]
+    fn sent_bytes(&self) -> io::Result<u64> {
+        let (request, counters): (&str, &[&str]) = match self.kind {
+            StoreKind::Etcd => (
+                "GET /metrics HTTP/1.0\r\n\r\n",
+                &[
+                    "etcd_network_peer_sent_bytes_total",
+                    "etcd_network_client_grpc_sent_bytes_total",
+                ],
+            ),
+            StoreKind::Redis => ("INFO stats\r\nQUIT\r\n", &["total_net_output_bytes:"]),
+        };
+        let address = SocketAddr::from(([127, 0, 0, 1], self.port));
+        let mut stream = TcpStream::connect_timeout(&address, PROBE_TIMEOUT)?;
+        stream.set_read_timeout(Some(PROBE_TIMEOUT))?;
+        stream.write_all(request.as_bytes())?;
+        let mut text = String::new();
+        stream.read_to_string(&mut text)?;
+        let counted =
+            text.lines().filter(|line| counters.iter().any(|name| line.starts_with(name)));
+        let count = |line: &str| line.rsplit([' ', ':']).next()?.trim().parse::<f64>().ok();
+        let sum = counted.filter_map(count).reduce(|one, other| one + other);
+        // A busy store may answer with an error instead.
+        Ok(sum.ok_or(io::ErrorKind::InvalidData)? as u64)
+    }
+
+    fn check(&mut self) -> Result<(), StoreError> {
+        match self.child.try_wait() {
+            Ok(Some(status)) => Err(StoreError::Ended {
+                name: self.name.clone(),
+                status: status.to_string(),
+                log: self.log.display().to_string(),
+                tail: last_lines(&self.log),
+            }),
+            Ok(None) | Err(_) => Ok(()),
+        }
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // Both calls fail only if the process has already ended.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+fn etcd_arguments(
+    index: usize,
+    client_ports: &[u16],
+    peer_ports: &[u16],
+    durability: Durability,
+    data: &Path,
+) -> Vec<OsString> {
+    let url = |port: u16| format!("http://127.0.0.1:{port}");
+    let members: Vec<String> = peer_ports
+        .iter()
+        .enumerate()
+        .map(|(member, port)| format!("m{member}={}", url(*port)))
+        .collect();
+    let (client, peer) = (url(client_ports[index]), url(peer_ports[index]));
+    let mut arguments: Vec<OsString> = [
+        ("--name", format!("m{index}")),
+        ("--listen-client-urls", client.clone()),
+        ("--advertise-client-urls", client),
+        ("--listen-peer-urls", peer.clone()),
+        ("--initial-advertise-peer-urls", peer),
+        ("--initial-cluster", members.join(",")),
+        ("--initial-cluster-state", "new".to_owned()),
+        // The defaults are 1.5 MiB for the largest request and 2 GiB for the quota.
+        ("--max-request-bytes", (96 << 20).to_string()),
+        ("--quota-backend-bytes", (8_u64 << 30).to_string()),
+        ("--logger", "zap".to_owned()),
+    ]
+    .into_iter()
+    .flat_map(|(option, value)| [OsString::from(option), OsString::from(value)])
+    .collect();
+    arguments.extend([OsString::from("--data-dir"), data.as_os_str().to_owned()]);
+    arguments.extend((durability != Durability::Sync).then(|| "--unsafe-no-fsync".into()));
+    arguments
+}
+
+fn redis_arguments(port: u16, durability: Durability, data: &Path) -> Vec<OsString> {
+    let (appends, syncs) = match durability {
+        Durability::Sync => ("yes", "always"),
+        Durability::Os => ("yes", "no"),
+        Durability::Memory => ("no", "no"),
+    };
+    let mut arguments: Vec<OsString> = [
+        ("--port", port.to_string()),
+        ("--bind", "127.0.0.1".to_owned()),
+        ("--appendonly", appends.to_owned()),
+        ("--appendfsync", syncs.to_owned()),
+        // No snapshots besides the append-only file.
+        ("--save", String::new()),
+        ("--daemonize", "no".to_owned()),
+    ]
+    .into_iter()
+    .flat_map(|(option, value)| [OsString::from(option), OsString::from(value)])
+    .collect();
+    arguments.extend([OsString::from("--dir"), data.as_os_str().to_owned()]);
+    arguments
+}
+
+/// Different ports of loopback that were free a moment ago.
+pub(super) fn free_ports(count: usize) -> Result<Vec<u16>, StoreError> {
+    let no_port = |source| StoreError::Io { what: "no free TCP port".to_owned(), source };
+    let bind = |_| TcpListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)));
+    // All listeners are held until all ports are known, so that no port is given twice.
+    let held: Vec<TcpListener> = (0..count).map(bind).collect::<Result<_, _>>().map_err(no_port)?;
+    let port = |listener: &TcpListener| listener.local_addr().map(|address| address.port());
+    held.iter().map(port).collect::<Result<_, _>>().map_err(no_port)
+}
+
+/// A command whose process the kernel kills with this program or, to be exact, with the thread that
+/// starts it. This needs `setpriv`. The process id is that of `program`.
+pub(crate) fn bound_to_us(program: &str, nice: u8) -> Command {
+    let Some(setpriv) = find_program("setpriv") else {
+        return process::command(Path::new(program), nice);
+    };
+    let mut command = process::command(&setpriv, nice);
+    command.args(["--pdeathsig", "KILL", program]);
+    command
+}
+
+fn find_program(name: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH")?;
+    std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
+}
+
+/// Space that the files under `folder` take on disk, in bytes.
+fn allocated_bytes(folder: &Path) -> u64 {
+    let Ok(entries) = std::fs::read_dir(folder) else { return 0 };
+    let size = |entry: std::fs::DirEntry| match entry.metadata() {
+        Ok(data) if data.is_dir() => allocated_bytes(&entry.path()),
+        Ok(data) => data.blocks() * 512,
+        // The file has gone meanwhile.
+        Err(_) => 0,
+    };
+    entries.filter_map(Result::ok).map(size).sum()
+}
+
+fn io_error(path: &Path, source: io::Error) -> StoreError {
+    StoreError::Io { what: path.display().to_string(), source }
+}
+
+const START_TIMEOUT: Duration = Duration::from_secs(30);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A running store of another system, with the clients that load it.
+pub(crate) struct ExternalTestedStore {
+    target: Box<dyn Target>,
+    generators: Option<Generators>,
+    running: Running,
+}
+
+impl ExternalTestedStore {
+    /// Starts the store with its files in `dir`.
+    ///
+    /// # Errors
+    /// [`TrialError::Skipped`] if the store is not available, with a note on what to install or
+    /// build.
+    pub(crate) fn start(
+        kind: StoreKind,
+        trial: &TrialConfig,
+        dir: &Path,
+        cancel: &CancelFlag,
+    ) -> Result<Self, TrialError> {
+        let durability = trial.durability.parse().map_err(failed)?;
+        let running = ExternalStore::start_with(kind, trial.nodes, durability, trial.nice, dir);
+        let Some(running) = running.map_err(failed)? else {
+            return Err(TrialError::Skipped(kind.missing().unwrap_or_default()));
+        };
+        let (timeout, has_scans) = (trial.operation_timeout(), trial.has_scans());
+        let target = running.target(trial.sessions(), timeout, has_scans, Some(cancel.clone()));
+        let mut target = target.map_err(failed)?;
+        target.set_read_mode(trial.read_mode);
+        let sessions = Sessions { store: running.address().to_string(), ..Sessions::of(trial) };
+        let generators = Generators::on_threads(trial, &sessions).map_err(failed)?;
+        Ok(Self { target, generators, running })
+    }
+}
+
+impl TestedStore for ExternalTestedStore {
+    fn target(&mut self) -> &mut dyn Target {
+        &mut *self.target
+    }
+
+    fn now(&self) -> Instant {
+        self.target.now()
+    }
+
+    fn generators(&mut self) -> Option<&mut Generators> {
+        self.generators.as_mut()
+    }
+
+    fn set_loading(&mut self, _is_loading: bool) {}
+
+    fn used(&mut self) -> Result<Used, TrialError> {
+        // All resources used since the start; the trial subtracts what was used before a phase.
+        let mut all = self.running.resources();
+        all.push(process_used(quantity::GENERATOR, 0, None));
+        Ok(all)
+    }
+
+    fn settle(&mut self, _rest: Rest) -> Result<Option<String>, TrialError> {
+        Ok(None)
+    }
+
+    fn inject(&mut self, _action: FaultAction) -> Result<String, String> {
+        Err("faults are for clusters of ours".to_owned())
+    }
+
+    fn broken(&mut self) -> Option<String> {
+        self.running.check().err().map(|error| error.to_string())
+    }
+
+    fn stop(&mut self) -> Vec<String> {
+        Vec::new()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::io::{BufRead as _, BufReader};
+
+    #[test]
+    fn a_count_that_fails_is_tried_again() {
+        let server = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = server.local_addr().unwrap().port();
+        let answering = std::thread::spawn(move || {
+            for answer in ["-BUSY\r\n", "total_net_output_bytes:7\r\n"] {
+                let (mut stream, _) = server.accept().unwrap();
+                assert!(BufReader::new(&stream).lines().nth(1).is_some(), "a whole request");
+                stream.write_all(answer.as_bytes()).unwrap();
+            }
+        });
+        let child = Command::new("sleep").arg("60").spawn().unwrap();
+        let (name, data, log) = (String::new(), PathBuf::new(), PathBuf::new());
+        let process = Process { kind: StoreKind::Redis, name, port, child, data, log };
+        let (address, before) = (StoreAddress::Memory, Vec::new());
+        let running = Running { address, processes: vec![process], before };
+        assert_eq!(running.resources()[0].bytes_sent, 7);
+        answering.join().unwrap();
+    }
+}
