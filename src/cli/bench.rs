@@ -1,14 +1,13 @@
 //! `distkv bench`: a YCSB workload against a cluster, or against memory to measure the generator.
 
-#[path = "bench_files.rs"]
 mod files;
-#[path = "bench_hosts.rs"]
 mod hosts;
+#[cfg(test)]
+mod tests;
 
-use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as BenchCommandError;
-use super::output;
+use super::{CliError, output};
 use crate::bench::{
     Arrivals, BenchError, BenchReport, CancelFlag, HistoryWriter, OfferedError, OfferedLoad, Phase,
     PhaseConfig, PhaseDetails, PhaseReport, Progress, Target, Workload, run_phase_in_detail, units,
@@ -443,7 +442,3 @@ Examples:
     distkv bench --hosts hosts.toml --workload workloada --duration 30 -o both.json
   Measure what the generator itself costs per operation:
     distkv bench --workload workloadb --clients 64 --operations 1000000 --dry-run";
-
-#[cfg(test)]
-#[path = "bench_tests.rs"]
-mod tests;

@@ -19,14 +19,12 @@ pub mod carry;
 pub mod check;
 pub mod claims;
 pub mod cluster;
-mod cluster_hosts;
 pub mod compare;
 pub mod failover;
 pub mod keys;
 pub mod kv;
 #[cfg(feature = "manual")]
 pub mod manual;
-mod members;
 pub mod node;
 mod overrides;
 pub mod plot;
@@ -37,7 +35,6 @@ pub mod reproduce;
 mod results;
 pub mod salvage;
 pub mod sim;
-mod sim_report;
 pub mod status;
 mod supervise;
 

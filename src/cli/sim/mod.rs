@@ -1,15 +1,17 @@
 //! `distkv sim`: simulates whole clusters in virtual time and checks them, one run per seed.
 
+pub(super) mod report;
+
 use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as SimError;
-use super::sim_report::{Report, print};
 use crate::experiment::CancelFlag;
 use crate::sim::{
     Plant, Scenario, ScenarioFile, Totals, TraceSink, failure_kind, run_scenario, shrink,
 };
 use distkv_store::system::quoting::shell_word;
 use indicatif::{ProgressBar, ProgressStyle};
+use report::{Report, print};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;

@@ -1,7 +1,7 @@
 //! Changes of the members by `distkv admin`: the request, and its progress until the end.
 
-use super::CliError;
-use super::status::newcomer_progress;
+use crate::cli::CliError;
+use crate::cli::status::newcomer_progress;
 use crate::client::{Client, ClientError};
 use crate::config::{EpochConfig, Policy, default_code};
 use crate::kv::{Admin, NodeStatus, Role};

@@ -1,5 +1,7 @@
 //! `distkv cluster`: a whole cluster on this machine, until Ctrl-C.
 
+pub(super) mod hosts;
+
 use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as ClusterCommandError;
@@ -85,7 +87,7 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
         }
     }
     if let Some(hosts) = &args.hosts {
-        return super::cluster_hosts::run(args, hosts, cancel);
+        return hosts::run(args, hosts, cancel);
     }
     let executable = super::this_program()?;
     let config = if file.exists() {

@@ -1,9 +1,10 @@
 //! `distkv admin`: changes how a running cluster works.
 
+pub(super) mod members;
+
 use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as AdminError;
-use super::members::{self, MemberChange};
 use super::quantity::{self, Quantity};
 use crate::client::Client;
 use crate::config::{EpochConfig, Policy};
@@ -12,6 +13,7 @@ use crate::node::control::{Direction, LinkState, NetemCommand};
 use crate::node::names;
 use crate::node::tables::read_cluster_file;
 use crate::types::{Code, NodeId};
+use members::MemberChange;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -2,8 +2,8 @@
 //!
 //! At the end, the nodes' data and the local cluster file for clients are removed.
 
-use super::CliError;
-use super::cluster::{ClusterArgs, START_TIMEOUT, configuration, description, usage};
+use super::{ClusterArgs, START_TIMEOUT, configuration, description, usage};
+use crate::cli::CliError;
 use crate::experiment::CancelFlag;
 use crate::experiment::hosts::Fleet;
 use crate::node::launcher::{CLUSTER_FILE, LocalCluster};
