@@ -5,9 +5,12 @@ use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_m
 use distkv::coding::{Backend, Coder};
 use distkv::rng::Rng;
 use distkv::types::{Bytes, Code, Shard};
-use distkv_allocator as _;
 use std::hint::black_box;
 use std::time::Duration;
+
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const SIZES: [usize; 4] = [1 << 10, 16 << 10, 64 << 10, 1 << 20];
 

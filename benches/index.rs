@@ -10,10 +10,13 @@ use distkv::kv::{Bounds, Command, Entry, Operation, State};
 use distkv::types::{
     Ballot, Bytes, Code, Digest, Epoch, Protection, Reader, Slot, ValueId, ValueMeta, Writer,
 };
-use distkv_allocator as _;
 use std::collections::{BTreeMap, HashMap};
 use std::hint::black_box;
 use std::time::Duration;
+
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// `cargo test` runs each benchmark once, without optimisation.
 const KEYS: u64 = if cfg!(debug_assertions) { 1000 } else { 1_000_000 };

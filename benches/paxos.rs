@@ -10,10 +10,13 @@ use distkv::paxos::{Message, Output, Paxos, RoleName, is_chosen};
 use distkv::storage::Recovered;
 use distkv::time::Instant;
 use distkv::types::{Bytes, Code, NodeId, ShardSet};
-use distkv_allocator as _;
 use std::hint::black_box;
 use std::sync::Arc;
 use std::time::Duration;
+
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const NODES: u8 = 5;
 const BATCH: u64 = 64;

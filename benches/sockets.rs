@@ -5,7 +5,6 @@
 use bytes::Bytes;
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use distkv::transport::{Transmit, Transport, TransportConfig, TransportEvent};
-use distkv_allocator as _;
 use distkv_store::system::clock::Clock;
 use distkv_store::system::socket::{NodeSocket, SocketConfig};
 use std::io::{Read as _, Write as _};
@@ -15,6 +14,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
+
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// (bytes of a message, messages of a round); the next round starts when all have arrived.
 const ROUNDS: [(usize, usize); 3] = [(64, 1), (1024, 256), (65_536, 16)];

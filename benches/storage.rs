@@ -11,9 +11,12 @@ use distkv::storage::{FileDisk, Log, LogOptions};
 use distkv::types::{
     Ballot, Code, Digest, Epoch, Protection, Record, Shard, Slot, ValueId, ValueMeta,
 };
-use distkv_allocator as _;
 use std::io::Write as _;
 use std::time::Duration;
+
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// (payload bytes of a record, records of a batch)
 const BATCHES: [(usize, u64); 4] = [(1024, 1), (1024, 64), (1024, 256), (65_536, 16)];

@@ -4,8 +4,11 @@ use bytes::Bytes;
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use distkv::time::{Duration, Instant};
 use distkv::transport::{Transport, TransportConfig, TransportEvent};
-use distkv_allocator as _;
 use std::net::SocketAddr;
+
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Two state machines, and a clock that advances with every exchange.
 struct Pair {

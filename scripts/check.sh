@@ -70,8 +70,7 @@ simulation() {
 
 # Without -p, so that what `cargo test` has built counts.
 other_features() {
-    cargo test --locked --features etcd,tls,pdf,manual --test processes --test report -- \
-        targets speak_tls pdf package
+    cargo test --locked --features etcd,tls,manual --test processes -- targets speak_tls package
 }
 
 release_build() {
@@ -104,10 +103,10 @@ step "only crates.io" only_crates_io
 step "format" cargo fmt --check
 step "pure core" cargo check --locked -p distkv --lib --no-default-features
 step "clippy" cargo clippy --locked --workspace --all-targets -- -D warnings
-step "clippy with etcd, PDF and TLS" cargo clippy --locked --workspace --all-targets --features etcd,pdf,tls,manual -- -D warnings
+step "clippy with etcd and TLS" cargo clippy --locked --workspace --all-targets --features etcd,tls,manual -- -D warnings
 [ "$with_tests" = no ] || step "tests" cargo test --locked
 # Against real servers; those that are not installed are passed over, unless DISTKV_REQUIRE_EXTERNAL=1.
-step "other stores, TLS, PDF, archive" other_features
+step "other stores, TLS, archive" other_features
 step "docs" documentation
 step "fuzz targets" scripts/fuzz.sh --check
 step "benches, once each" cargo test --locked --benches

@@ -3,7 +3,7 @@
 # experiments, workloads, examples, documentation with the files that it links, and licences, also
 # those of the libraries in the program.
 #   scripts/package.sh [FOLDER]     the archive goes there (target/package)
-# FEATURES adds features of the program, such as FEATURES=tls,pdf. PROGRAM is a program to take
+# FEATURES adds features of the program, such as FEATURES=tls,etcd. PROGRAM is a program to take
 # instead of building one; it needs the feature manual, and FEATURES names its others.
 set -euo pipefail
 cd "$(dirname "$0")/.."

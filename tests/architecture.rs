@@ -264,7 +264,7 @@ fn imports_point_downward() {
             let mut text = production(&source.text);
             // In the root file of a layer, `super` is the crate.
             if source.path[folder.len()..].replace("/mod.rs", ".rs") == format!("{module}.rs") {
-                text = text.replace("super::", "crate::");
+                text = text.replace("\nuse super::", "\nuse crate::");
             }
             let imported = imports(&text);
             let found = imported.iter().filter_map(|other| import_problem(layers, module, other));
@@ -312,16 +312,13 @@ fn modules_are_named_and_documented() {
 }
 
 #[test]
-fn all_code_that_is_timed_is_optimised() {
-    let manifest: toml::Value = toml::from_str(include_str!("../Cargo.toml")).unwrap();
-    let members = manifest["workspace"]["members"].as_array().unwrap().iter();
-    let names = members.map(|path| path.as_str().unwrap().replace("src/", "distkv-"));
-    let timed = names.filter(|name| name != "distkv-report").map(|name| ("release", name));
-    for (profile, name) in timed.chain([("bench", "distkv".to_owned())]) {
-        let path = ["profile", profile, "package", &name, "opt-level"];
-        let level = path.iter().try_fold(&manifest, |table, key| table.get(key));
-        assert_eq!(level, Some(&3.into()), "Cargo.toml: {}", path.join("."));
-    }
+fn a_release_build_optimises_everything() {
+    let manifest: toml::Table = toml::from_str(include_str!("../Cargo.toml")).unwrap();
+    let profiles = manifest["profile"].as_table().unwrap();
+    let overrides = profiles.values().filter_map(|profile| profile.get("package")?.as_table());
+    assert!(overrides.map(toml::Table::len).sum::<usize>() <= 10);
+    let mut timed = profiles.iter().filter(|(name, _)| *name != "dev");
+    assert!(timed.all(|(_, settings)| !settings.to_string().contains("opt-level")));
 }
 
 #[test]

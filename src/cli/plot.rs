@@ -9,8 +9,7 @@ use super::results::RunResults;
 use crate::experiment::spec::Experiment;
 use crate::report::caption::sentence;
 use crate::report::data::FigureData;
-use crate::report::draw::has_pdf;
-use crate::report::paper::{self, PaperError};
+use crate::report::paper;
 use crate::report::result::{TrialResult, write_atomically};
 use crate::report::{figure, hlog, page, summary};
 pub(crate) use input::Input;
@@ -51,10 +50,6 @@ pub struct PlotArgs {
 /// Draws the figures and prints a line for each.
 #[expect(clippy::needless_pass_by_value, reason = "the shape of every subcommand")]
 pub fn run(args: PlotArgs) -> Result<(), CliError> {
-    if args.paper && !has_pdf() {
-        // Fails before time is spent on drawing.
-        return Err(PaperError::NoPdf.into());
-    }
     let out = args.out.as_ref().unwrap_or(&args.results);
     let mut input = Input::of(&args.results, args.experiments.as_deref(), |_| true)?;
     let is_part = !args.only.is_empty();

@@ -2,9 +2,8 @@
 
 use crate::connection;
 use crate::connection_state::ConnectionState;
-use crate::proxy::{Cluster, CommandContext, Proxy, Store};
+use crate::proxy::{CommandContext, Proxy, Store};
 use crate::workers::Workers;
-use futures_util::future::BoxFuture;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -24,18 +23,6 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     socket.set_keepalive(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
-}
-
-/// [`serve`] for a cluster, without type parameters, so that it is compiled in this crate: the
-/// caller's crate may be compiled without optimisation.
-#[must_use]
-pub fn serve_cluster<'a>(
-    listener: TcpListener,
-    proxy: Arc<Proxy<Cluster>>,
-    workers: &'a Workers,
-    stop: BoxFuture<'a, ()>,
-) -> BoxFuture<'a, ()> {
-    Box::pin(serve(listener, proxy, workers, stop))
 }
 
 /// Serves clients on the threads of `workers` until `stop` ends. Then accepts only those that wait

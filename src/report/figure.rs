@@ -1,4 +1,4 @@
-//! Writes every figure that has results: SVG, PNG and (feature `pdf`) PDF, with the plotted points
+//! Writes every figure that has results: SVG, PNG and PDF, with the plotted points
 //! as CSV and a LaTeX table.
 //!
 //! Figures depend on results alone: the same results give the same bytes.

@@ -21,6 +21,7 @@ pub mod hlog;
 mod markdown;
 mod model_error;
 mod noise_floor;
+mod old_names;
 pub mod page;
 pub mod paired;
 pub mod paper;

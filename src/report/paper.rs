@@ -8,7 +8,7 @@
 use super::across::Across;
 use super::caption::{note, sentence};
 use super::data::FigureData;
-use super::draw::{self, has_pdf};
+use super::draw;
 use super::figure::FigureError;
 use super::result::{ResultError, write_atomically};
 use super::table::tex_escaped;
@@ -29,10 +29,8 @@ const FIGURES_PER_PAGE: usize = 2;
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum PaperError {
-    #[error(
-        "this distkv was built without PDF; build it with 'cargo build --release --features pdf' \
-         and run the command again"
-    )]
+    /// Never returned, because every build draws PDFs.
+    #[error("this program draws no PDFs")]
     NoPdf,
     #[error(transparent)]
     Figure(#[from] FigureError),
@@ -43,7 +41,7 @@ pub enum PaperError {
 /// Writes `paper/` into the directory of a run and returns the path of `main.tex`.
 ///
 /// # Errors
-/// [`PaperError`]; without the feature `pdf` always [`PaperError::NoPdf`].
+/// [`PaperError`].
 pub fn write(run: &Path, figures: &[FigureData]) -> Result<PathBuf, PaperError> {
     let (path, figures) = write_figures(run, figures)?;
     write_atomically(&path, main_tex(&figures).as_bytes())?;
@@ -58,9 +56,6 @@ pub fn write_figures(
     run: &Path,
     figures: &[FigureData],
 ) -> Result<(PathBuf, Vec<FigureData>), PaperError> {
-    if !has_pdf() {
-        return Err(PaperError::NoPdf);
-    }
     let dir = run.join("paper");
     std::fs::create_dir_all(&dir)
         .map_err(|source| ResultError::Io { path: dir.clone(), source })?;

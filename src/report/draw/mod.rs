@@ -1,4 +1,4 @@
-//! Drawing of one figure as SVG, PNG and (feature `pdf`) PDF.
+//! Drawing of one figure as SVG, PNG and PDF.
 //!
 //! Layout, scales and ticks are our own, on the primitives of plotters. The sheet has 1000 units
 //! per inch (440 on a slide), and the view box sets its size in inches. In the SVG, text is
@@ -40,14 +40,11 @@ pub struct Drawing {
     pub svg: String,
     /// PNG with 300 dots per inch.
     pub png: Vec<u8>,
-    /// PDF with its font embedded; None without the feature `pdf`.
+    /// PDF with its font embedded; never None.
     pub pdf: Option<Vec<u8>>,
 }
 
-/// True if this program was built with the feature `pdf`.
-pub const fn has_pdf() -> bool {
-    cfg!(feature = "pdf")
-}
+pub use crate::old_names::draw::*;
 
 /// Draws the figure in every format.
 pub fn draw(data: &FigureData) -> Result<Drawing, FigureError> {
@@ -148,14 +145,13 @@ fn convert(svg: &str) -> Result<Drawing, String> {
     Ok(Drawing {
         svg: tree.to_string(&writing),
         png: pixels.encode_png().map_err(|error| error.to_string())?,
-        pdf: pdf(&tree)?,
+        pdf: Some(pdf(&tree)?),
     })
 }
 
 /// One page of the figure's size, without a date or a random id: the same figure gives the same
 /// bytes.
-#[cfg(feature = "pdf")]
-fn pdf(tree: &usvg::Tree) -> Result<Option<Vec<u8>>, String> {
+fn pdf(tree: &usvg::Tree) -> Result<Vec<u8>, String> {
     use krilla::geom::Size;
     use krilla_svg::{SurfaceExt as _, SvgSettings};
     // 96 units of SVG are an inch, and so are 72 points.
@@ -169,13 +165,7 @@ fn pdf(tree: &usvg::Tree) -> Result<Option<Vec<u8>>, String> {
     surface.draw_svg(tree, size, SvgSettings::default()).ok_or("the PDF cannot be drawn")?;
     surface.finish();
     page.finish();
-    document.finish().map(Some).map_err(|error| format!("PDF: {error:?}"))
-}
-
-#[cfg(not(feature = "pdf"))]
-#[expect(clippy::unnecessary_wraps, reason = "the shape that it has with the feature")]
-fn pdf(_: &usvg::Tree) -> Result<Option<Vec<u8>>, String> {
-    Ok(None)
+    document.finish().map_err(|error| format!("PDF: {error:?}"))
 }
 
 fn fonts() -> Arc<usvg::fontdb::Database> {

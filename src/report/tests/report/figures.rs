@@ -4,7 +4,6 @@ use crate::synthetic::{built_in, gallery};
 use distkv_experiment::figure_spec::Width;
 use distkv_report::caption::{note, sentence};
 use distkv_report::data::{FigureData, Plot, Row};
-use distkv_report::draw::has_pdf;
 use distkv_report::figure::{FigureError, draw_all};
 use distkv_report::findings::findings;
 use distkv_report::paper;
@@ -137,16 +136,10 @@ fn a_note_says_how_the_numbers_were_made() {
 }
 
 #[test]
-fn without_pdf_the_command_says_what_to_build_and_with_it_the_paper_is_whole() {
+fn the_paper_is_whole() {
     let (experiments, results) = gallery();
     let run = tempfile::tempdir().unwrap();
     let drawn = draw_all(&experiments, &results, &run.path().join("figures")).unwrap();
-    if !has_pdf() {
-        let error = paper::write(run.path(), &drawn).unwrap_err().to_string();
-        assert!(error.contains("--features pdf"), "{error}");
-        assert!(!run.path().join("paper").exists());
-        return;
-    }
     let main = std::fs::read_to_string(paper::write(run.path(), &drawn).unwrap()).unwrap();
     for data in &drawn {
         let id = &data.id;

@@ -4,17 +4,12 @@
 //! CI).
 
 use crate::synthetic::gallery;
-use distkv_report::draw::has_pdf;
 use distkv_report::figure::draw_all;
 use distkv_report::paper;
 use std::process::{Command, Stdio};
 
 #[test]
 fn pdflatex_sets_the_paper() {
-    if !has_pdf() {
-        // Built without PDF: `scripts/check.sh` runs this test with it.
-        return;
-    }
     let (experiments, results) = gallery();
     let run = tempfile::tempdir().unwrap();
     let drawn = draw_all(&experiments, &results, &run.path().join("figures")).unwrap();
