@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 type Layers = &'static [&'static [&'static str]];
 
 const CORE: Layers = &[
-    &["types", "time", "rng", "mutant", "resources"],
+    &["types", "time", "rng", "mutant", "resources", "events"],
     &["config"],
     &["coding"],
     &["storage", "transport", "netem", "kv", "history"],

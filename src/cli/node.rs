@@ -34,7 +34,7 @@ pub struct NodeArgs {
     /// Data directory of this node, which is created if necessary
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// Print the decisions of the node to standard error
+    /// Print every decision of the node to standard error, beside the log that RUST_LOG selects
     #[arg(long)]
     pub trace: bool,
     /// Serve /metrics, /ready and /leader by HTTP at this address; /leader has status 200 on the leader

@@ -66,6 +66,7 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     if let Some(parent) = args.parent {
         super::node::end_with(parent)?;
     }
+    distkv_store::system::logging::to_standard_error();
     let password = args.password_file.as_deref().map(read_password).transpose()?;
     let is_open = password.is_none() && args.tls_cert.is_none() && !args.without_password;
     if is_open && !args.listen.ip().is_loopback() {

@@ -3,8 +3,9 @@
 //!
 //! Nothing here reads a clock, a socket, a file, a thread or an environment variable: time and
 //! randomness are arguments, effects are outputs. Layers, lowest first: [`types`], [`time`], [`rng`],
-//! [`mutant`], [`resources`]; [`config`]; [`coding`]; [`storage`], [`transport`], [`netem`], [`kv`],
-//! [`history`]; [`paxos`], [`client`]; [`replica`]; [`driver`]. Imports point downward only.
+//! [`mutant`], [`resources`], [`events`]; [`config`]; [`coding`]; [`storage`], [`transport`],
+//! [`netem`], [`kv`], [`history`]; [`paxos`], [`client`]; [`replica`]; [`driver`]. Imports point
+//! downward only.
 #![cfg_attr(
     test,
     allow(
@@ -19,6 +20,7 @@ pub mod client;
 pub mod coding;
 pub mod config;
 pub mod driver;
+pub mod events;
 pub mod history;
 pub mod kv;
 pub mod mutant;

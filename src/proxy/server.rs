@@ -4,11 +4,11 @@ use crate::connection;
 use crate::connection_state::ConnectionState;
 use crate::proxy::{CommandContext, Proxy, Store};
 use crate::workers::Workers;
+use distkv_store::system::logging::FailedAccepts;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 
@@ -35,6 +35,7 @@ pub async fn serve<S: Store>(
 ) {
     let (stopping, watched) = watch::channel(false);
     let mut stop = std::pin::pin!(stop);
+    let mut failed = FailedAccepts::default();
     loop {
         let accepted = tokio::select! {
             () = &mut stop => break,
@@ -43,8 +44,7 @@ pub async fn serve<S: Store>(
         // Moves the socket from the listener's runtime to that of the connection.
         match accepted.and_then(|(stream, _)| stream.into_std()) {
             Ok(stream) => serve_client(stream, &proxy, workers, &watched),
-            // Most likely no file descriptors are left. Connections that end free some.
-            Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
+            Err(error) => failed.pause(error).await,
         }
     }
     proxy.is_stopping.store(true, Ordering::Relaxed);

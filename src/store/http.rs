@@ -3,6 +3,7 @@
 //! It serves metrics and health checks only. The number of connections, the length of a request and
 //! its duration are bounded.
 
+use crate::system::logging::FailedAccepts;
 use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -56,10 +57,14 @@ pub async fn serve<F: Future<Output = Option<Response>> + Send>(
     answer: impl Fn(String) -> F + Clone + Send + Sync + 'static,
 ) {
     let mut connections: VecDeque<JoinHandle<()>> = VecDeque::new();
+    let mut failed = FailedAccepts::default();
     loop {
-        let Ok((stream, _)) = listener.accept().await else {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-            continue;
+        let stream = match listener.accept().await {
+            Ok((stream, _)) => stream,
+            Err(error) => {
+                failed.pause(error).await;
+                continue;
+            }
         };
         for _ in 0..50 {
             connections.retain(|connection| !connection.is_finished());

@@ -1,6 +1,6 @@
 //! What an operator does to running nodes, and what `status` and the messages then say.
 
-use super::start::{PROGRAM, await_found, await_status, distkv, said, start, told};
+use super::start::{PROGRAM, await_found, await_status, distkv, said, set, start, told};
 use distkv::client::Client;
 use distkv::config::Policy;
 use distkv::node::launcher::LocalCluster;
@@ -100,6 +100,63 @@ fn status_finds_a_moved_node_though_a_restarted_one_tells_its_old_address() {
         let (_, text) = command(&cluster, "status", &[]);
         assert!(!text.contains("n3 does not answer"), "{text}");
     }
+}
+
+#[test]
+fn the_log_tells_of_leaders_damage_and_refused_peers_with_time_and_level() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Replicate, (1, 2), |config| {
+        set(config, "storage", &[("segment_bytes", 1 << 20)]);
+    });
+    let logged = |cluster: &LocalCluster, node: NodeId, expected: &str| {
+        await_found(expected, LIMIT, || {
+            let log = fs::read_to_string(cluster.log_file(node)).unwrap();
+            let line = log.lines().find(|line| line.contains(expected)).ok_or(log.clone())?;
+            humantime::parse_rfc3339(line.split(' ').next().unwrap()).map_err(|_| log.clone())
+        });
+    };
+    let first = cluster.wait_for_leader(LIMIT).unwrap();
+    let [next, third] = [1, 2].map(|step| NodeId((first.0 + step) % 3));
+    let mut client = Client::new(cluster.cluster(), LIMIT).unwrap();
+    client.put(b"value", vec![b'#'; 5000].into()).unwrap();
+    assert_eq!(command(&cluster, "admin", &["transfer", &next.to_string()]).0, Some(0));
+    logged(&cluster, first, &format!("INFO {first}: leads at "));
+    logged(&cluster, first, ": hands over");
+    logged(&cluster, third, &format!("INFO {third}: follows {next}"));
+    client.put(b"later", Bytes::from_static(b"1")).unwrap();
+    await_status(&mut client, "a node is behind", |known| {
+        (known.len() == 3 && known.iter().all(|status| status.keys == 2)).then_some(())
+    });
+    cluster.kill(first).unwrap();
+    for file in fs::read_dir(cluster.data_dir(first)).unwrap().map(|file| file.unwrap().path()) {
+        let mut bytes = fs::read(&file).unwrap();
+        if let Some(at) = bytes.windows(100).position(|part| part == [b'#'; 100]) {
+            bytes[at + 50] = 0;
+            fs::write(file, bytes).unwrap();
+        }
+    }
+    cluster.start_node(first).unwrap();
+    logged(&cluster, first, &format!("WARN {first}: has a damaged or missing shard"));
+    logged(&cluster, first, "has repaired all its shards");
+    cluster.kill(third).unwrap();
+    fs::remove_dir_all(cluster.data_dir(third)).unwrap();
+    cluster.start_node(third).unwrap();
+    logged(&cluster, next, &format!("WARN {next}: refuses a peer: {third} has lost"));
+}
+
+#[test]
+fn rust_log_selects_the_level_and_leaves_the_trace_alone() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Replicate, (1, 0), |_| ());
+    cluster.kill(NodeId(0)).unwrap();
+    let mut node = Command::new(PROGRAM);
+    node.args(["node", "--id", "0", "--trace", "--cluster"]).arg(cluster.cluster_file());
+    node.arg("--data").arg(cluster.data_dir(NodeId(0))).env("RUST_LOG", "warn");
+    let mut node = node.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    Client::new(cluster.cluster(), LIMIT).unwrap().put(b"key", Bytes::new()).unwrap();
+    node.kill().unwrap();
+    let log = said(&node.wait_with_output().unwrap().stderr);
+    assert!(log.contains(" n0 leads at ") && !log.contains("INFO"), "{log}");
 }
 
 #[test]

@@ -35,6 +35,7 @@ pub(crate) use slot_window::{SlotWindow, capacity_kept};
 
 use crate::coding::Backend;
 use crate::config::{ClusterConfig, Configuration, EpochConfig, Epochs, Limits, Quorums};
+use crate::events::Events;
 use crate::mutant::{Mutant, breaks};
 use crate::storage::{Recovered, StoredValue};
 use crate::time::Instant;
@@ -128,6 +129,8 @@ pub struct Paxos {
     is_barred: bool,
     coders: Coders,
     is_traced: bool,
+    /// For the operator. The replica adds its own, so that all are in one order.
+    pub(crate) events: Events,
     is_low: bool,
     repairing: members::Repairing,
 
@@ -190,6 +193,7 @@ impl Paxos {
             is_barred: false,
             coders: Coders::new(backend),
             is_traced,
+            events: Events::default(),
             is_low: false,
             repairing: members::Repairing::No,
             acceptor,

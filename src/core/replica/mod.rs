@@ -36,6 +36,7 @@ pub use writes::ControlCaller;
 
 use crate::coding::Backend;
 use crate::config::{Agreed, ClusterConfig};
+use crate::events::Level;
 use crate::kv::{Command, CommandError, Execution, State};
 use crate::paxos::{self, Paxos, RoleName};
 use crate::storage::{REPLACE, Recovered, StoredValue};
@@ -213,6 +214,8 @@ pub struct Replica {
     too_long_from: NodeSet,
     /// True once the operator was told that this node's host name leads elsewhere.
     has_told_name: bool,
+    /// True if a repair was outstanding at the last check.
+    was_repairing: bool,
     /// The standing of this node at the last check.
     stood: paxos::MemberStanding,
     /// The epochs whose members the transport expects.
@@ -267,6 +270,7 @@ impl Replica {
         let admission = Admission::new(now, &recovered, cluster.rank(node).is_some());
         let greetings = Greetings::new(now, Agreed::of(&cluster), epoch, &recovered);
         let Restored { state, base, snapshots } = Restored::new(&recovered, &cluster.limits)?;
+        let damage = notices::damage_of(&recovered);
         let recovered = (recovered, base);
         let mut replica = Self {
             config,
@@ -299,11 +303,15 @@ impl Replica {
             notices: VecDeque::new(),
             too_long_from: NodeSet::EMPTY,
             has_told_name: false,
+            was_repairing: false,
             stood: paxos::MemberStanding::Member,
             expects: None,
             executed: VecDeque::new(),
             controls: VecDeque::new(),
         };
+        if let Some(text) = damage {
+            replica.paxos.events.push(Level::Warning, text);
+        }
         replica.greet_all(now);
         replica.advance(now);
         // The walk is chosen after the replay, which tells superseded values from lost ones.
@@ -376,7 +384,14 @@ impl Replica {
             // writes, so that snapshot may never become due.
             self.forget_covered();
         }
-        self.is_low = is_low;
+        match (std::mem::replace(&mut self.is_low, is_low), is_low) {
+            (false, true) => {
+                let text = "has a nearly full disk, and takes no puts: delete keys or add space";
+                self.paxos.events.push(Level::Warning, text.to_owned());
+            }
+            (true, false) => self.paxos.events.push(Level::Info, "has disk space again".to_owned()),
+            (false, false) | (true, true) => {}
+        }
         self.paxos.handle_space(is_low);
     }
 
@@ -483,6 +498,7 @@ impl Replica {
         self.judge(now);
         self.tell_reach(now);
         self.notice_standing();
+        self.notice_repair();
         self.expect_members();
         self.take_in_restored(now);
         self.continue_repairs(now);

@@ -2,12 +2,23 @@
 //! and whose messages are too long for it.
 
 use super::Replica;
+use crate::events::{Event, Level};
 use crate::paxos;
+use crate::storage::Recovered;
 use crate::types::NodeId;
 use std::net::SocketAddr;
 
 impl Replica {
-    /// The next notice for the operator.
+    /// The next event for the operator's log, with the notices among them.
+    pub fn poll_event(&mut self) -> Option<Event> {
+        self.paxos.events.pop().or_else(|| {
+            let text = self.poll_notice()?;
+            let is_usual = [IS_MEMBER, LEARNS, WAITS].iter().any(|start| text.starts_with(start));
+            Some(Event { level: if is_usual { Level::Info } else { Level::Warning }, text })
+        })
+    }
+
+    /// The next notice: an event that the operator may have to act on.
     pub fn poll_notice(&mut self) -> Option<String> {
         self.notices.pop_front()
     }
@@ -19,8 +30,8 @@ impl Replica {
         }
         self.stood = standing;
         let text = match standing {
-            paxos::MemberStanding::Member => "is a member",
-            paxos::MemberStanding::Newcomer => "learns, to be a member",
+            paxos::MemberStanding::Member => IS_MEMBER,
+            paxos::MemberStanding::Newcomer => LEARNS,
             paxos::MemberStanding::Unknown => {
                 "is no member yet: let it in with 'distkv admin add-node' or 'replace-node'"
             }
@@ -29,6 +40,14 @@ impl Replica {
             }
         };
         self.notices.push_back(text.to_owned());
+    }
+
+    pub(super) fn notice_repair(&mut self) {
+        let is_repairing = self.snapshots.is_repair_outstanding();
+        if std::mem::replace(&mut self.was_repairing, is_repairing) != is_repairing {
+            let text = if is_repairing { "begins a repair" } else { "has repaired all its shards" };
+            self.paxos.events.push(Level::Info, text.to_owned());
+        }
     }
 
     /// Reports that a peer refuses this node's data directory (rule 12).
@@ -75,6 +94,19 @@ impl Replica {
         ));
     }
 }
+
+/// The damage that the start has found in the log, in words.
+pub(super) fn damage_of(recovered: &Recovered) -> Option<String> {
+    let count = recovered.faulty.len();
+    let more = if recovered.unknown_damage { ", and others whose slots are unknown" } else { "" };
+    (count > 0 || recovered.unknown_damage)
+        .then(|| format!("has found damage in its log: the records of {count} slots{more}"))
+}
+
+const IS_MEMBER: &str = "is a member";
+const LEARNS: &str = "learns, to be a member";
+/// How the notice of a node begins that has not met all its peers yet.
+const WAITS: &str = "waits for";
 
 #[cfg(test)]
 mod tests {

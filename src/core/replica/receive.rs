@@ -3,6 +3,7 @@
 use super::Replica;
 use super::greeting::Greeting;
 use super::writes::Caller;
+use crate::events::REFUSES_PEER;
 use crate::kv::{Op, Refusal, Request};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::{Envelope, MemberStanding, Message, OLD_COPY};
@@ -138,6 +139,8 @@ impl Replica {
     ) {
         if self.paxos.other_directory(node, incarnation) == Some(OLD_COPY) {
             self.trace(|| format!("refuse {node} at {from}: its data directory is an old copy"));
+            let why = || format!("{node} at {from} has an old copy of its data directory");
+            self.paxos.events.warn_sparingly(REFUSES_PEER, Some(node.0), why);
             self.send_whole(now, node.0, from, Message::Refused { incarnation: OLD_COPY });
         }
     }
@@ -159,6 +162,8 @@ impl Replica {
         match other.or(has_gone_back.then_some(OLD_COPY)) {
             Some(known) if !breaks(Mutant::AcceptsLostIdentity) => {
                 self.trace(|| format!("refuse {node}: its data directory is another one now"));
+                let why = || format!("{node} has lost its data directory, or has an old copy");
+                self.paxos.events.warn_sparingly(REFUSES_PEER, Some(node.0), why);
                 if !is_refusing {
                     self.send(now, node.0, Message::Refused { incarnation: known });
                 }

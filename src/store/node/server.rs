@@ -21,6 +21,7 @@ use super::turns::{TurnEnd, Turns};
 use crate::system::FileDisk;
 use distkv_core::config::ClusterConfig;
 use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
+use distkv_core::events::{Event, Level};
 use distkv_core::netem::{CardRoom, Netem};
 use distkv_core::replica::{Counter, Replica, ReplicaConfig, ReplicaError};
 use distkv_core::resources::NodeResources;
@@ -86,11 +87,13 @@ pub enum NodeError {
     Report(#[from] ReportError),
 }
 
-/// Runs a node until it gets SIGTERM or SIGINT.
+/// Runs a node until it gets SIGTERM or SIGINT. It logs through `tracing`, to standard error unless
+/// the program has a subscriber.
 ///
 /// # Errors
 /// [`NodeError`] when it cannot start, or its log fails.
 pub fn run(options: NodeOptions) -> Result<(), NodeError> {
+    crate::system::logging::to_standard_error();
     run_under(options, Supervisor::of_system, || {})
 }
 
@@ -277,7 +280,7 @@ impl Server {
                     self.count_turn(began);
                     self.check_files()?;
                     if let Err(error) = self.driver.log.make_durable() {
-                        say(std::io::stderr(), format_args!("{}: {error}", self.options.node));
+                        tracing::error!("{}: {error}", self.options.node);
                     }
                     self.try_report();
                     self.supervisor.say(format_args!("{} stops", self.options.node));
@@ -301,7 +304,7 @@ impl Server {
     /// Writes the report. A full disk must not stop the node, nor make a clean stop fail.
     fn try_report(&mut self) {
         if let Err(error) = self.write_report() {
-            say(std::io::stderr(), format_args!("{}: {error}", self.options.node));
+            tracing::error!("{}: {error}", self.options.node);
         }
     }
 
@@ -334,8 +337,12 @@ impl Server {
             self.check_files()?;
         }
         self.run_driver().map_err(|error| self.log_error(&error))?;
-        while let Some(notice) = self.driver.replica.poll_notice() {
-            say(std::io::stderr(), format_args!("{node}: {notice}"));
+        while let Some(Event { level, text, .. }) = self.driver.replica.poll_event() {
+            if level == Level::Info {
+                tracing::info!("{node}: {text}");
+            } else {
+                tracing::warn!("{node}: {text}");
+            }
         }
         let now = emulated_now(&mut self.socket, self.clock);
         self.socket.deliver_due(now);

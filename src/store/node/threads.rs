@@ -2,7 +2,7 @@
 //!
 //! The nodes have real sockets and disks, and end with the program. Measurements use node processes
 //! instead: see [`super::launcher`]. A cluster that must outlive the program is started with
-//! `distkv cluster`.
+//! `distkv cluster`. The nodes log only if the program has a subscriber of `tracing`.
 
 use super::launcher::{LaunchError, loopback_members};
 use super::process::random_u64;

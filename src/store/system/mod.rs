@@ -6,6 +6,7 @@ mod direct;
 mod file_disk;
 mod freeing;
 pub mod keys;
+pub mod logging;
 pub mod names;
 pub mod process;
 pub mod quoting;

@@ -13,6 +13,7 @@ use super::message::{Ack, Message, ShardedValue};
 use super::slot_window::{SlotWindow, capacity_kept};
 use super::{Output, Paxos, Role};
 use crate::config::{Configuration, EpochConfig, Epochs};
+use crate::events::Level;
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::storage::{DoubtBounds, Recovered, RecoveredEntry};
 use crate::time::Instant;
@@ -291,6 +292,12 @@ impl Paxos {
         }
     }
 
+    /// Reports that a value of the leader at `ballot` is not accepted, and `why`.
+    fn refuse(&mut self, ballot: Ballot, why: impl Fn() -> String) {
+        self.trace(|| format!("refuse {}", why()));
+        self.events.warn_sparingly("does not accept a value", Some(ballot.owner().0), why);
+    }
+
     /// Records a value at the promised ballot. Returns the acknowledgement to hold, or `None` if
     /// the value is refused.
     pub(super) fn accept(&mut self, ballot: Ballot, value: ShardedValue) -> Option<Ack> {
@@ -299,7 +306,7 @@ impl Paxos {
         let slot = meta.slot();
         let applied = self.acceptor.applied;
         if !is_near(applied, slot, self.limits().accept_ahead_slots) {
-            self.trace(|| format!("refuse {slot}: too far above {applied}"));
+            self.refuse(ballot, || format!("{slot}: too far above {applied}"));
             return None;
         }
         // This node has just made the shards of its own proposals and their digests. Only a list of
@@ -307,7 +314,9 @@ impl Paxos {
         let is_own = ballot.owner() == self.node && meta.protection.shards.is_none();
         let unverified: &[Shard] = if is_own { &[] } else { &shards };
         if !is_sound(&meta, unverified) {
-            self.trace(|| format!("refuse {}: header or shards that are not of its code", meta.id));
+            self.refuse(ballot, || {
+                format!("{}: header or shards that are not of its code", meta.id)
+            });
             return None;
         }
         // Rule 11: the proposer did not know the earlier entry that ended this value's epoch. The
@@ -315,7 +324,7 @@ impl Paxos {
         let of_slot = self.acceptor.entries.get(slot).map(|entry| entry.meta.epoch);
         let latest = self.acceptor.rules().epoch.max(of_slot.unwrap_or_default());
         if !enforced(Rule::OnlyLatestEpochCounts, meta.epoch >= latest) {
-            self.trace(|| format!("refuse {}: of an epoch that ended before it", meta.id));
+            self.refuse(ballot, || format!("{}: of an epoch that ended before it", meta.id));
             return None;
         }
         let acceptor = &mut self.acceptor;
@@ -324,7 +333,7 @@ impl Paxos {
         if let Some(entry) = acceptor.entries.get_mut(slot).filter(|e| e.meta.id == meta.id) {
             if !enforced(Rule::OneValuePerId, entry.meta == meta) {
                 // The same id with other content means that an id was used twice (rule 9).
-                self.trace(|| format!("refuse {}: another value of the same id", meta.id));
+                self.refuse(ballot, || format!("{}: another value of the same id", meta.id));
                 return None;
             }
             let is_less = !shards.iter().all(|shard| entry.held.contains(shard.index));
@@ -371,7 +380,9 @@ impl Paxos {
         if !matches!(self.role, Role::Follower) {
             self.step_down(now, "another leads");
         }
-        self.leader = Some(ballot);
+        if self.leader.replace(ballot) != Some(ballot) {
+            self.events.push(Level::Info, format!("follows n{from}, which leads at {ballot}"));
+        }
         self.elections.hear_leader(now);
         self.reset_election(now);
         true

@@ -10,6 +10,7 @@ use super::acceptor::barred::FOR_ADMISSION;
 use super::acceptor::effects::Effect;
 use super::message::Message;
 use super::{Paxos, Role};
+use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
 use crate::rng::Rng;
 use crate::time::{Duration, Instant};
@@ -113,6 +114,9 @@ impl Paxos {
             Role::Leader(leader) => leader.ballot,
         };
         self.trace(|| format!("gives up {ballot}: {why}"));
+        if matches!(self.role, Role::Leader(_)) {
+            self.events.push(Level::Info, format!("steps down from {ballot}: {why}"));
+        }
         if self.leader == Some(ballot) {
             self.leader = None;
         }

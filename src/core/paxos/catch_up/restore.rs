@@ -8,6 +8,7 @@
 //! down.
 
 use crate::config::Epochs;
+use crate::events::Level;
 use crate::mutant::{Mutant, breaks, is_any};
 use crate::paxos::acceptor::effects::Effect;
 use crate::paxos::message::Message;
@@ -126,6 +127,7 @@ impl Paxos {
         self.effects.rebase(slot);
         self.gathers.end_missed(slot);
         self.trace(|| format!("applied up to {slot} by an index snapshot"));
+        self.events.push(Level::Info, format!("has caught up to {slot} by an index snapshot"));
         self.catching_up.begin(self.acceptor.commit);
         true
     }

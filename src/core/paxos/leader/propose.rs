@@ -9,6 +9,7 @@ use super::lease::HeartbeatTimes;
 use super::proposal::{Acks, InFlight, Proposal};
 use super::{Leader, PATIENCE_RESENDS, PeerState, cut, place_of};
 use crate::config::{Configuration, EpochConfig};
+use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::acceptor::effects::Effect;
 use crate::paxos::acceptor::{configuration, is_near};
@@ -70,6 +71,8 @@ impl Paxos {
         }));
         self.elections.note_won();
         self.trace(|| format!("leads at {ballot}: applied {applied}, {count} recovered"));
+        let text = format!("leads at {ballot}, with {count} values recovered");
+        self.events.push(Level::Info, text);
         self.propose_recovered(now);
         self.acceptor.apply_known();
     }

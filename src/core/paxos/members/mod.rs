@@ -18,6 +18,7 @@ use super::leader::{Leader, PeerState};
 use super::message::Message;
 use super::{Paxos, Role};
 use crate::config::{Change, ChangeError, Configuration};
+use crate::events::REFUSES_PEER;
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::time::Instant;
 use crate::types::{Bytes, Code, Epoch, NodeId, NodeSet, Record, ShardSet, Slot, ValueId};
@@ -427,6 +428,7 @@ impl Paxos {
             | Message::Refused { .. } => {}
         }
         self.trace(|| format!("n{from} is a stranger"));
+        self.events.warn_sparingly(REFUSES_PEER, Some(from), || format!("n{from} is no member"));
         self.send(from, Message::Probe { epoch, applied });
         false
     }

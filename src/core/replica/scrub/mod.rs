@@ -251,7 +251,12 @@ impl Replica {
             self.snapshots.skipped = None;
             // The remaining slots were superseded.
             self.snapshots.lost.clear();
-        } else if self.snapshots.skipped.is_none() {
+            return;
+        }
+        let details =
+            || format!("{} of them; 'distkv status' has their keys", scrub.unrebuilt.count);
+        self.paxos.events.warn_sparingly("cannot rebuild some values yet", None, details);
+        if self.snapshots.skipped.is_none() {
             // Values that cannot be rebuilt are tried again, but not continuously.
             scrub.due = now + RETRY_PAUSE;
         }
@@ -300,8 +305,9 @@ impl Replica {
         // Only a value from a peer's snapshot may never have had a record here.
         let is_loss = !self.snapshots.is_skipped(slot);
         let is_unknown = stored.is_none() && is_loss;
-        if is_loss {
-            self.snapshots.lost.insert(slot);
+        if is_loss && self.snapshots.lost.insert(slot) {
+            let what = "has a damaged or missing shard, and repairs it from its peers";
+            self.paxos.events.warn_sparingly(what, None, || slot.to_string());
         }
         let bytes = self.scrub.open.get(&slot).map_or(0, |task| task.payload_bytes as usize);
         let step = if self.paxos.repair_sized(now, (slot, bytes), stored.clone(), is_unknown) {

@@ -303,6 +303,8 @@ impl Paxos {
         let known = gather.meta.as_ref().filter(|_| slot <= self.acceptor.applied);
         if !is_sound(known.unwrap_or(&value.meta), &value.shards) {
             self.trace(|| format!("{slot} from n{from}: damaged shards"));
+            let details = || format!("{slot} from n{from}");
+            self.events.warn_sparingly("has received damaged shards", Some(from), details);
             self.ask(now, slot, false);
             return;
         }
@@ -370,6 +372,7 @@ impl Paxos {
                 gather.asked = NodeSet::EMPTY;
             }
             self.trace(|| format!("{slot}: decoded bytes do not match the value's digest"));
+            self.events.warn_sparingly("has decoded a damaged value", None, || slot.to_string());
             return false;
         };
         let is_rebuilt = meta.code.k() > 1 && !gather.givers.is_empty();

@@ -1,0 +1,39 @@
+//! The log of a node or load balancer for its operator: lines with time and level on standard error.
+
+use tracing::Level;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::layer::SubscriberExt as _;
+
+/// Writes the events that `RUST_LOG` selects, by default those from `info` up. Does nothing if the
+/// program has a subscriber of `tracing` already.
+pub fn to_standard_error() {
+    let usual = Targets::new().with_default(Level::INFO);
+    let asked = std::env::var("RUST_LOG").ok().filter(|text| !text.trim().is_empty());
+    let (filter, fault) = match asked.map(|text| text.parse::<Targets>()).transpose() {
+        Ok(asked) => (asked.unwrap_or(usual), None),
+        Err(error) => (usual, Some(error)),
+    };
+    // A full disk or a closed pipe must not stop the node, so errors of the log are not reported.
+    let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
+    let lines = lines.with_target(false).log_internal_errors(false);
+    let subscriber = tracing_subscriber::registry().with(filter).with(lines);
+    if let (Ok(()), Some(error)) = (tracing::subscriber::set_global_default(subscriber), fault) {
+        tracing::warn!("RUST_LOG is ignored: {error}; write a level, such as RUST_LOG=warn");
+    }
+}
+
+/// Counts the failures of a listener to accept a connection, which repeat until their cause ends.
+#[derive(Debug, Default)]
+pub struct FailedAccepts(u64);
+
+impl FailedAccepts {
+    /// Logs the first, second, fourth failure and so on, and pauses. Most likely no file descriptors
+    /// are left, and connections that end free some.
+    pub async fn pause(&mut self, error: std::io::Error) {
+        self.0 += 1;
+        if self.0.is_power_of_two() {
+            tracing::warn!("cannot accept a connection: {error} (failure {})", self.0);
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+    }
+}
