@@ -1,15 +1,24 @@
 //! DistKV: a distributed key-value store that agrees by Multi-Paxos and stores its values
 //! erasure-coded, and the harness that measures it.
 //!
-//! This package is the command line; its library gathers the crates that it is made of. Without the
-//! default features it is the pure core with its simulator; `client` adds real nodes and clients:
+//! # Using a cluster
+//! `Client::open` takes the file of a running cluster, such as the one that `distkv cluster` writes.
+//! `AsyncClient` has the same methods as futures. With `Entry`, `Swap` and `Error`, these are all
+//! that most programs need. They are built with `default-features = false, features = ["client"]`.
 #![cfg_attr(
     feature = "client",
-    doc = concat!("```no_run\n", include_str!("../examples/local_cluster.rs"), "```")
+    doc = concat!("```no_run\n", include_str!("../examples/connect.rs"), "```")
 )]
 //!
-//! The folder `examples` has more programs: `blocking.rs` uses a cluster without async, `codes.rs`
-//! cuts a value into shards and rebuilds it, and `own_target.rs` measures a store of your own.
+//! # Beyond that
+//! - `node::ThreadCluster` starts a cluster within a program, for its tests
+//!   (`examples/local_cluster.rs`).
+//! - [`coding`] cuts values into shards and rebuilds them (`examples/codes.rs`).
+//! - `bench::Target` lets the load generator measure a store of your own
+//!   (`examples/own_target.rs`).
+//!
+//! The other modules are the parts that the program `distkv` is made of. What they have released
+//! keeps working, but new programs should begin with the items above.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
@@ -21,6 +30,9 @@ pub use distkv_sim as sim;
 
 #[cfg(feature = "client")]
 pub use distkv_store::node;
+#[cfg(feature = "client")]
+#[doc(inline)]
+pub use distkv_store::{AsyncClient, Client, Entry, Error, Swap};
 
 /// The durable log, and the real files that it can be on.
 pub mod storage {
@@ -36,7 +48,7 @@ pub mod history {
     pub use distkv_core::history::*;
 }
 
-/// Clients of a cluster, and what the load generator drives.
+/// The parts below [`Client`] and [`AsyncClient`], and what the load generator drives.
 #[cfg(feature = "client")]
 pub mod client {
     #[cfg(feature = "edge")]

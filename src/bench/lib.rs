@@ -11,6 +11,7 @@
 mod cancel;
 mod engine;
 mod metrics;
+mod old_names;
 mod output;
 pub mod targets;
 pub mod units;
@@ -30,8 +31,7 @@ pub use metrics::measurement::nearest_count;
 pub use metrics::measurement::{Measurement, Timing, counter};
 pub use metrics::series::{KindPoint, SeriesPoint};
 pub use metrics::staleness::{Ages, Watched};
-/// The earlier name of [`HistoryWriter`].
-pub use output::history::HistoryWriter as History;
+pub use old_names::*;
 pub use output::history::{HistoryError, HistoryWriter};
 pub use output::history_file::{ReadError, read_file, read_lines};
 pub use output::hlog::{IntervalLogError, LogUnit, write_interval_log, write_interval_log_from};
@@ -49,8 +49,6 @@ pub use workload::distributions::{
     AcknowledgedCounter, KeyChooser, Length, ParetoLengths, TrueZipfian, Zipfian,
 };
 pub use workload::keys::fnv_hash;
-/// The name of [`OperationKind`] in programs written for version 0.1.0.
-pub use workload::kinds::OperationKind as Metric;
 pub use workload::kinds::OperationKind;
 pub use workload::kinds::Phase;
 pub use workload::offered::{OfferedError, OfferedLoad, RateStep};

@@ -63,3 +63,11 @@ pub mod hosts {
     pub use crate::run::agent;
     pub use crate::run::fleet::Fleet;
 }
+
+impl crate::model::stats::Estimate {
+    /// The earlier name of [`Self::with_slack`].
+    #[must_use]
+    pub fn widened(self, slack: f64) -> Self {
+        self.with_slack(slack)
+    }
+}

@@ -6,3 +6,9 @@ pub mod draw {
         true
     }
 }
+
+pub mod data {
+    pub use crate::data::BarPart as Part;
+    pub use crate::data::Timeline as Course;
+    pub use crate::data::TimelineEstimate as CoursePoint;
+}

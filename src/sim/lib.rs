@@ -19,6 +19,7 @@
 
 mod checks;
 mod faults;
+mod old_names;
 mod scenario;
 #[cfg(test)]
 mod tests;
@@ -26,13 +27,12 @@ pub mod timed;
 mod totals;
 mod world;
 
+pub use old_names::*;
 pub use scenario::fault::{Act, Damage, Fault, Moment, Setting, Shape};
 pub use scenario::shrink::{Shrunk, failure_kind, shrink};
 pub use scenario::{Plant, Scenario, ScenarioError, ScenarioFile};
 pub use totals::Totals;
 pub use world::clock::ClockSetting;
-/// The earlier name of [`Absence`].
-pub use world::phase::Absence as Way;
 pub use world::phase::{Absence, Missing};
 pub use world::{run, run_scenario};
 

@@ -1,7 +1,13 @@
-//! Files, data and library programs from commit 6e9627b still work.
+//! Files, data and library programs from the commits 6e9627b and 4a5afaf7 still work.
 //!
-//! The program of that commit made `tests/released`: three stopped nodes with the code 2+1 and an
-//! index snapshot, an export, a history, and a result of the load generator.
+//! The program of the first made `tests/released`: three stopped nodes with the code 2+1 and an
+//! index snapshot, an export, a history, and a result of the load generator. That of the second made
+//! the nodes in `log-4` with the same rows, and the two programs there were its examples.
+
+#[path = "../released/log-4/blocking.rs"]
+mod blocking;
+#[path = "../released/log-4/local_cluster.rs"]
+mod local_cluster;
 
 use super::start::{PROGRAM, distkv, said, start};
 use distkv::bench::{BenchReport, MemoryTarget, Phase, PhaseConfig, Workload, run_phase};
@@ -21,8 +27,8 @@ fn released(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(name)
 }
 
-fn copied(node: u8, into: &Path) -> PathBuf {
-    let (from, to) = (released(&format!("node-{node}")), into.join(format!("node-{node}")));
+fn copied(release: &Path, node: u8, into: &Path) -> PathBuf {
+    let (from, to) = (release.join(format!("node-{node}")), into.join(format!("node-{node}")));
     std::fs::create_dir(&to).unwrap();
     for file in std::fs::read_dir(from).unwrap() {
         let file = file.unwrap();
@@ -32,10 +38,21 @@ fn copied(node: u8, into: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_cluster_of_then_goes_on() {
+fn clusters_of_then_go_on() {
+    goes_on(&released(""));
+    goes_on(&released("log-4"));
+}
+
+#[test]
+fn programs_of_the_second_release_work() {
+    blocking::main().unwrap();
+    local_cluster::main().unwrap();
+}
+
+fn goes_on(release: &Path) {
     let dir = tempfile::tempdir().unwrap();
-    (0..3).for_each(|node| drop(copied(node, dir.path())));
-    let text = std::fs::read_to_string(released("cluster.toml")).unwrap();
+    (0..3).for_each(|node| drop(copied(release, node, dir.path())));
+    let text = std::fs::read_to_string(release.join("cluster.toml")).unwrap();
     let mut config = ClusterConfig::from_toml(&text).unwrap();
     config.members = loopback_members(3, None).unwrap();
     let mut cluster = LocalCluster::start(Path::new(PROGRAM), config, dir.path()).unwrap();
@@ -79,7 +96,7 @@ fn files_of_then_are_read() {
     assert_eq!(said(&found.stdout), "value 51 of key 1");
 }
 
-/// This program was written for the library of that commit. It must compile and work as before.
+/// This program was written for the library of the first release. It must compile and work as before.
 #[test]
 fn a_program_of_then_works() {
     let dir = tempfile::tempdir().unwrap();
@@ -102,7 +119,7 @@ fn a_program_of_then_works() {
     history.check().unwrap();
 
     let data = tempfile::tempdir().unwrap();
-    let disk = FileDisk::open(&copied(0, data.path())).unwrap();
+    let disk = FileDisk::open(&copied(&released(""), 0, data.path())).unwrap();
     let segment_bytes = 65_536;
     let options =
         LogOptions { cluster: 627, node: NodeId(0), segment_bytes, ..LogOptions::default() };

@@ -14,9 +14,8 @@ mod recorded;
 #[cfg(test)]
 mod tests;
 
+pub use crate::old_names::history::*;
 pub use line::{Line, LineError, LineOp, LineOutcome, LineRow};
 pub use linear::{Search, search, search_from};
-/// The earlier name of [`RecordedOperation`].
-pub use order::RecordedOperation as Operation;
 pub use order::{History, Outcome, RecordedOperation, Request, Violation};
 pub use recorded::{FileEnd, Recorded, Summary};

@@ -191,16 +191,6 @@ impl State {
         self.keys = KeyIndex::of_ascending(valid);
         result
     }
-
-    /// The earlier name of [`Self::write_snapshot`].
-    pub fn write_image(&self, to: &mut Writer) {
-        self.write_snapshot(to);
-    }
-
-    /// The earlier name of [`Self::read_snapshot`].
-    pub fn read_image(from: &mut Reader) -> Result<Self, DecodeError> {
-        Self::read_snapshot(from)
-    }
 }
 
 fn write_key(to: &mut Writer, key: &[u8], entry: Entry) {

@@ -10,8 +10,7 @@
 
 mod config;
 
-/// The earlier name of [`CardConfig`].
-pub use config::CardConfig as NodeConfig;
+pub use crate::old_names::netem::*;
 pub use config::{
     CardConfig, CardOverride, LinkConfig, LinkOverride, NetemConfig, NetemConfigError,
 };

@@ -21,14 +21,11 @@ mod slot_window;
 #[cfg(test)]
 mod tests;
 
+pub use crate::old_names::paxos::*;
 pub use acceptor::effects::Ticket;
 pub use candidate::Reach;
 pub use catch_up::gather::Gathered;
 pub use choice::is_chosen;
-/// The earlier name of [`ChangeAnswer`].
-pub use members::ChangeAnswer as Begun;
-/// The earlier name of [`MemberStanding`].
-pub use members::MemberStanding as Standing;
 pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};

@@ -25,10 +25,8 @@ mod tests;
 mod under_way;
 mod writes;
 
-pub use crate::client as client_machine;
+pub use crate::old_names::replica::*;
 pub use crate::paxos::{CodingTimes, Stopwatch, Ticket};
-/// The earlier name of [`SnapshotContents`].
-pub use snapshots::contents::SnapshotContents as IndexImage;
 pub use snapshots::contents::{SnapshotContents, encode_index};
 pub use stages::StageTimes;
 pub use status::{Counter, LATE_SHARD_REQUESTS};

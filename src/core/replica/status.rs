@@ -132,12 +132,6 @@ impl Replica {
         to.finish().concat()
     }
 
-    /// The earlier name of [`Self::state_snapshot`].
-    #[must_use]
-    pub fn state_image(&self) -> Vec<u8> {
-        self.state_snapshot()
-    }
-
     /// The last slot up to which this node knows every slot to be chosen.
     #[must_use]
     pub fn commit(&self) -> Slot {

@@ -34,6 +34,7 @@ mod syncing;
 #[cfg(test)]
 mod tests;
 
+pub use crate::old_names::storage::*;
 pub use crate::types::Durability;
 pub(crate) use disk::REPLACE;
 pub use disk::{Disk, DiskError, FileInfo};
@@ -48,6 +49,4 @@ pub use slow_syncs::{SlowSyncs, SyncDelays};
 pub use stored::{
     DoubtBounds, IndexSnapshot, Recovered, RecoveredEntry, SettledEntry, StoredValue,
 };
-/// The earlier name of [`StoredRecord`].
-pub use survey::StoredRecord as Resting;
 pub use survey::{StoredRecord, survey};

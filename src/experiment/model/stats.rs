@@ -55,12 +55,6 @@ impl Estimate {
         Self { low, high, ..self }
     }
 
-    /// The earlier name of [`Self::with_slack`].
-    #[must_use]
-    pub fn widened(self, slack: f64) -> Self {
-        self.with_slack(slack)
-    }
-
     /// Estimates the ratio of paired trials, `(numerator, denominator)`. Pairs with a denominator
     /// of 0 are left out. Fewer than three pairs have no interval.
     pub fn of_ratio(pairs: &[(f64, f64)]) -> Option<Self> {

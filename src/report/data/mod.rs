@@ -18,12 +18,7 @@ pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
 pub use surface::{Cell, Level, Surface};
 pub use timelines::{Distribution, Timeline, TimelineEstimate};
 
-/// The earlier name of [`BarPart`].
-pub use points::BarPart as Part;
-/// The earlier name of [`Timeline`].
-pub use timelines::Timeline as Course;
-/// The earlier name of [`TimelineEstimate`].
-pub use timelines::TimelineEstimate as CoursePoint;
+pub use crate::old_names::data::*;
 
 use super::caption::number_text;
 use super::figure_spec::{Adjusted, FigureKind, FigureSpec};

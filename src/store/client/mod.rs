@@ -1,6 +1,7 @@
-//! The client library: the core's client machine on a real socket.
+//! The parts of the client library: the core's client machine on a real socket. Most programs need
+//! only [`crate::Client`] or [`crate::AsyncClient`].
 //!
-//! [`AsyncClient`] is for programs: async, pipelined, shared by any number of tasks.
+//! This [`AsyncClient`] also has read modes, statistics, and several machines for high loads.
 //! [`ClientDriver`] runs any number of sessions on one thread, and [`Client`] is a blocking session
 //! for commands. [`export`] and [`import`] carry all rows out of a cluster and into one. Retries,
 //! sessions and the search for the leader are in [`distkv_core::client`].

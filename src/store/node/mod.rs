@@ -15,9 +15,8 @@ mod settings;
 mod threads;
 mod turns;
 
+pub use crate::old_names::node::*;
 pub use crate::system::{clock, control, keys, names, process, socket, tables, timer};
-/// The earlier name of [`LogUsage`](distkv_core::storage::LogUsage).
-pub use distkv_core::storage::LogUsage as LogReport;
 pub use local_proxy::{LocalProxy, LocalProxyError};
 pub use log::LogFailure;
 pub use report::{NodeReport, REPORT_FILE, ReportError};
