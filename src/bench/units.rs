@@ -1,27 +1,75 @@
-//! Reads numbers with units, if their meaning is clear.
+//! Reads numbers with units, if their meaning is clear, for options, workloads and experiments.
 //!
 //! `10k` records are 10,000, but `10k` bytes may be 10,240, so they are refused, and `10KiB` is
 //! accepted.
 
 use std::time::Duration;
 
+/// What a number measures, and in which unit it is wanted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "the names are those of the units")]
+pub enum Unit {
+    Bytes,
+    Seconds,
+    /// It refuses the unit `m`, which may be a mistyped `ms`.
+    Millis,
+    Percent,
+    /// From 0 to 1.
+    Share,
+    MbitPerSecond,
+    PerSecond,
+}
+
+impl Unit {
+    /// The number in `text`, converted to this unit; None unless it has a unit that fits.
+    pub fn read(self, text: &str) -> Option<f64> {
+        let (units, own) = self.table();
+        let text = match self {
+            Self::Millis if text.trim().ends_with('m') => return None,
+            Self::MbitPerSecond => &text.trim().to_lowercase().replace("bit/s", "bit"),
+            Self::Bytes | Self::Seconds | Self::Millis => text,
+            Self::Percent | Self::Share | Self::PerSecond => text,
+        };
+        Some(number(text, units)? / own)
+    }
+
+    /// Like [`Self::read`], but a number alone counts in this unit.
+    pub fn read_or_plain(self, text: &str) -> Option<f64> {
+        number(text, &[("", 1.0)]).or_else(|| self.read(text))
+    }
+
+    /// The usual units that fit, for messages.
+    pub const fn examples(self) -> &'static str {
+        match self {
+            Self::Bytes => "B, KiB, MiB, GiB",
+            Self::Seconds | Self::Millis => "us, ms, s, min, h",
+            Self::Percent | Self::Share => "%",
+            Self::MbitPerSecond => "kbit/s, Mbit/s, Gbit/s",
+            Self::PerSecond => "op/s",
+        }
+    }
+
+    /// The units that fit with their factors, and the factor of this one.
+    const fn table(self) -> (&'static [(&'static str, f64)], f64) {
+        match self {
+            Self::Bytes => (&BYTES, 1.0),
+            Self::Seconds => (&MICROSECONDS, 1e6),
+            Self::Millis => (&MICROSECONDS, 1e3),
+            Self::Percent => (&[("%", 1.0)], 1.0),
+            Self::Share => (&[("%", 1.0)], 100.0),
+            Self::MbitPerSecond => (&[("kbit", 1.0), ("mbit", 1e3), ("gbit", 1e6)], 1e3),
+            Self::PerSecond => (&[("op/s", 1.0), ("ops/s", 1.0), ("/s", 1.0)], 1.0),
+        }
+    }
+}
+
 /// A time, such as `30s`, `2.5 min`, `500ms` or `1h`. A number without a unit counts in units of
 /// `plain`.
 pub fn time(text: &str, plain: Duration) -> Option<Duration> {
-    let text = text.trim();
-    // The `e` of `1e6` is no unit, because a digit follows it.
-    let (number, unit) = text.split_at(text.trim_end_matches(char::is_alphabetic).len());
-    let scale = match unit {
-        "" => plain.as_secs_f64(),
-        "us" | "µs" => 1e-6,
-        "ms" => 1e-3,
-        "s" | "sec" | "second" | "seconds" => 1.0,
-        "m" | "min" | "minute" | "minutes" => 60.0,
-        "h" | "hour" | "hours" => 3600.0,
-        _ => return None,
-    };
-    let number = number.trim_end().parse::<f64>().ok()?;
-    Duration::try_from_secs_f64(number * scale).ok().filter(|span| *span <= TIME_MAX)
+    let seconds =
+        number(text, &[("", plain.as_secs_f64())]).or_else(|| Unit::Seconds.read(text))?;
+    Duration::try_from_secs_f64(seconds).ok().filter(|span| *span <= TIME_MAX)
 }
 
 /// A count, such as `5000`, `5k`, `2M` or `1e6`.
@@ -32,23 +80,12 @@ pub fn count(text: &str) -> Option<u64> {
 
 /// A length in bytes, such as `100`, `100 B`, `64KiB` or `1MiB`.
 pub fn bytes(text: &str) -> Option<u64> {
-    let units = [
-        ("", 1.0),
-        ("B", 1.0),
-        ("byte", 1.0),
-        ("bytes", 1.0),
-        ("KiB", 1024.0),
-        ("MiB", 1_048_576.0),
-    ];
-    text.trim().parse().ok().or_else(|| whole(number(text, &units)?))
+    text.trim().parse().ok().or_else(|| whole(Unit::Bytes.read_or_plain(text)?))
 }
 
 /// A share, such as `0.5` or `50%`.
 pub fn share(text: &str) -> Option<f64> {
-    match text.trim().strip_suffix('%') {
-        Some(percent) => percent.trim_end().parse::<f64>().ok().map(|percent| percent / 100.0),
-        None => text.trim().parse().ok(),
-    }
+    Unit::Share.read_or_plain(text)
 }
 
 /// A rate, such as `5000`, `5k`, `5000/s` or `5000 ops/s`.
@@ -58,8 +95,7 @@ pub fn rate(text: &str) -> Option<f64> {
     number(each, &[("", 1.0), ("k", 1e3), ("K", 1e3), ("M", 1e6)])
 }
 
-/// The number in `text`, times the factor of its unit, which is `""` for a number alone. Each place
-/// that reads numbers says which units are clear there.
+/// The number in `text`, times the factor of its unit, which is `""` for a number alone.
 pub fn number(text: &str, units: &[(&str, f64)]) -> Option<f64> {
     let text = text.trim();
     units.iter().find_map(|(unit, factor)| {
@@ -78,6 +114,18 @@ fn whole(number: f64) -> Option<u64> {
     is_exact.then_some(number as u64)
 }
 
+#[rustfmt::skip]
+const BYTES: [(&str, f64); 6] = [
+    ("B", 1.0), ("byte", 1.0), ("bytes", 1.0),
+    ("KiB", 1024.0), ("MiB", 1_048_576.0), ("GiB", 1_073_741_824.0),
+];
+#[rustfmt::skip]
+const MICROSECONDS: [(&str, f64); 14] = [
+    ("us", 1.0), ("µs", 1.0), ("ms", 1e3),
+    ("s", 1e6), ("sec", 1e6), ("second", 1e6), ("seconds", 1e6),
+    ("m", 6e7), ("min", 6e7), ("minute", 6e7), ("minutes", 6e7),
+    ("h", 3.6e9), ("hour", 3.6e9), ("hours", 3.6e9),
+];
 const TIME_MAX: Duration = Duration::from_secs(10_000_000);
 /// 2^53.
 const EXACT_MAX: f64 = 9_007_199_254_740_992.0;

@@ -3,7 +3,7 @@
 //! Options that were released with a unit of their own keep it for numbers without one. If such a
 //! number is easily misunderstood, [`Quantity::remark`] prints how it was read.
 
-use crate::bench::units;
+use crate::bench::units::Unit;
 use crate::types::NODES_MAX;
 use std::time::Duration;
 
@@ -39,42 +39,37 @@ impl Quantity {
 
 /// Percent: `5%`, or `5`.
 pub(super) fn percent(text: &str) -> Result<Quantity, String> {
-    within(text, &[("%", 1.0)], (0.0, 100.0), "write a share of all datagrams as 5%, up to 100%")
+    within(text, Unit::Percent, (0.0, 100.0), "write a share of all datagrams as 5%, up to 100%")
 }
 
 /// A probability: `0.05`, or `5%`.
 pub(super) fn probability(text: &str) -> Result<Quantity, String> {
-    within(text, &[("%", 0.01)], (0.0, 1.0), "write a share of all datagrams as 5% or 0.05")
+    within(text, Unit::Share, (0.0, 1.0), "write a share of all datagrams as 5% or 0.05")
 }
 
 /// Milliseconds of a delay: `5ms`, `0.2s`, `300us`, or `5`.
 pub(super) fn delay(text: &str) -> Result<Quantity, String> {
-    within(text, &MILLIS, (0.0, f64::MAX), "write a delay as 5ms, 0.2s or 300us")
+    within(text, Unit::Millis, (0.0, f64::MAX), "write a delay as 5ms, 0.2s or 300us")
 }
 
 /// Mbit/s: `200mbit`, `1gbit`, `500kbit`, or `200`.
 pub(super) fn rate(text: &str) -> Result<Quantity, String> {
-    let units = [("kbit", 1e-3), ("mbit", 1.0), ("gbit", 1e3)];
-    let lower = text.to_lowercase();
-    let text = lower.strip_suffix("/s").unwrap_or(&lower);
-    within(text, &units, (0.0, f64::MAX), "write a rate as 200mbit, 1gbit or 500kbit")
+    within(text, Unit::MbitPerSecond, (0.0, f64::MAX), "write a rate as 200mbit, 1gbit or 500kbit")
 }
 
 /// Seconds to wait: `10s`, `500ms`, `2m`, or `10`; an hour at most.
 pub(super) fn patience(text: &str) -> Result<Quantity, String> {
-    let units = [("ms", 1e-3), ("s", 1.0), ("m", 60.0)];
-    within(text, &units, (1e-3, 3600.0), "write a time as 10s, 500ms or 2m, up to an hour")
+    within(text, Unit::Seconds, (1e-3, 3600.0), "write a time as 10s, 500ms or 2m, up to an hour")
 }
 
 /// Seconds of tolerated silence: `10m`, `30s`, `1h`, or `30`; 0 for any.
 pub(super) fn silence(text: &str) -> Result<Quantity, String> {
-    let units = [("s", 1.0), ("m", 60.0), ("h", 3600.0)];
-    within(text, &units, (0.0, 1e9), "write a time as 10m, 30s or 1h, or 0 for no limit")
+    within(text, Unit::Seconds, (0.0, 1e9), "write a time as 10m, 30s or 1h, or 0 for no limit")
 }
 
 /// Milliseconds to wait: `500ms`, `2s`, or `500`; ten minutes at most.
 pub(super) fn patience_ms(text: &str) -> Result<Quantity, String> {
-    within(text, &MILLIS, (1.0, 600_000.0), "write a time as 500ms or 2s, up to ten minutes")
+    within(text, Unit::Millis, (1.0, 600_000.0), "write a time as 500ms or 2s, up to ten minutes")
 }
 
 /// A node as `distkv status` names it, `n1`, or its number alone.
@@ -92,20 +87,16 @@ pub(super) fn possible_node(text: &str) -> Result<u8, String> {
 
 fn within(
     text: &str,
-    units: &[(&str, f64)],
+    unit: Unit,
     (low, high): (f64, f64),
     forms: &str,
 ) -> Result<Quantity, String> {
     let text = text.trim();
-    let plain = text.parse::<f64>().ok();
-    let value = plain.or_else(|| units::number(text, units));
-    match value.filter(|value| (low..=high).contains(value)) {
-        Some(value) => Ok(Quantity { value, has_unit: plain.is_none() }),
+    match unit.read_or_plain(text).filter(|value| (low..=high).contains(value)) {
+        Some(value) => Ok(Quantity { value, has_unit: unit.read(text).is_some() }),
         None => Err(format!("'{text}': {forms}")),
     }
 }
-
-const MILLIS: [(&str, f64); 3] = [("us", 1e-3), ("ms", 1.0), ("s", 1e3)];
 
 #[cfg(test)]
 mod tests {
@@ -132,7 +123,7 @@ mod tests {
             (percent("nan"), "5%"),
             (percent("1ms"), "5%"),
             (probability("1.5"), "0.05"),
-            (delay("5 minutes"), "5ms"),
+            (delay("5m"), "5ms"),
             (delay("inf"), "5ms"),
             (rate("200MB"), "200mbit"),
             (patience("0"), "10s"),

@@ -5,7 +5,7 @@
 
 use super::{SpecError, parameter_names, unknown_key};
 use crate::model::trial::TrialConfig;
-use distkv_bench::units;
+use distkv_bench::units::Unit;
 use std::collections::BTreeSet;
 
 /// One assignment. Its value is valid by itself, not yet together with other parameters.
@@ -63,11 +63,9 @@ pub(super) fn type_fault(key: &str, value: &toml::Value) -> Option<String> {
     }
     let alone = serde_json::json!({ key: value });
     let error = serde_json::from_value::<TrialConfig>(alone).err()?;
-    let units = UNITS.iter().find(|(ending, _)| key.ends_with(ending) && value.is_str());
-    let remedy = units.map(|(_, units)| {
-        let names: Vec<&str> = units.iter().map(|unit| unit.0).collect();
-        format!("; {key} is a number, or one with a unit of {}", names.join(", "))
-    });
+    let unit = UNITS.iter().find(|(ending, _)| key.ends_with(ending) && value.is_str());
+    let remedy = unit
+        .map(|(_, unit)| format!("; {key} is a number, or one with a unit of {}", unit.examples()));
     Some(format!("{error}{}", remedy.unwrap_or_default()))
 }
 
@@ -84,8 +82,8 @@ fn with_unit(key: &str, written: &str, known: &BTreeSet<String>) -> Option<(Stri
 
 /// The number in the unit of the parameter `key`, if `written` is one with a unit that fits.
 fn in_own_unit(key: &str, written: &str) -> Option<toml::Value> {
-    let (_, units) = UNITS.iter().find(|(ending, _)| key.ends_with(ending))?;
-    units::number(&written.replace('_', ""), units).map(shortest)
+    let (_, unit) = UNITS.iter().find(|(ending, _)| key.ends_with(ending))?;
+    unit.read(&written.replace('_', "")).map(shortest)
 }
 
 /// Replaces a number with a unit, or those in a list, by numbers in the unit of the parameter
@@ -119,26 +117,14 @@ fn parse_value(text: &str) -> toml::Value {
     }
 }
 
-type Unit = (&'static str, f64);
-
-/// Units by the ending of a parameter's name, with their factors to the parameter's own unit.
-const UNITS: [(&str, &[Unit]); 6] = [
-    ("_bytes", &[("KiB", 1024.0), ("MiB", 1_048_576.0), ("GiB", 1_073_741_824.0), ("B", 1.0)]),
-    ("_ms", &[("ms", 1.0), ("us", 0.001), ("\u{b5}s", 0.001), ("s", 1e3), ("min", 6e4)]),
-    ("_percent", &[("%", 1.0)]),
-    ("_share", &[("%", 0.01)]),
-    (
-        "_mbit",
-        &[
-            ("Mbit/s", 1.0),
-            ("Gbit/s", 1e3),
-            ("kbit/s", 0.001),
-            ("Mbit", 1.0),
-            ("Gbit", 1e3),
-            ("kbit", 0.001),
-        ],
-    ),
-    ("_ops_per_s", &[("op/s", 1.0), ("ops/s", 1.0)]),
+/// The unit of a parameter, by the ending of its name.
+const UNITS: [(&str, Unit); 6] = [
+    ("_bytes", Unit::Bytes),
+    ("_ms", Unit::Millis),
+    ("_percent", Unit::Percent),
+    ("_share", Unit::Share),
+    ("_mbit", Unit::MbitPerSecond),
+    ("_ops_per_s", Unit::PerSecond),
 ];
 
 #[cfg(test)]
