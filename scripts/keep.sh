@@ -22,7 +22,7 @@ cp "$run"/*.json "$run"/*.md "$to/"
 figures=()
 while read -r id; do
     [ ! -f "$run/figures/$id.svg" ] || figures+=("$run/figures/$id.svg")
-done < <(awk -F'"' '/^id = /{ id = $2 } /^paper = true/{ print id }' "$(dirname "$0")"/../experiments/*.toml)
+done < <(awk -F'"' '/^id = /{ id = $2 } /^paper = true/{ print id }' "$(dirname "$0")"/../experiments/{,*/}*.toml)
 [ ${#figures[@]} != 0 ] || figures=("$run"/figures/*.svg)
 cp "${figures[@]}" "$run"/figures/*.csv "$to/figures/"
 # The summary links the numbers of those figures that are left out.

@@ -4,11 +4,12 @@ use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as CompareError;
 use super::EXPERIMENTS_DIR;
-use super::results::read_with_notices;
+use super::output::notice;
 use crate::experiment::hosts::facts::machines;
 use crate::report::caption::number_text;
 use crate::report::compare::{CompareVerdict, Compared, compare};
 use crate::report::cost::{Cost, Prices};
+use crate::report::folder::Definitions;
 use crate::report::metric::Metric;
 use crate::report::result::{ResultError, TrialResult, check_writable, write_atomically};
 use std::collections::BTreeSet;
@@ -74,7 +75,7 @@ fn table(args: &CompareArgs) -> Result<(Vec<Compared>, usize), CliError> {
     }
     let prices = match &args.prices {
         Some(file) => Prices::parse(&file.display().to_string(), &text_of(file)?)?,
-        None => super::claims::prices_of(Path::new(EXPERIMENTS_DIR))?,
+        None => Definitions::prices_at(Path::new(EXPERIMENTS_DIR))?,
     };
     let (first, second) = (read(&args.first)?, read(&args.second)?);
     let again = args.again.as_deref().map(read).transpose()?.unwrap_or_default();
@@ -149,7 +150,7 @@ fn print_costs(compared: &[Compared], prices: &Prices) {
 
 /// Reads the results of a run. Prints a notice if several builds or named hosts measured them.
 fn read(dir: &Path) -> Result<Vec<TrialResult>, ResultError> {
-    let results = read_with_notices(&dir.join("trials"))?;
+    let results = TrialResult::read_noting(&dir.join("trials"), &notice)?;
     let sources: BTreeSet<_> = results.iter().map(|result| &result.provenance.source).collect();
     if sources.len() > 1 {
         eprintln!("{}: has trials of {} builds of the program", dir.display(), sources.len());

@@ -26,13 +26,10 @@ pub mod kv;
 #[cfg(feature = "manual")]
 pub mod manual;
 pub mod node;
-mod overrides;
 pub mod plot;
 pub mod proxy;
 pub mod quantity;
-mod reporting_launcher;
 pub mod reproduce;
-mod results;
 pub mod salvage;
 pub mod sim;
 pub mod status;
@@ -93,7 +90,7 @@ enum Command {
 pub const DEFAULT_CLUSTER_DIR: &str = "distkv-cluster";
 
 /// The directory of the experiment files, relative to the root of a checkout.
-pub const EXPERIMENTS_DIR: &str = "experiments";
+pub const EXPERIMENTS_DIR: &str = crate::experiment::folder::USUAL;
 
 pub fn main() -> ExitCode {
     crate::experiment::provenance::set_build(crate::build_info::describe);

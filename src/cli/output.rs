@@ -23,6 +23,11 @@ pub fn note(text: impl Display) {
     let _ = writeln!(io::stderr(), "{}", abridged(text));
 }
 
+/// [`note`] for the crates below the command line, which give their notices to a function.
+pub fn notice(line: &str) {
+    note(line);
+}
+
 /// Like [`print`], but ends the program with a message if the output is lost.
 pub fn print_or_exit(text: impl Display) {
     if let Err(error) = print(text) {

@@ -1,19 +1,11 @@
 //! `distkv plot`: draws all figures from result files alone.
 
-mod input;
-
 use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as PlotError;
-use super::results::RunResults;
-use crate::experiment::spec::Experiment;
-use crate::report::caption::sentence;
-use crate::report::data::FigureData;
-use crate::report::paper;
-use crate::report::result::{TrialResult, write_atomically};
-use crate::report::{figure, hlog, page, summary};
-pub(crate) use input::Input;
-use std::path::{Path, PathBuf};
+use super::output::notice;
+use crate::report::folder::{Drawn, RunFolder, Wanted};
+use std::path::PathBuf;
 
 /// Draw the figures of a results directory again, without running anything.
 #[derive(Clone, Debug, clap::Args)]
@@ -21,7 +13,7 @@ use std::path::{Path, PathBuf};
     distkv plot --results results/paper --paper\n  \
     distkv plot --results results/paper --hlog\n  \
     distkv plot --results results/paper --only e1-throughput --out drafts\n\n\
-    Reads DIR/trials/*.json[.gz]; writes DIR/figures/*.{svg,png,csv,tex}, DIR/summary.md\n\
+    Reads DIR/trials/*.json[.gz]; writes DIR/figures/*.{svg,pdf,png,csv,tex}, DIR/summary.md\n\
     and DIR/report.html, a single file that works offline. The verdicts on the claims\n\
     stay as they are; 'distkv claims' updates them.")]
 pub struct PlotArgs {
@@ -48,109 +40,21 @@ pub struct PlotArgs {
 }
 
 /// Draws the figures and prints a line for each.
-#[expect(clippy::needless_pass_by_value, reason = "the shape of every subcommand")]
 pub fn run(args: PlotArgs) -> Result<(), CliError> {
-    let out = args.out.as_ref().unwrap_or(&args.results);
-    let mut input = Input::of(&args.results, args.experiments.as_deref(), |_| true)?;
-    let is_part = !args.only.is_empty();
-    if is_part {
-        select(&mut input.run.experiments, &args.only)?;
-    } else if args.out.is_none() && !out.join("claims.json").exists() {
-        super::claims::decide_all(out, &input.claims, &input.run.overrides, &input.run.results)?;
-    }
-    let figures = draw_figures(&input.run, out)?;
-    if is_part && figures.is_empty() {
-        bail!("--only {}: there are no results for it", args.only.join(","));
-    }
-    if args.hlog {
-        let folder = out.join("histograms");
-        let count = hlog::write_all(&folder, &input.run.results)?;
-        println!("histograms: {count} files in {}", folder.display());
-    }
-    print!("{}", if is_part { sentences(&figures) } else { summary::brief(&figures) });
-    if args.paper {
-        let is_kept = is_part && out.join("paper/main.tex").exists();
-        let main = match is_kept {
-            true => paper::write_figures(out, &figures)?.0,
-            false => paper::write(out, &figures)?,
-        };
-        println!("paper: {} (to compile, run pdflatex main.tex there)", main.display());
-    }
-    println!("figures: {}", out.join("figures").display());
-    if !is_part {
-        write_report(&input, &figures, (out, &args.results))?;
-        println!("report: {}", out.join("report.html").display());
-    }
+    let folder = RunFolder::read(&args.results, args.experiments.as_deref(), |_| true, &notice)?;
+    let mut wanted = Wanted::default();
+    (wanted.out, wanted.only, wanted.paper, wanted.hlog) =
+        (args.out, args.only, args.paper, args.hlog);
+    print_drawn(&folder.draw(&wanted)?);
     Ok(())
 }
 
-/// Draws the figures after a run, decides the claims, and writes the summary, all in `dir`. They
-/// cover earlier runs, too. Uses only results for which `is_wanted` holds. Returns the figures.
-pub(crate) fn draw(
-    dir: &Path,
-    is_wanted: impl Fn(&TrialResult) -> bool,
-) -> Result<Vec<FigureData>, CliError> {
-    let input = Input::of(dir, None, is_wanted)?;
-    let figures = draw_figures(&input.run, dir)?;
-    super::claims::decide_all(dir, &input.claims, &input.run.overrides, &input.run.results)?;
-    write_report(&input, &figures, (dir, dir))?;
-    Ok(figures)
-}
-
-/// Draws the figures. Prints a notice for each selection in a figure that matches no result.
-fn draw_figures(run: &RunResults, out: &Path) -> Result<Vec<FigureData>, CliError> {
-    let figures = figure::draw_all(&run.experiments, &run.results, &out.join("figures"))?;
-    for unmatched in figure::unmatched(&run.experiments, &run.results) {
-        eprintln!("{unmatched}");
+pub(super) fn print_drawn(drawn: &Drawn) {
+    print!("{}", drawn.text);
+    for (what, path) in &drawn.places {
+        let hint = if *what == "paper" { " (to compile, run pdflatex main.tex there)" } else { "" };
+        println!("{what}: {}{hint}", path.display());
     }
-    Ok(figures)
-}
-
-/// Writes the report, the summary and the table of trials to `out`; `run` holds the results.
-/// Warns of conditions that have distorted trials.
-fn write_report(
-    Input { run: RunResults { experiments, results, set_aside, .. }, claims, prices }: &Input,
-    figures: &[FigureData],
-    (out, run): (&Path, &Path),
-) -> Result<(), CliError> {
-    crate::experiment::trials_csv::write(out, results)?;
-    let text = summary::priced(experiments, figures, results, set_aside, Some(prices));
-    write_atomically(&out.join("summary.md"), text.as_bytes())?;
-    page::write_priced(out, run, experiments, figures, results, prices, claims)?;
-    print!("{}", summary::warnings(results));
-    Ok(())
-}
-
-/// Keeps the figures that `only` names, directly or by their experiment.
-fn select(experiments: &mut [Experiment], only: &[String]) -> Result<(), CliError> {
-    let all = experiments.to_vec();
-    let only: Vec<&str> = only.iter().map(|name| name.trim()).collect();
-    for name in &only {
-        if all.iter().any(|one| !one.figures.is_empty() && one.is_selected(&all, name)) {
-            continue;
-        }
-        // Suggests the figures of the experiment that the name begins with, or else all
-        // experiments.
-        let start = name.split('-').next().unwrap_or_default();
-        let near = all.iter().filter(|one| one.is_named(start));
-        let near: Vec<&str> = near.flat_map(|one| &one.figures).map(|f| f.id.as_str()).collect();
-        let every: Vec<&str> = all.iter().map(|one| one.id.as_str()).collect();
-        let known = if near.is_empty() { every } else { near }.join(", ");
-        bail!("--only {name}: no such figure or experiment; there are {known}");
-    }
-    for (experiment, whole) in experiments.iter_mut().zip(&all) {
-        experiment.figures.retain(|figure| {
-            only.iter().any(|name| {
-                whole.is_selected(&all, name)
-                    && (!whole.has_figure(name) || figure.id.eq_ignore_ascii_case(name))
-            })
-        });
-    }
-    Ok(())
-}
-
-fn sentences(figures: &[FigureData]) -> String {
-    figures.iter().map(|data| format!("{}: {}\n", data.id, sentence(data))).collect()
 }
 
 #[cfg(test)]
@@ -158,9 +62,8 @@ mod tests {
     use super::*;
     use crate::experiment::TrialConfig;
     use crate::experiment::sample::sample;
-    use crate::experiment::spec::{BUILT_IN, BUILT_IN_PRICES};
-    use crate::report::claims::Claims;
     use crate::report::page::RunState;
+    use std::path::Path;
 
     /// A run of two policies with an empty list of verdicts, which a new decision would replace.
     fn run_with_a_verdict() -> tempfile::TempDir {
@@ -247,31 +150,9 @@ mod tests {
         };
         check_summary();
         // The report after a run has the experiments of both files, too.
-        draw(run.path(), |_| true).unwrap();
+        let folder = RunFolder::read(run.path(), None, |_| true, &notice).unwrap();
+        folder.draw(&Wanted::default()).unwrap();
         check_summary();
-    }
-
-    #[test]
-    fn the_usual_files_come_first_and_a_figure_of_another_file_gets_an_id_of_its_own() {
-        let run = run_with_a_verdict();
-        let mine = run.path().join("mine");
-        std::fs::create_dir_all(mine.join("claims")).unwrap();
-        let prices = BUILT_IN_PRICES.replace("USD", "EUR");
-        std::fs::write(mine.join("claims/prices.toml"), prices).unwrap();
-        let text = BUILT_IN[0].1.replacen("id = \"AA\"", "id = \"MINE\"", 1);
-        std::fs::write(mine.join("aa.toml"), text).unwrap();
-        sample("MINE", 0, TrialConfig::default(), 900).write(&run.path().join("trials")).unwrap();
-        let own = vec![("--experiments".to_owned(), mine.display().to_string())];
-        let state = RunState { options: [("MINE".to_owned(), own)].into(), unfinished: None };
-        state.write(run.path()).unwrap();
-        let input = Input::of(run.path(), None, |_| true).unwrap();
-        assert_eq!(input.prices.currency, "USD");
-        assert_eq!(input.claims.claims.len(), Claims::built_in().unwrap().claims.len());
-        let has_figure = |id: &str, figure: &str| {
-            let mut all = input.run.experiments.iter();
-            all.any(|one| one.id == id && one.figures.iter().any(|spec| spec.id == figure))
-        };
-        assert!(has_figure("AA", "aa-throughput") && has_figure("MINE", "MINE-aa-throughput"));
     }
 
     #[test]

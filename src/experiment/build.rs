@@ -9,11 +9,13 @@ fn main() -> io::Result<()> {
     println!("cargo:rerun-if-changed=experiments");
     let folder = std::fs::canonicalize("experiments")?;
     let mut names = Vec::new();
-    for entry in std::fs::read_dir(&folder)? {
-        let name = entry?.file_name().to_string_lossy().into_owned();
-        // Editors and macOS leave hidden copies behind.
-        if name.ends_with(".toml") && !name.starts_with('.') {
-            names.push(name);
+    for part in ["", "engineering/"] {
+        for entry in std::fs::read_dir(folder.join(part))? {
+            let name = entry?.file_name().to_string_lossy().into_owned();
+            // Editors and macOS leave hidden copies behind.
+            if name.ends_with(".toml") && !name.starts_with('.') {
+                names.push(format!("{part}{name}"));
+            }
         }
     }
     names.sort();

@@ -8,7 +8,8 @@
 //! 4. `hosts`: other machines.
 //! 5. `systems`: what is measured.
 //! 6. `measure`: how one trial is measured, behind [`TrialLauncher`].
-//! 7. `run`: many trials. The report, a crate above this one, draws their figures.
+//! 7. `run`: many trials, from a [`Request`] to a [`Plan`] and its results. The report, a crate above
+//!    this one, draws their figures.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
@@ -35,6 +36,7 @@ pub use model::trial::{StoreKind, Trial, TrialConfig, TrialKind};
 pub use model::{metric, quantity, remarks, stats, steady};
 pub use old_names::modules::*;
 pub use results::{atomic_file, trials_csv};
+pub use run::request::{Plan, PlanError, Request};
 pub use run::share;
 pub use spec::{Experiment, SpecError, figure as figure_spec, folder};
 #[doc(hidden)]

@@ -41,7 +41,10 @@ pub mod modules {
 
     /// Plans trials and runs them.
     pub mod runner {
-        pub use crate::run::*;
+        pub use crate::run::{
+            Reuse, RunError, RunTally, estimated_time, is_of_same_build, measuring_time, plan, run,
+            run_reusing, shared,
+        };
     }
 
     /// Starts etcd and Redis.

@@ -15,10 +15,16 @@ use super::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm, holm_levels, stand_tog
 use super::remarks::{STOLEN, UNSTEADY, remarks};
 use super::result::TrialResult;
 use distkv_experiment::Trial;
+use distkv_experiment::spec::parse_apart;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
+use toml::Spanned;
+use toml::de::DeValue;
+
+/// The names of claims by their ids.
+pub type Names = BTreeMap<String, String>;
 
 type Select = BTreeMap<String, toml::Value>;
 
@@ -158,14 +164,34 @@ impl Claims {
 
     /// Reads the text of a claims file.
     pub fn parse(file: &str, text: &str) -> Result<Self, ClaimsFileError> {
+        Ok(Self::parse_named(file, text)?.0)
+    }
+
+    /// Like [`Self::parse`], and also returns the names of the claims.
+    pub(crate) fn parse_named(file: &str, text: &str) -> Result<(Self, Names), ClaimsFileError> {
+        #[derive(Deserialize)]
+        struct Named {
+            id: String,
+            name: Option<String>,
+        }
         let wrong = |reason| ClaimsFileError { file: file.to_owned(), reason };
-        let read: Self = toml::from_str(text).map_err(|error| wrong(error.to_string()))?;
+        let read = parse_apart::<Self, BTreeMap<String, Vec<Named>>>(text, |table| {
+            if let Some(DeValue::Array(all)) = table.get_mut("claims").map(Spanned::get_mut) {
+                for claim in all.iter_mut() {
+                    if let DeValue::Table(claim) = claim.get_mut() {
+                        claim.remove("name");
+                    }
+                }
+            }
+        });
+        let (read, named) = read.map_err(|error| wrong(error.to_string()))?;
         let has_no_size =
             |claim: &&Claim| claim.bound.is_some_and(|bound| bound.is_nan() || bound <= 0.0);
-        match read.claims.iter().find(has_no_size) {
-            Some(Claim { id, .. }) => Err(wrong(format!("{id}: bound must be above 0"))),
-            None => Ok(read),
+        if let Some(Claim { id, .. }) = read.claims.iter().find(has_no_size) {
+            return Err(wrong(format!("{id}: bound must be above 0")));
         }
+        let names = named.into_values().flatten().filter_map(|one| Some((one.id, one.name?)));
+        Ok((read, names.collect()))
     }
 
     /// True if a claim needs this trial. Checks are simple enough to need only the first

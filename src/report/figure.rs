@@ -37,29 +37,35 @@ pub fn draw_all(
 ) -> Result<Vec<FigureData>, FigureError> {
     std::fs::create_dir_all(dir)
         .map_err(|source| ResultError::Io { path: dir.to_owned(), source })?;
+    let drawn = data_of(experiments, results)?;
+    for data in &drawn {
+        let drawing = draw::draw(data)?;
+        let file = |ending: &str| dir.join(format!("{}.{ending}", data.id));
+        write_atomically(&file("svg"), drawing.svg.as_bytes())?;
+        write_atomically(&file("png"), &drawing.png)?;
+        write_atomically(&file("pdf"), &drawing.pdf.unwrap_or_default())?;
+        write_atomically(&file("csv"), Table::of(data).csv().as_bytes())?;
+        let title = format!("{} ({}); {}", data.title, data.id, caption::note(data));
+        write_atomically(&file("tex"), Across::of(data).tex(&title).as_bytes())?;
+    }
+    Ok(drawn)
+}
+
+/// The data of all figures of `experiments` for which `results` have points.
+pub(crate) fn data_of(
+    experiments: &[Experiment],
+    results: &[TrialResult],
+) -> Result<Vec<FigureData>, FigureError> {
     let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
-    let mut drawn = Vec::new();
+    let mut all = Vec::new();
     for experiment in experiments {
         for spec in &experiment.figures {
             let mixed =
                 |Mixed { one, other }| FigureError::Mixed { id: spec.id.clone(), one, other };
-            let data = FigureData::of(experiment, spec, &rows).map_err(mixed)?;
-            let Some(data) = data else { continue };
-            let drawing = draw::draw(&data)?;
-            let table = Table::of(&data);
-            let file = |ending: &str| dir.join(format!("{}.{ending}", data.id));
-            write_atomically(&file("svg"), drawing.svg.as_bytes())?;
-            write_atomically(&file("png"), &drawing.png)?;
-            if let Some(pdf) = &drawing.pdf {
-                write_atomically(&file("pdf"), pdf)?;
-            }
-            write_atomically(&file("csv"), table.csv().as_bytes())?;
-            let title = format!("{} ({}); {}", data.title, data.id, caption::note(&data));
-            write_atomically(&file("tex"), Across::of(&data).tex(&title).as_bytes())?;
-            drawn.push(data);
+            all.extend(FigureData::of(experiment, spec, &rows).map_err(mixed)?);
         }
     }
-    Ok(drawn)
+    Ok(all)
 }
 
 /// Tries the figures of `planned` before its first trial. `file` is the same experiment without a

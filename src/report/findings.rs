@@ -2,11 +2,14 @@
 //!
 //! The answers follow from the data alone: if coding loses in a run, the answer says so.
 
+pub use crate::old_names::findings::*;
+
 use super::caption::{capitalised, number_text, sentence, what};
 use super::data::{Cell, Distribution, FigureData, Plot, Points, Ratio, Surface, short};
 use super::metric::{Metric, Unit};
 use super::stats::Estimate;
 use distkv_core::types::Code;
+use distkv_experiment::spec::catalogue::Catalogue;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -24,126 +27,44 @@ pub struct Finding<'a> {
 /// Number of findings: as many as a reader takes in at once.
 const COUNT: usize = 5;
 
-/// Questions with the figures that answer them, the preferred figure first. Questions whose answer
-/// only a measurement gives come before the gain on a slow link, which arithmetic predicts.
-const QUESTIONS: [(&str, &[&str]); COUNT] = [
-    ("What do slow disks change?", &["e18-throughput"]),
-    ("What does packet loss change?", &["e5-throughput"]),
-    ("What do reads cost that miss the cache?", &["e12-reads", "e10-read-p50"]),
-    ("How long does a leader's death stop writes?", &["e9-first-commit"]),
-    ("When does coding pay?", &["e2-break-even", "e1-throughput"]),
-];
-
-/// Experiments by question, in the order of the report. All other experiments come last.
-pub const STORY: [(&str, &[&str]); 4] = [
-    (
-        "When does coding pay?",
-        &[
-            "E2",
-            "E18",
-            "E18-size",
-            "E19",
-            "E1",
-            "E6",
-            "E6-seven",
-            "E20",
-            "E11-capacity",
-            "E11",
-            "E8",
-            "E8-best",
-            "E8-puts",
-            "E8-floors",
-            "E8-new",
-            "E8-aged",
-            "E8-aged-small",
-            "E8-reads",
-            "E8-unsynced",
-            "E8-sockets",
-            "E1-storage",
-            "E1-data",
-            "E1-growth",
-            "E1-stalls",
-            "E1-cores",
-            "E1-direct",
-            "E1-compaction",
-            "E1-large",
-            "E1-sockets",
-            "S2",
-            "S3",
-            "S4",
-        ],
-    ),
-    (
-        "What does it cost?",
-        &[
-            "E3",
-            "S5",
-            "E4",
-            "E4-policies",
-            "E4-sealed",
-            "E12-reads",
-            "E14",
-            "E12",
-            "E7",
-            "E7-e2e",
-            "E16",
-            "E16-pipelines",
-            "E16-latency",
-            "E16-connections",
-            "E16-reads",
-        ],
-    ),
-    (
-        "What happens under failures?",
-        &[
-            "E9",
-            "E9-time",
-            "E10",
-            "E10-many",
-            "E10-repair",
-            "E10-return",
-            "E5",
-            "E13",
-            "E17",
-            "E15",
-            "E16-failures",
-        ],
-    ),
-    ("How is it checked?", &["AA", "S1"]),
-];
-
-/// The position of an experiment in [`STORY`].
-pub fn rank(experiment: &str) -> usize {
-    let all = STORY.iter().flat_map(|chapter| chapter.1);
-    all.clone().position(|known| *known == experiment).unwrap_or(all.count())
-}
-
-/// The answers that these figures give. If they are fewer than `COUNT`, the first figure of each
-/// further experiment adds its caption.
+/// The answers that these figures give to the questions of the built-in experiments.
 pub fn findings<'a>(figures: &[&'a FigureData]) -> Vec<Finding<'a>> {
-    let of = |(question, ids): &(&str, &[&str])| {
-        let figure = ids.iter().find_map(|id| figures.iter().find(|data| data.id == **id))?;
-        let figure: &'a FigureData = figure;
-        Some(Finding { question: (*question).to_owned(), answer: answer(figure), figure })
-    };
-    let mut found: Vec<Finding<'a>> = QUESTIONS.iter().filter_map(of).collect();
-    let mut told: BTreeSet<&str> = found.iter().map(|one| one.figure.experiment.as_str()).collect();
-    let mut others = figures.to_vec();
-    others.sort_by_key(|data| rank(&data.experiment));
-    for figure in others {
-        if found.len() < COUNT && told.insert(&figure.experiment) {
-            let question = format!("{}: {}.", figure.experiment, figure.title);
-            found.push(Finding { question, answer: sentence(figure), figure });
-        }
-    }
-    found
+    by_catalogue(&built_in_catalogue(), figures)
 }
 
 /// The findings as a numbered list; empty when there is none.
 pub fn list(figures: &[FigureData]) -> String {
+    list_by_catalogue(&built_in_catalogue(), figures)
+}
+
+pub(crate) fn built_in_catalogue() -> Catalogue {
+    Catalogue::built_in().map(|built_in| built_in.1).unwrap_or_default()
+}
+
+/// A finding for each of the first experiments, from its figure with `paper = true` or else its
+/// first. An experiment without a question gives the caption of that figure.
+pub(crate) fn by_catalogue<'a>(
+    catalogue: &Catalogue,
+    figures: &[&'a FigureData],
+) -> Vec<Finding<'a>> {
+    let mut sorted = figures.to_vec();
+    sorted.sort_by_key(|data| (catalogue.rank(&data.experiment), !data.adjusted.paper));
+    let mut told = BTreeSet::new();
+    sorted.retain(|data| told.insert(&data.experiment));
+    let finding = |figure: &'a FigureData| match catalogue.question(&figure.experiment) {
+        Some(question) => Finding { question: question.to_owned(), answer: answer(figure), figure },
+        None => {
+            let question = format!("{}: {}.", figure.experiment, figure.title);
+            Finding { question, answer: sentence(figure), figure }
+        }
+    };
+    sorted.into_iter().take(COUNT).map(finding).collect()
+}
+
+pub(crate) fn list_by_catalogue(catalogue: &Catalogue, figures: &[FigureData]) -> String {
     let mut text = String::new();
     let figures: Vec<&FigureData> = figures.iter().collect();
-    for (index, one) in findings(&figures).iter().enumerate() {
+    for (index, one) in by_catalogue(catalogue, &figures).iter().enumerate() {
         let Finding { question, answer, figure } = one;
         let _ = writeln!(text, "{}. {question} {answer} ({})", index + 1, figure.id);
     }
@@ -262,20 +183,4 @@ fn medians(metric: &Metric, all: &[Distribution]) -> String {
     };
     let texts = all.iter().map(text).collect::<Vec<_>>().join(", ");
     format!("{}, in the median: {texts}", capitalised(&what(metric)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use distkv_experiment::spec::Experiment;
-
-    #[test]
-    fn every_built_in_experiment_has_a_place_and_slow_disks_are_near_the_front() {
-        let all = Experiment::built_in().unwrap();
-        let ids = all.iter().map(|experiment| experiment.id.as_str());
-        let last = rank("no experiment");
-        let lost: Vec<&str> = ids.filter(|id| rank(id) == last).collect();
-        assert!(lost.is_empty(), "in no chapter of STORY: {lost:?}");
-        assert!(rank("E18") < 3 && rank("E8-best") == rank("E8") + 1);
-    }
 }

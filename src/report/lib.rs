@@ -1,6 +1,7 @@
 //! Results, their statistics, and the figures drawn from them.
 //!
 //! The crate runs no trials: it reads result files alone, and the same files give the same bytes.
+//! [`folder::RunFolder`] turns the folder of a run into verdicts, figures and the report.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
@@ -17,6 +18,7 @@ pub mod data;
 pub mod draw;
 pub mod figure;
 pub mod findings;
+pub mod folder;
 pub mod hlog;
 mod markdown;
 mod model_error;

@@ -11,6 +11,7 @@ use super::result::TrialResult;
 use super::{cost_table, findings, model_error, noise_floor};
 use distkv_bench::Phase;
 use distkv_experiment::spec::Experiment;
+use distkv_experiment::spec::catalogue::Catalogue;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
@@ -32,6 +33,17 @@ pub fn priced(
     set_aside: &[TrialResult],
     prices: Option<&Prices>,
 ) -> String {
+    listed((experiments, &findings::built_in_catalogue()), figures, results, set_aside, prices)
+}
+
+/// Same as [`priced`], with the catalogue of the experiments.
+pub(crate) fn listed(
+    (experiments, catalogue): (&[Experiment], &Catalogue),
+    figures: &[FigureData],
+    results: &[TrialResult],
+    set_aside: &[TrialResult],
+    prices: Option<&Prices>,
+) -> String {
     let mut text =
         "# Results\n\nMedians over trials, 95 % bootstrap intervals in brackets: of fewer \
         than five trials hardly more than their range."
@@ -45,7 +57,7 @@ pub fn priced(
     let lines =
         |plain: String| -> String { plain.lines().map(|line| escaped(line) + "\n").collect() };
     text.push_str(&lines(warnings(results)));
-    let _ = write!(text, "\n{}", lines(findings::list(figures)));
+    let _ = write!(text, "\n{}", lines(findings::list_by_catalogue(catalogue, figures)));
     text.push_str(&noise_floor::paragraph(results));
     text.push_str(&model_error::paragraph(results));
     if let Some(prices) = prices {
@@ -142,11 +154,12 @@ pub fn stolen_time(results: &[TrialResult]) -> String {
 
 /// A line per figure, then the findings.
 pub fn brief(figures: &[FigureData]) -> String {
-    let mut text = String::new();
-    for data in figures {
-        let _ = writeln!(text, "{}: {}", data.id, sentence(data));
-    }
-    text + "\n" + &findings::list(figures)
+    sentences(figures) + "\n" + &findings::list(figures)
+}
+
+/// A line per figure.
+pub(crate) fn sentences(figures: &[FigureData]) -> String {
+    figures.iter().map(|data| format!("{}: {}\n", data.id, sentence(data))).collect()
 }
 
 #[cfg(test)]

@@ -54,6 +54,21 @@ impl TrialResult {
         Ok((results, others))
     }
 
+    /// The usable results of a directory. `notice` gets a line for the first files that are skipped.
+    pub fn read_noting(dir: &Path, notice: &dyn Fn(&str)) -> Result<Vec<Self>, ResultError> {
+        const NAMED_MAX: usize = 5;
+        let (results, others) = Self::read_usable(dir)?;
+        others.iter().take(NAMED_MAX).for_each(|other| notice(&format!("skipped: {other}")));
+        if others.len() > NAMED_MAX {
+            notice(&format!(
+                "skipped: {} more files in {}",
+                others.len() - NAMED_MAX,
+                dir.display()
+            ));
+        }
+        Ok(results)
+    }
+
     /// The results in the packs of a directory by id, and an error for each pack that cannot be
     /// used. Of results with the same id the last one counts.
     pub fn read_packs(

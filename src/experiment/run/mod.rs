@@ -9,6 +9,7 @@ pub mod agent;
 pub mod calibrate;
 pub(super) mod fleet;
 pub(super) mod progress;
+pub(super) mod request;
 pub mod share;
 #[cfg(test)]
 mod tests;
@@ -183,6 +184,18 @@ pub fn run_reusing(
     out: &Path,
     cancel: &CancelFlag,
 ) -> Result<RunTally, RunError> {
+    run_observed(reuse, trials, launcher, out, cancel, &mut || {})
+}
+
+/// Like [`run_reusing`]. Calls `after_trial` when a measured result is on disk and nothing runs.
+fn run_observed(
+    reuse: Reuse,
+    trials: &[Trial],
+    launcher: &mut dyn TrialLauncher,
+    out: &Path,
+    cancel: &CancelFlag,
+    after_trial: &mut dyn FnMut(),
+) -> Result<RunTally, RunError> {
     let results_dir = out.join("trials");
     check_folders(out)?;
     guard::check_space(out, trials)?;
@@ -243,6 +256,7 @@ pub fn run_reusing(
             had.insert(trial.content(), (*result).clone());
         }
         progress.advance(index, &outcome_text(&result));
+        after_trial();
     }
     progress.finish();
     Ok(tally)

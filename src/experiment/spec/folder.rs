@@ -1,30 +1,35 @@
 //! Finds the experiments that a path means: those of a folder, that of one file, or the built-in
 //! ones.
 
+use super::catalogue::{Catalogue, Entry};
 use super::{Experiment, SpecError};
 use crate::model::calibration::Calibration;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 impl Experiment {
-    /// The experiments in the folder `path` (every `*.toml`, by name), or the one in the file
-    /// `path`. If the folder does not exist, or has only costs or claims, the built-in experiments
-    /// are used. So a file can be changed or added without a new build.
+    /// The experiments that [`Catalogue::read`] finds at `path`.
+    pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
+        Ok(Catalogue::read(path)?.0)
+    }
+}
+
+impl Catalogue {
+    /// The experiments in the folder `path` and its subfolder `engineering`, or the one in the file
+    /// `path`, in their order and with their catalogue. If the folder does not exist, or has only
+    /// costs or claims, the built-in experiments are used. So a file can be changed or added without
+    /// a new build.
     ///
     /// # Errors
     /// [`SpecError`] as for [`Experiment::parse`], and if a file cannot be read, a folder has no
     /// experiment, or two experiments have the same id.
-    pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
+    pub fn read(path: &Path) -> Result<(Vec<Experiment>, Self), SpecError> {
+        let path = &resolved(path);
         let files = files_of(path)?;
-        let read = |file: &PathBuf| {
-            let text = distkv_store::system::text::read(file);
-            let text = text.map_err(|error| unreadable(file, &error))?;
-            Self::parse(&file.display().to_string(), &text)
-        };
-        let mut all = if files.is_empty() {
+        let (mut all, catalogue) = if files.is_empty() {
             Self::built_in()?
         } else {
-            files.iter().map(read).collect::<Result<Vec<_>, _>>()?
+            Self::of(files.iter().map(|file| read(file)).collect::<Result<_, _>>()?, path)
         };
         check_ids(&all)?;
         let calibration = folder_of(path).join(CALIBRATION_FILE);
@@ -33,14 +38,33 @@ impl Experiment {
             let costs = read.map_err(|error| unreadable(&calibration, &error))?.costs;
             all.iter_mut().try_for_each(|experiment| experiment.calibrate(&costs))?;
         }
-        Ok(all)
+        Ok((all, catalogue))
     }
 }
 
-/// The folder `path`, or the folder of the file `path`. Claims and costs are beside the
-/// experiments.
+fn read(file: &Path) -> Result<(Experiment, Entry), SpecError> {
+    let text = distkv_store::system::text::read(file).map_err(|error| unreadable(file, &error))?;
+    Experiment::parse_listed(&file.display().to_string(), &text)
+}
+
+/// The file that `path` means. Released files were named by their ids, so a missing `e1.toml` means
+/// the experiment `E1` of its folder.
+pub fn resolved(path: &Path) -> PathBuf {
+    let id = path.file_stem().filter(|_| is_toml(path) && !path.exists());
+    let found = id.and_then(|id| {
+        let folder = path.parent().filter(|folder| *folder != Path::new(""));
+        let mut files = files_of(folder.unwrap_or(Path::new("."))).ok()?.into_iter();
+        files.find(|file| read(file).is_ok_and(|(one, _)| id.eq_ignore_ascii_case(one.id)))
+    });
+    found.unwrap_or_else(|| path.to_owned())
+}
+
+/// The folder that has the claims and costs for the experiments at `path`: that folder, that of the
+/// file, or the one above a subfolder `engineering`.
 pub fn folder_of(path: &Path) -> &Path {
-    if path.is_file() { path.parent().unwrap_or(path) } else { path }
+    let is_file = path.is_file() || is_toml(path) && !path.is_dir();
+    let folder = if is_file { path.parent().unwrap_or(path) } else { path };
+    folder.parent().filter(|_| folder.ends_with(ENGINEERING)).unwrap_or(folder)
 }
 
 /// The files with experiments; empty for the built-in ones.
@@ -49,16 +73,18 @@ fn files_of(path: &Path) -> Result<Vec<PathBuf>, SpecError> {
         let is_file = path.exists() || is_toml(path);
         return Ok(if is_file { vec![path.to_owned()] } else { Vec::new() });
     }
-    let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let entries = entries.map_err(|error| unreadable(path, &error))?;
-    let mut files: Vec<PathBuf> = entries.iter().map(std::fs::DirEntry::path).collect();
-    files.retain(|file| is_toml(file));
+    let mut files = Vec::new();
+    for folder in [path, &path.join(ENGINEERING)].into_iter().filter(|folder| folder.is_dir()) {
+        let entries = std::fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+        let entries = entries.map_err(|error| unreadable(folder, &error))?;
+        files.extend(entries.iter().map(std::fs::DirEntry::path).filter(|file| is_toml(file)));
+    }
     files.sort();
     // A folder from `distkv calibrate` has costs but no experiments. The default folder may belong
     // to something else, so it may be empty, too.
     let is_for_built_in =
         [CALIBRATION_FILE, CLAIMS_FILE].iter().any(|name| path.join(name).is_file());
-    if files.is_empty() && !is_for_built_in && path != Path::new(DEFAULT_FOLDER) {
+    if files.is_empty() && !is_for_built_in && path != Path::new(USUAL) {
         let reason = "no experiment (*.toml) in this folder".to_owned();
         return Err(SpecError::Value { file: path.display().to_string(), reason });
     }
@@ -96,7 +122,10 @@ fn unreadable(file: &Path, error: &dyn std::fmt::Display) -> SpecError {
 /// The costs in virtual time, in the folder of the experiments.
 const CALIBRATION_FILE: &str = "calibration.json";
 const CLAIMS_FILE: &str = "claims/claims.toml";
-const DEFAULT_FOLDER: &str = "experiments";
+/// The folder of the experiment files, relative to the root of a checkout.
+pub const USUAL: &str = "experiments";
+/// The subfolder of those that no profile runs.
+pub(super) const ENGINEERING: &str = "engineering";
 
 #[cfg(test)]
 mod tests {
@@ -118,7 +147,7 @@ mod tests {
         assert_eq!(ids(&at("gone")).len(), BUILT_IN.len());
         write(CALIBRATION_FILE, include_str!("../experiments/calibration.json"));
         assert_eq!(ids(dir.path()).len(), BUILT_IN.len(), "costs alone");
-        let text = BUILT_IN[0].1;
+        let text = crate::spec::noise_floor();
         write("one.toml", text);
         write("._one.toml", "\0\u{5}\u{16}\u{7}Mac OS X");
         assert_eq!(
@@ -133,5 +162,17 @@ mod tests {
         assert!(names.iter().all(|name| copied.contains(name)), "{copied}");
         write("one (copy).toml", &text.replacen("id = \"AA\"", "id = \"mine\"", 1));
         assert!(error(dir.path()).contains("figure '"), "one would be drawn over the other");
+    }
+
+    #[test]
+    fn every_released_file_name_means_its_experiment() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(USUAL);
+        for id in ["E1", "E8-aged-small", "AA"] {
+            let path = folder.join(format!("{}.toml", id.to_lowercase()));
+            let (all, catalogue) = Catalogue::read(&path).unwrap();
+            assert!(all.len() == 1 && all[0].id == id && !catalogue.entries[0].is_aside, "{id}");
+            assert_eq!((folder_of(&path), folder_of(&resolved(&path))), (&*folder, &*folder));
+        }
+        assert!(Catalogue::read(&folder.join("e99.toml")).is_err());
     }
 }

@@ -5,20 +5,27 @@
 //! that set several keys at once.
 
 pub(super) mod assignment;
+pub mod catalogue;
 pub mod figure;
 pub mod folder;
 pub(super) mod limits;
+pub mod overrides;
 pub(super) mod values;
 
 use crate::model::trial::{Trial, TrialConfig};
 use assignment::{Assignment, REPEATS, type_fault};
+use catalogue::Entry;
 use distkv_core::rng::Rng;
 use distkv_sim::timed::Costs;
 use distkv_store::system::quoting::one_line;
 use figure::FigureSpec;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::path::Path;
 use thiserror::Error;
+use toml::de::{DeTable, Deserializer};
 
 /// The experiment files that come with the program: name and text of each, by name.
 pub const BUILT_IN: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/experiments.rs"));
@@ -105,10 +112,15 @@ pub enum SpecError {
 impl Experiment {
     /// Reads the text of an experiment file.
     pub fn parse(file: &str, text: &str) -> Result<Self, SpecError> {
-        let mut experiment: Self = toml::from_str(text).map_err(|error| SpecError::Syntax {
-            file: file.to_owned(),
-            reason: error.to_string(),
-        })?;
+        Ok(Self::parse_listed(file, text)?.0)
+    }
+
+    /// Like [`Self::parse`], and also returns what the file says for the catalogue.
+    fn parse_listed(file: &str, text: &str) -> Result<(Self, Entry), SpecError> {
+        let (mut experiment, mut entry): (Self, Entry) = parse_apart(text, |table| {
+            catalogue::KEYS.iter().for_each(|key| drop(table.remove(*key)))
+        })
+        .map_err(|error| SpecError::Syntax { file: file.to_owned(), reason: error.to_string() })?;
         let mut known = parameter_names();
         known.insert(DATA_BYTES.to_owned());
         let profiles = experiment.profile.values();
@@ -132,7 +144,13 @@ impl Experiment {
             (one_line(&experiment.title), one_line(&experiment.claim));
         experiment.convert_units();
         experiment.check_baseline()?;
-        Ok(experiment)
+        entry.question = entry.question.as_deref().map(one_line);
+        Ok((experiment, entry))
+    }
+
+    /// The name of the experiment, which is that of its file without the ending.
+    pub fn name(&self) -> &str {
+        Path::new(&self.file).file_stem().and_then(OsStr::to_str).unwrap_or_default()
     }
 
     /// The experiments that come with the program.
@@ -141,10 +159,13 @@ impl Experiment {
     }
 
     /// True if `--only name` selects this one of all experiments. The id of a figure selects the
-    /// experiment that has it, without its parts.
+    /// experiment that has it, without its parts. So does an experiment's [name](Self::name).
     pub fn is_selected(&self, all: &[Self], name: &str) -> bool {
-        let is_figure = all.iter().any(|one| one.has_figure(name));
-        if is_figure { self.has_figure(name) } else { self.is_named(name) }
+        if all.iter().any(|one| one.has_figure(name)) {
+            return self.has_figure(name);
+        }
+        let is_id = all.iter().any(|one| one.is_named(name));
+        if is_id { self.is_named(name) } else { self.name().eq_ignore_ascii_case(name) }
     }
 
     /// True if `name` is the id of one of its figures.
@@ -341,6 +362,28 @@ impl Experiment {
     }
 }
 
+/// Reads a TOML text into two types, because a released one can gain no field. `Newer` reads its keys
+/// from the whole text, and `Released` what `remove` leaves. Errors keep their line.
+#[doc(hidden)]
+pub fn parse_apart<Released: DeserializeOwned, Newer: DeserializeOwned>(
+    text: &str,
+    remove: impl FnOnce(&mut DeTable<'_>),
+) -> Result<(Released, Newer), toml::de::Error> {
+    let mut table = DeTable::parse(text)?;
+    remove(table.get_mut());
+    let released = Released::deserialize(Deserializer::from(table)).map_err(|mut error| {
+        error.set_input(Some(text));
+        error
+    })?;
+    Ok((released, toml::from_str(text)?))
+}
+
+/// The text of the built-in experiment `noise-floor`, which tests change.
+#[cfg(test)]
+fn noise_floor() -> &'static str {
+    include_str!("../experiments/engineering/noise-floor.toml")
+}
+
 /// The names of all parameters of a trial.
 pub fn parameter_names() -> BTreeSet<String> {
     TrialConfig::default().parameters().into_iter().map(|(key, _)| key).collect()
@@ -402,8 +445,9 @@ mod tests {
     use std::time::Duration;
 
     fn quick() -> Vec<Experiment> {
-        let all = Experiment::built_in().unwrap().into_iter();
-        all.map(|experiment| experiment.under_profile("quick").unwrap()).collect()
+        let mut all = Experiment::built_in().unwrap();
+        all.sort_by_key(|experiment| experiment.id.clone());
+        all.into_iter().map(|experiment| experiment.under_profile("quick").unwrap()).collect()
     }
 
     #[test]
@@ -427,7 +471,7 @@ mod tests {
 
     #[test]
     fn an_unknown_key_is_named_with_its_file() {
-        let text = BUILT_IN[0].1.replace("[fixed]", "[fixed]\nnodez = 5");
+        let text = noise_floor().replace("[fixed]", "[fixed]\nnodez = 5");
         let error = Experiment::parse("x.toml", &text).unwrap_err().to_string();
         assert!(error.contains("x.toml") && error.contains("nodez"), "{error}");
         let error = quick()[0].set("cleints=3").unwrap_err().to_string();
@@ -436,7 +480,7 @@ mod tests {
 
     #[test]
     fn a_missing_profile_is_named_with_its_file_and_the_line_to_add() {
-        let experiment = Experiment::parse("x.toml", BUILT_IN[0].1).unwrap();
+        let experiment = Experiment::parse("x.toml", noise_floor()).unwrap();
         let error = experiment.under_profile("long").unwrap_err().to_string();
         assert!(error.starts_with("x.toml: ") && error.contains("[profile.long]"), "{error}");
     }
@@ -466,7 +510,7 @@ mod tests {
 
     #[test]
     fn a_value_that_cannot_be_is_named_by_its_parameter() {
-        let text = BUILT_IN[0].1.replace("policy = \"craft\"", "policy = 5");
+        let text = noise_floor().replace("policy = \"craft\"", "policy = 5");
         let error = Experiment::parse("x.toml", &text).unwrap().trials(1).unwrap_err();
         assert!(error.to_string().starts_with("AA: policy = 5: "), "{error}");
         let names = ["policy=raft", "backend=isal", "durability=fsync", "value_bytes=64MiB"];

@@ -20,10 +20,11 @@ use super::cost::Prices;
 use super::data::FigureData;
 use super::draw;
 use super::figure::FigureError;
-use super::findings::{Finding, findings};
+use super::findings::{self, Finding, built_in_catalogue};
 use super::result::TrialResult;
 use super::result::{ResultError, write_atomically};
 use claims::ShownClaim;
+use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::{Experiment, PROFILES, seedless};
 use distkv_store::system::quoting::shell_word;
 use std::collections::{BTreeMap, BTreeSet};
@@ -84,6 +85,20 @@ pub fn write_priced(
     prices: &Prices,
     stated_claims: &Claims,
 ) -> Result<PathBuf, PageError> {
+    let listed = (experiments, &built_in_catalogue());
+    write_listed(out, run, listed, figures, results, prices, stated_claims)
+}
+
+/// Same as [`write_priced`], with the catalogue of the experiments.
+pub(crate) fn write_listed(
+    out: &Path,
+    run: &Path,
+    (experiments, catalogue): (&[Experiment], &Catalogue),
+    figures: &[FigureData],
+    results: &[TrialResult],
+    prices: &Prices,
+    stated_claims: &Claims,
+) -> Result<PathBuf, PageError> {
     let mut drawn = Vec::new();
     for data in figures {
         drawn.push((data, draw::for_page(data)?));
@@ -96,7 +111,7 @@ pub fn write_priced(
     let claims = claims.as_deref();
     let content =
         Content { run, experiments, figures: &drawn, results, claims, prices, stated_claims };
-    let page = page_of(&content, &RunState::read(run)?)?;
+    let page = page_of(&content, &RunState::read(run)?, catalogue)?;
     let path = out.join("report.html");
     write_atomically(&path, page.as_bytes())?;
     Ok(path)
@@ -123,19 +138,23 @@ pub struct Content<'a> {
 
 /// The whole page of a finished run.
 pub fn html(content: &Content<'_>) -> Result<String, ClaimsError> {
-    page_of(content, &RunState::default())
+    page_of(content, &RunState::default(), &built_in_catalogue())
 }
 
-fn page_of(content: &Content<'_>, state: &RunState) -> Result<String, ClaimsError> {
+fn page_of(
+    content: &Content<'_>,
+    state: &RunState,
+    catalogue: &Catalogue,
+) -> Result<String, ClaimsError> {
     let title = format!("DistKV results: {}", content.run_name());
     let data: Vec<&FigureData> = content.figures.iter().map(|figure| figure.0).collect();
-    let chapters = chapters(content.experiments);
+    let chapters = chapters(content.experiments, catalogue);
     let shown = Shown::of(content);
     let verdicts = claims::read(content.claims, |row| Some(shown.figure_of(row)?.id.as_str()))?;
     let page = Page {
         content,
         state,
-        findings: findings(&data),
+        findings: findings::by_catalogue(catalogue, &data),
         verdicts: verdicts.as_deref().unwrap_or_default(),
     };
     let parts = chapters.iter().map(|chapter| (chapter, page.chapter(chapter)));

@@ -5,33 +5,34 @@ use super::Content;
 use super::claims::Row;
 use crate::claims::{Claim, Claims};
 use crate::data::FigureData;
-use crate::findings::{STORY, rank};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::Experiment;
+use distkv_experiment::spec::catalogue::Catalogue;
 use serde_json::Value;
 use std::cmp::Reverse;
 
 /// A question, and the experiments that answer it.
 pub(super) struct Chapter<'a> {
-    pub question: &'static str,
+    pub question: &'a str,
     pub experiments: Vec<&'a Experiment>,
 }
 
-const OTHERS: &str = "Other experiments";
-
-/// The chapters that have an experiment, in the order of the page.
-pub(super) fn chapters(experiments: &[Experiment]) -> Vec<Chapter<'_>> {
+/// The chapters in the order of the page. Experiments without a question share one.
+pub(super) fn chapters<'a>(
+    experiments: &'a [Experiment],
+    catalogue: &'a Catalogue,
+) -> Vec<Chapter<'a>> {
     let mut all: Vec<&Experiment> = experiments.iter().collect();
-    all.sort_by_key(|one| rank(&one.id));
-    let place = |one: &Experiment| {
-        STORY.iter().position(|known| known.1.contains(&one.id.as_str())).unwrap_or(STORY.len())
-    };
-    let questions = STORY.iter().map(|known| known.0).chain([OTHERS]).enumerate();
-    let chapter = |(index, question): (usize, &'static str)| {
-        let experiments = all.iter().copied().filter(|one| place(one) == index).collect();
-        Chapter { question, experiments }
-    };
-    questions.map(chapter).filter(|chapter| !chapter.experiments.is_empty()).collect()
+    all.sort_by_key(|one| (catalogue.question(&one.id).is_none(), catalogue.rank(&one.id)));
+    let mut chapters: Vec<Chapter<'a>> = Vec::new();
+    for one in all {
+        let question = catalogue.question(&one.id).unwrap_or("Other experiments");
+        match chapters.iter_mut().find(|chapter| chapter.question == question) {
+            Some(chapter) => chapter.experiments.push(one),
+            None => chapters.push(Chapter { question, experiments: vec![one] }),
+        }
+    }
+    chapters
 }
 
 impl Chapter<'_> {

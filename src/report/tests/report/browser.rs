@@ -152,14 +152,14 @@ fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
     let text = text_of(run.path());
     assert!(text.len() < 3_000_000, "{} bytes", text.len());
     let questions =
-        ["When does coding pay?", "What does it cost?", "under failures?", "How is it checked?"];
+        ["does coding pay?", "does coding save?", "What do reads cost?", "Other experiments"];
     let places = questions.map(|name| text.find(&format!("{name}</h2>")).unwrap());
     assert!(places.is_sorted(), "{places:?}");
     // The main figures lead the page, and each figure is there once.
     let (verdicts, rest) = text.split_once("<section id=\"main-figures\">").unwrap();
     let main = rest.split("</section>").next().unwrap();
     assert!(verdicts.contains("<section id=\"claims\">") && !verdicts.contains("<figure "));
-    assert!(main.contains("<p><strong>What do slow disks change?</strong> "), "{main}");
+    assert!(main.contains("<p><strong>From which size does coding pay?</strong> "), "{main}");
     assert_eq!(main.matches("<figure ").count(), 10);
     assert_eq!(text.matches("<figure ").count(), figures.len());
     for id in ["E8", "E16", "E18"] {

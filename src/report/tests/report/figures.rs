@@ -81,7 +81,7 @@ pub fn figure(id: &str) -> FigureData {
 }
 
 #[test]
-fn a_run_opens_with_five_answers_and_first_of_all_with_slow_disks() {
+fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
     let (experiments, results) = built_in("quick");
     let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
     let specs = experiments.iter().flat_map(|one| one.figures.iter().map(move |spec| (one, spec)));
@@ -90,8 +90,9 @@ fn a_run_opens_with_five_answers_and_first_of_all_with_slow_disks() {
     let refs: Vec<&FigureData> = all.iter().collect();
     let found = findings(&refs);
     assert_eq!(found.len(), 5);
-    assert_eq!(found[0].question, "What do slow disks change?");
-    assert!(found[0].answer.contains(" at '+10 ms on one'"), "{}", found[0].answer);
+    assert_eq!(found[0].question, "From which size does coding pay?");
+    assert!(found[0].answer.contains(" times the throughput of replicate"), "{}", found[0].answer);
+    assert_eq!(found[2].figure.id, "e3-payload", "it is marked for the paper");
     for one in &found {
         assert!(one.answer.ends_with('.') && one.answer.contains(char::is_numeric), "{one:?}");
         assert!(one.answer.len() < 330, "{}", one.answer);
@@ -101,7 +102,7 @@ fn a_run_opens_with_five_answers_and_first_of_all_with_slow_disks() {
     let refs: Vec<&FigureData> = all.iter().collect();
     let found: Vec<&str> =
         findings(&refs).iter().map(|one| one.figure.experiment.as_str()).collect();
-    assert_eq!(found, ["E14", "E7"]);
+    assert_eq!(found, ["E7", "E14"]);
     assert!(findings(&[]).is_empty());
 }
 

@@ -3,16 +3,15 @@
 //!
 //! Invariant: all trials of an experiment in a results directory have the same changes.
 
-use super::CliError;
-use crate::experiment::spec::{self, Experiment, SpecError};
-use crate::report::result::{ResultError, write_atomically};
+use super::{Experiment, SpecError, assignment_text};
+use crate::results::atomic_file::write_atomically;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::Path;
 
 /// The assignments of each experiment that has trials with parameters outside its file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Overrides(BTreeMap<String, Vec<String>>);
+pub struct Overrides(BTreeMap<String, Vec<String>>);
 
 impl Overrides {
     /// Applies `assignments` to `experiment`. Stores them if they do more than select some of its
@@ -36,11 +35,11 @@ impl Overrides {
         name.collect::<String>().chars().take(NAME_CHARS_MAX).collect()
     }
 
-    pub(crate) fn read(dir: &Path) -> Result<Self, CliError> {
+    /// The overrides that are stored in the results directory `dir`.
+    pub fn read(dir: &Path) -> Result<Self, SpecError> {
         let file = dir.join(FILE);
         let unreadable = |reason: &dyn Display| {
-            let remedy = "remove the directory, or give another one";
-            CliError::new(format_args!("{}: {reason}; {remedy}", file.display()))
+            fault(&file, format_args!("{reason}; remove the directory, or give another one"))
         };
         let text = match std::fs::read_to_string(&file) {
             Ok(text) => text,
@@ -64,7 +63,7 @@ impl Overrides {
         dir: &Path,
         experiments: &[Experiment],
         ran: impl Fn(&str) -> bool,
-    ) -> Result<(), CliError> {
+    ) -> Result<(), SpecError> {
         let mut all = Self::read(dir)?;
         for Experiment { id, .. } in experiments {
             let (had, wanted) = (all.0.get(id), self.0.get(id));
@@ -72,12 +71,9 @@ impl Overrides {
                 let name = |of: Option<&Vec<String>>| {
                     of.map_or("as written".to_owned(), |set| format!("with {}", set.join(", ")))
                 };
-                bail!(
-                    "{} has trials of {id} {}, these would be {}: give another --out",
-                    dir.display(),
-                    name(had),
-                    name(wanted)
-                );
+                let (had, wanted) = (name(had), name(wanted));
+                let clash = format!("it has trials of {id} {had}, and these would be {wanted}");
+                return Err(fault(dir, format_args!("{clash}: give another --out")));
             }
             match wanted {
                 Some(wanted) => all.0.insert(id.clone(), wanted.clone()),
@@ -86,20 +82,20 @@ impl Overrides {
         }
         if all != Self::read(dir)? {
             let json = serde_json::json!(all.0).to_string() + "\n";
-            std::fs::create_dir_all(dir)
-                .map_err(|source| ResultError::Io { path: dir.to_owned(), source })?;
-            write_atomically(&dir.join(FILE), json.as_bytes())?;
+            std::fs::create_dir_all(dir).map_err(|error| fault(dir, error))?;
+            write_atomically(&dir.join(FILE), json.as_bytes())
+                .map_err(|error| fault(dir, error))?;
         }
         Ok(())
     }
 
     /// True if this experiment has other trials than its file.
-    pub(crate) fn is_of(&self, experiment: &str) -> bool {
+    pub fn is_of(&self, experiment: &str) -> bool {
         self.0.contains_key(experiment)
     }
 
     /// Applies the overrides to the figures of `experiments`.
-    pub(crate) fn let_follow(&self, experiments: &mut [Experiment]) {
+    pub fn let_follow(&self, experiments: &mut [Experiment]) {
         for experiment in experiments {
             if let Some(assignments) = self.0.get(&experiment.id) {
                 experiment.follow(assignments);
@@ -113,11 +109,15 @@ impl Overrides {
 fn in_one_form(assignments: &[String]) -> Result<Vec<String>, SpecError> {
     let mut by_key = BTreeMap::new();
     for assignment in assignments {
-        let text = spec::assignment_text(assignment)?;
+        let text = assignment_text(assignment)?;
         by_key.insert(text.split('=').next().unwrap_or_default().to_owned(), text);
     }
     by_key.remove("repeats");
     Ok(by_key.into_values().collect())
+}
+
+fn fault(path: &Path, reason: impl Display) -> SpecError {
+    SpecError::Value { file: path.display().to_string(), reason: reason.to_string() }
 }
 
 const FILE: &str = "overrides.json";

@@ -1,0 +1,89 @@
+//! The catalogue of a folder of experiments: the question that each answers, and their order.
+
+use super::folder::ENGINEERING;
+use super::{BUILT_IN, Experiment, SpecError};
+use serde::Deserialize;
+use std::path::Path;
+
+/// What an experiment file says of its place among the others.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct Entry {
+    /// The id of the experiment.
+    pub id: String,
+    /// The question that it answers, which is its heading in the report.
+    pub question: Option<String>,
+    /// Experiments run and are shown by rising order; those without one come last.
+    pub order: Option<i64>,
+    /// True if it is in the subfolder `engineering`, and so runs only when it is named.
+    #[serde(skip)]
+    pub is_aside: bool,
+}
+
+/// The keys of a file that belong to its [`Entry`] alone.
+pub(super) const KEYS: [&str; 2] = ["question", "order"];
+
+/// The entries of some experiments, in their order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Catalogue {
+    /// An entry for each experiment.
+    pub entries: Vec<Entry>,
+}
+
+impl Catalogue {
+    /// The experiments that come with the program, in their order, and their catalogue.
+    pub fn built_in() -> Result<(Vec<Experiment>, Self), SpecError> {
+        let listed = BUILT_IN.iter().map(|(file, text)| Experiment::parse_listed(file, text));
+        Ok(Self::of(listed.collect::<Result<_, _>>()?, Path::new(super::folder::USUAL)))
+    }
+
+    /// Sorts the experiments that were found under the path `given`.
+    pub(super) fn of(mut all: Vec<(Experiment, Entry)>, given: &Path) -> (Vec<Experiment>, Self) {
+        for (experiment, entry) in &mut all {
+            entry.is_aside = Path::new(&experiment.file).starts_with(given.join(ENGINEERING));
+        }
+        all.sort_by_key(|(_, entry)| (entry.is_aside, entry.order.is_none(), entry.order));
+        let (experiments, entries) = all.into_iter().unzip();
+        (experiments, Self { entries })
+    }
+
+    /// The entry of the experiment `id`.
+    pub fn get(&self, id: &str) -> Option<&Entry> {
+        self.entries.iter().find(|entry| entry.id == id)
+    }
+
+    /// The question of the experiment `id`, if it has one.
+    pub fn question(&self, id: &str) -> Option<&str> {
+        self.get(id)?.question.as_deref()
+    }
+
+    /// The place of the experiment `id` in the order; unknown ones come last.
+    pub fn rank(&self, id: &str) -> usize {
+        self.entries.iter().position(|entry| entry.id == id).unwrap_or(self.entries.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_files_at_the_top_are_the_questions_and_each_name_selects_one() {
+        let (all, catalogue) = Catalogue::built_in().unwrap();
+        assert_eq!(all[0].name(), "value-size");
+        for (experiment, entry) in all.iter().zip(&catalogue.entries) {
+            let is_asked = entry.question.is_some() && entry.order.is_some();
+            assert_eq!(is_asked, !entry.is_aside, "{}", experiment.file);
+            let selected = all.iter().filter(|one| one.is_selected(&all, experiment.name()));
+            assert!(selected.map(|one| &one.id).eq([&entry.id]), "{}", experiment.file);
+        }
+    }
+
+    #[test]
+    fn an_error_beside_the_keys_of_the_catalogue_has_its_line() {
+        let text = "id = 'X'\nquestion = 'Why?'\norder = 1\ntitel = 'x'\n";
+        let error = Experiment::parse("x.toml", text).unwrap_err().to_string();
+        assert!(error.contains("line 4") && error.contains("titel"), "{error}");
+    }
+}

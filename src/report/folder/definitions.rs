@@ -1,0 +1,141 @@
+//! What experiment files and the files beside them define: figures, questions, claims and prices.
+
+use super::FolderError;
+use crate::claims::{Claims, ClaimsFileError, Names};
+use crate::cost::Prices;
+use crate::figure;
+use crate::page::RunState;
+use crate::result::TrialResult;
+use distkv_experiment::Plan;
+use distkv_experiment::folder::{USUAL, folder_of, resolved};
+use distkv_experiment::spec::catalogue::Catalogue;
+use distkv_experiment::spec::{BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
+use distkv_store::system::quoting::file_name_part;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
+use std::path::Path;
+
+/// The definitions of some experiments.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Definitions {
+    /// The experiments, in the order of the catalogue.
+    pub experiments: Vec<Experiment>,
+    /// Their questions and order.
+    pub catalogue: Catalogue,
+    /// The claims about them.
+    pub claims: Claims,
+    /// The names of those claims.
+    pub names: Names,
+    /// The prices of what their operations take.
+    pub prices: Prices,
+}
+
+impl Definitions {
+    /// The experiments at `path`, with the claims and prices beside them or the built-in ones.
+    pub fn read(path: &Path) -> Result<Self, FolderError> {
+        let (experiments, catalogue) = Catalogue::read(path)?;
+        let (claims, names) =
+            read_beside(path, "claims.toml", BUILT_IN_CLAIMS, Claims::parse_named)?;
+        Ok(Self { experiments, catalogue, claims, names, prices: Self::prices_at(path)? })
+    }
+
+    /// The prices beside the experiments at `path`, or the built-in ones.
+    pub fn prices_at(path: &Path) -> Result<Prices, ClaimsFileError> {
+        read_beside(path, "prices.toml", BUILT_IN_PRICES, Prices::parse)
+    }
+
+    /// Refuses a figure of `plan` that cannot be drawn. `notice` gets a line for each that this run
+    /// will not draw whole.
+    pub fn check_figures(plan: &Plan, notice: &dyn Fn(&str)) -> Result<(), FolderError> {
+        let mut planned = plan.experiments.clone();
+        plan.overrides.let_follow(&mut planned);
+        for (planned, file) in planned.iter().zip(&plan.files).filter(|one| one.0.repeats > 0) {
+            let in_file = |error| FolderError::Other(format!("{}: {error}", file.file));
+            figure::check_plan(planned, file)
+                .map_err(in_file)?
+                .iter()
+                .for_each(|line| notice(line));
+        }
+        Ok(())
+    }
+
+    /// The definitions for `results`, which are in `dir`. Each experiment and its claims are from the
+    /// path that it was run from. All else is from the first of these paths, whichever was run last:
+    /// from the usual one if any experiment was run from there.
+    pub(super) fn of_run(
+        dir: &Path,
+        results: &[TrialResult],
+        notice: &dyn Fn(&str),
+    ) -> Result<Self, FolderError> {
+        let usual = Path::new(USUAL);
+        let options = RunState::read(dir)?.options;
+        let given = |id: &str| options.get(id)?.iter().find(|option| option.0 == "--experiments");
+        let ids = results.iter().map(|result| result.trial.experiment.as_str());
+        let known: BTreeMap<&str, &Path> =
+            ids.map(|id| (id, given(id).map_or(usual, |option| Path::new(&option.1)))).collect();
+        let paths: BTreeSet<(bool, &Path)> =
+            known.values().map(|path| (folder_of(path) != usual, *path)).collect();
+        let first = paths.first().map_or(usual, |first| first.1);
+        let path_of = |id: &str| known.get(id).copied().unwrap_or(first);
+        let mut all = Self {
+            experiments: Vec::new(),
+            catalogue: Catalogue::default(),
+            claims: Claims { claims: Vec::new() },
+            names: Names::new(),
+            prices: Prices::built_in()?,
+        };
+        for (_, path) in paths {
+            let Some(mut own) = Self::readable(path, notice) else { continue };
+            let is_own = |id: &str| path_of(id) == path;
+            all.experiments.extend(own.experiments.into_iter().filter(|one| is_own(&one.id)));
+            let entries = own.catalogue.entries.into_iter();
+            all.catalogue.entries.extend(entries.filter(|one| is_own(&one.id)));
+            for claim in own.claims.claims.into_iter().filter(|one| is_own(&one.experiment)) {
+                all.names.extend(own.names.remove_entry(&claim.id));
+                all.claims.claims.push(claim);
+            }
+            if path == first {
+                all.prices = own.prices;
+            }
+        }
+        // Figures are stored by their ids, which are unique only among the files of one path.
+        let mut taken = BTreeSet::new();
+        for one in &mut all.experiments {
+            for figure in &mut one.figures {
+                if !taken.insert(figure.id.to_ascii_lowercase()) {
+                    figure.id = format!("{}-{}", file_name_part(&one.id), figure.id);
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// The definitions at `path` or, if it is missing or broken, those at the usual path.
+    fn readable(path: &Path, notice: &dyn Fn(&str)) -> Option<Self> {
+        let usual = Path::new(USUAL);
+        let found = if path == usual || resolved(path).exists() {
+            Self::read(path).map_err(|error| error.to_string())
+        } else {
+            Err(format!("{}: not found", path.display()))
+        };
+        let found = found.inspect_err(|problem| notice(problem)).ok();
+        if found.is_some() || path == usual { found } else { Self::readable(usual, notice) }
+    }
+}
+
+/// Parses the file `name` in the folder of claims, or `built_in` if there is no such file.
+fn read_beside<T>(
+    experiments: &Path,
+    name: &str,
+    built_in: &str,
+    parse: fn(&str, &str) -> Result<T, ClaimsFileError>,
+) -> Result<T, ClaimsFileError> {
+    let path = folder_of(experiments).join("claims").join(name);
+    let file = path.display().to_string();
+    match distkv_store::system::text::read(&path) {
+        Ok(text) => parse(&file, &text),
+        Err(error) if error.kind() == ErrorKind::NotFound => parse(name, built_in),
+        Err(error) => Err(ClaimsFileError { file, reason: error.to_string() }),
+    }
+}

@@ -1,0 +1,229 @@
+//! The folder of a run: reads its results, decides its claims, and draws its figures and report.
+
+mod definitions;
+mod live;
+#[cfg(test)]
+mod tests;
+mod verdicts;
+
+pub use definitions::Definitions;
+pub use live::LiveReport;
+
+use crate::claims::ClaimsFileError;
+use crate::data::FigureData;
+use crate::figure::{self, FigureError};
+use crate::page::{self, PageError};
+use crate::paper::{self, PaperError};
+use crate::result::{ResultError, SET_ASIDE, TrialResult, write_atomically};
+use crate::{findings, hlog, summary};
+use distkv_experiment::spec::overrides::Overrides;
+use distkv_experiment::spec::{Experiment, SpecError, seedless};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Why a folder cannot be read, decided or drawn.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "the messages describe the variants")]
+pub enum FolderError {
+    #[error(transparent)]
+    Spec(#[from] SpecError),
+    #[error(transparent)]
+    Claims(#[from] ClaimsFileError),
+    #[error(transparent)]
+    File(#[from] ResultError),
+    #[error(transparent)]
+    Figure(#[from] FigureError),
+    #[error(transparent)]
+    Page(#[from] PageError),
+    #[error(transparent)]
+    Paper(#[from] PaperError),
+    #[error("{0}")]
+    Other(String),
+}
+
+/// The results of a run, with the experiments as they were run.
+pub struct RunFolder<'a> {
+    dir: &'a Path,
+    defined: Definitions,
+    overrides: Overrides,
+    /// The selected trials, including invalid ones.
+    results: Vec<TrialResult>,
+    /// Invalid trials that were repeated.
+    set_aside: Vec<TrialResult>,
+    notice: &'a dyn Fn(&str),
+}
+
+/// What [`RunFolder::draw`] writes. By default these are all figures, the summary and the report.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Wanted {
+    /// The folder to write to instead of the run's own.
+    pub out: Option<PathBuf>,
+    /// If not empty, only these figures or those of these experiments, and no summary or report.
+    pub only: Vec<String>,
+    /// Also the folder `paper`, for LaTeX.
+    pub paper: bool,
+    /// Also the folder `histograms`.
+    pub hlog: bool,
+}
+
+/// What [`RunFolder::draw`] has written.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Drawn {
+    /// What the figures show, and warnings about their trials, in lines for a terminal.
+    pub text: String,
+    /// The files and folders for a reader, each with a word for it.
+    pub places: Vec<(&'static str, PathBuf)>,
+}
+
+impl<'a> RunFolder<'a> {
+    /// Reads the results in `dir` for which `is_wanted` holds, with the experiments at `given`.
+    /// Without it, each experiment is read from the path that it was run from. `notice` gets a line for
+    /// everything that is left out, now and when figures are drawn.
+    ///
+    /// # Errors
+    /// Also if none of the results is of a known experiment: a new report would not show them.
+    pub fn read(
+        dir: &'a Path,
+        given: Option<&Path>,
+        is_wanted: impl Fn(&TrialResult) -> bool,
+        notice: &'a dyn Fn(&str),
+    ) -> Result<Self, FolderError> {
+        let wanted_in = |name: &str| -> Result<Vec<TrialResult>, ResultError> {
+            let folder = dir.join(name);
+            let all = folder.is_dir().then(|| TrialResult::read_noting(&folder, notice));
+            Ok(all.transpose()?.into_iter().flatten().filter(&is_wanted).collect())
+        };
+        let (results, set_aside) = (wanted_in("trials")?, wanted_in(SET_ASIDE)?);
+        if results.is_empty() {
+            let remedy = "run 'distkv reproduce --out DIR' first or give --results DIR";
+            return Err(FolderError::Other(format!("{}: no results; {remedy}", dir.display())));
+        }
+        let overrides = Overrides::read(dir)?;
+        let mut defined = match given {
+            Some(path) => Definitions::read(path)?,
+            None => Definitions::of_run(dir, &results, notice)?,
+        };
+        overrides.let_follow(&mut defined.experiments);
+        let mut folder = Self { dir, defined, overrides, results, set_aside, notice };
+        folder.remove_stale();
+        folder.check_known(given.is_some())?;
+        Ok(folder)
+    }
+
+    /// Draws what is `wanted`. Verdicts that the folder has stay as they are; a whole report in a
+    /// folder without any gets them first.
+    pub fn draw(&self, wanted: &Wanted) -> Result<Drawn, FolderError> {
+        let (out, is_part) = (wanted.out.as_deref().unwrap_or(self.dir), !wanted.only.is_empty());
+        if !is_part && wanted.out.is_none() && !out.join("claims.json").exists() {
+            self.decide()?;
+        }
+        let Self { defined: Definitions { experiments, catalogue, prices, .. }, results, .. } =
+            self;
+        let chosen = if is_part { &selected(experiments, &wanted.only)? } else { experiments };
+        let figures = figure::draw_all(chosen, results, &out.join("figures"))?;
+        figure::unmatched(chosen, results).iter().for_each(|line| (self.notice)(line));
+        if is_part && figures.is_empty() {
+            let only = wanted.only.join(",");
+            return Err(FolderError::Other(format!("--only {only}: there are no results for it")));
+        }
+        let mut text = summary::sentences(&figures);
+        let mut places = vec![("figures", out.join("figures"))];
+        if wanted.hlog {
+            hlog::write_all(&out.join("histograms"), results)
+                .map_err(|error| FolderError::Other(error.to_string()))?;
+            places.push(("histograms", out.join("histograms")));
+        }
+        if wanted.paper {
+            let main = match is_part && out.join("paper/main.tex").exists() {
+                true => paper::write_figures(out, &figures)?.0,
+                false => paper::write(out, &figures)?,
+            };
+            places.push(("paper", main));
+        }
+        if !is_part {
+            distkv_experiment::trials_csv::write(out, results)?;
+            let listed = (&experiments[..], catalogue);
+            let all = summary::listed(listed, &figures, results, &self.set_aside, Some(prices));
+            write_atomically(&out.join("summary.md"), all.as_bytes())?;
+            places.push(("report", self.write_page(out, &figures)?));
+            places.push(("summary", out.join("summary.md")));
+            let findings = findings::list_by_catalogue(catalogue, &figures);
+            text = format!("{text}\n{findings}{}", summary::warnings(results));
+        }
+        Ok(Drawn { text, places })
+    }
+
+    fn write_page(&self, out: &Path, figures: &[FigureData]) -> Result<PathBuf, PageError> {
+        let Definitions { experiments, catalogue, claims, prices, .. } = &self.defined;
+        let listed = (&experiments[..], catalogue);
+        page::write_listed(out, self.dir, listed, figures, &self.results, prices, claims)
+    }
+
+    /// Removes trials whose parameters are no longer in the file of their experiment, if other trials
+    /// match the file. The file was changed after they ran, and figures would show both in the same
+    /// points.
+    fn remove_stale(&mut self) {
+        for experiment in &self.defined.experiments {
+            let (id, known) = (&experiment.id, experiment.all_points());
+            let is_own = |result: &TrialResult| result.trial.experiment == *id;
+            let is_known = |result: &TrialResult| known.contains(&seedless(&result.trial.config));
+            if self.results.iter().any(|result| is_own(result) && is_known(result)) {
+                let left = self.results.extract_if(.., |one| is_own(one) && !is_known(one)).count();
+                if left > 0 {
+                    let what = "trials of other parameters than in its file are left out";
+                    (self.notice)(&format!("{id}: {left} {what}"));
+                }
+            }
+        }
+    }
+
+    /// Refuses a run without any known experiment. If some are unknown, gives a notice, unless the
+    /// user chose the experiments.
+    fn check_known(&self, is_chosen: bool) -> Result<(), FolderError> {
+        let ids: BTreeSet<&str> = self.results.iter().map(|one| &*one.trial.experiment).collect();
+        let is_known = |id: &&str| self.defined.experiments.iter().any(|one| one.id == **id);
+        let (known, unknown): (Vec<&str>, Vec<&str>) = ids.into_iter().partition(is_known);
+        let problem = format!(
+            "{}: no experiment file defines {}: give its path as --experiments",
+            self.dir.display(),
+            unknown.join(", ")
+        );
+        if known.is_empty() {
+            return Err(FolderError::Other(problem));
+        }
+        if !unknown.is_empty() && !is_chosen {
+            (self.notice)(&problem);
+        }
+        Ok(())
+    }
+}
+
+/// The experiments with only the figures that `only` names, directly or by their experiment.
+fn selected(all: &[Experiment], only: &[String]) -> Result<Vec<Experiment>, FolderError> {
+    let only = || only.iter().map(|name| name.trim());
+    let is_known =
+        |name: &&str| all.iter().any(|one| !one.figures.is_empty() && one.is_selected(all, name));
+    if let Some(name) = only().find(|name| !is_known(name)) {
+        // Suggests the figures of the experiment that the name begins with, or else all experiments.
+        let start = name.split('-').next().unwrap_or_default();
+        let near = all.iter().filter(|one| one.is_named(start));
+        let near: Vec<&str> = near.flat_map(|one| &one.figures).map(|f| f.id.as_str()).collect();
+        let every: Vec<&str> = all.iter().map(Experiment::name).collect();
+        let known = if near.is_empty() { every } else { near }.join(", ");
+        let problem = format!("--only {name}: no such figure or experiment; there are {known}");
+        return Err(FolderError::Other(problem));
+    }
+    let mut chosen = all.to_vec();
+    for (experiment, whole) in chosen.iter_mut().zip(all) {
+        experiment.figures.retain(|figure| {
+            only().any(|name| {
+                whole.is_selected(all, name)
+                    && (!whole.has_figure(name) || figure.id.eq_ignore_ascii_case(name))
+            })
+        });
+    }
+    Ok(chosen)
+}
