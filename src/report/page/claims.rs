@@ -5,14 +5,14 @@
 //! page does not depend on how a claim is decided. The columns of the table are the keys in
 //! `FIRST`, then all other keys.
 
-use super::escaped;
+use super::Grid;
 use super::story::Chapter;
 use crate::caption::number_text;
 use crate::claims::{TOO_FEW, Verdict};
 use crate::claims_table::marked_pairs;
+use askama::Template;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use thiserror::Error;
 
 /// `claims.json` cannot be shown.
@@ -21,11 +21,12 @@ use thiserror::Error;
 pub struct ClaimsError(String);
 
 /// Keys of the first columns in the table of claims.
-const FIRST: [&str; 11] = [
+const FIRST: [&str; 12] = [
     "id",
     "claim",
     "text",
     "statement",
+    "name",
     "experiment",
     "verdict",
     "ratio",
@@ -69,28 +70,16 @@ impl ShownClaim<'_> {
         self.row.get("check").and_then(Value::as_bool) == Some(true)
     }
 
-    fn verdict(&self) -> &str {
+    pub fn verdict(&self) -> &str {
         self.text(&["verdict"])
     }
 
-    /// The link `T1 holds` to the entry of the claim in the list.
-    pub fn link(&self) -> String {
-        let (id, verdict) = (escaped(self.text(&["id"])), escaped(self.verdict()));
-        format!("<a href=\"#claim-{id}\">{id} {}</a>", verdict.replace('_', " "))
+    pub fn id(&self) -> &str {
+        self.text(&["id"])
     }
 
-    fn item(&self) -> String {
-        let id = escaped(self.text(&["id"]));
-        let claim = escaped(self.text(&["claim", "text", "statement"]));
-        let figure = self.figure.map(escaped).map_or_else(String::new, |figure| {
-            format!(" <a href=\"#{figure}\">Figure {figure}</a>")
-        });
-        format!(
-            "<li id=\"claim-{id}\" tabindex=\"-1\">{} <strong>{id}</strong> {claim}. \
-             <small>{}</small>{figure}</li>\n",
-            badge(self.verdict(), ""),
-            escaped(&self.measured()),
-        )
+    fn words(&self) -> &str {
+        self.text(&["claim", "text", "statement"])
     }
 
     /// The measured ratio with its interval and threshold, or the reason why there is none.
@@ -121,87 +110,62 @@ fn verdict_named(name: &str) -> Option<Verdict> {
     serde_json::from_value(name.into()).ok()
 }
 
-/// A verdict with its own sign, so that colour is never the only cue.
-fn badge(verdict: &str, count: &str) -> String {
-    let sign = match verdict_named(verdict) {
+/// The sign of a verdict, so that colour is never the only cue.
+fn sign(verdict: &str) -> &'static str {
+    match verdict_named(verdict) {
         Some(Verdict::Holds) => "\u{2713}",
         Some(Verdict::ReachesItsBound) => "\u{21e5}",
         Some(Verdict::DoesNotHold) => "\u{2717}",
         Some(Verdict::Undecided) => "?",
         None => "",
-    };
-    let (class, word) = (escaped(verdict), escaped(&verdict.replace('_', " ")));
-    format!("<span class=\"verdict {class}\">{sign} {word}{count}</span>")
+    }
 }
 
-/// A badge for each verdict, with the number of claims that have it. Unknown verdicts come last.
-fn tally(claims: &[&ShownClaim<'_>]) -> String {
+/// Each verdict with the number of claims that have it. Unknown verdicts come last.
+fn counted<'a>(claims: &[&'a ShownClaim<'_>]) -> Vec<(&'a str, String)> {
     let mut verdicts: Vec<&str> = claims.iter().map(|claim| claim.verdict()).collect();
     verdicts.sort_unstable_by_key(|name| {
         let known = verdict_named(name);
         (known.is_none(), known, *name)
     });
     let equal = verdicts.chunk_by(|one, other| one == other);
-    let counted = equal.map(|equal| badge(equal[0], &format!(": {}", equal.len())));
-    counted.collect::<Vec<_>>().join(" ")
+    equal.map(|equal| (equal[0], format!(": {}", equal.len()))).collect()
 }
 
-/// `more` is the command that adds trials, so that more claims are decided.
-pub(super) fn section(
-    verdicts: Option<&[ShownClaim<'_>]>,
-    chapters: &[Chapter<'_>],
-    more: &str,
-) -> String {
-    let Some(verdicts) = verdicts else {
-        return "<p>No claims were decided for this run (there is no claims.json).</p>".into();
-    };
-    let (checks, claims): (Vec<_>, Vec<_>) = verdicts.iter().partition(|one| one.is_check());
-    let mut text = match claims.is_empty() {
-        true => "<p>This run has no results for any claim.</p>\n".to_owned(),
-        false => format!("<p class=\"tally\">{}</p>\n", tally(&claims)),
-    };
-    if verdicts.is_empty() {
-        return text;
-    }
-    let place = |one: &ShownClaim<'_>| {
-        let experiment = one.text(&["experiment"]);
-        chapters.iter().position(|chapter| chapter.has(experiment)).unwrap_or(chapters.len())
-    };
-    for index in 0..=chapters.len() {
-        let own = claims.iter().filter(|one| place(one) == index);
-        let items: String = own.map(|one| one.item()).collect();
-        if !items.is_empty() {
-            let question = chapters.get(index).map_or("Others", |chapter| chapter.question);
-            let _ = writeln!(text, "<h3>{question}</h3>\n<ul class=\"verdicts\">\n{items}</ul>");
-        }
-    }
-    let is_open = |one: &&ShownClaim<'_>| verdict_named(one.verdict()) == Some(Verdict::Undecided);
-    let open: Vec<&Row> = verdicts.iter().filter(is_open).map(row).collect();
-    if !open.is_empty() {
-        let _ = writeln!(text, "<p>{}</p>", undecided(&open, more));
-    }
-    if !checks.is_empty() {
-        let items: String = checks.iter().map(|one| one.item()).collect();
-        let _ = writeln!(
-            text,
-            "<details><summary>{} checks of the harness. {}</summary>\n<ul class=\"verdicts\">\n\
-             {items}</ul></details>",
-            checks.len(),
-            tally(&checks)
-        );
-    }
-    let rows: Vec<&Row> = verdicts.iter().map(row).collect();
-    let _ =
-        writeln!(text, "<details><summary>All their numbers</summary>{}</details>", table(&rows));
-    text
+/// The section of the verdicts.
+#[derive(Template)]
+#[template(path = "claims.html")]
+pub(super) struct Verdicts<'a> {
+    claims: Vec<&'a ShownClaim<'a>>,
+    by_question: Vec<(&'a str, Vec<&'a ShownClaim<'a>>)>,
+    checks: Vec<&'a ShownClaim<'a>>,
+    undecided: Option<String>,
+    /// The command that adds trials, so that more claims are decided.
+    more: String,
+    numbers: Grid,
 }
 
-fn row<'a>(claim: &'a ShownClaim<'_>) -> &'a Row {
-    &claim.row
+impl<'a> Verdicts<'a> {
+    pub fn of(all: &'a [ShownClaim<'a>], chapters: &[Chapter<'a>], more: String) -> Self {
+        let (checks, mut claims): (Vec<_>, Vec<_>) = all.iter().partition(|one| one.is_check());
+        let place = |one: &ShownClaim<'_>| {
+            let experiment = one.text(&["experiment"]);
+            chapters.iter().position(|chapter| chapter.has(experiment)).unwrap_or(chapters.len())
+        };
+        claims.sort_by_key(|one| place(one));
+        let question = |one| chapters.get(place(one)).map_or("Others", |chapter| chapter.question);
+        let together = claims.chunk_by(|one, other| place(one) == place(other));
+        let by_question = together.map(|own| (question(own[0]), own.to_vec())).collect();
+        let open =
+            all.iter().filter(|one| verdict_named(one.verdict()) == Some(Verdict::Undecided));
+        let open: Vec<&Row> = open.map(|one| &one.row).collect();
+        let undecided = (!open.is_empty()).then(|| undecided(&open));
+        Self { claims, by_question, checks, undecided, more, numbers: table(all) }
+    }
 }
 
-/// The number of undecided claims by reason, and the command that adds trials.
-fn undecided(open: &[&Row], more: &str) -> String {
+/// The number of undecided claims by reason.
+fn undecided(open: &[&Row]) -> String {
     let with = |pairs: u64| {
         open.iter().filter(|row| row.get("pairs").and_then(Value::as_u64) == Some(pairs)).count()
     };
@@ -217,35 +181,26 @@ fn undecided(open: &[&Row], more: &str) -> String {
     if close > 0 {
         reasons.push(format!("{close} are too close to their threshold for so few trials"));
     }
-    format!(
-        "This run leaves {} undecided: {}. More trials decide most: <code>{}</code>",
-        open.len(),
-        reasons.join("; "),
-        escaped(more)
-    )
+    format!("This run leaves {} undecided: {}.", open.len(), reasons.join("; "))
 }
 
-fn table(rows: &[&Row]) -> String {
-    let keys: BTreeSet<&str> = rows.iter().flat_map(|row| row.keys().map(String::as_str)).collect();
+fn table(all: &[ShownClaim<'_>]) -> Grid {
+    let keys: BTreeSet<&str> =
+        all.iter().flat_map(|one| one.row.keys()).map(|key| &**key).collect();
     let first = FIRST.iter().copied().filter(|key| keys.contains(key));
     let others = keys.iter().copied().filter(|key| !FIRST.contains(key));
     let columns: Vec<&str> = first.chain(others).collect();
-    let mut text = "<div class=\"scroll claims\"><table><thead><tr>".to_owned();
-    for column in &columns {
-        let _ = write!(text, "<th scope=\"col\">{}</th>", escaped(&column.replace('_', " ")));
-    }
-    text.push_str("</tr></thead><tbody>\n");
-    for row in rows {
+    let cells = |ShownClaim { row, .. }: &ShownClaim<'_>| {
         let is_measured = row.get("ratio").is_some_and(Value::is_number);
         let cell = |key: &&str| match row.get(*key) {
             Some(Value::Null) if is_measured && ["interval", "corrected"].contains(key) => {
-                format!("<td>{TOO_FEW}</td>")
+                TOO_FEW.to_owned()
             }
-            value => format!("<td>{}</td>", escaped(&shown(value))),
+            value => shown(value),
         };
-        let _ = writeln!(text, "<tr>{}</tr>", columns.iter().map(cell).collect::<String>());
-    }
-    text + "</tbody></table></div>"
+        columns.iter().map(cell).collect()
+    };
+    Grid::of(columns.iter().map(|column| column.replace('_', " ")), all.iter().map(cells))
 }
 
 /// A value as text on one line: numbers are rounded, underscores become spaces.
@@ -270,7 +225,7 @@ mod tests {
 
     fn shown_of(text: Option<&str>, more: &str) -> Result<String, ClaimsError> {
         let verdicts = read(text, |row| row.contains_key("p").then_some("e1-figure"))?;
-        Ok(section(verdicts.as_deref(), &[], more))
+        Ok(Verdicts::of(&verdicts.unwrap(), &[], more.to_owned()).to_string())
     }
 
     #[test]
@@ -279,10 +234,10 @@ mod tests {
             {"interval": [1.91234, 2.3], "id": "T1", "verdict": "does_not_hold", "p": null},
             {"id": "T2", "verdict": "holds", "interval": {"low": 1.5}}]}"#;
         let table = shown_of(Some(text), "").unwrap();
-        let heads = "<th scope=\"col\">id</th><th scope=\"col\">verdict</th>";
+        let heads = "<th scope=\"col\">id<th scope=\"col\">verdict";
         assert!(table.contains(heads), "{table}");
-        assert!(table.contains("<td>does not hold</td><td>1.91 to 2.30</td><td>-</td>"), "{table}");
-        assert!(shown_of(None, "").unwrap().contains("no claims.json"));
+        assert!(table.contains("<td>does not hold<td>1.91 to 2.30<td>-"), "{table}");
+        assert!(read(None, |_| None).unwrap().is_none());
         assert!(shown_of(Some("[]"), "").unwrap().contains("no results for any"));
         assert!(shown_of(Some("{}"), "").unwrap_err().to_string().contains("no list"));
         assert!(shown_of(Some("[1]"), "").is_err() && shown_of(Some("nonsense"), "").is_err());
@@ -297,7 +252,7 @@ mod tests {
         let line = text.lines().find(|line| line.contains("This run")).unwrap();
         assert!(line.contains("leaves 3 undecided: 2 rest on single trials"), "{line}");
         assert!(line.contains("1 are of points") && line.contains("reproduce &lt;x&gt;"), "{line}");
-        assert!(text.contains("<td>2.00</td><td>too few pairs</td>"), "{text}");
+        assert!(text.contains("<td>2.00<td>too few pairs"), "{text}");
     }
 
     #[test]

@@ -1,14 +1,14 @@
 //! Provenance of the numbers on the page: marks, machines, invalid trials, citation.
 
-use super::escaped;
+use super::Grid;
+use distkv_experiment::TrialConfig;
 use distkv_experiment::hosts::facts::machines;
 use distkv_experiment::result::{Provenance, TrialResult};
 use distkv_experiment::spec::{Experiment, PROFILES, seedless};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 
 /// Marks at the top of the page: the number of trials, their machines, simulation and builds.
-pub(super) fn marks(results: &[TrialResult]) -> String {
+pub(super) fn marks(results: &[TrialResult]) -> Vec<String> {
     let machine = || results.iter().map(|result| &result.provenance);
     let simulated = machine().filter(|one| one.simulated).count();
     let mut marks = vec![format!("{} trials", results.len())];
@@ -31,8 +31,7 @@ pub(super) fn marks(results: &[TrialResult]) -> String {
     }
     let warnings = crate::summary::warnings(results);
     marks.extend(warnings.lines().filter(|line| !line.is_empty()).map(str::to_owned));
-    let mark = |text: &String| format!("<span class=\"mark\">{}</span>", escaped(text));
-    marks.iter().map(mark).collect::<Vec<_>>().join(" ")
+    marks
 }
 
 /// The first profile whose points include all of these trials; seeds are ignored.
@@ -45,7 +44,7 @@ pub(super) fn profile_of<'a>(
 }
 
 /// A table of every value of every property, with its number of trials.
-pub(super) fn table(results: &[TrialResult]) -> String {
+pub(super) fn table(results: &[TrialResult]) -> Grid {
     let mut properties: BTreeMap<&str, BTreeMap<String, usize>> = BTreeMap::new();
     for result in results {
         let one = &result.provenance;
@@ -80,42 +79,24 @@ pub(super) fn table(results: &[TrialResult]) -> String {
             }
         }
     }
-    let mut text = "<div class=\"scroll\"><table><thead><tr><th>property</th><th>value</th>\
-        <th>trials</th></tr></thead><tbody>\n"
-        .to_owned();
-    for (name, values) in properties {
-        for (value, count) in values {
-            let value = escaped(&value);
-            let _ = writeln!(text, "<tr><td>{name}</td><td>{value}</td><td>{count}</td></tr>");
-        }
-    }
-    text + "</tbody></table></div>"
+    let rows = properties.into_iter().flat_map(|(name, values)| {
+        values
+            .into_iter()
+            .map(move |(value, count)| vec![name.to_owned(), value, count.to_string()])
+    });
+    Grid::of(["property", "value", "trials"], rows)
 }
 
 /// A table of the invalid trials, with the reasons.
-pub(super) fn invalid(results: &[TrialResult]) -> String {
-    let invalid: Vec<&TrialResult> = results.iter().filter(|result| !result.is_valid()).collect();
-    if invalid.is_empty() {
-        return "<p>None.</p>".to_owned();
-    }
-    let mut text = "<div class=\"scroll\"><table><thead><tr><th>experiment</th><th>trial</th>\
-        <th>repeat</th><th>parameters</th><th>why</th></tr></thead><tbody>\n"
-        .to_owned();
-    for result in invalid {
-        let config = &result.trial.config;
-        let bytes = config.value_bytes;
-        let parameters = format!("{} {} {bytes} B, N={}", config.policy, config.code, config.nodes);
-        let reasons = escaped(&result.invalid_reasons.join("; "));
-        let _ = writeln!(
-            text,
-            "<tr><td>{}</td><td><code>{}</code></td><td>{}</td><td>{}</td><td>{reasons}</td></tr>",
-            escaped(&result.trial.experiment),
-            escaped(&result.id),
-            result.trial.repeat,
-            escaped(&parameters),
-        );
-    }
-    text + "</tbody></table></div>"
+pub(super) fn invalid(results: &[TrialResult]) -> Grid {
+    let row = |TrialResult { id, trial, invalid_reasons, .. }: &TrialResult| {
+        let TrialConfig { policy, code, value_bytes, nodes, .. } = &trial.config;
+        let parameters = format!("{policy} {code} {value_bytes} B, N={nodes}");
+        let why = invalid_reasons.join("; ");
+        vec![trial.experiment.clone(), id.clone(), trial.repeat.to_string(), parameters, why]
+    };
+    let rows = results.iter().filter(|result| !result.is_valid()).map(row);
+    Grid::of(["experiment", "trial", "repeat", "parameters", "why"], rows)
 }
 
 /// A BibTeX entry for the program, with the commits that produced the results.
@@ -125,14 +106,9 @@ pub(super) fn citation(results: &[TrialResult]) -> String {
     let commits = commits.into_iter().collect::<Vec<_>>().join(", ");
     let year = results.iter().map(|result| result.provenance.started_at.as_str()).max();
     let year = year.and_then(|start| start.split('-').next()).unwrap_or_default();
-    let entry = format!(
+    format!(
         "@software{{distkv,\n  title = {{DistKV: Multi-Paxos with erasure coding, measured}},\n  \
          version = {{{}}},\n  year = {{{year}}},\n  note = {{commit {commits}}}\n}}",
         env!("CARGO_PKG_VERSION"),
-    );
-    format!(
-        "<p>Name the commit and this run's environment: other hardware gives other numbers.</p>\n\
-         <pre><code>{}</code></pre>",
-        escaped(&entry)
     )
 }

@@ -5,7 +5,6 @@
 //! content security policy forbids all else. The same files of a run give the same bytes.
 
 mod claims;
-mod costs;
 mod environment;
 mod figures;
 mod state;
@@ -23,18 +22,20 @@ use super::figure::FigureError;
 use super::findings::{self, Finding, built_in_catalogue};
 use super::result::TrialResult;
 use super::result::{ResultError, write_atomically};
-use claims::ShownClaim;
+use askama::Template;
+use askama::filters::Escaper;
+use claims::{ShownClaim, Verdicts};
 use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::{Experiment, PROFILES, seedless};
 use distkv_store::system::quoting::shell_word;
+use figures::Figure;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
+use std::fmt;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use story::{Chapter, Shown, chapters};
 use thiserror::Error;
 
-const SKELETON: &str = include_str!("page.html");
 const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
 
@@ -146,7 +147,6 @@ fn page_of(
     state: &RunState,
     catalogue: &Catalogue,
 ) -> Result<String, ClaimsError> {
-    let title = format!("DistKV results: {}", content.run_name());
     let data: Vec<&FigureData> = content.figures.iter().map(|figure| figure.0).collect();
     let chapters = chapters(content.experiments, catalogue);
     let shown = Shown::of(content);
@@ -157,40 +157,67 @@ fn page_of(
         findings: findings::by_catalogue(catalogue, &data),
         verdicts: verdicts.as_deref().unwrap_or_default(),
     };
-    let parts = chapters.iter().map(|chapter| (chapter, page.chapter(chapter)));
-    let drawn: Vec<(&Chapter<'_>, String)> = parts.filter(|part| !part.1.is_empty()).collect();
-    let link = |id: &str, name: &str| format!("<a href=\"#{id}\">{name}</a>\n");
-    let leading = page.leading(&chapters);
-    let mut contents: String = drawn.iter().map(|(at, _)| link(&at.id(), at.question)).collect();
-    if !leading.is_empty() {
-        contents.insert_str(0, &link(MAIN.0, MAIN.1));
+    let claims =
+        verdicts.as_deref().map(|all| Verdicts::of(all, &chapters, page.command_for_more()));
+    let chapters = chapters.iter().map(|chapter| {
+        (chapter, Vec::from_iter(chapter.experiments.iter().filter_map(|one| page.section(one))))
+    });
+    let chapters: Vec<_> = chapters.filter(|(_, sections)| !sections.is_empty()).collect();
+    let html = Html {
+        run: content.run_name(),
+        unfinished: state.unfinished.as_ref(),
+        results: content.results,
+        prices: content.prices,
+        claims,
+        // An answer that only repeats the caption of its figure is left out.
+        answers: page.findings.iter().filter(|one| one.answer != sentence(one.figure)).collect(),
+        leading: chapters.iter().flat_map(|one| &one.1).flat_map(|one| &one.above).collect(),
+        chapters: &chapters,
+    };
+    Ok(html.to_string() + "\n")
+}
+
+#[derive(Template)]
+#[template(path = "page.html")]
+struct Html<'a> {
+    run: String,
+    unfinished: Option<&'a Unfinished>,
+    results: &'a [TrialResult],
+    prices: &'a Prices,
+    claims: Option<Verdicts<'a>>,
+    answers: Vec<&'a Finding<'a>>,
+    leading: Vec<&'a Figure<'a>>,
+    chapters: &'a [(&'a Chapter<'a>, Vec<Section<'a>>)],
+}
+
+/// The section of one experiment.
+struct Section<'a> {
+    experiment: &'a Experiment,
+    trials: usize,
+    invalid: usize,
+    profile: Option<&'static str>,
+    costs: Option<Grid>,
+    /// Its figures that lead the page.
+    above: Vec<Figure<'a>>,
+    figures: Vec<Figure<'a>>,
+}
+
+/// A table of texts.
+#[derive(Template)]
+#[template(path = "table.html")]
+struct Grid {
+    headings: Vec<String>,
+    rows: Vec<Vec<String>>,
+}
+
+impl Grid {
+    fn of(
+        headings: impl IntoIterator<Item = impl Into<String>>,
+        rows: impl IntoIterator<Item = Vec<String>>,
+    ) -> Self {
+        let headings = headings.into_iter().map(Into::into).collect();
+        Self { headings, rows: rows.into_iter().collect() }
     }
-    let pieces = [
-        ("css", STYLE.to_owned()),
-        ("title", escaped(&title)),
-        ("state", state.banner()),
-        ("marks", environment::marks(content.results)),
-        ("contents", contents),
-        ("claims", claims::section(verdicts.as_deref(), &chapters, &page.command_for_more())),
-        ("leading", leading),
-        ("chapters", drawn.iter().map(|part| part.1.as_str()).collect()),
-        ("environment", environment::table(content.results)),
-        ("invalid", environment::invalid(content.results)),
-        ("cite", environment::citation(content.results)),
-        ("script", SCRIPT.to_owned()),
-    ];
-    // Placeholders are filled from left to right, so that inserted text is never taken for one.
-    let mut page = String::new();
-    let mut rest = SKELETON;
-    while let Some((before, after)) = rest.split_once("{{") {
-        page.push_str(before);
-        let (name, after) = after.split_once("}}").unwrap_or((after, ""));
-        let piece = pieces.iter().find(|piece| piece.0 == name);
-        page.push_str(piece.map_or("", |piece| piece.1.as_str()));
-        rest = after;
-    }
-    page.push_str(rest);
-    Ok(page)
 }
 
 impl Content<'_> {
@@ -309,45 +336,6 @@ impl Page<'_> {
         profile.into_iter().chain(set).collect()
     }
 
-    /// The section of the answers and of the leading figures, in the order of the chapters; empty
-    /// without figures.
-    fn leading(&self, chapters: &[Chapter<'_>]) -> String {
-        let experiments = chapters.iter().flat_map(|chapter| &chapter.experiments);
-        let figures: String = experiments.map(|one| self.figures(one, true)).collect();
-        if figures.is_empty() {
-            return String::new();
-        }
-        let (id, name) = MAIN;
-        let mut text = format!("<section id=\"{id}\"><h2>{name}</h2>\n");
-        // An answer that only repeats the caption of its figure is left out, as for experiments
-        // that are not built in.
-        let answers = self.findings.iter().filter(|one| one.answer != sentence(one.figure));
-        for Finding { question, answer, figure } in answers {
-            let (question, answer, id) = (escaped(question), escaped(answer), escaped(&figure.id));
-            let _ = writeln!(
-                text,
-                "<p><strong>{question}</strong> {answer} <a href=\"#{id}\">Figure {id}</a></p>"
-            );
-        }
-        text + &format!("<div class=\"figures leading\">\n{figures}</div></section>\n")
-    }
-
-    /// The section of a question: each experiment with its other figures; empty without figures.
-    fn chapter(&self, chapter: &Chapter<'_>) -> String {
-        let has_any = |one: &&&Experiment| self.figures_of(one).next().is_some();
-        let drawn = chapter.experiments.iter().filter(has_any);
-        let parts: String = drawn.map(|one| self.experiment(one)).collect();
-        if parts.is_empty() {
-            return String::new();
-        }
-        let (id, question) = (chapter.id(), chapter.question);
-        format!("<section class=\"chapter\" id=\"{id}\"><h2>{question}</h2>\n{parts}</section>\n")
-    }
-
-    fn figures_of(&self, experiment: &Experiment) -> impl Iterator<Item = &(&FigureData, String)> {
-        self.content.figures.iter().filter(|figure| figure.0.experiment == experiment.id)
-    }
-
     /// True for a figure at the head of the page: one marked `paper = true`, or, if no figure is
     /// marked, one that answers a question.
     fn is_leading(&self, data: &FigureData) -> bool {
@@ -357,57 +345,43 @@ impl Page<'_> {
         self.findings.iter().any(|one| one.figure.id == data.id)
     }
 
-    /// The leading figures of an experiment, or all others.
-    fn figures(&self, experiment: &Experiment, leading: bool) -> String {
-        let words = format!("{} {}", experiment.id, experiment.title);
-        let own = self.figures_of(experiment).filter(|one| self.is_leading(one.0) == leading);
-        let figure = |(data, svg): &(&FigureData, String)| {
-            let decides = self.verdicts.iter().filter(|one| one.figure == Some(data.id.as_str()));
-            let decides = decides.map(ShownClaim::link).collect::<Vec<_>>().join(", ");
-            figures::figure(data, svg, &self.command(experiment, data), &decides, &words)
-        };
-        own.map(figure).collect()
-    }
-
-    /// The section of an experiment, with all its figures except the leading ones.
-    fn experiment(&self, experiment: &Experiment) -> String {
-        let of_it = |result: &&TrialResult| result.trial.experiment == experiment.id;
-        let ours = || self.content.results.iter().filter(of_it);
-        let invalid = ours().filter(|result| !result.is_valid()).count();
-        let profile = environment::profile_of(experiment, ours());
-        let mut text = format!(
-            "<section class=\"experiment\" id=\"{id}\"><h3>{id}: {}</h3>\n\
-             <p>Expected before the run: {}</p>\n<p>{} trials, {invalid} invalid and left out. {}",
-            escaped(&experiment.title),
-            escaped(&experiment.claim),
-            ours().count(),
-            profile.map_or_else(
-                || "Parameters of no single profile.".to_owned(),
-                |name| format!("<span class=\"mark\">profile {name}</span>")
-            ),
-            id = escaped(&experiment.id),
-        );
-        for (data, _) in self.figures_of(experiment).filter(|one| self.is_leading(one.0)) {
-            let id = escaped(&data.id);
-            let _ = write!(text, " Above: <a href=\"#{id}\">{id}</a>.");
-        }
-        let costs = costs::table(experiment, self.content.results, self.content.prices);
-        let figures = self.figures(experiment, false);
-        text + &format!("</p>\n{costs}<div class=\"figures\">\n{figures}</div></section>\n")
+    /// The section of an experiment; None if it has no figure.
+    fn section<'a>(&'a self, experiment: &'a Experiment) -> Option<Section<'a>> {
+        let Content { figures, results, prices, .. } = self.content;
+        let own = figures.iter().filter(|(data, _)| data.experiment == experiment.id);
+        let shown = own.map(|(data, svg)| {
+            let decides = self.verdicts.iter().filter(|one| one.figure == Some(&data.id)).collect();
+            Figure { experiment, data, svg, command: self.command(experiment, data), decides }
+        });
+        let (above, figures): (Vec<_>, Vec<_>) = shown.partition(|one| self.is_leading(one.data));
+        let ours = || results.iter().filter(|result| result.trial.experiment == experiment.id);
+        (above.len() + figures.len() > 0).then(|| Section {
+            experiment,
+            trials: ours().count(),
+            invalid: ours().filter(|result| !result.is_valid()).count(),
+            profile: environment::profile_of(experiment, ours()),
+            costs: crate::cost_table::of(experiment, results, prices)
+                .map(|costs| Grid::of(costs.headings, costs.rows.into_iter().map(Vec::from))),
+            above,
+            figures,
+        })
     }
 }
 
 const CLAIM_REPEATS: &str = "--claim-repeats";
 
-/// Anchor and heading of the section with the leading figures.
-const MAIN: (&str, &str) = ("main-figures", "Main figures");
-
 fn written(options: &[Given]) -> String {
     options.iter().map(|(name, value)| format!(" {name} {}", shell_word(value))).collect()
 }
 
-/// Escapes the characters that are special in HTML.
-fn escaped(text: &str) -> String {
-    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-    text.replace('"', "&quot;")
+/// Escapes all text in the templates (`askama.toml`). Unlike Askama's own escaper it leaves
+/// apostrophes, so that commands stay readable in the page's source.
+#[derive(Clone, Copy)]
+pub(crate) struct NamedEntities;
+
+impl Escaper for NamedEntities {
+    fn write_escaped_str<W: fmt::Write>(&self, mut to: W, text: &str) -> fmt::Result {
+        let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+        to.write_str(&text.replace('"', "&quot;"))
+    }
 }

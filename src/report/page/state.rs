@@ -59,23 +59,6 @@ impl RunState {
         let ids = self.unfinished.as_ref().map(|unfinished| &unfinished.experiments);
         ids.is_some_and(|ids| ids.is_empty() || ids.contains(experiment))
     }
-
-    /// The progress at the top of the page; empty for a finished run.
-    pub(super) fn banner(&self) -> String {
-        let Some(&Unfinished { done, planned, stopped, .. }) = self.unfinished.as_ref() else {
-            return String::new();
-        };
-        let (what, more) = match stopped {
-            true => ("Stopped", "The same command goes on from here."),
-            false => ("Under way", "Load this page again for what has come since."),
-        };
-        let percent = 100 * done / planned.max(1);
-        format!(
-            "<p id=\"state\"><strong>{what}: {done} of {planned} trials are there, {percent} \
-             %.</strong> <progress value=\"{done}\" max=\"{planned}\" aria-label=\"Trials\">\
-             </progress> {more}</p>"
-        )
-    }
 }
 
 const FILE: &str = "run.json";
