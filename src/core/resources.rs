@@ -16,7 +16,7 @@ pub const WRITES_IN_SNAPSHOTS: &str = "writes_in_snapshots";
 /// Resources that one process used.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct NodeResources {
     /// `node`, `balancer`, `generator` or `store` (a server of another store).
     pub role: String,
@@ -31,16 +31,21 @@ pub struct NodeResources {
     pub cpu_seconds: f64,
     /// Peak resident set since the process started.
     pub peak_rss_bytes: u64,
+    /// Bytes sent over the network.
     pub bytes_sent: u64,
+    /// Number of datagrams sent.
     #[serde(default)]
     pub datagrams_sent: u64,
     /// Turns of the process's loop: how often it woke to work.
     #[serde(default)]
     pub turns: u64,
+    /// Bytes received from the network.
     pub bytes_received: u64,
     /// Bytes sent again, a part of `bytes_sent`.
     pub bytes_retransmitted: u64,
+    /// Bytes written to disk.
     pub bytes_written: u64,
+    /// Number of disk syncs.
     pub syncs: u64,
     /// Bytes at rest: shards alone.
     pub payload_bytes: u64,
@@ -48,7 +53,7 @@ pub struct NodeResources {
     pub record_bytes: u64,
     /// Bytes at rest: space allocated on disk.
     pub allocated_bytes: u64,
-    /// Other counters, by name.
+    /// Other counters, by name. Times are in nanoseconds.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counts: BTreeMap<String, u64>,
 }
@@ -56,6 +61,7 @@ pub struct NodeResources {
 /// The leading node, with the round of its ballot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Leadership {
     /// Id of the node.
     pub node: u32,

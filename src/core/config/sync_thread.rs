@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 /// The syncs that a node hands to its disk's thread.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub enum SyncThread {
     /// `OwnCores` or `SharedCores`, whichever fits the machine.
     #[default]

@@ -6,22 +6,28 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A host, as it was found before the first measurement.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct HostFacts {
     /// Name in the hosts file.
     pub name: String,
     /// Address on the network between the hosts.
     pub address: String,
+    /// True if the host runs nodes.
     pub has_nodes: bool,
+    /// True if the host runs load generators.
     pub has_load: bool,
     /// Hash of the boot id: equal for hosts that are one machine, such as containers, and new at
     /// each boot.
     pub machine: String,
+    /// Processor model.
     pub cpu_model: String,
     /// Logical cores.
     pub cores: u32,
+    /// Bytes of main memory.
     pub memory_bytes: u64,
+    /// Kernel release.
     pub kernel: String,
+    /// CPU frequency governor.
     pub governor: String,
     /// Device of the host's data.
     pub disk: String,
@@ -48,6 +54,7 @@ pub struct HostFacts {
 /// The link from one host to another.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LinkFacts {
     /// Median round trip of a small datagram.
     pub round_trip_us: f64,

@@ -23,16 +23,22 @@ pub const REPLACED: &str = "replaced";
 /// The whole result of one trial.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(title = "DistKV trial result"))]
 pub struct TrialResult {
     /// Always [`SCHEMA_VERSION`].
+    #[cfg_attr(test, schemars(extend("const" = SCHEMA_VERSION)))]
     pub schema_version: u32,
     /// Hash of the trial's configuration.
+    #[cfg_attr(test, schemars(pattern("^[0-9a-f]{32}$")))]
     pub id: String,
     /// Experiment, repeat and configuration, seed included.
     pub trial: Trial,
     /// Program, machine and time of the measurement.
     pub provenance: Provenance,
-    /// The phases `load` and `run`, in order.
+    /// The phases: `load`, then `run`. Trials of kind `failover`, `rejoin` and `replace`, and those
+    /// of the store `command`, have only `run`; trials of kind `codec`, and those that ended with an
+    /// error, have none.
     pub phases: Vec<PhaseResult>,
     /// Codec speeds, for a codec trial.
     pub codec: Option<CodecResult>,
@@ -46,7 +52,7 @@ pub struct TrialResult {
 /// Program, machine and time of a result.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Provenance {
     /// Commit of the source, or `unknown` if the checkout no longer matches the build.
     pub commit: String,
@@ -57,17 +63,20 @@ pub struct Provenance {
     pub source: Option<String>,
     /// Versions of this crate and of those whose speed matters.
     pub crate_versions: BTreeMap<String, String>,
-    /// Version and flags of the compiler, if known at build time.
+    /// Version and flags of the compiler, or null if it was unknown at build time. Older results lack
+    /// the flags.
     pub rustc: Option<String>,
     /// Version of the other store that was measured, as its program reports it; missing for our
     /// own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store_version: Option<String>,
+    /// Processor model.
     pub cpu_model: String,
     /// Logical cores that the run could use.
     pub cores: u32,
     /// Memory that the run could use.
     pub memory_bytes: u64,
+    /// Kernel release.
     pub kernel: String,
     /// Frequency governor; `unknown` in most virtual machines.
     pub governor: String,
@@ -75,6 +84,7 @@ pub struct Provenance {
     pub disk: String,
     /// File system of the data directory.
     pub file_system: String,
+    /// Durability mode.
     pub durability: String,
     /// True if all nodes share one machine.
     pub shared_machine: bool,
@@ -92,24 +102,27 @@ pub struct Provenance {
 /// The [`distkv_bench::Measurement`] of one phase of a trial, in this format.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhaseResult {
     /// `load` or `run`.
     pub name: String,
+    /// Seconds: measured time, without the warm-up.
     pub seconds: f64,
     /// Operations that succeeded.
     pub operations: u64,
     /// Operations that succeeded, per second.
     pub throughput_ops_per_s: f64,
-    /// Bytes of values written by operations that succeeded.
+    /// Bytes of the values that successful operations wrote; 0 if the size of values changed during
+    /// the run.
     pub user_bytes_written: u64,
     /// Bytes of the values that are live at the end.
     pub live_user_bytes: u64,
-    /// Operations that failed; never throughput.
+    /// Number of operations that failed; they do not count in the throughput.
     pub errors: u64,
-    /// Operations with no answer in time; never throughput.
+    /// Number of operations without an answer in time; they do not count in the throughput.
     pub timeouts: u64,
-    /// Operations that were due, but had found no session at the end; never throughput.
+    /// Number of operations that were due, but had no free session before the phase ended; they do
+    /// not count in the throughput. Absent if there were none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub not_started: u64,
     /// Latency by kind of operation: `put`, `get`, `scan`, `rmw`. In an open loop it counts from
@@ -137,8 +150,10 @@ pub struct PhaseResult {
     /// True if throughput did not drift; missing if that was not judged ([`super::steady`]).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub steady: Option<bool>,
+    /// Leader at the start of the phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_at_start: Option<Leadership>,
+    /// Leader at the end of the phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_at_end: Option<Leadership>,
     /// Every load that a search for a capacity offered, in order.
@@ -159,6 +174,7 @@ pub struct PhaseResult {
 /// One interval of a phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TimelinePoint {
     /// Start of the interval, since the phase's start.
     pub at_ms: u64,
@@ -170,9 +186,9 @@ pub struct TimelinePoint {
     pub errors: u64,
     /// Median latency of all kinds, 0 if no operation succeeded.
     pub p50_us: u64,
-    /// 99th percentile of all kinds, 0 if no operation succeeded.
+    /// Microseconds: 99th percentile of the latency of all kinds of operations; 0 if none succeeded.
     pub p99_us: u64,
-    /// Errors and latencies by kind.
+    /// Errors and latencies in the interval, by kind of operation.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub kinds: BTreeMap<String, TimelineKind>,
 }
@@ -180,6 +196,7 @@ pub struct TimelinePoint {
 /// One load that a search for a capacity offered.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Probe {
     /// Offered load, in operations per second.
     pub load_ops_per_s: f64,
@@ -187,13 +204,15 @@ pub struct Probe {
     pub held: bool,
     /// Why the load did not hold; empty if it did.
     pub reason: String,
-    /// 99th percentile of the latency from due time, for the slowest kind of operation.
+    /// Microseconds: 99th percentile of the latency from when operations were due, for the slowest
+    /// kind of operation.
     pub p99_us: u64,
 }
 
 /// One kind of operation in one interval of a time line.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TimelineKind {
     /// Operations that failed or timed out.
     pub errors: u64,
@@ -206,6 +225,7 @@ pub struct TimelineKind {
 /// A fault or another change made to the cluster during a phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TimelineEvent {
     /// Time since the start of the phase.
     pub at_ms: u64,
@@ -216,15 +236,23 @@ pub struct TimelineEvent {
 /// [`Latencies`] as they are in a result: in whole microseconds, with their statistics.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LatencySummary"))]
 pub struct StoredLatency {
+    /// Number of measured values.
     pub count: u64,
+    /// Microseconds: mean.
     pub mean_us: f64,
+    /// Microseconds: minimum.
     pub min_us: u64,
+    /// Microseconds: maximum.
     pub max_us: u64,
+    /// Microseconds: median.
     pub p50_us: u64,
+    /// Microseconds: 90th percentile.
     pub p90_us: u64,
+    /// Microseconds: 99th percentile.
     pub p99_us: u64,
+    /// Microseconds: 99.9th percentile.
     pub p999_us: u64,
     /// The whole histogram: HdrHistogram V2 in base64.
     pub histogram_v2_base64: String,
@@ -233,12 +261,15 @@ pub struct StoredLatency {
 /// Speed of the codec alone. GB is 10^9 bytes of payload.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CodecResult {
+    /// GB/s (10^9 bytes) of payload encoded.
     pub encode_gb_per_s: f64,
     /// Payload bytes decoded per second with m data shards lost (or all k, when m > k).
     pub decode_gb_per_s: f64,
+    /// Number of encodings measured.
     pub encodes: u64,
+    /// Number of decodings measured.
     pub decodes: u64,
 }
 

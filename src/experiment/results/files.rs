@@ -92,7 +92,7 @@ fn read_pack(path: &Path) -> Result<Vec<TrialResult>, ResultError> {
 }
 
 /// The text in a pack.
-pub(crate) fn unpacked(path: &Path) -> io::Result<String> {
+fn unpacked(path: &Path) -> io::Result<String> {
     io::read_to_string(MultiGzDecoder::new(File::open(path)?))
 }
 

@@ -1,103 +1,33 @@
 //! Tests of result files: their schema, and other files in their folder.
 
-use super::files::unpacked;
-use crate::model::facts::HostFacts;
-use crate::model::facts::LinkFacts;
 use crate::model::result::*;
 use crate::model::sample::sample;
 use crate::model::trial::TrialConfig;
 use distkv_bench::{Latencies, encode_histogram};
 use hdrhistogram::Histogram;
-use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Checks a value by the keywords that our schema uses. Any other keyword fails the test.
-fn check(schema: &Value, root: &Value, value: &Value, at: &str) {
-    if let Some(reference) = schema.get("$ref") {
-        let name = reference.as_str().unwrap().rsplit('/').next().unwrap();
-        return check(&root["$defs"][name], root, value, at);
+#[test]
+fn the_published_schema_is_that_of_the_types() {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("result.schema.json");
+    let text = serde_json::to_string_pretty(&schemars::schema_for!(TrialResult)).unwrap() + "\n";
+    if std::env::var_os("DISTKV_WRITE_SCHEMA").is_some() {
+        std::fs::write(&file, &text).unwrap();
     }
-    if let Some(options) = schema.get("anyOf") {
-        if value.is_null() && options.as_array().unwrap().iter().any(|o| o["type"] == "null") {
-            return;
-        }
-        return check(&options[0], root, value, at);
-    }
-    let is_type = match schema["type"].as_str().unwrap_or("any") {
-        "object" => value.is_object(),
-        "array" => value.is_array(),
-        "string" => value.is_string(),
-        "integer" => value.is_u64(),
-        "number" => value.is_number(),
-        "boolean" => value.is_boolean(),
-        other => panic!("{at}: type {other}"),
-    };
-    assert!(is_type, "{at}: {value} is no {}", schema["type"]);
-    let allowed = schema.get("enum").and_then(Value::as_array);
-    assert!(allowed.is_none_or(|all| all.contains(value)), "{at}: {value} is none of them");
-    if let Some(object) = value.as_object() {
-        for name in schema.get("required").and_then(Value::as_array).into_iter().flatten() {
-            assert!(object.contains_key(name.as_str().unwrap()), "{at}: no {name}");
-        }
-        for (key, inner) in object {
-            let known = schema.get("properties").and_then(|known| known.get(key));
-            let inner_schema = known.unwrap_or(&schema["additionalProperties"]);
-            assert!(inner_schema.is_object(), "{at}: {key} is not in the schema");
-            check(inner_schema, root, inner, &format!("{at}.{key}"));
-        }
-    }
-    for inner in value.as_array().into_iter().flatten() {
-        check(&schema["items"], root, inner, at);
-    }
+    let remedy = "run this test with DISTKV_WRITE_SCHEMA=1, and check that old results still fit";
+    assert!(std::fs::read_to_string(file).unwrap() == text, "the schema has changed: {remedy}");
 }
 
 #[test]
-fn a_sample_holds_to_the_published_schema() {
-    let schema: Value = serde_json::from_str(include_str!("../result.schema.json")).unwrap();
-    let mut result = sample("E1", 0, TrialConfig::default(), 900);
-    result.codec = Some(CodecResult::default());
-    let links = [("b".to_owned(), LinkFacts::default())].into();
-    result.provenance.hosts = vec![HostFacts { links, ..HostFacts::default() }];
-    let run = &mut result.phases[1];
-    let latency = run.latency.clone();
-    (run.not_started, run.lag) = (3, Some(latency["put"].clone()));
-    (run.service_latency, run.part_latency) = (latency.clone(), latency.clone());
-    run.failed_latency = latency;
-    (run.distribution, run.update) = (Some("zipfian".to_owned()), Some("ycsb".to_owned()));
-    run.leader_at_start = Some(Leadership { node: 0, round: 1 });
-    run.leader_at_end = Some(Leadership { node: 1, round: 2 });
-    run.probes = vec![Probe::default()];
-    run.nodes[0].ballot_round = 2;
-    run.timeline[0].kinds = [("put".to_owned(), TimelineKind::default())].into();
-    check(&schema, &schema, &serde_json::to_value(&result).unwrap(), "$");
-    assert_eq!(schema["properties"]["schema_version"]["const"], SCHEMA_VERSION);
-    let parameters = &schema["$defs"]["TrialConfig"]["properties"];
-    for name in TrialConfig::default().parameters().keys() {
-        assert!(parameters[name].is_object(), "{name} is not in the schema");
-    }
-}
-
-#[test]
-fn committed_results_hold_to_the_published_schema() {
-    let schema: Value = serde_json::from_str(include_str!("../result.schema.json")).unwrap();
+fn committed_results_still_have_the_form_of_the_types() {
     let results = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results");
-    let folders = std::fs::read_dir(&results).unwrap().map(|run| run.unwrap().path());
-    let packs = folders.map(|run| run.join("trials/all.json.gz")).filter(|pack| pack.exists());
-    let mut seen = BTreeMap::<String, usize>::new();
-    for pack in packs {
-        for text in unpacked(&pack).unwrap().split_inclusive("\n}") {
-            let kind = text.split("\"kind\": \"").nth(1).and_then(|rest| rest.split('"').next());
-            let seen = seen.entry(kind.unwrap().to_owned()).or_default();
-            *seen += 1;
-            // Some of every kind are enough: parsing all of them takes ten seconds.
-            if *seen <= 20 {
-                let at = pack.display().to_string();
-                check(&schema, &schema, &serde_json::from_str(text).unwrap(), &at);
-            }
-        }
+    let mut kinds = BTreeSet::new();
+    for run in std::fs::read_dir(&results).unwrap() {
+        let all = TrialResult::read_all(&run.unwrap().path().join("trials")).unwrap();
+        kinds.extend(all.iter().map(|result| format!("{:?}", result.trial.config.kind)));
     }
-    assert!(seen.len() >= 5, "{seen:?}");
+    assert!(kinds.len() >= 5, "{kinds:?}");
 }
 
 #[test]

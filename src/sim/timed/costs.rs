@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 /// The costs on one kind of machine.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Costs {
     /// CPU of a turn of the loop without its work, in microseconds.
     pub turn_us: f64,

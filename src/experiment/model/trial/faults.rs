@@ -11,6 +11,7 @@ use std::str::FromStr;
 /// One fault of a time line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FaultStep {
     /// Time from the start of the measured window.
     pub at_ms: u64,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 /// The processes to which clients connect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Front {
     /// The nodes, through DistKV's own client.
     #[default]

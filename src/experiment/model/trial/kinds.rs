@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 /// What a trial measures.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum TrialKind {
     /// A fresh cluster of processes under load.
     #[default]
@@ -24,6 +25,7 @@ pub enum TrialKind {
 /// The execution environment of a trial.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum TrialTarget {
     /// Real processes, on this machine or on others.
     #[default]
@@ -35,6 +37,7 @@ pub enum TrialTarget {
 /// The machines of a simulated trial's nodes. For real trials, the value is always `Shared`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum PlacementKind {
     /// All nodes on one machine, as in the real trials that validate the simulation.
     #[default]
@@ -46,6 +49,7 @@ pub enum PlacementKind {
 /// The nodes that clients reach during a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum ClientSide {
     /// All nodes: a partition affects only the network between nodes.
     #[default]
@@ -59,6 +63,7 @@ pub enum ClientSide {
 /// Protection of datagrams on the network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum TransportKind {
     /// Datagrams are not sealed.
     #[default]

@@ -30,14 +30,19 @@ pub const DISTKV: &str = "distkv";
 /// All parameters of a trial. The keys of experiment files are the names of these fields.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-#[expect(missing_docs, reason = "the names of the fields say what they are")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TrialConfig {
+    /// Kind of the trial: the measurement that it makes.
     pub kind: TrialKind,
+    /// Number of nodes in the cluster.
     pub nodes: u8,
     /// Code as `K+M`; replication is `1+(nodes-1)`.
     pub code: String,
+    /// Name of the replication policy.
     pub policy: String,
+    /// Name of the erasure-coding backend.
     pub backend: String,
+    /// Name of the durability mode.
     pub durability: String,
     /// Bytes of a value, or of one shard when `kind` is `codec`.
     pub value_bytes: u64,
@@ -51,7 +56,7 @@ pub struct TrialConfig {
     pub clients_max: u32,
     /// Share of reads, 0 to 1; the rest are puts of whole records.
     pub read_share: f64,
-    /// Consistency of reads.
+    /// Consistency of reads: `linearizable`, `lease` or `eventual`.
     pub read_mode: ReadMode,
     /// Distribution of the keys of raw loads: `uniform`, `zipfian` (YCSB's) or `zipfian-true`. A
     /// YCSB workload has the distribution of its file.
@@ -85,15 +90,18 @@ pub struct TrialConfig {
     /// arguments.
     #[serde(skip_serializing_if = "CommandLine::is_empty")]
     pub command: CommandLine,
-    /// What clients connect to: the nodes or load balancers.
+    /// Processes to which clients connect: the nodes, or load balancers in front of them. Absent if
+    /// `direct`.
     #[serde(skip_serializing_if = "is_zero")]
     pub front: Front,
+    /// Number of load balancers; absent if 0.
     #[serde(skip_serializing_if = "is_zero")]
     pub balancers: u8,
     /// Connections of all clients to the balancers; 0 means one for each client.
     #[serde(skip_serializing_if = "is_zero")]
     pub connections: u32,
-    /// Threads among which the clients are divided, each with its own socket.
+    /// Number of threads among which the clients are divided, each with its own socket; absent for
+    /// one.
     #[serde(skip_serializing_if = "is_one")]
     pub generators: u32,
     /// Length of an interval of the time line, in milliseconds.
@@ -102,7 +110,7 @@ pub struct TrialConfig {
     pub label: String,
     /// Faults and other changes during the run.
     pub faults: Vec<FaultStep>,
-    /// The side of a partition that clients reach.
+    /// Side of a partition that clients reach: `both`, `minority` or `majority`.
     pub client_side: ClientSide,
     /// Times that every record is overwritten in order, instead of a timed run; 0 means a timed
     /// run.
@@ -133,19 +141,20 @@ pub struct TrialConfig {
     pub disk_tail_ms: f64,
     /// Largest datagram in bytes.
     pub datagram_bytes: u32,
-    /// Form of the datagrams: plain or sealed.
+    /// Form of the datagrams: plain, or sealed with keys. Absent if `plain`.
     #[serde(skip_serializing_if = "TransportKind::is_plain")]
     pub transport: TransportKind,
     /// Length of a log segment in bytes. Segments are preallocated.
     pub segment_bytes: u32,
-    /// Superseded bytes in a node's log that trigger an index snapshot, so that their space is
-    /// given back; 0 means the store's default.
+    /// Bytes of superseded values in a node's log that trigger an index snapshot, so that their space
+    /// is given back. Absent if 0, which means the store's default.
     #[serde(skip_serializing_if = "is_zero")]
     pub garbage_bytes: u64,
     /// The syncs that a node hands to its disk's thread.
     #[serde(skip_serializing_if = "is_zero")]
     pub sync_thread: SyncThread,
-    /// True if large writes of a real node's log may bypass the system's cache.
+    /// False if the trial forbade writes that bypass the system's cache. Absent otherwise, also in
+    /// results of programs without such writes.
     #[serde(skip_serializing_if = "is_true")]
     pub direct_writes: bool,
     /// Niceness of the store's processes, 0 to 19, so that the generator beside them is not late.
@@ -157,7 +166,7 @@ pub struct TrialConfig {
     pub duration_ms: u64,
     /// Seed of the workload and of the emulated network.
     pub seed: u64,
-    /// Real processes or virtual time.
+    /// Execution environment: `processes` for real processes, `sim` for virtual time.
     pub target: TrialTarget,
     /// Machines of a simulated trial's nodes: one for all, or one for each.
     pub placement: PlacementKind,
@@ -481,6 +490,7 @@ const OPERATION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A trial and its place in an experiment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Trial {
     /// Id of the experiment.
     pub experiment: String,

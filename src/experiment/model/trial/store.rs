@@ -175,6 +175,7 @@ pub(crate) const KEPT_BYTES: u64 = 1 << 30;
 /// The command of a trial with `store = "command"`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum CommandLine {
     /// A line for `sh`.
     Shell(String),
