@@ -71,7 +71,7 @@ pub struct ReproduceArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ProfileName {
-    /// About ten minutes on two cores
+    /// About six minutes on two cores
     Quick,
     /// Several hours, for results to publish
     Paper,

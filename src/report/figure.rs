@@ -89,6 +89,8 @@ pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>
             None => {}
             Some(PlanFault::Unselected(_)) if is_drawn_by_file(&id) => {}
             Some(PlanFault::Empty(why)) if is_drawn_by_file(&id) => {
+                // The remedy behind the colon is for a figure that no profile can draw.
+                let why = why.split(": choose").next().unwrap_or_default();
                 notices.push(format!("figure {id}: not drawn in this run: {why}"));
             }
             Some(PlanFault::Partial(why)) => notices.push(format!("figure {id}: {why}")),

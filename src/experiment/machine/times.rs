@@ -1,4 +1,5 @@
-//! What the cores that this process may use did with their time, by Linux's `/proc/stat`.
+//! What the cores that this process may use did with their time, by Linux's `/proc/stat`, and what
+//! single processes have used.
 //!
 //! The host of a virtual machine may give its cores to other guests. Every process then runs slower
 //! and takes more CPU time, for a reason that none of them can see.

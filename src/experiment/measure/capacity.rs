@@ -1,6 +1,6 @@
 //! The search for a capacity: the highest offered load that holds a latency objective (E11).
 //!
-//! The search only chooses the next load; `plain.rs` offers it. The load doubles (or halves) from
+//! The search only chooses the next load; [`super::load`] offers it. The load doubles (or halves) from
 //! the first one until one load held and another did not. Bisection on a log scale follows. The
 //! search assumes that if a load holds, all lower loads hold, too. Noise between two probes breaks
 //! this assumption and makes the bracket wrong, most of all at the first loads. A load therefore

@@ -1,8 +1,6 @@
-//! The launcher that runs trials from here.
+//! How one trial is measured: the trait of all launchers, and the one for this machine.
 //!
-//! It runs each trial by the module for its kind. For a trial under load, `cluster_plan.rs` makes
-//! the cluster's configuration and the workload, and `plain.rs` starts, loads, measures and stops
-//! the store.
+//! Each kind of trial has a module. [`load`] starts, loads, measures and stops a store.
 
 pub(super) mod capacity;
 pub mod codec;

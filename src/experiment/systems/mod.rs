@@ -1,7 +1,7 @@
-//! The interface between a plain trial and the store that it measures.
+//! The systems that are measured, and the interface between them and a trial under load.
 //!
-//! There are three kinds of stores: our own processes ([`processes`]), a cluster in virtual
-//! time ([`simulated`]), and other stores ([`crate::model::trial::store`]).
+//! They are our own processes ([`processes`]), a cluster in virtual time ([`simulated`]), etcd and
+//! Redis ([`stores`]), and bare I/O ([`floor`]).
 
 pub(super) mod balancers;
 pub(super) mod faults;

@@ -43,6 +43,11 @@ impl Chapter<'_> {
         words.collect::<Vec<_>>().join("-")
     }
 
+    /// A short name for the bar of contents: that of its experiment, if it has only one.
+    pub fn label(&self) -> &str {
+        if let [only] = self.experiments[..] { only.name() } else { self.question }
+    }
+
     pub fn has(&self, experiment: &str) -> bool {
         self.experiments.iter().any(|one| one.id == experiment)
     }
