@@ -4,11 +4,10 @@
 //!
 //! 1. `model`: parameters, results and statistics.
 //! 2. `results` and `machine`: a run's files, and the machine that measures.
-//! 3. `spec`: from experiment files to trials.
-//! 4. `hosts`: other machines.
-//! 5. `systems`: what is measured.
-//! 6. `measure`: how one trial is measured, behind [`TrialLauncher`].
-//! 7. `run`: many trials, from a [`Request`] to a [`Plan`] and its results. The report, a crate above
+//! 3. `spec` and `hosts`: from experiment files to trials, and other machines.
+//! 4. `systems`: what is measured.
+//! 5. `measure`: how one trial is measured, behind [`TrialLauncher`].
+//! 6. `run`: many trials, from a [`Request`] to a [`Plan`] and its results. The report, a crate above
 //!    this one, draws their figures.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]

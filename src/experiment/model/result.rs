@@ -26,7 +26,7 @@ pub const REPLACED: &str = "replaced";
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(title = "DistKV trial result"))]
 pub struct TrialResult {
-    /// Always [`SCHEMA_VERSION`].
+    /// Version of this format.
     #[cfg_attr(test, schemars(extend("const" = SCHEMA_VERSION)))]
     pub schema_version: u32,
     /// Hash of the trial's configuration.
@@ -99,7 +99,7 @@ pub struct Provenance {
     pub hosts: Vec<HostFacts>,
 }
 
-/// The [`distkv_bench::Measurement`] of one phase of a trial, in this format.
+/// What was measured in one phase of a trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -147,7 +147,7 @@ pub struct PhaseResult {
     /// Form of an update: `put` writes a whole record without a read, `ycsb` replaces one field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub update: Option<String>,
-    /// True if throughput did not drift; missing if that was not judged ([`super::steady`]).
+    /// True if throughput did not drift; missing if that was not judged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub steady: Option<bool>,
     /// Leader at the start of the phase.
@@ -165,9 +165,9 @@ pub struct PhaseResult {
     pub timeline: Vec<TimelinePoint>,
     /// Faults and other changes made to the cluster during the phase, in order.
     pub events: Vec<TimelineEvent>,
-    /// One value for each measured event, by a name of [`super::quantity`].
+    /// One value for each measured event, by the name of its quantity.
     pub samples: BTreeMap<String, Vec<f64>>,
-    /// Single numbers, by a name of [`super::quantity`].
+    /// Single numbers, by the name of their quantity.
     pub numbers: BTreeMap<String, f64>,
 }
 
@@ -233,7 +233,7 @@ pub struct TimelineEvent {
     pub name: String,
 }
 
-/// [`Latencies`] as they are in a result: in whole microseconds, with their statistics.
+/// A histogram of latencies in whole microseconds, with its statistics.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LatencySummary"))]

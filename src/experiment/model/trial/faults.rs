@@ -15,7 +15,7 @@ use std::str::FromStr;
 pub struct FaultStep {
     /// Time from the start of the measured window.
     pub at_ms: u64,
-    /// The action; see [`FaultAction`].
+    /// The action in words, such as `kill leader`.
     #[serde(rename = "do")]
     pub action: String,
 }

@@ -13,8 +13,7 @@ pub(super) mod unequal;
 
 pub use front::Front;
 pub use kinds::{ClientSide, PlacementKind, TransportKind, TrialKind, TrialTarget};
-pub use store::CommandLine;
-pub use store::StoreKind;
+pub use store::{CommandLine, StoreKind};
 
 use cluster::{YCSB_VALUE_BYTES, is_ycsb_workload, ycsb_distribution};
 use distkv_core::config::SyncThread;
