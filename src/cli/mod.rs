@@ -234,7 +234,7 @@ Examples:
     distkv kv put hello world
     distkv kv get hello
     distkv status
-  Run the experiments and draw their figures (about six minutes):
+  Run the experiments and draw their figures (twelve minutes):
     distkv reproduce --profile quick";
 
 #[cfg(test)]

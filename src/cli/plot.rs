@@ -39,7 +39,7 @@ pub struct PlotArgs {
     pub hlog: bool,
 }
 
-/// Draws the figures and prints a line for each.
+/// Draws the figures and prints their answers.
 pub fn run(args: PlotArgs) -> Result<(), CliError> {
     let folder = RunFolder::read(&args.results, args.experiments.as_deref(), |_| true, &notice)?;
     let mut wanted = Wanted::default();

@@ -72,6 +72,20 @@ pub(super) fn patience_ms(text: &str) -> Result<Quantity, String> {
     within(text, Unit::Millis, (1.0, 600_000.0), "write a time as 500ms or 2s, up to ten minutes")
 }
 
+/// The time of a run: `30m`, `90s` or `2h`. A number alone could be any of these, and is refused.
+pub(super) fn budget(text: &str) -> Result<Duration, String> {
+    let forms = "write a time with its unit, as 90s, 30m or 2h";
+    let time = within(text, Unit::Seconds, (0.0, 1e9), forms)?;
+    time.has_unit.then(|| time.seconds()).ok_or_else(|| format!("'{text}': {forms}"))
+}
+
+/// A precision as a share: `5%`. A number alone could be a share or a percentage, and is refused.
+pub(super) fn precision(text: &str) -> Result<f64, String> {
+    let forms = "write a precision with its sign, as 5%, from 0.1% to 100%";
+    let share = within(text, Unit::Share, (0.001, 1.0), forms)?;
+    share.has_unit.then_some(share.value).ok_or_else(|| format!("'{text}': {forms}"))
+}
+
 /// A node as `distkv status` names it, `n1`, or its number alone.
 pub(super) fn node(text: &str) -> Result<u8, String> {
     let number = text.strip_prefix(['n', 'N']).unwrap_or(text);

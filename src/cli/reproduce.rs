@@ -5,6 +5,8 @@ use super::CliError;
 pub use super::CliError as ReproduceError;
 use super::EXPERIMENTS_DIR;
 use super::output::notice;
+use super::quantity;
+use crate::experiment::effort::budget_text;
 use crate::experiment::runner::{self, RunTally};
 use crate::experiment::share::Share;
 use crate::experiment::{CancelFlag, Experiment, Plan, Request, Trial, TrialLauncher, guard};
@@ -12,7 +14,8 @@ use crate::report::folder::{Definitions, LiveReport, RunFolder, Wanted};
 use clap::ValueEnum;
 use distkv_store::system::quoting::shell_word;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::time::Duration;
 
 /// Run the experiments and draw their figures; run it again to resume after an interruption.
 #[derive(Clone, Debug, clap::Args)]
@@ -20,6 +23,7 @@ use std::path::{Path, PathBuf};
     distkv reproduce --list\n  \
     distkv reproduce --only value-size,storage --out results/two\n  \
     distkv reproduce --only packet-loss --set value_bytes=65536 --set repeats=5\n  \
+    distkv reproduce --only small-puts --budget 5m --precision 3%\n  \
     distkv reproduce --profile paper --dry-run\n  \
     distkv reproduce --hosts hosts.toml\n\n\
     If --set gives a value that the experiment files do not have, the results go to\n\
@@ -38,16 +42,25 @@ pub struct ReproduceArgs {
     /// Print the experiments with their questions and claims, and run nothing
     #[arg(long)]
     pub list: bool,
-    /// Run only these experiments, such as value-size,storage, or those of these figures; an id such
-    /// as E1 includes E1-storage and the like
+    /// Run only these experiments, such as value-size,storage, those of these figures, or the trials of
+    /// these claims; an id such as E1 includes E1-storage and the like
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub only: Vec<String>,
     /// Override a parameter of every experiment, such as value=64KiB, loss=1%, delay=5ms or repeats=3;
     /// may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
-    /// Least number of repeats of trials that decide a claim [default: 8 with '--profile paper', unless
-    /// repeats is set]
+    /// Time for all trials, such as 30m; the same command with a larger budget goes on from there
+    /// [default: 11m with quick, 2h with paper]
+    #[arg(long, value_name = "TIME", value_parser = quantity::budget, conflicts_with = "share")]
+    pub budget: Option<Duration>,
+    /// Repeats are added until intervals reach at most so far from their estimates, such as 5%
+    /// [default: 10% with quick, 5% with paper]
+    #[arg(long, value_name = "PERCENT", conflicts_with = "share")]
+    #[arg(value_parser = quantity::precision)]
+    pub precision: Option<f64>,
+    /// Least number of repeats of trials that decide a claim; with this or '--set repeats=N' the
+    /// numbers are fixed, and the run adds no repeats by itself
     #[arg(long, value_name = "N")]
     pub claim_repeats: Option<u32>,
     /// Seed of the workloads and of the order of the trials
@@ -71,9 +84,9 @@ pub struct ReproduceArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ProfileName {
-    /// About six minutes on two cores
+    /// Eight questions in twelve minutes
     Quick,
-    /// Several hours, for results to publish
+    /// All questions in two hours, for results to publish
     Paper,
 }
 
@@ -87,6 +100,7 @@ impl From<ReproduceArgs> for Request {
         (request.only, request.set, request.share) = (args.only, args.set, args.share);
         (request.claim_repeats, request.seed) = (args.claim_repeats, args.seed);
         (request.fresh, request.hosts) = (args.fresh, args.hosts);
+        (request.budget, request.precision) = (args.budget, args.precision);
         request
     }
 }
@@ -102,29 +116,32 @@ pub fn run(
         print_catalogue(&defined);
         return Ok(());
     }
-    let plan = Plan::new(args.into(), |trial| defined.claims.need(trial), &notice)?;
+    let plan = defined.plan(args.into(), &notice)?;
     Definitions::check_figures(&plan, &notice)?;
-    let Plan { request, trials, out, .. } = &plan;
+    let Plan { request, out, .. } = &plan;
     println!("profile {}, seed {}", request.profile, request.seed);
-    print_plan(&plan.experiments, trials);
+    print_plan(&plan);
     print_done(&plan);
     if is_dry {
         return Ok(());
     }
     let _alone = guard::alone()?;
-    print_first(trials, out);
+    print_first(&plan);
     if request.hosts.is_some() {
-        let disk_bytes = guard::largest_bytes(trials.iter().map(|trial| &trial.config));
-        launcher.prepare(disk_bytes)?.iter().for_each(|line| println!("{line}"));
+        launcher.prepare(plan.needed_bytes())?.iter().for_each(|line| println!("{line}"));
     }
     plan.claim_folder()?;
-    let mut report = LiveReport::begin(&plan)?;
+    let mut report = LiveReport::begin(&plan, &defined)?;
     plan.distortions().iter().for_each(|one| eprintln!("warning: {}", one.warning));
-    let tally = plan.run(launcher, cancel, &mut || report.after_trial());
-    let ended = report.end(tally.as_ref().map_or(true, |tally| tally.cancelled));
-    let tally = tally?;
-    ended?;
-    print_tally(&plan, tally)?;
+    let end = plan.run(launcher, cancel, &mut report);
+    let noted =
+        report.end(end.as_ref().map_or(true, |end| end.tally.cancelled || end.is_cut_short));
+    let end = end?;
+    noted?;
+    if end.is_cut_short {
+        notice("the budget ran out within the first round; a larger --budget goes on from here");
+    }
+    print_tally(&plan, end.tally)?;
     if request.share.is_none() {
         let folder = RunFolder::read(out, None, plan.drawn(), &notice)?;
         folder.decide()?;
@@ -136,7 +153,7 @@ pub fn run(
 const FOREIGN: &str = "measured by another build of the program, or on another machine";
 
 /// Prints each experiment with its name, id, and question or title, and the names of its claims.
-fn print_catalogue(Definitions { experiments, catalogue, claims, names, .. }: &Definitions) {
+fn print_catalogue(Definitions { experiments, catalogue, claims, wordings, .. }: &Definitions) {
     let name_width = experiments.iter().map(|one| one.name().chars().count()).max().unwrap_or(0);
     let id_width = experiments.iter().map(|one| one.id.chars().count()).max().unwrap_or(0);
     let mut is_aside = false;
@@ -148,13 +165,14 @@ fn print_catalogue(Definitions { experiments, catalogue, claims, names, .. }: &D
         let about = entry.question.as_ref().unwrap_or(&experiment.title);
         println!("{name:name_width$}  {id:id_width$}  {about}");
         let own = claims.claims.iter().filter(|claim| claim.experiment == *id && !claim.check);
-        let own: Vec<&str> =
-            own.map(|one| names.get(&one.id).unwrap_or(&one.id).as_str()).collect();
+        let name =
+            |id: &String| wordings.get(id).and_then(|of| of.name.clone()).unwrap_or(id.clone());
+        let own: Vec<String> = own.map(|one| name(&one.id)).collect();
         if !own.is_empty() {
             println!("{:name_width$}  {:id_width$}  claims: {}", "", "", own.join(", "));
         }
     }
-    println!("\nTo run one: distkv reproduce --only NAME");
+    println!("\nTo run an experiment or a claim: distkv reproduce --only NAME");
 }
 
 /// Prints how many planned trials are done already, and which builds have measured them.
@@ -176,13 +194,13 @@ fn print_done(plan: &Plan) {
 fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
     let RunTally { run, reused, shared, invalid, skipped, foreign, cancelled } = tally;
     let results = format!("--results {}", shell_word(plan.out.display()));
+    let foreign =
+        (foreign > 0).then(|| format!("; {foreign} of them {FOREIGN}: --fresh runs them anew"));
     println!(
-        "{run} run, {shared} shared between experiments, {reused} there already, {invalid} \
-         invalid, {skipped} skipped"
+        "\n{run} run, {shared} shared between experiments, {reused} there already, {invalid} \
+         invalid, {skipped} skipped{}",
+        foreign.unwrap_or_default()
     );
-    if foreign > 0 {
-        println!("{foreign} of them {FOREIGN}: --fresh runs them anew");
-    }
     if cancelled {
         bail!(
             "stopped; run the same command again to resume, or draw the figures so far with: \
@@ -208,7 +226,8 @@ fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
 }
 
 /// Prints a table of the planned trials with their expected time.
-fn print_plan(experiments: &[Experiment], trials: &[Trial]) {
+fn print_plan(plan: &Plan) {
+    let Plan { experiments, trials, request, .. } = plan;
     let is_shared = runner::shared(trials);
     let time = |seconds: u64| format!("{:3} min {:02} s", seconds / 60, seconds % 60);
     let (mut count, mut total, mut measuring) = (0, 0, 0);
@@ -218,7 +237,7 @@ fn print_plan(experiments: &[Experiment], trials: &[Trial]) {
         let own = trials.iter().zip(&is_shared).filter(|(one, _)| one.experiment == experiment.id);
         let (shared, new): (Vec<_>, Vec<_>) = own.partition(|(_, is_shared)| **is_shared);
         let new: Vec<Trial> = new.into_iter().map(|(trial, _)| trial.clone()).collect();
-        let seconds = runner::estimated_time(&new).as_secs();
+        let seconds = plan.expected_time(|trial| trial.experiment == experiment.id).as_secs();
         count += new.len();
         total += seconds;
         measuring += runner::measuring_time(&new).as_secs();
@@ -227,7 +246,11 @@ fn print_plan(experiments: &[Experiment], trials: &[Trial]) {
             experiment.name(),
             new.len(),
             shared.len(),
-            experiment.repeats,
+            format!(
+                "{}{}",
+                experiment.repeats,
+                if plan.open.contains(&experiment.id) { "+" } else { "" }
+            ),
             time(seconds),
             experiment.id,
             experiment.title
@@ -243,16 +266,21 @@ fn print_plan(experiments: &[Experiment], trials: &[Trial]) {
         count,
         time(total).trim_start(),
         100 * measuring / total.max(1),
-        guard::needed_bytes(trials).div_ceil(1 << 20)
+        plan.needed_bytes().div_ceil(1 << 20)
     );
+    if !plan.open.is_empty() {
+        println!(
+            "+: then more repeats, until the answers are known to {} % or {} are spent",
+            (request.wanted_precision() * 1e3).round() / 10.0,
+            budget_text(request.allowed_time())
+        );
+    }
 }
 
 /// Prints where and when the first figures will appear.
-fn print_first(trials: &[Trial], out: &Path) {
-    let Some(Trial { experiment: id, repeat, .. }) = trials.first() else { return };
-    let is_first = |trial: &&Trial| (&trial.experiment, trial.repeat) == (id, *repeat);
-    let first: Vec<Trial> = trials.iter().filter(is_first).cloned().collect();
-    let seconds = runner::estimated_time(&first).as_secs();
-    let report = out.join("report.html");
+fn print_first(plan: &Plan) {
+    let Some(Trial { experiment: id, repeat, .. }) = plan.trials.first() else { return };
+    let seconds = plan.expected_time(|of| (&of.experiment, of.repeat) == (id, *repeat)).as_secs();
+    let report = plan.out.join("report.html");
     println!("first figures: {id}, in about {seconds} s, in {}", report.display());
 }

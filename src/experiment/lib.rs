@@ -34,8 +34,10 @@ pub use model::sample;
 pub use model::trial::{StoreKind, Trial, TrialConfig, TrialKind};
 pub use model::{metric, quantity, remarks, stats, steady};
 pub use old_names::modules::*;
-pub use results::{atomic_file, trials_csv};
-pub use run::request::{Plan, PlanError, Request};
+pub use results::{atomic_file, effort, trials_csv};
+pub use run::budget::{Guide, RunEnd, Wish};
+pub use run::plan::{Plan, PlanError};
+pub use run::request::{ClaimPoints, Request};
 pub use run::share;
 pub use spec::{Experiment, SpecError, figure as figure_spec, folder};
 #[doc(hidden)]

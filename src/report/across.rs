@@ -1,5 +1,5 @@
 //! The plotted numbers as a table for print: a row for each place, a column for each series, and in
-//! each field a median with its interval.
+//! each field an estimate with its interval.
 //!
 //! The table with all columns, which programs read, is [`super::table`].
 
@@ -11,6 +11,9 @@ use std::fmt::Write as _;
 
 /// Marks a point that is drawn hollow.
 const HOLLOW: &str = "\u{2020}";
+
+/// Letters across the text of a LaTeX page with one column, and lines of a table down it.
+const PAGE: (usize, usize) = (68, 40);
 
 /// A table with a column for each series.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -67,39 +70,57 @@ impl Across {
         table
     }
 
-    /// A `tabular` with booktabs' rules, `title` as a comment above it.
+    /// A `tabular` with booktabs' rules that fits on a page, `title` as a comment above it. Series
+    /// that do not fit side by side continue below, and of too many rows it has an even selection.
     pub fn tex(&self, title: &str) -> String {
         let title = title.split_whitespace().collect::<Vec<_>>().join(" ");
-        let (places, series) = (self.places.len(), self.series.len());
+        let (places, (series, _)) = (self.places.len(), self.layout());
         let letters = "l".repeat(places) + &"r".repeat(series);
         let mut text = format!("% {title}\n\\begin{{tabular}}{{{letters}}}\n\\toprule\n");
-        let what = tex_escaped(&self.what);
-        let _ = writeln!(
-            text,
-            "{}\\multicolumn{{{series}}}{{c}}{{{what}}} \\\\\n\\cmidrule(l){{{}-{}}}",
-            "& ".repeat(places),
-            places + 1,
-            places + series
-        );
-        let headings: Vec<String> = self.places.iter().chain(&self.series).cloned().collect();
-        let _ = writeln!(text, "{}\n\\midrule", tex_row(&headings));
-        for (place, fields) in &self.rows {
-            let shown = fields.iter().map(|field| if field.is_empty() { "-" } else { field });
-            let row: Vec<String> =
-                place.iter().map(String::as_str).chain(shown).map(str::to_owned).collect();
-            let _ = writeln!(text, "{}", tex_row(&row));
+        let across = |words: &str| {
+            format!("\\multicolumn{{{}}}{{c}}{{{}}} \\\\\n", places + series, tex_escaped(words))
+        };
+        text.push_str(&across(&self.what));
+        let blocks = self.series.len().div_ceil(series).max(1);
+        let step =
+            self.rows.len().div_ceil(((PAGE.1 - 2) / blocks).saturating_sub(2).max(1)).max(1);
+        for block in 0..blocks {
+            let row = |place: &[String], fields: &[String]| {
+                let own = fields.iter().skip(block * series).take(series);
+                let own =
+                    own.map(|field| if field.is_empty() { "-".to_owned() } else { field.clone() });
+                tex_row(&Vec::from_iter(place.iter().cloned().chain(own)))
+            };
+            let _ = writeln!(text, "\\midrule\n{}\n\\midrule", row(&self.places, &self.series));
+            for (place, fields) in self.rows.iter().step_by(step) {
+                let _ = writeln!(text, "{}", row(place, fields));
+            }
+        }
+        if step > 1 {
+            text.push_str(&across(&format!("One row in {step}; the CSV file has all.")));
         }
         text + "\\bottomrule\n\\end{tabular}\n"
     }
 
-    /// Approximate width in letters.
+    /// Approximate width of [`Self::tex`] in letters.
     pub fn width(&self) -> usize {
-        let headings = self.places.iter().chain(&self.series);
+        self.layout().1.max(self.what.chars().count())
+    }
+
+    /// The most series that fit side by side, at least one, and the width that they need.
+    fn layout(&self) -> (usize, usize) {
         let widest = |(column, heading): (usize, &String)| {
             let fields = self.rows.iter().filter_map(|row| row.0.iter().chain(&row.1).nth(column));
-            fields.chain([heading]).map(|text| text.chars().count() + 2).max().unwrap_or(0)
+            fields.chain([heading]).map(|text| text.chars().count() + 3).max().unwrap_or(0)
         };
-        headings.enumerate().map(widest).sum()
+        let widths = Vec::from_iter(self.places.iter().chain(&self.series).enumerate().map(widest));
+        let (places, series) = widths.split_at(self.places.len());
+        let width = |count: usize| {
+            let column = |at: usize| series.iter().skip(at).step_by(count).max().unwrap_or(&0);
+            places.iter().sum::<usize>() + (0..count).map(column).sum::<usize>()
+        };
+        let count = (2..=series.len()).rev().find(|count| width(*count) <= PAGE.0).unwrap_or(1);
+        (count, width(count))
     }
 
     fn put(&mut self, place: Vec<String>, series: &str, field: String) {
@@ -177,14 +198,14 @@ impl Across {
     }
 }
 
-/// `2.10 (1.90-2.30)`, or `2.10*` without an interval.
+/// `2.10 (1.90-2.30)`, or `2.10` without an interval.
 fn estimate(of: &Estimate) -> String {
     let median = number_text(of.median);
     match (of.low, of.high) {
         (Some(low), Some(high)) => {
             format!("{median} ({}-{})", number_text(low), number_text(high))
         }
-        (Some(_) | None, _) => format!("{median}*"),
+        (Some(_) | None, _) => median,
     }
 }
 
@@ -197,13 +218,13 @@ mod tests {
         let mut table = Across { what: "op/s".into(), ..Across::default() };
         table.places = vec!["size".to_owned()];
         table.put(vec!["1 KiB".to_owned()], "replicate", "10 (9-11)".to_owned());
-        table.put(vec!["4 KiB".to_owned()], "replicate", "8*".to_owned());
+        table.put(vec!["4 KiB".to_owned()], "replicate", "8".to_owned());
         table.put(vec!["4 KiB".to_owned()], "craft", format!("9{HOLLOW}"));
         let tex = table.tex("T");
         let wanted = "size & replicate & craft \\\\\n\\midrule\n1 KiB & 10 (9-11) & - \\\\\n\
-            4 KiB & 8* & 9\\dag{} \\\\\n\\bottomrule";
+            4 KiB & 8 & 9\\dag{} \\\\\n\\bottomrule";
         assert!(tex.contains(wanted), "{tex}");
-        assert_eq!(table.width(), 7 + 11 + 7);
-        assert!(tex.contains("& \\multicolumn{2}{c}{op/s} \\\\\n\\cmidrule(l){2-3}"), "{tex}");
+        assert_eq!(table.width(), 8 + 12 + 8);
+        assert!(tex.contains("\\toprule\n\\multicolumn{3}{c}{op/s} \\\\\n"), "{tex}");
     }
 }

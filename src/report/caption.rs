@@ -1,12 +1,16 @@
-//! Texts from the data of a figure: its footnote, and one sentence that says what the figure shows.
+//! Texts from the data of a figure: a sentence that says what it shows, its method for the caption, and
+//! a footnote that explains its marks.
+
+pub use crate::old_names::caption::*;
 
 use super::data::{
-    Distribution, ERRORS, FigureData, GREATEST, Origin, Plot, Point, Points, Ratio, StackedBars,
-    Surface, Timeline, ratio_text,
+    Distribution, ERRORS, EXACT, FigureData, GREATEST, IN_TURNS, Origin, Plot, Point, Points,
+    Ratio, StackedBars, Surface, Timeline, ratio_text,
 };
 use super::metric::{Metric, Unit};
 use super::remarks::{BEHIND, NOT_STARTED};
-use super::stats::{Estimate, RANGE_BELOW};
+use super::stats::{Estimate, RANGE_BELOW, TRIALS_MIN};
+use distkv_experiment::conditions::is_distortion;
 use std::cmp::Ordering;
 
 /// A metric in words, for an axis or a sentence; without its unit.
@@ -53,68 +57,99 @@ const LARGER_UNITS: [(Unit, f64, &str); 5] = [
     (Unit::Microseconds, 1e3, "ms"),
 ];
 
-/// The footnote of a figure: how the points were produced, and what its marks mean.
+/// The method of a figure, for its caption: the set-up, the statistics, remarks on the trials, and
+/// the footnote.
 pub fn note(data: &FigureData) -> String {
     let origin = &data.origin;
-    let mut parts = Vec::new();
-    if origin.shared_machine {
-        parts.push("all nodes share one machine".to_owned());
-    }
-    parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
+    let mut parts = vec![data.set_up().join(", ")];
     if !origin.durability.is_empty() {
         let modes = origin.durability.iter().map(String::as_str).collect::<Vec<_>>();
         parts.push(format!("durability {}", modes.join(", ")));
     }
-    let trials = match (origin.trials_min, origin.trials_max) {
-        (one, other) if one == other => format!("{one} trials"),
-        (least, most) => format!("{least} to {most} trials"),
-    };
-    let inner = panels(data)[0];
-    let is_pooled = matches!(inner.plot, Plot::Distributions(_));
-    parts.push(match origin.trials_max {
-        1 if is_pooled => "events of one trial".to_owned(),
-        _ if is_pooled => format!("events of {trials}"),
-        1 => "one trial each, no interval".to_owned(),
-        _ if is_mixed(origin) && !marks_few(data) => format!("median of {trials}, range"),
-        _ => format!("median of {trials}, {}", interval_name(origin)),
-    });
-    if origin.trials_min == 1 && origin.trials_max > 1 && !is_pooled {
-        parts.push("*: one trial".to_owned());
+    parts.extend(origin.remarks.get(IN_TURNS).map(|_| IN_TURNS.to_owned()));
+    parts.push(statistics(data));
+    let all = all_points(data);
+    match all.iter().filter(|point| point.y.is_exact()).count() {
+        0 => {}
+        count if count == all.len() => parts.push(EXACT.to_owned()),
+        count => parts.push(format!("{count} of {} points are {EXACT}", all.len())),
     }
-    if is_mixed(origin) && !is_pooled {
-        // Each point has a mark of its own; a time line would need one at every interval.
-        parts.push(match (matches!(inner.plot, Plot::Timeline(_)), marks_few(data)) {
-            (true, _) => format!("under {RANGE_BELOW} trials: range"),
-            (false, true) => "with a digit: range of so many".to_owned(),
-            (false, false) => "with a digit: 95 % CI of so many".to_owned(),
-        });
+    let greatest = all.iter().filter(|point| point.notes.contains(&GREATEST));
+    if let Some(first) = greatest.clone().next() {
+        let more = greatest.count() - 1;
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        parts.push(format!("at {}{more}: {GREATEST}", first.x_text));
     }
-    if !data.absent.is_empty() {
-        parts.push(format!("no valid trial: {}", data.absent.join(", ")));
-    }
-    parts.extend(marked_points(data));
-    let is_hollow = |remark: &str| [NOT_STARTED, BEHIND].contains(&remark);
-    for (remark, count) in origin.remarks.iter().filter(|(remark, _)| !is_hollow(remark)) {
+    let is_elsewhere =
+        |remark: &str| [NOT_STARTED, BEHIND, IN_TURNS].contains(&remark) || is_distortion(remark);
+    for (remark, count) in origin.remarks.iter().filter(|(remark, _)| !is_elsewhere(remark)) {
         parts.push(format!("{remark} in {}", trials_text(*count)));
-    }
-    if origin.simulated {
-        parts.push("sim, dotted: simulated".to_owned());
-    }
-    if matches!(inner.plot, Plot::Surface(_)) && origin.trials_max > 1 {
-        parts.push(format!("(in brackets): {} holds 1", interval_name(origin)));
     }
     if origin.builds > 1 {
         parts.push(format!("trials of {} builds, ratios within one", origin.builds));
     }
-    if let Plot::Timeline(timelines) = &inner.plot {
-        let events = events(timelines).iter().enumerate();
-        let events = events.map(|(index, event)| format!("{}: {}", index + 1, event.1));
-        let events = events.collect::<Vec<_>>().join(", ");
-        // The events come first, because they explain the numbers in the figure.
-        if !events.is_empty() {
-            parts.insert(0, events);
+    parts.push(footnote(data));
+    parts.retain(|part| !part.is_empty());
+    parts.join("; ")
+}
+
+/// What the figure's numbers are, and of how many trials.
+fn statistics(data: &FigureData) -> String {
+    let origin = &data.origin;
+    let trials = match (origin.trials_min, origin.trials_max) {
+        (one, other) if one == other => trials_text(one),
+        (least, most) => format!("{least} to {most} trials"),
+    };
+    let plot = &panels(data)[0].plot;
+    let mean = format!("geometric mean of {trials}");
+    match (origin.trials_min, origin.trials_max) {
+        _ if matches!(plot, Plot::Distributions(_)) => format!("events of {trials}"),
+        (_, 1) => "one trial each, no interval".to_owned(),
+        _ if matches!(plot, Plot::Timeline(_)) && is_mixed(origin) => {
+            format!("median of {trials}, 95 % CI, or under {RANGE_BELOW} trials their range")
         }
+        _ if matches!(plot, Plot::Timeline(_)) => {
+            format!("median of {trials}, {}", interval_name(origin))
+        }
+        (_, ..TRIALS_MIN) => format!("{mean}, no interval"),
+        (..TRIALS_MIN, _) => format!("{mean}, 95 % CI from {TRIALS_MIN} trials on"),
+        _ => format!("{mean}, 95 % CI"),
     }
+}
+
+/// What a reader needs even without the caption: the meaning of marks, what is missing, and where the
+/// machine was no cluster or distorted the trials.
+pub(crate) fn footnote(data: &FigureData) -> String {
+    let (origin, inner) = (&data.origin, panels(data)[0]);
+    let mut parts = Vec::new();
+    if let Plot::Timeline(timelines) = &inner.plot {
+        let events = events(timelines).iter().zip(1..);
+        parts.push(Vec::from_iter(events.map(|(of, at)| format!("{at}: {}", of.1))).join(", "));
+    }
+    let all = all_points(data);
+    let notes = Vec::from_iter(all.iter().filter(|point| point.hollow).flat_map(|of| &of.notes));
+    let why =
+        Vec::from_iter([ERRORS, NOT_STARTED, BEHIND].into_iter().filter(|of| notes.contains(&of)));
+    if !why.is_empty() {
+        parts.push(format!("hollow: {}", why.join(" or ")));
+    }
+    if matches!(inner.plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
+        parts.push("in brackets: the 95 % CI holds 1".to_owned());
+    }
+    if origin.simulated {
+        parts.push("sim, dotted: simulated".to_owned());
+    }
+    if !data.absent.is_empty() {
+        parts.push(format!("no valid trial: {}", data.absent.join(", ")));
+    }
+    for (remark, count) in origin.remarks.iter().filter(|(remark, _)| is_distortion(remark)) {
+        parts.push(format!("{remark} in {}", trials_text(*count)));
+    }
+    if origin.shared_machine {
+        parts.push("all nodes share one machine".to_owned());
+    }
+    parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
+    parts.retain(|part| !part.is_empty());
     parts.join("; ")
 }
 
@@ -136,36 +171,15 @@ pub fn events(timelines: &[Timeline]) -> &[(f64, String)] {
     richest.map_or(&[][..], |timeline| timeline.events.as_slice())
 }
 
-/// Explains hollow points, and percentiles that are the latency of one operation.
-fn marked_points(data: &FigureData) -> Vec<String> {
-    let series = |data: &&FigureData| match &data.plot {
-        Plot::Points(points) => points.series.clone(),
-        Plot::Stacked(_)
-        | Plot::Timeline(_)
-        | Plot::Distributions(_)
-        | Plot::Surface(_)
-        | Plot::Facets(_) => Vec::new(),
-    };
-    let all: Vec<Point> =
-        panels(data).iter().flat_map(series).flat_map(|line| line.points).collect();
-    let mut parts = Vec::new();
-    let hollow = all.iter().filter(|point| point.hollow);
-    let notes: Vec<&str> = hollow.flat_map(|point| point.notes.iter().copied()).collect();
-    let why: Vec<&str> =
-        [ERRORS, NOT_STARTED, BEHIND].into_iter().filter(|why| notes.contains(why)).collect();
-    if !why.is_empty() {
-        parts.push(format!("hollow: {}", why.join(" or ")));
-    }
-    let greatest = all.iter().filter(|point| point.notes.contains(&GREATEST));
-    if let Some(first) = greatest.clone().next() {
-        let more = greatest.count() - 1;
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        parts.push(format!("at {}{more}: {GREATEST}", first.x_text));
-    }
-    parts
+/// The points of all panels and series.
+fn all_points(data: &FigureData) -> Vec<&Point> {
+    let points = panels(data).into_iter().filter_map(|panel| {
+        if let Plot::Points(points) = &panel.plot { Some(&points.series) } else { None }
+    });
+    points.flatten().flat_map(|line| &line.points).collect()
 }
 
-/// The name of a figure's intervals: the bootstrap interval of few trials is about their range.
+/// The name of the intervals of a time line: that of a median of few trials is their range.
 pub const fn interval_name(origin: &Origin) -> &'static str {
     if origin.trials_max < RANGE_BELOW { "range" } else { "95 % CI" }
 }
@@ -175,24 +189,7 @@ pub const fn is_mixed(origin: &Origin) -> bool {
     origin.trials_min < RANGE_BELOW && origin.trials_max >= RANGE_BELOW
 }
 
-/// True if the points with few trials are the rarer kind. The rarer kind is marked.
-pub fn marks_few(data: &FigureData) -> bool {
-    let of = |one: &&FigureData| -> Vec<usize> {
-        match &one.plot {
-            Plot::Points(points) => {
-                let all = points.series.iter().flat_map(|line| &line.points);
-                all.map(|point| point.y.trials).collect()
-            }
-            Plot::Stacked(bars) => bars.stacks.iter().map(|stack| stack.total.trials).collect(),
-            Plot::Surface(surface) => surface.cells.iter().map(|cell| cell.ratio.trials).collect(),
-            Plot::Timeline(_) | Plot::Distributions(_) | Plot::Facets(_) => Vec::new(),
-        }
-    };
-    let all: Vec<usize> = panels(data).iter().flat_map(of).collect();
-    2 * all.iter().filter(|trials| **trials < RANGE_BELOW).count() <= all.len()
-}
-
-fn trials_text(count: usize) -> String {
+pub(crate) fn trials_text(count: usize) -> String {
     if count == 1 { "one trial".to_owned() } else { format!("{count} trials") }
 }
 
@@ -432,7 +429,7 @@ fn estimate_text(estimate: &Estimate, unit: Unit) -> String {
     let median = text(estimate.median);
     match (estimate.low, estimate.high) {
         (Some(low), Some(high)) => format!("{median}{unit} ({}-{})", text(low), text(high)),
-        (Some(_) | None, _) => format!("{median}{unit} (one trial)"),
+        (Some(_) | None, _) => format!("{median}{unit} ({})", trials_text(estimate.trials)),
     }
 }
 

@@ -4,27 +4,40 @@
 //! committed before the run. A check is decided in the same way but is no finding: it tests that
 //! the harness and the code do what arithmetic or their design predicts.
 //!
-//! Claims and checks of a run are one family, whose p values are corrected together, so that no
-//! verdict depends on which of the two a claim is called. A claim that the trials do not decide is
-//! undecided, with the reason.
+//! Where the number of repeats is fixed, claims and checks are one family, whose p values are
+//! corrected by Holm's method. Where the runner chooses it, [`crate::answer`] decides. A claim that
+//! the trials do not decide is undecided, with the reason.
 
 pub use super::claims_table::{TOO_FEW, markdown};
 
+use super::baseline::Parameters;
 use super::metric::Metric;
-use super::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm, holm_levels, stand_together};
+use super::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm, stand_together};
 use super::remarks::{STOLEN, UNSTEADY, remarks};
 use super::result::TrialResult;
 use distkv_experiment::Trial;
 use distkv_experiment::spec::parse_apart;
+use distkv_experiment::trial::has_values;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
 use toml::Spanned;
 use toml::de::DeValue;
 
-/// The names of claims by their ids.
-pub type Names = BTreeMap<String, String>;
+/// The words that `claims.toml` has for a claim, beside those of its [`Claim`].
+#[derive(Clone, Debug, Default, Deserialize)]
+#[non_exhaustive]
+pub struct Wording {
+    /// The id of the claim.
+    pub id: String,
+    /// Its name for people.
+    pub name: Option<String>,
+    /// A sentence that tells what was measured, with `{}` in the place of the ratio.
+    pub answer: Option<String>,
+}
+
+/// The wordings of claims by their ids.
+pub type Wordings = BTreeMap<String, Wording>;
 
 type Select = BTreeMap<String, toml::Value>;
 
@@ -120,12 +133,11 @@ pub struct Decided {
     /// 95 % interval of the ratio, for this claim alone; None for too few pairs, and if its ends
     /// are a hundredfold apart.
     pub interval: Option<[f64; 2]>,
-    /// Interval of the ratio at the level at which this claim is tested among all claims. This
-    /// interval decides.
+    /// Interval of the ratio that holds together with those of all other claims, at 95 %.
     pub corrected: Option<[f64; 2]>,
     /// Side and threshold in words: `at least 1.5`.
     pub threshold: String,
-    /// The p value, corrected over all claims.
+    /// The p value, corrected over all claims; None if the runner chose the number of pairs.
     pub p_holm: Option<f64>,
     /// Number of pairs of trials.
     pub pairs: usize,
@@ -167,19 +179,15 @@ impl Claims {
         Ok(Self::parse_named(file, text)?.0)
     }
 
-    /// Like [`Self::parse`], and also returns the names of the claims.
-    pub(crate) fn parse_named(file: &str, text: &str) -> Result<(Self, Names), ClaimsFileError> {
-        #[derive(Deserialize)]
-        struct Named {
-            id: String,
-            name: Option<String>,
-        }
+    /// Like [`Self::parse`], and also returns the wordings of the claims.
+    pub(crate) fn parse_named(file: &str, text: &str) -> Result<(Self, Wordings), ClaimsFileError> {
         let wrong = |reason| ClaimsFileError { file: file.to_owned(), reason };
-        let read = parse_apart::<Self, BTreeMap<String, Vec<Named>>>(text, |table| {
+        let read = parse_apart::<Self, BTreeMap<String, Vec<Wording>>>(text, |table| {
             if let Some(DeValue::Array(all)) = table.get_mut("claims").map(Spanned::get_mut) {
                 for claim in all.iter_mut() {
                     if let DeValue::Table(claim) = claim.get_mut() {
                         claim.remove("name");
+                        claim.remove("answer");
                     }
                 }
             }
@@ -190,58 +198,86 @@ impl Claims {
         if let Some(Claim { id, .. }) = read.claims.iter().find(has_no_size) {
             return Err(wrong(format!("{id}: bound must be above 0")));
         }
-        let names = named.into_values().flatten().filter_map(|one| Some((one.id, one.name?)));
-        Ok((read, names.collect()))
+        let wordings = named.into_values().flatten().map(|one| (one.id.clone(), one));
+        let wordings: Wordings = wordings.collect();
+        let has_no_place =
+            |one: &&Wording| one.answer.as_ref().is_some_and(|of| !of.contains("{}"));
+        if let Some(Wording { id, .. }) = wordings.values().find(has_no_place) {
+            return Err(wrong(format!("{id}: answer needs {{}} where the ratio is to stand")));
+        }
+        Ok((read, wordings))
     }
 
     /// True if a claim needs this trial. Checks are simple enough to need only the first
     /// `CHECK_REPEATS` repeats of each point.
     pub fn need(&self, trial: &Trial) -> bool {
-        let is_at =
-            |claim: &Claim| has(trial, &claim.above) || claim.below.iter().any(|b| has(trial, b));
         let needs = |claim: &Claim| {
             let is_wanted = !claim.check || trial.repeat < CHECK_REPEATS;
-            let is_of = claim.experiment == trial.experiment && has(trial, &claim.at);
-            is_wanted && is_of && is_at(claim)
+            is_wanted && claim.is_about(trial)
         };
         self.claims.iter().any(needs)
     }
 
-    /// Decides all claims together.
+    /// Decides all claims together, from trials whose number was fixed before they ran.
     pub fn decide(&self, results: &[TrialResult]) -> Vec<Decided> {
-        let found: Vec<Found> = self.claims.iter().map(|claim| claim.find(results)).collect();
-        let mut ps: Vec<f64> = found.iter().filter_map(|found| Some(found.tested?.p)).collect();
+        self.decide_fixed(&self.find(results), |_| true)
+    }
+
+    /// What the results say about each claim.
+    pub(crate) fn find<'a>(&self, results: &'a [TrialResult]) -> Vec<Found<'a>> {
+        let rows: Vec<_> = results.iter().map(|one| (one, one.trial.config.parameters())).collect();
+        self.claims.iter().map(|claim| claim.find(&rows)).collect()
+    }
+
+    /// The verdicts by Student's t, which hold for the claims whose number of pairs `is_fixed`.
+    pub(crate) fn decide_fixed(
+        &self,
+        found: &[Found<'_>],
+        is_fixed: impl Fn(&Claim) -> bool,
+    ) -> Vec<Decided> {
+        let all = || self.claims.iter().zip(found);
         // Claims without a test belong to the family too, with p = 1. Otherwise a run with fewer
         // trials would decide more.
-        ps.resize(found.len(), 1.0);
-        let mut corrected = holm(&ps).into_iter().zip(holm_levels(&ps));
-        let decide = |(claim, found): (&Claim, Found)| {
-            let among_all = found.tested.and_then(|_| corrected.next());
-            claim.verdict(found, among_all)
+        let ps = all().map(|(claim, found)| found.tested.filter(|_| is_fixed(claim)));
+        let ps: Vec<f64> = ps.map(|tested| tested.map_or(1.0, |tested| tested.p)).collect();
+        let decide = |((claim, found), p): ((&Claim, &Found<'_>), f64)| {
+            let interval = |miss: f64| found.tested?.telling(miss);
+            let intervals = [ALONE, SIGNIFICANT / ps.len() as f64].map(interval);
+            let p_holm = found.tested.map(|_| p);
+            Decided { p_holm, ..claim.verdict(found, p < SIGNIFICANT, intervals) }
         };
-        self.claims.iter().zip(found).map(decide).collect()
+        all().zip(holm(&ps)).map(decide).collect()
     }
 }
 
 /// What the results say about a claim, before the correction for all claims.
 #[derive(Default)]
-struct Found {
-    tested: Option<Tested>,
+pub(crate) struct Found<'a> {
+    pub tested: Option<Tested>,
     /// Geometric mean and number of the pairs, if there are too few for a test.
     few: Option<(f64, usize)>,
     why: Option<String>,
+    /// True if no further pair could lead to a test.
+    pub is_hopeless: bool,
+    /// A trial of each of the claim's points that has one, valid or not.
+    pub points: Vec<&'a TrialResult>,
     simulated: bool,
     left_out: usize,
+    /// Those of the repeats left out in which one side was not run at all.
+    pub one_sided: usize,
     drifted: usize,
     stolen: usize,
 }
+
+/// A result with its parameters.
+type Row<'a> = (&'a TrialResult, Parameters);
 
 /// The values measured at one point of a claim, by repeat.
 #[derive(Default)]
 struct Side<'a> {
     measured: BTreeMap<u32, Measured<'a>>,
-    /// Repeats with a selected trial, valid or not.
-    tried: BTreeSet<u32>,
+    /// The selected trials by repeat, valid or not.
+    tried: BTreeMap<u32, &'a TrialResult>,
 }
 
 /// The value that one trial measured.
@@ -254,13 +290,27 @@ struct Measured<'a> {
 }
 
 impl Claim {
-    fn find(&self, results: &[TrialResult]) -> Found {
+    /// The parameters that select each of its points.
+    pub(crate) fn sides(&self) -> Vec<Select> {
+        let sides = [&self.above].into_iter().chain(&self.below);
+        sides
+            .map(|side| self.at.iter().chain(side).map(|(k, v)| (k.clone(), v.clone())).collect())
+            .collect()
+    }
+
+    /// True if the trial is of one of its points.
+    fn is_about(&self, trial: &Trial) -> bool {
+        self.experiment == trial.experiment
+            && self.sides().iter().any(|side| trial.config.has(side))
+    }
+
+    fn find<'a>(&self, results: &[Row<'a>]) -> Found<'a> {
         let above = self.of_repeats(results, &self.above);
         let below = self.below.as_ref().map(|select| self.of_repeats(results, select));
         let (above, below) = match (above, below.transpose()) {
             (Ok(above), Ok(below)) => (above, below),
             (Err(why), _) | (_, Err(why)) => {
-                return Found { why: Some(why), ..Found::default() };
+                return Found { why: Some(why), is_hopeless: true, ..Found::default() };
             }
         };
         let (mut pairs, mut slack): (Vec<(f64, f64)>, f64) = (Vec::new(), 0.0);
@@ -283,16 +333,25 @@ impl Claim {
                 }
             }
         }
-        let others = below.iter().flat_map(|below| &below.tried);
-        let tried: BTreeSet<&u32> = above.tried.iter().chain(others).collect();
+        let sides = || [&above].into_iter().chain(&below).map(|side| &side.tried);
+        let tried: BTreeSet<&u32> = sides().flat_map(BTreeMap::keys).collect();
+        let points = sides().filter_map(|tried| tried.values().next().copied()).collect();
         let left_out = tried.len() - pairs.len();
+        let one_sided = tried.iter().filter(|at| sides().any(|of| !of.contains_key(at))).count();
         // A ratio with 0 means nothing, and without these pairs the ratio would cover successes
         // only.
         if pairs.iter().any(|(above, below)| *above <= 0.0 || *below <= 0.0) {
             let is_of_work = self.metric == Metric::Throughput;
             let what = if is_of_work { "completed nothing" } else { "measured 0" };
             let why = Some(format!("a trial {what}: no ratio"));
-            return Found { why, left_out, ..Found::default() };
+            return Found {
+                why,
+                left_out,
+                one_sided,
+                points,
+                is_hopeless: true,
+                ..Found::default()
+            };
         }
         let why = match pairs.len() {
             0 => Some("no results".to_owned()),
@@ -307,26 +366,39 @@ impl Claim {
         let tested = Tested::of_bracketed(&pairs, self.threshold, slack);
         let [drifted, stolen] = [UNSTEADY, STOLEN]
             .map(|remark| remarks_of_pairs.iter().filter(|all| all.contains(&remark)).count());
-        Found { tested, few, why, simulated, left_out, drifted, stolen }
+        // Valid trials without the metric stay without it.
+        let has_metric = |side: &Side<'_>| {
+            !side.measured.is_empty() || !side.tried.values().any(|result| result.is_valid())
+        };
+        let is_hopeless =
+            self.threshold <= 0.0 || ![&above].into_iter().chain(&below).all(has_metric);
+        Found {
+            tested,
+            few,
+            why,
+            is_hopeless,
+            points,
+            simulated,
+            left_out,
+            one_sided,
+            drifted,
+            stolen,
+        }
     }
 
     /// The values of the trials that match `select`, by repeat. The error names two trials that
     /// match in the same repeat.
-    fn of_repeats<'a>(
-        &self,
-        results: &'a [TrialResult],
-        select: &Select,
-    ) -> Result<Side<'a>, String> {
+    fn of_repeats<'a>(&self, results: &[Row<'a>], select: &Select) -> Result<Side<'a>, String> {
         let mut chosen: BTreeMap<u32, &TrialResult> = BTreeMap::new();
-        let mut tried = BTreeSet::new();
-        for result in results {
+        let mut tried = BTreeMap::new();
+        for (result, parameters) in results {
             let is_wanted = result.trial.experiment == self.experiment
-                && has(&result.trial, &self.at)
-                && has(&result.trial, select);
+                && has_values(parameters, &self.at)
+                && has_values(parameters, select);
             if !is_wanted {
                 continue;
             }
-            tried.insert(result.trial.repeat);
+            tried.insert(result.trial.repeat, *result);
             if !result.is_valid() {
                 continue;
             }
@@ -346,11 +418,14 @@ impl Claim {
         Ok(Side { measured: chosen.into_iter().filter_map(measured).collect(), tried })
     }
 
-    /// `among_all` holds the p value corrected for all claims, and the level at which this one is
-    /// tested.
-    fn verdict(&self, found: Found, among_all: Option<(f64, f64)>) -> Decided {
-        let p = among_all.map(|(p, _)| p);
-        let is_sure = p.is_some_and(|p| p < SIGNIFICANT);
+    /// The verdict, where `is_sure` says that a test has told the ratio from the threshold. The
+    /// intervals are that of the claim alone, and that among all claims.
+    pub(crate) fn verdict(
+        &self,
+        found: &Found<'_>,
+        is_sure: bool,
+        [interval, corrected]: [Option<[f64; 2]>; 2],
+    ) -> Decided {
         let is_right = |ratio: f64| match self.direction {
             Direction::AtLeast => ratio >= self.threshold,
             Direction::AtMost => ratio <= self.threshold,
@@ -366,7 +441,7 @@ impl Claim {
             Some(_) | None => Verdict::Undecided,
         };
         let unsure = || "the interval, corrected for all claims, covers the threshold".to_owned();
-        let why = found.why.or_else(|| (verdict == Verdict::Undecided).then(unsure));
+        let why = found.why.clone().or_else(|| (verdict == Verdict::Undecided).then(unsure));
         let side = match self.direction {
             Direction::AtLeast => "at least",
             Direction::AtMost => "at most",
@@ -380,10 +455,10 @@ impl Claim {
             check: self.check,
             bound: self.bound,
             ratio: found.tested.map(|tested| tested.ratio).or(found.few.map(|few| few.0)),
-            interval: found.tested.and_then(|tested| tested.telling(ALONE)),
-            corrected: found.tested.and_then(|tested| tested.telling(among_all?.1)),
+            interval,
+            corrected,
             threshold: format!("{side} {}", self.threshold),
-            p_holm: p,
+            p_holm: None,
             pairs: found.tested.map_or(found.few.map_or(0, |few| few.1), |t| t.pairs),
             left_out: found.left_out,
             drifted: found.drifted,
@@ -407,25 +482,12 @@ const CHECK_REPEATS: u32 = 5;
 /// measured ratio includes headers and answers.
 const REACHED: f64 = 1.1;
 /// Probability that an interval for one claim alone misses the true ratio.
-const ALONE: f64 = 0.05;
+pub(crate) const ALONE: f64 = 0.05;
 
 /// Parameters in which two trials differ.
 fn differing(one: &TrialResult, two: &TrialResult) -> Vec<String> {
     let [one, two] = [one, two].map(|result| result.trial.config.parameters());
     one.into_iter().filter(|(key, value)| two.get(key) != Some(value)).map(|(key, _)| key).collect()
-}
-
-/// True if the trial has these parameters.
-fn has(trial: &Trial, select: &Select) -> bool {
-    let config = trial.config.parameters();
-    select.iter().all(|(key, wanted)| {
-        let wanted = serde_json::to_value(wanted).unwrap_or_default();
-        let found = config.get(key).unwrap_or(&Value::Null);
-        match (found.as_f64(), wanted.as_f64()) {
-            (Some(found), Some(wanted)) => found.total_cmp(&wanted).is_eq(),
-            (None, _) | (_, None) => *found == wanted,
-        }
-    })
 }
 
 #[cfg(test)]

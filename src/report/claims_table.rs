@@ -1,6 +1,7 @@
 //! Decided claims as Markdown: findings in one table, checks in another.
 
-use super::claims::{Decided, Verdict};
+use super::answer::{Outcome, outcome_of};
+use super::claims::Decided;
 use super::markdown::text as escaped;
 use super::remarks::{STOLEN, UNSTEADY};
 use std::fmt::Write as _;
@@ -10,14 +11,19 @@ pub const TOO_FEW: &str = "too few pairs";
 
 /// Decided claims as a Markdown table. The caller passes either findings or checks.
 pub fn markdown<'a>(decided: impl IntoIterator<Item = &'a Decided>) -> String {
+    table(decided.into_iter().map(|row| (row, outcome_of(row.verdict))))
+}
+
+/// As [`markdown`], with the outcome of each claim.
+pub(crate) fn table<'a>(rows: impl Iterator<Item = (&'a Decided, Outcome)>) -> String {
     let mut text = "| claim | experiment | threshold | ratio (95 % interval; for all claims) | \
                     verdict |\n| --- | --- | --- | --- | --- |\n"
         .to_owned();
-    for row in decided {
+    for (row, outcome) in rows {
         let mark = if row.simulated { " (simulated)" } else { "" };
         let Decided { id, experiment, threshold, .. } = row;
         let [id, experiment, claim] = [id, experiment, &row.claim].map(|plain| escaped(plain));
-        let (ratio, verdict) = (measured(row), verdict(row));
+        let (ratio, verdict) = (measured(row), verdict(row, outcome));
         let _ = writeln!(
             text,
             "| {id}: {claim}{mark} | {experiment} | {threshold} | {ratio} | {verdict} |"
@@ -52,21 +58,18 @@ pub(super) fn marked_pairs(pairs: usize, drifted: usize, stolen: usize) -> Strin
     texts.collect::<Vec<_>>().concat()
 }
 
-fn verdict(row: &Decided) -> String {
-    let said = match row.verdict {
-        Verdict::Holds => "holds",
-        Verdict::ReachesItsBound => "reaches its bound",
-        Verdict::DoesNotHold => "**does not hold**",
-        Verdict::Undecided => {
-            return format!(
-                "undecided: {}",
-                escaped(row.why.as_deref().unwrap_or("not enough trials"))
-            );
-        }
+fn verdict(row: &Decided, outcome: Outcome) -> String {
+    let why = escaped(row.why.as_deref().unwrap_or("not enough trials"));
+    let said = match outcome {
+        Outcome::Holds => "holds",
+        Outcome::ReachesItsBound => "reaches its bound",
+        Outcome::DoesNotHold => "**does not hold**",
+        Outcome::NearThreshold => return why,
+        Outcome::Undecided => return format!("undecided: {why}"),
     };
     let Some((bound, share)) = row.bound.zip(row.of_bound()) else { return said.to_owned() };
     let bound = number(bound);
-    if row.verdict == Verdict::ReachesItsBound {
+    if outcome == Outcome::ReachesItsBound {
         return format!("{said}: {share:.2} of {bound}");
     }
     format!("{said}: {share:.2} of its bound, {bound}")

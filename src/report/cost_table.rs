@@ -124,7 +124,7 @@ fn over(point: &Point<'_>, base: &Point<'_>, prices: &Prices) -> Option<Estimate
         Some((prices.of_million(cost)?, prices.of_million(base)?)).filter(|_| is_pair)
     };
     let pairs: Vec<(f64, f64)> = point.trials.iter().filter_map(pair).collect();
-    Estimate::of_ratio(&pairs)
+    Estimate::of_mean_ratio(&pairs)
 }
 
 /// Parameters that differ between the points.
@@ -178,17 +178,18 @@ mod tests {
     #[test]
     fn what_a_figure_compares_has_its_cost_even_if_several_parameters_differ() {
         let prices = Prices::built_in().unwrap();
-        for id in ["E8", "E16", "E16-latency"] {
+        for (id, baselines) in [("E8", 6), ("E16", 1), ("E16-latency", 1)] {
             let mut all = Experiment::built_in().unwrap().into_iter();
             let experiment = all.find(|one| one.id == id).unwrap();
-            let trials = experiment.clone().under_profile("quick").unwrap().trials(1).unwrap();
+            let quick = experiment.clone().under_profile("quick").unwrap();
+            let trials = Experiment { repeats: 1, ..quick }.trials(1).unwrap();
             let results: Vec<TrialResult> = trials
                 .into_iter()
                 .map(|trial| sample(id, trial.repeat, trial.config, 900))
                 .collect();
             let table = super::of(&experiment, &results, &prices).unwrap();
-            let compared = table.rows.iter().filter(|row| row[5].ends_with("x (one trial)"));
-            assert_eq!(compared.count() + 1, table.rows.len(), "{id}: {:?}", table.rows);
+            let compared = table.rows.iter().filter(|row| row[5].contains("x ("));
+            assert_eq!(compared.count() + baselines, table.rows.len(), "{id}: {:?}", table.rows);
         }
     }
 }

@@ -4,12 +4,13 @@
 
 pub use crate::old_names::findings::*;
 
-use super::caption::{capitalised, number_text, sentence, what};
-use super::data::{Cell, Distribution, FigureData, Plot, Points, Ratio, Surface, short};
-use super::metric::{Metric, Unit};
+use super::caption::{capitalised, number_text, sentence, trials_text, what};
+use super::data::{Cell, Distribution, FigureData, Plot, Points, Ratio, Series, Surface, short};
+use super::metric::Metric;
 use super::stats::Estimate;
-use distkv_core::types::Code;
+use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::spec::catalogue::Catalogue;
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -34,7 +35,12 @@ pub fn findings<'a>(figures: &[&'a FigureData]) -> Vec<Finding<'a>> {
 
 /// The findings as a numbered list; empty when there is none.
 pub fn list(figures: &[FigureData]) -> String {
-    list_by_catalogue(&built_in_catalogue(), figures)
+    let mut text = String::new();
+    for (one, number) in findings(&Vec::from_iter(figures)).iter().zip(1..) {
+        let Finding { question, answer, figure } = one;
+        let _ = writeln!(text, "{number}. {question} {answer} ({})", figure.id);
+    }
+    text
 }
 
 pub(crate) fn built_in_catalogue() -> Catalogue {
@@ -43,10 +49,7 @@ pub(crate) fn built_in_catalogue() -> Catalogue {
 
 /// A finding for each of the first experiments, from its figure with `paper = true` or else its
 /// first. An experiment without a question gives the caption of that figure.
-pub(crate) fn by_catalogue<'a>(
-    catalogue: &Catalogue,
-    figures: &[&'a FigureData],
-) -> Vec<Finding<'a>> {
+fn by_catalogue<'a>(catalogue: &Catalogue, figures: &[&'a FigureData]) -> Vec<Finding<'a>> {
     let mut sorted = figures.to_vec();
     sorted.sort_by_key(|data| (catalogue.rank(&data.experiment), !data.adjusted.paper));
     let mut told = BTreeSet::new();
@@ -61,35 +64,21 @@ pub(crate) fn by_catalogue<'a>(
     sorted.into_iter().take(COUNT).map(finding).collect()
 }
 
-pub(crate) fn list_by_catalogue(catalogue: &Catalogue, figures: &[FigureData]) -> String {
-    let mut text = String::new();
-    let figures: Vec<&FigureData> = figures.iter().collect();
-    for (index, one) in by_catalogue(catalogue, &figures).iter().enumerate() {
-        let Finding { question, answer, figure } = one;
-        let _ = writeln!(text, "{}. {question} {answer} ({})", index + 1, figure.id);
-    }
-    text
-}
-
-fn answer(data: &FigureData) -> String {
+pub(crate) fn answer(data: &FigureData) -> String {
     let text = match &data.plot {
         Plot::Surface(surface) => over_surface(&data.metric, surface),
         Plot::Points(_) if !data.ratios.is_empty() => over_baseline(data),
-        Plot::Points(points) => by_code(data, points),
         Plot::Distributions(all) => Some(medians(&data.metric, all)),
-        Plot::Stacked(_) | Plot::Timeline(_) | Plot::Facets(_) => None,
+        Plot::Points(_) | Plot::Stacked(_) | Plot::Timeline(_) | Plot::Facets(_) => None,
     };
-    text.map_or_else(|| sentence(data), |text| format!("{text}."))
+    text.map_or_else(|| sentence(data), |text| format!("{}.", capitalised(&text)))
 }
 
-/// The median with its interval, `2.99 (2.98-3.00)`; the median alone if there is no interval or if
-/// both ends read the same.
+/// An estimate with its interval, `2.99 (2.98-3.00)`, or with the number of its trials if it has none.
 fn number(of: &Estimate, shown: impl Fn(f64) -> String) -> String {
     match (of.low, of.high) {
-        (Some(low), Some(high)) if shown(low) != shown(high) => {
-            format!("{} ({}-{})", shown(of.median), shown(low), shown(high))
-        }
-        (Some(_) | None, _) => shown(of.median),
+        (Some(low), Some(high)) => format!("{} ({}-{})", shown(of.median), shown(low), shown(high)),
+        (Some(_) | None, _) => format!("{} ({})", shown(of.median), trials_text(of.trials)),
     }
 }
 
@@ -122,7 +111,7 @@ fn over_surface(metric: &Metric, surface: &Surface) -> Option<String> {
     ))
 }
 
-/// The ratio to the baseline at both ends of the axis, for the `craft` series (for all if there is
+/// The ratio to the baseline at both ends of the axis, for the coded series (for all if there is
 /// none).
 fn over_baseline(data: &FigureData) -> Option<String> {
     let baseline = data.baseline.as_deref()?;
@@ -132,8 +121,8 @@ fn over_baseline(data: &FigureData) -> Option<String> {
             names.push(&ratio.series);
         }
     }
-    if names.iter().any(|name| name.contains("craft")) {
-        names.retain(|name| name.contains("craft"));
+    if names.iter().any(|name| name.contains("coded")) {
+        names.retain(|name| name.contains("coded"));
     }
     let what = what(&data.metric);
     let is_label = data.axes.first().is_some_and(|axis| axis.key == "label");
@@ -157,23 +146,29 @@ fn over_baseline(data: &FigureData) -> Option<String> {
     Some(texts.join("; "))
 }
 
-/// Full copies compared with the code that stores the fewest bytes on as many nodes.
-fn by_code(data: &FigureData, points: &Points) -> Option<String> {
-    let all = points.series.iter().flat_map(|line| &line.points);
-    let coded = all.filter_map(|point| Some((point.x_text.parse::<Code>().ok()?, point)));
-    let coded: Vec<_> = coded.collect();
-    let copies = coded.iter().filter(|at| at.0.k() == 1).max_by_key(|at| at.0.n())?;
-    let is_twin = |at: &&(Code, _)| at.0.n() == copies.0.n() && at.0.k() > 1;
-    let best = coded.iter().filter(is_twin).max_by_key(|at| at.0.k())?;
-    let value = |at: &(Code, &super::data::Point)| number(&at.1.y, number_text);
-    let unit = data.metric.unit_kind();
-    let unit = if unit == Unit::PerByte { "bytes for a user byte" } else { unit.symbol() };
-    Some(format!(
-        "{} {unit} with the code {}, {} with full copies on as many nodes",
-        value(best),
-        best.1.x_text,
-        value(copies)
-    ))
+/// For each series of a figure over numbers, from where on it is better or worse than its baseline.
+/// None if the intervals show neither for any series.
+pub(crate) fn trend<'a>(data: &'a FigureData) -> Option<String> {
+    let Plot::Points(points @ Points { categories: None, .. }) = &data.plot else { return None };
+    let better = if data.metric.more_is_better()? { Ordering::Greater } else { Ordering::Less };
+    let side = |line: &'a Series| {
+        let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == line.name));
+        let side = own.last()?.side().filter(|side| side.is_ne() && own.len() > 1)?;
+        let range = match own.iter().rposition(|ratio| ratio.side() != Some(side)) {
+            None => "throughout".to_owned(),
+            Some(at) if at + 2 == own.len() => format!("at {}", own[at + 1].x_text),
+            Some(at) => format!("from {} on", own[at + 1].x_text),
+        };
+        Some((&line.name, if side == better { "better" } else { "worse" }, range))
+    };
+    let than = format!(" than {}", data.baseline.as_deref()?);
+    let texts =
+        points.series.iter().filter_map(side).enumerate().map(|(at, (name, side, range))| {
+            format!("{name} is {side}{} {range}", if at == 0 { than.as_str() } else { "" })
+        });
+    let texts = Vec::from_iter(texts).join("; ");
+    (!texts.is_empty() && points.x_key != PERCENTILE)
+        .then(|| format!("In {}, {texts}.", what(&data.metric)))
 }
 
 fn medians(metric: &Metric, all: &[Distribution]) -> String {

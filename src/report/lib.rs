@@ -6,6 +6,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
 pub mod across;
+pub mod answer;
 mod baseline;
 pub mod bound;
 pub mod caption;
@@ -27,6 +28,7 @@ mod old_names;
 pub mod page;
 pub mod paired;
 pub mod paper;
+mod sequential;
 pub mod summary;
 pub mod table;
 

@@ -44,3 +44,28 @@ pub mod findings {
         all.clone().position(|known| *known == experiment).unwrap_or(all.count())
     }
 }
+
+pub mod caption {
+    use crate::caption::panels;
+    use crate::data::{FigureData, Plot};
+    use crate::stats::RANGE_BELOW;
+
+    /// True if the points with few trials are the rarer kind.
+    pub fn marks_few(data: &FigureData) -> bool {
+        let of = |one: &&FigureData| -> Vec<usize> {
+            match &one.plot {
+                Plot::Points(points) => {
+                    let all = points.series.iter().flat_map(|line| &line.points);
+                    all.map(|point| point.y.trials).collect()
+                }
+                Plot::Stacked(bars) => bars.stacks.iter().map(|stack| stack.total.trials).collect(),
+                Plot::Surface(surface) => {
+                    surface.cells.iter().map(|cell| cell.ratio.trials).collect()
+                }
+                Plot::Timeline(_) | Plot::Distributions(_) | Plot::Facets(_) => Vec::new(),
+            }
+        };
+        let all: Vec<usize> = panels(data).iter().flat_map(of).collect();
+        2 * all.iter().filter(|trials| **trials < RANGE_BELOW).count() <= all.len()
+    }
+}

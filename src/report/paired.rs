@@ -6,6 +6,7 @@
 //! freedom the width of their interval is a matter of chance.
 
 use super::result::{Provenance, TrialResult};
+use super::stats::{TRIALS_MIN, mean_and_error};
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
 
 /// True if two trials may form a pair. False if the run was resumed between them with another
@@ -53,10 +54,9 @@ impl Tested {
         if logs.len() < pairs.len().max(PAIRS_MIN) {
             return None;
         }
-        let mean = logs.iter().sum::<f64>() / count;
-        let squares: f64 = logs.iter().map(|log| (log - mean).powi(2)).sum();
+        let (mean, error) = mean_and_error(&logs);
         // Trials that are equal to the last digit show a coarse clock, not the absence of error.
-        let error = (squares / (count - 1.0) / count).sqrt().max(LEAST_ERROR);
+        let error = error.max(LEAST_ERROR);
         let student = StudentsT::new(0.0, 1.0, count - 1.0).ok()?;
         let distance = ((mean - threshold.ln()).abs() - slack).max(0.0) / error;
         let p = (2.0 * (1.0 - student.cdf(distance))).clamp(0.0, 1.0);
@@ -77,12 +77,16 @@ impl Tested {
     /// nothing. Three pairs give such an interval if they differ a little and are tested among
     /// many.
     pub fn telling(&self, miss: f64) -> Option<[f64; 2]> {
-        self.interval(miss).filter(|[low, high]| *high <= 100.0 * low)
+        self.interval(miss).filter(is_telling)
     }
 }
 
+pub(crate) fn is_telling([low, high]: &[f64; 2]) -> bool {
+    *high <= 100.0 * low
+}
+
 /// Fewest pairs that have an interval and can decide.
-pub const PAIRS_MIN: usize = 3;
+pub const PAIRS_MIN: usize = TRIALS_MIN;
 
 /// The p values in the given order, after Holm's correction.
 pub fn holm(ps: &[f64]) -> Vec<f64> {

@@ -2,8 +2,7 @@
 //! includes them all.
 //!
 //! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. Title
-//! and footnote of a figure become its caption. A table that is longer than a page is not included
-//! and stays a separate file.
+//! and method of a figure become its caption.
 
 use super::across::Across;
 use super::caption::{note, sentence};
@@ -18,8 +17,6 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// Tables with more rows are not included in the text.
-const ROWS_MAX: usize = 32;
 /// Letters of small text across a column, and across a page.
 const LETTERS: [usize; 2] = [50, 108];
 /// Number of figures after which LaTeX must place all waiting figures and tables.
@@ -122,21 +119,17 @@ pub fn main_tex(figures: &[FigureData]) -> String {
              \\caption{{{caption}}}\n\\label{{fig:{id}}}\n\\end{{figure{star}}}\n"
         );
         let table = Across::of(data);
-        if table.rows.len() <= ROWS_MAX {
-            let star = if table.width() <= LETTERS[0] { "" } else { "*" };
-            let (before, after) = match table.width() <= LETTERS[1] {
-                true => ("\\footnotesize\n", ""),
-                false => ("\\resizebox{\\textwidth}{!}{%\n", "}"),
-            };
-            let _ = write!(
-                text,
-                "\\begin{{table{star}}}[ht]\n\\centering\n{before}\\input{{{id}.tex}}{after}\n\
-                 \\caption{{The points of Figure~\\ref{{fig:{id}}}: medians (and intervals).}}\n\
+        let star = if table.width() <= LETTERS[0] { "" } else { "*" };
+        let (before, after) = match table.width() <= LETTERS[1] {
+            true => ("\\footnotesize\n", ""),
+            false => ("\\resizebox{\\textwidth}{!}{%\n", "}"),
+        };
+        let _ = write!(
+            text,
+            "\\begin{{table{star}}}[ht]\n\\centering\n{before}\\input{{{id}.tex}}{after}\n\
+                 \\caption{{The points of Figure~\\ref{{fig:{id}}}, with intervals in brackets.}}\n\
                  \\end{{table{star}}}\n"
-            );
-        } else {
-            let _ = writeln!(text, "% Its table is long: {id}.tex");
-        }
+        );
         if (index + 1) % FIGURES_PER_PAGE == 0 {
             text.push_str("\\clearpage\n");
         }

@@ -1,7 +1,7 @@
 //! The summary at the end of a run: a table per experiment in Markdown, and a short text for the
 //! terminal.
 
-use super::caption::{label, sentence};
+use super::caption::{label, note, sentence};
 use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
 use super::markdown::text as escaped;
@@ -11,7 +11,6 @@ use super::result::TrialResult;
 use super::{cost_table, findings, model_error, noise_floor};
 use distkv_bench::Phase;
 use distkv_experiment::spec::Experiment;
-use distkv_experiment::spec::catalogue::Catalogue;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
@@ -33,31 +32,31 @@ pub fn priced(
     set_aside: &[TrialResult],
     prices: Option<&Prices>,
 ) -> String {
-    listed((experiments, &findings::built_in_catalogue()), figures, results, set_aside, prices)
+    listed(experiments, &findings::list(figures), figures, results, set_aside, prices)
 }
 
-/// Same as [`priced`], with the catalogue of the experiments.
+/// Same as [`priced`], beginning with these `answers`.
 pub(crate) fn listed(
-    (experiments, catalogue): (&[Experiment], &Catalogue),
+    experiments: &[Experiment],
+    answers: &str,
     figures: &[FigureData],
     results: &[TrialResult],
     set_aside: &[TrialResult],
     prices: Option<&Prices>,
 ) -> String {
-    let mut text =
-        "# Results\n\nMedians over trials, 95 % bootstrap intervals in brackets: of fewer \
-        than five trials hardly more than their range."
-            .to_owned();
+    let mut text = "# Results\n\n".to_owned();
+    for line in answers.lines() {
+        let indent = if line.starts_with(' ') { "  " } else { "" };
+        let _ = writeln!(text, "{indent}- {}", escaped(line.trim_start()));
+    }
+    text.push_str("\nNumbers are geometric means over trials, with 95 % intervals in brackets.");
     let is_shared = |one: &TrialResult| one.provenance.shared_machine;
     text.push_str(if results.is_empty() || results.iter().any(is_shared) {
         " All nodes share one machine: ratios on bare loopback are not those of a cluster.\n"
     } else {
         " Nodes run on machines of their own.\n"
     });
-    let lines =
-        |plain: String| -> String { plain.lines().map(|line| escaped(line) + "\n").collect() };
-    text.push_str(&lines(warnings(results)));
-    let _ = write!(text, "\n{}", lines(findings::list_by_catalogue(catalogue, figures)));
+    text.extend(warnings(results).lines().map(|line| escaped(line) + "\n"));
     text.push_str(&noise_floor::paragraph(results));
     text.push_str(&model_error::paragraph(results));
     if let Some(prices) = prices {
@@ -114,9 +113,10 @@ pub(crate) fn listed(
             let id = &data.id;
             let _ = writeln!(
                 text,
-                "- [{id}](figures/{id}.svg) ({}): {}",
+                "- [{id}](figures/{id}.svg) ({}): {} Method: {}.",
                 escaped(&data.title),
-                escaped(&sentence(data))
+                escaped(&sentence(data)),
+                escaped(&note(data))
             );
         }
     }

@@ -5,7 +5,9 @@
 //! the same columns for any number of trials.
 
 use super::caption::{is_mixed, label, number_text, with_unit, y_words};
-use super::data::{Distribution, Facet, FigureData, Plot, Points, StackedBars, Surface, Timeline};
+use super::data::{
+    Distribution, EXACT, Facet, FigureData, Plot, Points, StackedBars, Surface, Timeline,
+};
 use super::metric::{Metric, Unit};
 use super::stats::{Estimate, RANGE_BELOW};
 use distkv_experiment::trials_csv::csv_text;
@@ -224,9 +226,10 @@ fn axis_name(data: &FigureData, axis: usize) -> &str {
 
 /// The columns for the fields of [`estimate`].
 fn estimate_columns(data: &FigureData, name: &str, heading: &str) -> [Column; 5] {
-    let [low, high] = if is_mixed(&data.origin) {
+    let is_median = matches!(data.plot, Plot::Timeline(_));
+    let [low, high] = if is_median && is_mixed(&data.origin) {
         ["95 % low or least", "95 % high or most"]
-    } else if data.origin.trials_max < RANGE_BELOW {
+    } else if is_median && data.origin.trials_max < RANGE_BELOW {
         ["least", "most"]
     } else {
         ["95 % low", "95 % high"]
@@ -237,16 +240,12 @@ fn estimate_columns(data: &FigureData, name: &str, heading: &str) -> [Column; 5]
     [column(name, heading), low, high, trials, column("interval", "")]
 }
 
-/// Median, both ends of the interval, number of trials, and kind of interval.
-fn estimate(estimate: &Estimate) -> [Field; 5] {
+/// Estimate, both ends of the interval, number of trials, and kind of interval.
+fn estimate(data: &FigureData, estimate: &Estimate) -> [Field; 5] {
     let trials = estimate.trials;
-    let mark = if trials == 1 { "*" } else { "" };
-    let kind = match trials {
-        0 | 1 => Field::Empty,
-        few if few < RANGE_BELOW => text("range"),
-        _ => text("95 %"),
-    };
-    let trials = Field::Named(trials.into(), format!("{trials}{mark}"));
+    let is_range = matches!(data.plot, Plot::Timeline(_)) && trials < RANGE_BELOW;
+    let kind = estimate.low.map_or(Field::Empty, |_| text(if is_range { "range" } else { "95 %" }));
+    let trials = Field::Named(trials.into(), trials.to_string());
     [Field::Number(estimate.median), end(estimate.low), end(estimate.high), trials, kind]
 }
 
@@ -278,11 +277,12 @@ fn of_points(data: &FigureData, points: &Points) -> Table {
     for line in &points.series {
         for point in &line.points {
             let mut notes = point.notes.clone();
+            notes.extend(point.y.is_exact().then_some(EXACT));
             if line.simulated {
                 notes.push("simulated");
             }
             let notes = text(&notes.join("; "));
-            rows.push(row(&line.name, &point.x_text, estimate(&point.y), notes));
+            rows.push(row(&line.name, &point.x_text, estimate(data, &point.y), notes));
         }
     }
     for bound in &points.bounds {
@@ -312,7 +312,7 @@ fn of_stacks(data: &FigureData, bars: &StackedBars) -> Table {
         let mut row = |part: &str, height: &Estimate| {
             let at = place(data, 0, &bars.categories[stack.category]);
             let head = series_fields(data, bar, x).into_iter().chain([at, text(part)]);
-            rows.push(head.chain(estimate(height)).chain([source(data, bar)]).collect());
+            rows.push(head.chain(estimate(data, height)).chain([source(data, bar)]).collect());
         };
         for (part, name) in stack.parts.iter().zip(&bars.parts) {
             if let Some(part) = part {
@@ -339,7 +339,7 @@ fn of_timelines(data: &FigureData, timelines: &[Timeline]) -> Table {
             let times = [point.from_seconds, point.to_seconds].map(Field::Number);
             let head = series_fields(data, &timeline.name, "").into_iter().chain(times);
             let last = [source(data, &timeline.name), text(&events.join("; "))];
-            rows.push(head.chain(estimate(&point.y)).chain(last).collect());
+            rows.push(head.chain(estimate(data, &point.y)).chain(last).collect());
         }
     }
     Table { columns, rows }
@@ -384,6 +384,14 @@ fn of_facets(data: &FigureData, all: &[Facet]) -> Table {
     whole
 }
 
+/// The name of a series as programs know it: by its parameters, unless the figure has renamed it.
+fn written(data: &FigureData, name: &str) -> String {
+    let is_given =
+        data.adjusted.names.values().any(|given| name.trim_end_matches(" (sim)") == given);
+    let key = data.keys.iter().find(|key| key.name == name && !is_given);
+    key.map_or(name.to_owned(), |key| key.written() + if key.simulated { " (sim)" } else { "" })
+}
+
 fn of_surface(data: &FigureData, surface: &Surface) -> Table {
     let ratio = format!("{}_ratio", data.metric);
     let heading = format!("{} over {}", surface.series, surface.baseline);
@@ -393,9 +401,9 @@ fn of_surface(data: &FigureData, surface: &Surface) -> Table {
     columns.extend(estimate_columns(data, &ratio, &heading));
     columns.push(column("source", ""));
     let row = |cell: &super::data::Cell| {
-        let names = [text(&surface.series), text(&surface.baseline)];
+        let names = [&surface.series, &surface.baseline].map(|name| text(&written(data, name)));
         let places = [place(data, 0, &surface.xs[cell.x].1), place(data, 1, &surface.ys[cell.y].1)];
-        let head = names.into_iter().chain(places).chain(estimate(&cell.ratio));
+        let head = names.into_iter().chain(places).chain(estimate(data, &cell.ratio));
         head.chain([source(data, &surface.series)]).collect()
     };
     Table { columns, rows: surface.cells.iter().map(row).collect() }

@@ -10,9 +10,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 const LIMIT: Duration = Duration::from_secs(120);
-/// A generator on a busy machine is late; in a trial with faults that does not matter.
-const NODES: &str = "nodes = 3\ncode = '2+1'\nrecords = 4\nclients = 2\nwarmup_ms = 0\n\
-                     faults = [{ at_ms = 50, do = 'heal' }]";
+const NODES: &str = "nodes = 3\ncode = '2+1'\nrecords = 4\nclients = 2\nwarmup_ms = 0";
 
 /// A folder in `parent` with the experiment `x.toml`.
 fn folder_in(parent: &str, repeats: u32, fixed: &str) -> TempDir {

@@ -4,6 +4,7 @@
 //! with `DISTKV_REQUIRE_EXTERNAL=1`, which CI sets, it fails instead.
 
 use super::start::{self, PROGRAM, missing, start, told};
+use super::trials::{comparison, runs_in_turns};
 use distkv::bench::BenchReport;
 use distkv::config::Policy;
 use distkv::report::result::TrialResult;
@@ -118,7 +119,7 @@ pub fn until(what: &str, is_so: impl Fn() -> bool) {
     start::until(what, Duration::from_secs(180), is_so);
 }
 
-/// A generator on a busy machine is late; of a trial with faults that does not matter.
+/// One trial with a fault that changes nothing.
 pub fn experiment(kind: &str, duration_ms: u32) -> String {
     format!(
         "id = \"X\"\ntitle = \"hosts\"\nclaim = \"none\"\nrepeats = 1\nfigures = []\n[fixed]\n\
@@ -172,6 +173,22 @@ fn hosts_on_loopback_need_no_root_and_get_the_program_once() {
     fs::write(dir.path().join("hosts.toml"), host(1, "reach = \"false\"") + &host(2, "")).unwrap();
     let (is_done, said) = run(reproduce(dir.path()));
     assert!(!is_done && said.contains("host h1: ") && said.contains("'false true'"), "{said}");
+}
+
+#[test]
+fn clusters_take_turns_on_hosts_with_fixed_ports_and_two_generators() {
+    let dir = tempfile::tempdir().unwrap();
+    let roles = ["role = 'nodes'\nport = 17400", "role = 'load'", "role = 'load'"];
+    let hosts = (1..).zip(roles).map(|(number, role)| host(dir.path(), number, role));
+    fs::write(dir.path().join("hosts.toml"), String::from_iter(hosts)).unwrap();
+    let file = comparison("{ policy = 'replicate' }, { policy = 'craft' }, { policy = 'hybrid' }");
+    fs::write(dir.path().join("x.toml"), file.replace("clients = 1", "clients = 2")).unwrap();
+    let (is_done, said) = run(reproduce(dir.path()));
+    assert!(is_done, "{said}");
+    let results = results(dir.path());
+    let runs = runs_in_turns(&results);
+    assert!(runs.len() == 3 && runs.iter().all(|run| run.nodes.len() == 5), "{runs:?}");
+    assert_eq!((processes(dir.path()), data(dir.path())), (vec![], vec![]));
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::process::Command;
 
 /// A part of a command, what replaces it, and why. A command is not run if nothing does.
 const CHANGES: [(&str, Option<&str>, &str); 13] = [
-    ("cargo run --release -- reproduce", Some("distkv reproduce --dry-run"), "takes six minutes"),
+    ("cargo run --release -- reproduce", Some("distkv reproduce --dry-run"), "takes 12 minutes"),
     ("cargo ", None, "builds for minutes, or runs this test; client.rs runs the examples"),
     ("scripts/package.sh", None, "builds the program"),
     (

@@ -1,7 +1,7 @@
 //! The load generator with real servers of other stores. If a server is not installed, a test
 //! reports this and passes; with `DISTKV_REQUIRE_EXTERNAL=1`, which CI sets, it fails.
 use super::start::missing;
-use super::trials::short_runs;
+use super::trials::{comparison, reproduce, runs_in_turns, short_runs};
 use distkv::bench::{Phase, PhaseConfig, PhaseReport, Properties, Target, Workload, run_phase};
 use distkv::experiment::stores::Running;
 use distkv::experiment::{CancelFlag, ExternalStore, StoreKind};
@@ -216,4 +216,17 @@ fn a_put_that_redis_refused_a_part_of_may_have_happened() {
     let outcome = ended(true, b"key");
     let expected = TargetOutcome::Error { kind: "wrongtype".into(), is_ambiguous: true };
     assert_eq!(outcome, expected);
+}
+
+#[test]
+fn other_stores_take_turns_with_ours() {
+    let kinds = [StoreKind::Etcd, StoreKind::Redis].into_iter().filter(|kind| is_there(*kind));
+    let cases: Vec<String> = kinds.map(|kind| format!("{{ store = '{}' }}", kind.name())).collect();
+    if cases.is_empty() {
+        return;
+    }
+    // etcd has no durability `memory`, and a comparison has one durability.
+    let file = comparison(&format!("{}, {{ cache_bytes = 65536 }}", cases.join(", ")));
+    let file = file.replace("'memory'", "'sync'").replace("16384", "100").replace("3000", "6000");
+    assert_eq!(runs_in_turns(&reproduce(&file)).len(), cases.len() + 1);
 }

@@ -30,13 +30,10 @@ fn run_in(dir: &Path, arguments: &[&str]) -> (bool, String) {
 }
 
 /// The results of all trials of one experiment file, in any order.
-fn reproduce(experiment: &str) -> Vec<TrialResult> {
+pub(super) fn reproduce(experiment: &str) -> Vec<TrialResult> {
     let dir = folder_with(experiment);
     let out = dir.path().join("out");
-    // Other tests may keep the generator from its core. A user would resume such a run, too.
-    let mut runs = (0..4).map(|_| run_in(dir.path(), &["reproduce", "--out", "out"]));
-    let ended = runs.find(|(is_done, said)| *is_done || !said.contains("the generator was late"));
-    let (is_done, said) = ended.expect("the generator is late in every run");
+    let (is_done, said) = run_in(dir.path(), &["reproduce", "--out", "out"]);
     assert!(is_done, "{said}");
     let trials = std::fs::read_dir(out.join("trials")).unwrap();
     let results = trials.map(|file| {
@@ -57,10 +54,9 @@ pub(super) fn short_runs(x: &str, tables: &str) -> Vec<(TrialConfig, PhaseResult
     results.into_iter().map(run).collect()
 }
 
-/// The measured phase of a valid trial; one that a busy machine spoilt will do here.
+/// The measured phase of a valid trial.
 fn run_of(result: &TrialResult) -> &PhaseResult {
-    let is_late = |why: &String| why.starts_with("the generator was late");
-    assert!(result.invalid_reasons.iter().all(is_late), "{:?}", result.invalid_reasons);
+    assert!(result.is_valid(), "{:?}", result.invalid_reasons);
     result.phases.iter().find(|phase| phase.name == "run").unwrap()
 }
 
@@ -84,6 +80,43 @@ fn the_stages_of_a_put_are_parts_of_its_latency() {
         let positive = [quantity::STAGE_ENCODE_US, quantity::STAGE_SYNC_US];
         assert!(positive.iter().all(|name| stage(name) > 0.0), "{:?}", run.numbers);
     }
+}
+
+/// An experiment of one comparison, whose `cases` are fast enough for turns on any machine.
+pub(super) fn comparison(cases: &str) -> String {
+    format!(
+        "id = 'X'\ntitle = 'x'\nclaim = 'none'\nrepeats = 1\nfigures = []\ncases = [{cases}]\n\
+         [fixed]\nnodes = 3\ncode = '2+1'\ndurability = 'memory'\nclients = 1\nrecords = 4\n\
+         value_bytes = 16384\nwarmup_ms = 500\nduration_ms = 3000\nsegment_bytes = 1048576\n\
+         [profile.quick]\n"
+    )
+}
+
+/// Asserts that the trials were measured together, in as many turns each, and returns their runs.
+pub(super) fn runs_in_turns(results: &[TrialResult]) -> Vec<&PhaseResult> {
+    let runs: Vec<&PhaseResult> = results.iter().map(run_of).collect();
+    for (result, run) in results.iter().zip(&runs) {
+        let turns = run.numbers[quantity::TURNS_COUNT];
+        assert!(turns > 1.0 && turns == runs[0].numbers[quantity::TURNS_COUNT], "{turns}");
+        assert_eq!(result.provenance.started_at, results[0].provenance.started_at);
+        assert!(run.operations > 0 && run.errors + run.timeouts == 0, "{run:?}");
+    }
+    runs
+}
+
+#[test]
+fn clusters_in_turns_count_only_their_own_bytes_and_a_file_can_keep_them_whole() {
+    let file = comparison("{ policy = 'replicate' }, { policy = 'craft' }");
+    let results = reproduce(&file);
+    for (result, run) in results.iter().zip(runs_in_turns(&results)) {
+        let leader = run.nodes.iter().find(|process| process.leader).unwrap();
+        let sent = leader.bytes_sent as f64 / run.user_bytes_written as f64;
+        let needed = if result.trial.config.policy == "craft" { 1.0 } else { 2.0 };
+        assert!((needed..1.3 * needed).contains(&sent), "{sent} for {needed}");
+    }
+    let whole = reproduce(&format!("turns = false\n{}", file.replace("3000", "600")));
+    assert!(whole.iter().all(|one| !run_of(one).numbers.contains_key(quantity::TURNS_COUNT)));
+    assert_eq!((results.len(), whole.len()), (2, 2));
 }
 
 #[test]
@@ -330,7 +363,11 @@ fn what_cannot_be_done_as_asked_is_refused_by_the_plan() {
     std::fs::write(at("two/x.toml"), SMALL).unwrap();
     std::fs::write(at("two/x (copy).toml"), SMALL).unwrap();
     std::fs::write(at("idle.toml"), SMALL.replace("[\"craft\"]", "[]")).unwrap();
-    let refused: [(&[&str], &str); 14] = [
+    let refused: [(&[&str], &str); 18] = [
+        (&["--budget", "1s"], "give at least --budget 3s"),
+        (&["--budget", "30"], "as 90s, 30m or 2h"),
+        (&["--precision", "0.05"], "as 5%"),
+        (&["--budget", "1h", "--share", "1/2"], "cannot be used with"),
         (&["--experiments", "empty"], "empty: no experiment"),
         (&["--experiments", "gone.toml"], "gone.toml: "),
         (&["--experiments", "two"], "x (copy).toml"),

@@ -4,7 +4,7 @@
 //! directly for nodes on this machine, and by the agent on any other.
 
 use super::generators::Generators;
-use super::host_pipe::Pipes;
+use super::host_pipe::{Pipes, held};
 use super::load::Sessions;
 use super::place::Place;
 use super::wire::{Answer, Ask, HostPlace, NodesAsk, Refusal};
@@ -20,14 +20,18 @@ use distkv_store::system::keys::KeyFileError;
 use rustix::process::Signal;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Where the nodes of trials run.
 #[derive(Clone, Debug)]
-pub struct Site(Kind);
+pub struct Site {
+    kind: Kind,
+    /// The addresses of the clusters that start side by side, which may not have bound them yet.
+    given: Option<Arc<Mutex<BTreeSet<SocketAddr>>>>,
+}
 
 #[derive(Clone, Debug)]
 enum Kind {
@@ -39,13 +43,26 @@ enum Kind {
 impl Site {
     /// This machine. Its nodes run `executable`, a `distkv` program.
     pub const fn here(executable: PathBuf) -> Self {
-        Self(Kind::Here(executable))
+        Self { kind: Kind::Here(executable), given: None }
     }
 
     /// Other machines, reached through `pipes`. The hosts of `loads` load the cluster together with
     /// this process.
     pub(crate) const fn hosts(pipes: Pipes, places: Vec<HostPlace>, loads: Vec<HostPlace>) -> Self {
-        Self(Kind::Hosts(pipes, places, loads))
+        Self { kind: Kind::Hosts(pipes, places, loads), given: None }
+    }
+
+    /// This site once for each of `count` clusters that run side by side.
+    pub(crate) fn for_clusters(&self, count: usize) -> Vec<Self> {
+        let given = Some(Arc::default());
+        let of = |cluster: usize| {
+            let mut kind = self.kind.clone();
+            if let Kind::Hosts(_, places, loads) = &mut kind {
+                places.iter_mut().chain(loads).for_each(|place| place.cluster = cluster);
+            }
+            Self { kind, given: given.clone() }
+        };
+        (0..count).map(of).collect()
     }
 
     /// The generators that load this cluster together with the calling thread, if there are any:
@@ -55,7 +72,7 @@ impl Site {
         config: &ClusterConfig,
         trial: &TrialConfig,
     ) -> Result<Option<Generators>, String> {
-        let hosts = match &self.0 {
+        let hosts = match &self.kind {
             Kind::Hosts(pipes, _, loads) => Place::hosts(pipes, loads),
             Kind::Here(_) => Vec::new(),
         };
@@ -64,7 +81,7 @@ impl Site {
 
     /// The program that nodes run, if they are on this machine.
     pub(crate) fn executable(&self) -> Option<&Path> {
-        match &self.0 {
+        match &self.kind {
             Kind::Here(executable) => Some(executable),
             Kind::Hosts(..) => None,
         }
@@ -72,14 +89,27 @@ impl Site {
 
     /// Members of a new cluster at free ports. The machines get them in turn.
     pub fn members(&self, count: u8) -> Result<Vec<Member>, LaunchError> {
-        let Kind::Hosts(pipes, places, _) = &self.0 else { return loopback_members(count, None) };
+        let alone = Arc::default();
+        let mut given = held(self.given.as_ref().unwrap_or(&alone));
+        let machines = match &self.kind {
+            Kind::Here(_) => 1,
+            Kind::Hosts(_, places, _) => places.len(),
+        };
         let mut members = Vec::new();
-        for (index, place) in places.iter().enumerate() {
-            let ids: Vec<u8> = (0..count).skip(index).step_by(places.len()).collect();
-            let addresses = RemoteMachine { pipes, place }.ports(ids.len())?;
+        for index in 0..machines {
+            let ids: Vec<u8> = (0..count).skip(index).step_by(machines).collect();
+            let wanted = ids.len() + given.len();
+            let mut addresses = match &self.kind {
+                Kind::Here(_) => free_ports(Ipv4Addr::LOCALHOST.into(), None, wanted)?,
+                Kind::Hosts(pipes, places, _) => {
+                    RemoteMachine { pipes, place: &places[index] }.ports(wanted)?
+                }
+            };
+            addresses.retain(|address| !given.contains(address));
             let member = |(id, address)| Member { id: NodeId(id), address };
             members.extend(ids.into_iter().zip(addresses).map(member));
         }
+        given.extend(members.iter().map(|member| member.address));
         members.sort_by_key(|member| member.id);
         Ok(members)
     }
@@ -94,7 +124,7 @@ impl Site {
         nice: u8,
         dir: &Path,
     ) -> Result<Cluster, LaunchError> {
-        let machines = match &self.0 {
+        let machines = match &self.kind {
             Kind::Here(executable) => vec![Machine::Here(LocalNodes::new(executable, dir))],
             Kind::Hosts(pipes, places, _) => {
                 places.iter().map(|place| Machine::There(pipes.clone(), place.clone())).collect()
@@ -317,9 +347,13 @@ struct RemoteMachine<'a> {
 
 impl RemoteMachine<'_> {
     fn ask(&self, ask: NodesAsk) -> Result<Answer, LaunchError> {
-        self.pipes.ask(self.place.host, Ask::Nodes(ask)).map_err(|Refusal { reason, ended }| {
-            LaunchError::Host { host: self.place.name.clone(), reason, ended }
-        })
+        self.pipes.ask(self.place.host, Ask::Nodes(self.place.cluster, ask)).map_err(
+            |Refusal { reason, ended }| LaunchError::Host {
+                host: self.place.name.clone(),
+                reason,
+                ended,
+            },
+        )
     }
 
     fn ports(&self, count: usize) -> Result<Vec<SocketAddr>, LaunchError> {

@@ -136,7 +136,7 @@ impl Drop for Generator {
     }
 }
 
-/// Carries out a request to the generator of this host, of which there is one at a time.
+/// Carries out a request to the generator of this host for one store.
 pub(crate) fn answer(here: &mut Option<Generator>, ask: LoadAsk) -> Result<Answer, Refusal> {
     let open = || Refusal::new("it has no sessions with any store");
     match ask {

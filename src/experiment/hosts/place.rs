@@ -29,7 +29,7 @@ impl Place {
 
     pub(super) fn ask(&self, ask: LoadAsk) -> Result<Answer, String> {
         let answer = match self {
-            Self::Host(pipes, host) => pipes.ask(host.host, Ask::Load(ask)),
+            Self::Host(pipes, host) => pipes.ask(host.host, Ask::Load(host.cluster, ask)),
             Self::Thread(generator) => load::answer(&mut held(generator), ask),
         };
         answer.map_err(|refusal| self.explain(&refusal))

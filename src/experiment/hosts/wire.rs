@@ -30,16 +30,16 @@ pub(crate) enum Message {
 /// A request to an agent. Agents themselves send only [`Ask::At`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Ask {
-    /// A request to the nodes of the host.
-    Nodes(NodesAsk),
-    /// A request to the generator of the host.
-    Load(LoadAsk),
+    /// A request to the host's nodes of the cluster with this number.
+    Nodes(usize, NodesAsk),
+    /// A request to the host's generator for the cluster with this number.
+    Load(usize, LoadAsk),
     /// A request to be passed on to another host, given by its place in the hosts file.
     At(usize, Box<Ask>),
-    /// Runs a trial with nodes on the first hosts. This host makes the load, together with the
-    /// second ones.
-    Trial(Box<TrialConfig>, Vec<HostPlace>, Vec<HostPlace>),
-    /// Cancels the trial.
+    /// Runs trials in turns, with nodes on the first hosts. This host makes the load, together with
+    /// the second ones.
+    Trials(Vec<TrialConfig>, Vec<HostPlace>, Vec<HostPlace>),
+    /// Cancels the trials.
     Cancel,
     /// Asks for the facts of the host, which has this address.
     Facts(IpAddr),
@@ -64,9 +64,11 @@ pub(crate) struct HostPlace {
     pub address: IpAddr,
     /// First port of the host's nodes; none for any free port.
     pub port: Option<u16>,
+    /// Tells apart the clusters that run on the host side by side.
+    pub cluster: usize,
 }
 
-/// A request to the nodes on one machine, which has one cluster at a time.
+/// A request to the nodes of one cluster on one machine.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(in super::super) enum NodesAsk {
     /// Asks for free ports: their address, the first port to try if any, and their number.
@@ -99,7 +101,7 @@ pub(in super::super) enum Answer {
     Reports(BTreeMap<NodeId, NodeReport>),
     Text(String),
     Nodes(Vec<NodeId>),
-    Trial(Result<TrialOutcome, TrialError>),
+    Trials(Vec<Result<TrialOutcome, TrialError>>),
     Facts(Box<HostFacts>),
     /// Milliseconds since 1970.
     Clock(f64),
@@ -161,11 +163,11 @@ mod tests {
     #[test]
     fn messages_come_as_they_went_and_others_are_refused() {
         let mut pipe = Vec::new();
-        write(&mut pipe, &Message::Ask(7, Ask::Nodes(NodesAsk::Kill(NodeId(3))))).unwrap();
+        write(&mut pipe, &Message::Ask(7, Ask::Nodes(0, NodesAsk::Kill(NodeId(3))))).unwrap();
         write(&mut pipe, &Message::Alive).unwrap();
         let mut from = pipe.as_slice();
         let first = read(&mut from).unwrap();
-        assert!(matches!(first, Message::Ask(7, Ask::Nodes(NodesAsk::Kill(NodeId(3))))));
+        assert!(matches!(first, Message::Ask(7, Ask::Nodes(0, NodesAsk::Kill(NodeId(3))))));
         assert!(matches!(read(&mut from).unwrap(), Message::Alive));
         assert!(read(&mut from).is_err(), "the end");
         assert!(read(&mut b"Welcome to this machine".as_slice()).is_err());

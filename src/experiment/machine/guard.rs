@@ -112,13 +112,17 @@ pub fn largest_bytes<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u
 /// The free space for the largest trial, and for the reserve below which nodes refuse values.
 #[must_use]
 pub fn needed_bytes(trials: &[Trial]) -> u64 {
-    let largest = largest_bytes(trials.iter().map(|trial| &trial.config));
-    if largest > 0 { largest + RESERVE_BYTES } else { 0 }
+    trials.iter().map(|trial| needed_together([&trial.config])).max().unwrap_or(0)
 }
 
-/// Checks that the disk has the [`needed_bytes`].
-pub(crate) fn check_space(out: &Path, trials: &[Trial]) -> Result<(), GuardError> {
-    let needed = needed_bytes(trials);
+/// The free space for trials that run side by side, and for the reserve.
+pub(crate) fn needed_together<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u64 {
+    let bytes = trials.into_iter().map(TrialConfig::disk_bytes).fold(0, u64::saturating_add);
+    if bytes > 0 { bytes.saturating_add(RESERVE_BYTES) } else { 0 }
+}
+
+/// Checks that the disk of `out` has `needed` free bytes.
+pub(crate) fn check_space(out: &Path, needed: u64) -> Result<(), GuardError> {
     let Ok(free) = distkv_store::system::free_bytes(out) else { return Ok(()) };
     if free >= needed {
         return Ok(());
@@ -170,8 +174,8 @@ mod tests {
         let config = TrialConfig { records: 1 << 40, ..TrialConfig::default() };
         let trial = Trial { experiment: "E1".to_owned(), repeat: 0, config };
         let dir = tempfile::tempdir().unwrap();
-        let error = check_space(dir.path(), &[trial]).unwrap_err().to_string();
+        let error = check_space(dir.path(), needed_bytes(&[trial])).unwrap_err().to_string();
         assert!(error.contains("MiB free") && error.contains("--out"), "{error}");
-        check_space(dir.path(), &[]).unwrap();
+        check_space(dir.path(), needed_bytes(&[])).unwrap();
     }
 }

@@ -58,6 +58,15 @@ impl MachineTimes {
         }
     }
 
+    /// The ticks of two spans together.
+    pub(crate) const fn plus(self, other: Self) -> Self {
+        Self {
+            working: self.working + other.working,
+            idle: self.idle + other.idle,
+            stolen: self.stolen + other.stolen,
+        }
+    }
+
     /// The time in which cores had work, in seconds.
     pub(crate) fn busy_seconds(self) -> f64 {
         (self.working + self.stolen) as f64 / TICKS_PER_SECOND

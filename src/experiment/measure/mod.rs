@@ -1,6 +1,7 @@
 //! How one trial is measured: the trait of all launchers, and the one for this machine.
 //!
-//! Each kind of trial has a module. [`load`] starts, loads, measures and stops a store.
+//! Each kind of trial has a module. [`load`] starts, loads, measures and stops a store, alone or in
+//! [`turns`] with others.
 
 pub(super) mod capacity;
 pub mod codec;
@@ -12,6 +13,7 @@ pub(super) mod phase;
 pub(super) mod repair;
 #[doc(hidden)]
 pub mod supervisor;
+mod turns;
 
 use crate::hosts::Site;
 use crate::machine::costs::machine_costs;
@@ -20,7 +22,7 @@ use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
 use crate::model::result::{PhaseResult, Provenance, TrialOutcome};
 use crate::model::trial::store::MeasuredStore;
-use crate::model::trial::{TrialConfig, TrialKind};
+use crate::model::trial::{Front, TrialConfig, TrialKind};
 use crate::systems::processes::config_at;
 use distkv_bench::{CancelFlag, Phase};
 use distkv_core::coding::{Backend, Coder};
@@ -81,14 +83,10 @@ impl TrialLauncher for ProcessLauncher {
         if let Some(fault) = trial.fault() {
             return Err(TrialError::Failed(fault));
         }
-        if let Some(note) = trial.not_simulated() {
+        if let Some(note) = self.skips(trial) {
             return Err(TrialError::Skipped(note));
         }
         let site = &self.site;
-        if !trial.measures_distkv() && site.executable().is_none() {
-            let note = "no store but distkv is started on several machines";
-            return Err(TrialError::Skipped(note.to_owned()));
-        }
         match trial.kind {
             TrialKind::Codec => measure_codec(trial, cancel),
             TrialKind::Failover => measure_failover(site, trial, dir, cancel),
@@ -103,9 +101,46 @@ impl TrialLauncher for ProcessLauncher {
                     cancel,
                 )
             }
-            TrialKind::Cluster | TrialKind::Capacity => load::measure(site, trial, dir, cancel),
+            TrialKind::Cluster | TrialKind::Capacity => {
+                load::measure(site, trial, dir, None, cancel)
+            }
         }
     }
+
+    fn skips(&self, trial: &TrialConfig) -> Option<String> {
+        skipped(trial, self.site.executable().is_none())
+    }
+
+    fn run_in_turns(
+        &mut self,
+        trials: &[(&TrialConfig, &Path)],
+        cancel: &CancelFlag,
+    ) -> Vec<Result<TrialOutcome, TrialError>> {
+        let can = |trial: &TrialConfig| {
+            trial.can_take_turns() && trial.fault().or_else(|| self.skips(trial)).is_none()
+        };
+        if trials.len() < 2 || !trials.iter().all(|(trial, _)| can(trial)) {
+            return trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect();
+        }
+        let sites = self.site.for_clusters(trials.len());
+        turns::side_by_side(trials.len(), trials[0].0.seed, |index, seat| {
+            let (trial, dir) = trials[index];
+            load::measure(&sites[index], trial, dir, Some(&seat), cancel)
+        })
+    }
+}
+
+/// The reason why a trial is skipped on this machine or on several hosts, if it is.
+pub(crate) fn skipped(trial: &TrialConfig, is_on_hosts: bool) -> Option<String> {
+    let of_hosts = || match trial.front {
+        _ if !trial.measures_distkv() => Some("no store but distkv is started on several machines"),
+        Front::Balancer => Some("load balancers: skipped on several hosts"),
+        Front::Direct => None,
+    };
+    let note = trial.not_simulated();
+    note.or_else(|| of_hosts().filter(|_| is_on_hosts).map(str::to_owned))
+        .or_else(|| trial.external_store()?.missing())
+        .or_else(|| load::cannot_return(trial))
 }
 
 fn measure_failover(
@@ -184,4 +219,21 @@ pub trait TrialLauncher {
         dir: &Path,
         cancel: &CancelFlag,
     ) -> Result<TrialOutcome, TrialError>;
+
+    /// The reason why `trial` would be skipped, if that is known before it runs.
+    fn skips(&self, trial: &TrialConfig) -> Option<String> {
+        let _ = trial;
+        None
+    }
+
+    /// Runs trials that are compared with each other, each with its files under its path, and returns
+    /// their outcomes in the same order. If it can, a launcher keeps their stores running side by side
+    /// and loads them in short turns. By default they run one after the other.
+    fn run_in_turns(
+        &mut self,
+        trials: &[(&TrialConfig, &Path)],
+        cancel: &CancelFlag,
+    ) -> Vec<Result<TrialOutcome, TrialError>> {
+        trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect()
+    }
 }

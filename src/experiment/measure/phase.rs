@@ -101,7 +101,10 @@ fn node_numbers(measured: &Measurement) -> BTreeMap<String, f64> {
         for stage in quantity::STAGES.into_iter().filter(|_| writes > 0) {
             numbers.insert(stage.to_owned(), count(leader, stage) as f64 / 1e3 / writes as f64);
         }
-        numbers.extend(snapshot_numbers(measured, leader).unwrap_or_default());
+        // Between turns a snapshot goes on without clients.
+        if !measured.numbers.contains_key(quantity::TURNS_COUNT) {
+            numbers.extend(snapshot_numbers(measured, leader).unwrap_or_default());
+        }
         let (hits, misses) = (count(leader, CACHE_HITS), count(leader, CACHE_MISSES));
         if hits + misses > 0 {
             let rate = hits as f64 / (hits + misses) as f64;

@@ -79,14 +79,23 @@ pub(crate) fn no_disk(device: &str, file_system: &str) -> Option<&'static str> {
         |name: &str| device.strip_prefix("/dev/").is_some_and(|own| own.starts_with(name));
     let family = file_system.split('.').next().unwrap_or_default();
     if ["tmpfs", "ramfs", "devtmpfs"].contains(&family) || is_device("ram") || is_device("zram") {
-        return Some("data in memory, not on a disk");
+        return Some(IN_MEMORY);
     }
     if REMOTE.contains(&family) {
-        return Some("data on a network or FUSE file system");
+        return Some(NOT_LOCAL);
     }
-    (family == "overlay").then_some("data on a container's overlay")
+    (family == "overlay").then_some(ON_OVERLAY)
 }
 
+/// True if the remark on a trial is that of a [`Distortion`].
+pub fn is_distortion(remark: &str) -> bool {
+    [IN_MEMORY, NOT_LOCAL, ON_OVERLAY, DEBUG_BUILD, FEWER_CORES, LESS_MEMORY, SHARED_CORES]
+        .contains(&remark)
+}
+
+const IN_MEMORY: &str = "data in memory, not on a disk";
+const NOT_LOCAL: &str = "data on a network or FUSE file system";
+const ON_OVERLAY: &str = "data on a container's overlay";
 /// What `build.rs` adds to the compiler's version without `--release`.
 const DEBUG_BUILD: &str = "debug build";
 const FEWER_CORES: &str = "limited to fewer cores";

@@ -57,6 +57,10 @@ pub const HEAL_MS: &str = "heal_ms";
 
 /// Number: 99th percentile of the generator's lateness.
 pub const LAG_P99_US: &str = "lag_p99_us";
+/// Number: share of the run's turns in which the generator was late or out of CPU, 0 to 1.
+pub const LATE_SHARE: &str = "late_share";
+/// Number: turns of the run, if it was measured in turns with other trials.
+pub const TURNS_COUNT: &str = "turns_count";
 /// Number: CPU time of the generator per operation.
 pub const GENERATOR_CPU_US_PER_OP: &str = "generator_cpu_us_per_op";
 /// Number: share of time in which the cores of the first generator's machine had no work, 0 to 1.

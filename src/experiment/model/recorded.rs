@@ -13,11 +13,12 @@ use distkv_core::types::ReadMode;
 impl TrialConfig {
     /// True if a result of this trial can have a value of `metric`.
     pub fn records(&self, metric: &Metric) -> bool {
+        if let Some((operation, _)) = metric.latency() {
+            let has = operation == quantity::ALL_KINDS || self.operations().contains(&operation);
+            return self.records_timeline() && has;
+        }
         if let Metric::Quantity(name) = metric {
             return self.records_samples(name) || self.has_load() && self.records_number(name);
-        }
-        if let Metric::Latency { operation, .. } = metric {
-            return self.records_timeline() && self.operations().contains(&operation.as_str());
         }
         if [Metric::EncodeSpeed, Metric::DecodeSpeed].contains(metric) {
             return self.kind == TrialKind::Codec;
@@ -86,7 +87,9 @@ impl TrialConfig {
 }
 
 /// Numbers that any trial under load can have.
-const NUMBERS: [&str; 17] = [
+const NUMBERS: [&str; 19] = [
+    quantity::LATE_SHARE,
+    quantity::TURNS_COUNT,
     quantity::LAG_P99_US,
     quantity::GENERATOR_CPU_US_PER_OP,
     quantity::IDLE_SHARE,

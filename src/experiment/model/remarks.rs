@@ -30,6 +30,9 @@ pub const MOST_CLIENTS: &str = "best with the most clients tried";
 /// The load generator took much of the processor time of the machine that it shares with the store.
 pub const BUSY_GENERATOR: &str = "generator took over a quarter of the processor time";
 
+/// In most of the run the generator started operations late, or had no CPU time to spare.
+pub const LATE_GENERATOR: &str = "generator late or out of CPU";
+
 /// The host of this virtual machine gave its cores to other guests for part of the run.
 pub const STOLEN: &str = "over 5 % of CPU time stolen";
 
@@ -67,6 +70,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (config.has_slow_disks(), SLOW_DISKS),
         (is_at_limit, MOST_CLIENTS),
         (is_generator_busy(result, run), BUSY_GENERATOR),
+        (run.numbers.get(quantity::LATE_SHARE).is_some_and(|share| *share > 0.5), LATE_GENERATOR),
         (stolen > STOLEN_SHARE_MAX, STOLEN),
     ];
     let own = all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, remark)| remark);

@@ -1,20 +1,22 @@
-//! Medians over trials, with bootstrap intervals; deterministic.
+//! Estimates over trials and events, with 95 % intervals.
 //!
-//! The interval is the percentile bootstrap (Efron) of the median: 2000 resamples from a fixed
-//! seed.
+//! Speeds and their ratios vary by factors, so the points of figures are geometric means, with
+//! Student's t interval of the logarithms. Where values may have any distribution, as in one interval
+//! of a time line, the estimate is the median, with the order statistics that enclose it.
 
-use distkv_core::rng::Rng;
+use statrs::distribution::{Binomial, ContinuousCDF as _, DiscreteCDF as _, StudentsT};
 
-const RESAMPLES: usize = 2000;
-const SEED: u64 = 0x0b00_7575;
+/// The interval of a median of fewer values is their range, which covers less than 95 %.
+pub const RANGE_BELOW: usize = 6;
+/// A mean of fewer trials has no interval: with one degree of freedom its width is a matter of chance.
+pub const TRIALS_MIN: usize = 3;
+/// The probability that an interval lies wholly above the true value, and that it lies wholly below.
+const TAIL: f64 = 0.025;
 
-/// The interval of fewer trials is hardly more than their range, and is called a range.
-pub const RANGE_BELOW: usize = 5;
-
-/// A median with its 95 % interval.
+/// An estimate with its 95 % interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
-    /// The median over trials.
+    /// The middle of the values: their median, or with [`Estimate::of_mean`] their geometric mean.
     pub median: f64,
     /// Lower end of the interval, if there is one.
     pub low: Option<f64>,
@@ -27,24 +29,41 @@ pub struct Estimate {
 impl Estimate {
     /// Median and interval of `values`; none if there are no values or one is not finite.
     pub fn of(values: &[f64]) -> Option<Self> {
-        let point = median(values)?;
-        if values.len() < 2 {
-            return Some(Self { median: point, low: None, high: None, trials: 1 });
-        }
-        let mut rng = Rng::new(SEED);
-        let count = values.len() as u64;
-        let mut medians: Vec<f64> = (0..RESAMPLES)
-            .filter_map(|_| {
-                let drawn = (0..count)
-                    .map(|_| values[usize::try_from(rng.below(count)).unwrap_or(0)])
-                    .collect::<Vec<_>>();
-                median(&drawn)
-            })
-            .collect();
-        medians.sort_by(f64::total_cmp);
-        let low = medians.get(RESAMPLES / 40).copied();
-        let high = medians.get(RESAMPLES - 1 - RESAMPLES / 40).copied();
-        Some(Self { median: point, low, high, trials: values.len() })
+        let (median, trials) = (median(values)?, values.len());
+        let mut sorted = values.to_vec();
+        sorted.sort_by(f64::total_cmp);
+        // Each value is below the true median with probability one half.
+        let below = Binomial::new(0.5, trials as u64).ok()?;
+        let cut = (1..trials).take_while(|count| below.cdf(*count as u64) <= TAIL).count();
+        let end = |index: usize| (trials > 1).then_some(sorted[index]);
+        Some(Self { median, low: end(cut), high: end(trials - 1 - cut), trials })
+    }
+
+    /// The geometric mean of `values` and its interval, or the arithmetic mean if one is not above 0.
+    /// None if there are no values or one is not finite.
+    pub fn of_mean(values: &[f64]) -> Option<Self> {
+        let (middle, trials) = (median(values)?, values.len());
+        let is_positive = values.iter().all(|value| *value > 0.0);
+        // Counted from the median, equal values give exactly that value.
+        let to = |value: &f64| if is_positive { (value / middle).ln() } else { value - middle };
+        let least = if values.iter().all(|value| *value >= 0.0) { 0.0 } else { f64::MIN };
+        let back = |at: f64| if is_positive { middle * at.exp() } else { (middle + at).max(least) };
+        let (mean, error) = mean_and_error(&Vec::from_iter(values.iter().map(to)));
+        let student = StudentsT::new(0.0, 1.0, trials as f64 - 1.0).ok();
+        let reach =
+            student.filter(|_| trials >= TRIALS_MIN).map(|t| t.inverse_cdf(1.0 - TAIL) * error);
+        let [low, high] = [-1.0, 1.0].map(|side| Some(back(mean + side * reach?)));
+        Some(Self { median: back(mean), low, high, trials })
+    }
+
+    /// As [`Self::of_ratio`], with the geometric mean of the ratios.
+    pub fn of_mean_ratio(pairs: &[(f64, f64)]) -> Option<Self> {
+        Self::of_mean(&ratios(pairs))
+    }
+
+    /// True if all trials gave the same number, as they do for what is deterministic.
+    pub fn is_exact(&self) -> bool {
+        self.low.zip(self.high).is_some_and(|(low, high)| low >= high)
     }
 
     /// Widens the interval at both ends by a factor, whose logarithm is `slack`.
@@ -58,11 +77,21 @@ impl Estimate {
     /// Estimates the ratio of paired trials, `(numerator, denominator)`. Pairs with a denominator
     /// of 0 are left out. Fewer than three pairs have no interval.
     pub fn of_ratio(pairs: &[(f64, f64)]) -> Option<Self> {
-        let ratios: Vec<f64> =
-            pairs.iter().filter(|pair| pair.1 != 0.0).map(|pair| pair.0 / pair.1).collect();
-        let all = Self::of(&ratios)?;
-        Some(if all.trials < 3 { Self { low: None, high: None, ..all } } else { all })
+        let all = Self::of(&ratios(pairs))?;
+        Some(if all.trials < TRIALS_MIN { Self { low: None, high: None, ..all } } else { all })
     }
+}
+
+fn ratios(pairs: &[(f64, f64)]) -> Vec<f64> {
+    pairs.iter().filter(|pair| pair.1 != 0.0).map(|pair| pair.0 / pair.1).collect()
+}
+
+/// The mean of independent values and its standard error, which is NaN for fewer than two.
+pub fn mean_and_error(values: &[f64]) -> (f64, f64) {
+    let count = values.len() as f64;
+    let mean = values.iter().sum::<f64>() / count;
+    let squares: f64 = values.iter().map(|value| (value - mean).powi(2)).sum();
+    (mean, (squares / (count - 1.0) / count).sqrt())
 }
 
 /// The median; none if there are no values or one is not finite.
@@ -106,5 +135,28 @@ mod tests {
         assert_eq!((ratio.median, ratio.low, ratio.high), (2.0, Some(2.0), Some(2.0)));
         let two = Estimate::of_ratio(&[(2.0, 1.0), (4.0, 1.0)]).unwrap();
         assert_eq!((two.median, two.low, two.high, two.trials), (3.0, None, None, 2));
+    }
+
+    #[test]
+    fn the_interval_of_a_median_has_the_order_statistics_of_the_tables() {
+        for (count, ends) in
+            [(5, (1.0, 5.0)), (8, (1.0, 8.0)), (9, (2.0, 8.0)), (100, (40.0, 61.0))]
+        {
+            let found = Estimate::of(&Vec::from_iter((1..=count).map(f64::from))).unwrap();
+            assert_eq!(found.low.zip(found.high), Some(ends), "{count} values");
+        }
+    }
+
+    #[test]
+    fn a_mean_is_geometric_unless_a_value_is_zero_and_equal_values_are_exact() {
+        let found = Estimate::of_mean(&[1.0_f64, 2.0, 3.0].map(f64::exp)).unwrap();
+        // With 2 degrees of freedom, t at 97.5 % is 4.302653.
+        assert!((found.median.ln() - 2.0).abs() < 1e-9);
+        assert!((found.high.unwrap().ln() - 2.0 - 4.302_653 / 3.0_f64.sqrt()).abs() < 1e-4);
+        let found = Estimate::of_mean(&[0.0, 3.0, 6.0]).unwrap();
+        assert_eq!((found.median, found.low), (3.0, Some(0.0)));
+        let found = Estimate::of_mean(&[0.7; 3]).unwrap();
+        assert_eq!((found.median, found.low, found.high), (0.7, Some(0.7), Some(0.7)));
+        assert_eq!(Estimate::of_mean(&[1.0, 4.0]).map(|of| of.low), Some(None));
     }
 }

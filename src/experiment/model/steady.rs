@@ -1,12 +1,15 @@
 //! Judges by the time line if a trial was in its steady state while it was measured.
 //!
 //! A window is steady unless its throughput drifts: the later half differs from the earlier one by
-//! more than `DRIFT`, and chance does not explain the trend (Mann and Kendall's test, two-sided 5
-//! %, corrected for ties). Recurring reclaims and syncs are no trend.
+//! more than `DRIFT`, and chance does not explain that (Student's t test of the two halves, two-sided
+//! 5 %, corrected for the correlation of neighbouring intervals). Recurring reclaims and syncs are no
+//! drift.
 
 use super::result::{PhaseResult, TimelinePoint};
+use super::stats::mean_and_error;
 use super::trial::{TrialConfig, TrialKind};
-use distkv_bench::{Phase, mann_kendall};
+use distkv_bench::Phase;
+use statrs::distribution::{ContinuousCDF as _, StudentsT};
 
 /// Notes if the run of a timed trial was steady. Runs with faults or without a fixed time are not
 /// judged.
@@ -25,38 +28,27 @@ pub(crate) fn note(trial: &TrialConfig, phases: &mut [PhaseResult]) {
 pub fn is_steady(timeline: &[TimelinePoint], seconds: f64) -> Option<bool> {
     let is_whole =
         |point: &&TimelinePoint| (point.at_ms + point.interval_ms) as f64 <= seconds * 1e3 + 1.0;
-    let completed = |point: &TimelinePoint| point.operations.values().sum::<u64>();
-    let counts: Vec<u64> = timeline.iter().filter(is_whole).map(completed).collect();
+    let completed = |point: &TimelinePoint| point.operations.values().sum::<u64>() as f64;
+    let counts: Vec<f64> = timeline.iter().filter(is_whole).map(completed).collect();
     if counts.len() < INTERVALS_MIN {
         return None;
     }
     let half = counts.len() / 2;
-    let [early, late] = [&counts[..half], &counts[counts.len() - half..]]
-        .map(|half| half.iter().sum::<u64>() as f64);
+    let [(early, early_error), (late, late_error)] =
+        [&counts[..half], &counts[counts.len() - half..]].map(mean_and_error);
     let has_moved = early.max(late) > early.min(late) * (1.0 + DRIFT);
-    Some(!has_moved || kendall(&counts).abs() <= NORMAL_95)
-}
-
-/// The trend of a series, in standard deviations of a series without a trend.
-fn kendall(counts: &[u64]) -> f64 {
-    let spread = |count: f64| count * (count - 1.0) * (2.0 * count + 5.0);
-    let mut sorted = counts.to_vec();
-    sorted.sort_unstable();
-    let tied = sorted.chunk_by(|one, other| one == other).map(|equal| spread(equal.len() as f64));
-    let variance = (spread(counts.len() as f64) - tied.sum::<f64>()) / 18.0;
-    let trend = mann_kendall(counts) as f64;
-    if variance <= 0.0 || trend == 0.0 {
-        return 0.0;
-    }
-    // Continuity correction: the sum is a whole number, and the normal distribution is continuous.
-    (trend - trend.signum()) / variance.sqrt()
+    let error = early_error.hypot(late_error) * ((1.0 + CORRELATION) / (1.0 - CORRELATION)).sqrt();
+    let student = StudentsT::new(0.0, 1.0, 2.0 * half as f64 - 2.0).ok()?;
+    Some(!has_moved || (early - late).abs() <= student.inverse_cdf(0.975) * error)
 }
 
 /// Halves of a window that differ by a smaller share count as equal, whatever the trend.
 const DRIFT: f64 = 0.1;
 /// With fewer intervals, a trend cannot be told from chance.
 pub const INTERVALS_MIN: usize = 8;
-const NORMAL_95: f64 = 1.96;
+/// The correlation of neighbouring intervals that the test allows for. Recorded time lines show 0.26,
+/// and series of ten intervals show only about half of their true correlation.
+const CORRELATION: f64 = 0.5;
 
 #[cfg(test)]
 mod tests {
@@ -93,12 +85,19 @@ mod tests {
     }
 
     #[test]
-    fn noise_alone_is_rarely_called_a_drift() {
+    fn noise_alone_is_rarely_called_a_drift_even_if_it_is_correlated() {
         let mut rng = Rng::new(3);
-        let drifts =
-            (0..1000).filter(|_| judged((0..12).map(|_| 700 + rng.below(600))) == Some(false));
-        let count = drifts.count();
-        assert!(count < 60, "{count} of 1000");
+        for (correlation, intervals) in [(0.0, 12), (0.26, 10), (0.45, 10), (0.45, 40)] {
+            let mut level = 0.0;
+            let mut next = || {
+                level = correlation * level + (0..12).map(|_| rng.unit()).sum::<f64>() - 6.0;
+                distkv_bench::nearest_count(1000.0 + 200.0 * level)
+            };
+            let drifts =
+                (0..2000).filter(|_| judged((0..intervals).map(|_| next())) == Some(false));
+            let count = drifts.count();
+            assert!(count <= 100, "{count} of 2000 with {correlation}, {intervals} intervals");
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! A run's folder on disk: the files of its results.
 
 pub mod atomic_file;
+pub mod effort;
 pub(super) mod files;
 #[cfg(test)]
 mod tests;

@@ -13,10 +13,12 @@ use crate::hosts::wire::{Answer, Ask, GREETING, Message, NodesAsk, Refusal};
 use crate::machine::costs::machine_costs;
 use crate::machine::suspension::watched;
 use crate::measure::{ProcessLauncher, TrialLauncher as _};
-use crate::model::error::TrialError;
+use crate::model::error::{TrialError, failed};
+use crate::model::result::TrialOutcome;
 use crate::model::trial::TrialConfig;
 use distkv_bench::CancelFlag;
 use distkv_store::system::process::{StopSignal, on_signals, own_program, random_u64};
+use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
@@ -54,7 +56,8 @@ pub fn run(dir: &Path) -> Result<(), HostsError> {
         reader.read(io::stdin().lock(), |number, ask| drop(sender.send(Some((number, ask)))));
         let _ = sender.send(None);
     })?;
-    let mut agent = Agent { here: None, load: None, echo: None, trial: None, data, pipe };
+    let (clusters, generators) = (BTreeMap::new(), BTreeMap::new());
+    let mut agent = Agent { clusters, generators, echo: None, trial: None, data, pipe };
     let mut said = Instant::now();
     while !agent.pipe.is_silent() {
         match asks.recv_timeout(ALIVE_EVERY) {
@@ -72,8 +75,10 @@ pub fn run(dir: &Path) -> Result<(), HostsError> {
 }
 
 struct Agent {
-    here: Option<LocalNodes>,
-    load: Option<Generator>,
+    /// The nodes of this host, by the number of their cluster.
+    clusters: BTreeMap<usize, LocalNodes>,
+    /// Its generators, by the same numbers.
+    generators: BTreeMap<usize, Option<Generator>>,
     echo: Option<Echo>,
     trial: Option<(CancelFlag, JoinHandle<()>)>,
     data: DataDir,
@@ -83,8 +88,10 @@ struct Agent {
 impl Agent {
     fn take(&mut self, number: u64, ask: Ask) {
         let answer = match ask {
-            Ask::Nodes(ask) => self.ask_nodes(ask),
-            Ask::Load(ask) => load::answer(&mut self.load, ask),
+            Ask::Nodes(cluster, ask) => self.ask_nodes(cluster, ask),
+            Ask::Load(cluster, ask) => {
+                load::answer(self.generators.entry(cluster).or_default(), ask)
+            }
             Ask::At(..) => Err(Refusal::new("an agent knows no other host")),
             Ask::Cancel => {
                 if let Some((cancel, _)) = &self.trial {
@@ -102,7 +109,7 @@ impl Agent {
                 let ways = others.into_iter().map(|other| probe::link(own, other));
                 ways.collect::<io::Result<_>>().map(Answer::Links).map_err(Refusal::new)
             }
-            Ask::Trial(config, places, loads) => {
+            Ask::Trials(trials, places, loads) => {
                 let launcher = ProcessLauncher::at(Site::hosts(
                     Pipes::OfAgent(Arc::clone(&self.pipe)),
                     places,
@@ -111,8 +118,8 @@ impl Agent {
                 let cancel = CancelFlag::default();
                 let (pipe, stop) = (Arc::clone(&self.pipe), cancel.clone());
                 let run = move || {
-                    let outcome = run_trial(launcher, &config, &stop);
-                    pipe.say(&Message::Answer(number, Ok(Answer::Trial(outcome))));
+                    let outcomes = run_trials(launcher, &trials, &stop);
+                    pipe.say(&Message::Answer(number, Ok(Answer::Trials(outcomes))));
                 };
                 self.trial = Some((cancel, thread::spawn(run)));
                 return;
@@ -128,15 +135,16 @@ impl Agent {
         Ok(Answer::Addresses(self.echo.iter().map(|echo| echo.address).collect()))
     }
 
-    fn ask_nodes(&mut self, ask: NodesAsk) -> Result<Answer, Refusal> {
-        let dir = self.data.path.join("cluster");
+    fn ask_nodes(&mut self, cluster: usize, ask: NodesAsk) -> Result<Answer, Refusal> {
+        let dir = self.data.path.join(format!("cluster-{cluster}"));
         let is_new = matches!(ask, NodesAsk::Open(..) | NodesAsk::End);
         if is_new {
-            self.here = None;
+            self.clusters.remove(&cluster);
             remove(&dir).map_err(|error| Refusal::new(format!("{}: {error}", dir.display())))?;
         }
         let executable = own_program().map_err(Refusal::new)?;
-        let here = self.here.get_or_insert_with(|| LocalNodes::new(&executable, &dir));
+        let here =
+            self.clusters.entry(cluster).or_insert_with(|| LocalNodes::new(&executable, &dir));
         Ok(here.answer(ask)?)
     }
 
@@ -149,21 +157,25 @@ impl Agent {
                 thread::sleep(Duration::from_millis(10));
             }
         }
-        self.here = None;
+        self.clusters.clear();
     }
 }
 
-fn run_trial(
+fn run_trials(
     mut launcher: ProcessLauncher,
-    config: &TrialConfig,
+    trials: &[TrialConfig],
     cancel: &CancelFlag,
-) -> Result<crate::model::result::TrialOutcome, TrialError> {
-    let run = || launcher.run(config, Path::new(""), cancel);
-    let panicked = |_| Err(TrialError::Failed("the trial's own code broke".to_owned()));
-    match watched(|| catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(panicked)) {
-        (Ok(_) | Err(TrialError::Failed(_)), Some(why)) => Err(TrialError::Failed(why)),
+) -> Vec<Result<TrialOutcome, TrialError>> {
+    let placed: Vec<_> = trials.iter().map(|trial| (trial, Path::new(""))).collect();
+    let run = || launcher.run_in_turns(&placed, cancel);
+    let panicked = |_| vec![Err(failed("the trial's own code broke")); trials.len()];
+    let (outcomes, suspended) =
+        watched(|| catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(panicked));
+    let judged = |outcome| match (outcome, &suspended) {
+        (Ok(_) | Err(TrialError::Failed(_)), Some(why)) => Err(failed(why)),
         (outcome, _) => outcome,
-    }
+    };
+    outcomes.into_iter().map(judged).collect()
 }
 
 /// The data folder of an agent, which is removed with it. A file in it is locked as long as the agent

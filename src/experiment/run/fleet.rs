@@ -10,7 +10,7 @@ use crate::hosts::place::Place;
 use crate::hosts::preflight;
 use crate::hosts::reach::{Process, Program, StartedAgent, reach};
 use crate::hosts::wire::{Answer, Ask, HostPlace, Message, Refusal};
-use crate::measure::{LauncherError, ProcessLauncher, TrialLauncher};
+use crate::measure::{LauncherError, ProcessLauncher, TrialLauncher, skipped};
 use crate::model::calibration::CalibrationError;
 use crate::model::error::TrialError;
 use crate::model::facts::{HostFacts, machines};
@@ -85,7 +85,8 @@ impl Fleet {
 
     fn place(&self, host: usize) -> HostPlace {
         let known = &self.file.hosts[host];
-        HostPlace { host, name: known.name.clone(), address: known.address, port: known.port }
+        let (name, address, port) = (known.name.clone(), known.address, known.port);
+        HostPlace { host, name, address, port, cluster: 0 }
     }
 
     /// The host that runs trials, and those with nodes.
@@ -199,18 +200,44 @@ impl TrialLauncher for Fleet {
             let here = here.map_err(|error: LauncherError| TrialError::Failed(error.to_string()));
             return here?.run(trial, dir, cancel);
         }
+        self.run_there(vec![trial.clone()], cancel)?.remove(0)
+    }
+
+    fn skips(&self, trial: &TrialConfig) -> Option<String> {
+        skipped(trial, true)
+    }
+
+    fn run_in_turns(
+        &mut self,
+        trials: &[(&TrialConfig, &Path)],
+        cancel: &CancelFlag,
+    ) -> Vec<Result<TrialOutcome, TrialError>> {
+        if !trials.iter().all(|(trial, _)| trial.can_take_turns()) {
+            return trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect();
+        }
+        let configs = trials.iter().map(|(trial, _)| (*trial).clone()).collect();
+        self.run_there(configs, cancel).unwrap_or_else(|error| vec![Err(error); trials.len()])
+    }
+}
+
+impl Fleet {
+    /// Lets the host with the load run `trials`. The error is that of all of them.
+    fn run_there(
+        &mut self,
+        trials: Vec<TrialConfig>,
+        cancel: &CancelFlag,
+    ) -> Result<Vec<Result<TrialOutcome, TrialError>>, TrialError> {
         // A lost host may be back. If not, the trial is skipped and waits for the next run.
         self.reach().map_err(|error| TrialError::Skipped(error.to_string()))?;
         let (load, places) = self.places();
         let name = &self.file.hosts[load].name;
         let lost = || TrialError::Failed(format!("host {name}: lost while it ran the trial"));
         let pipe = self.pipe(load).ok_or_else(lost)?;
-        let outcome =
-            pipe.begin(Ask::Trial(Box::new(trial.clone()), places, self.loads().split_off(1)));
+        let outcome = pipe.begin(Ask::Trials(trials, places, self.loads().split_off(1)));
         let mut told: Option<Instant> = None;
         loop {
             match outcome.recv_timeout(POLL_INTERVAL) {
-                Ok(Ok(Answer::Trial(outcome))) => return outcome,
+                Ok(Ok(Answer::Trials(outcomes))) => return Ok(outcomes),
                 Ok(Ok(_)) | Err(RecvTimeoutError::Disconnected) => return Err(lost()),
                 Ok(Err(refusal)) => {
                     return Err(TrialError::Failed(format!("host {name}: {}", refusal.reason)));

@@ -2,6 +2,7 @@
 //! left.
 
 use crate::model::trial::Trial;
+use crate::spec::seedless;
 use distkv_store::system::quoting::abridged;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,96 +11,88 @@ use std::time::{Duration, Instant};
 
 pub(super) struct Progress {
     bar: Option<ProgressBar>,
-    total: usize,
-    /// Estimated time of every trial.
-    expected: Vec<Duration>,
-    /// The name of every trial.
-    names: Vec<String>,
+    /// Numbers of trials that have ended, and that were planned.
+    count: (usize, usize),
+    /// The name of every planned point, by experiment and parameters.
+    names: BTreeMap<(String, String), String>,
     started: Instant,
-    /// Estimated and actual time of the trials run so far.
-    learnt: (Duration, Duration),
-    last: Instant,
+    /// Estimated time of the planned trials that have ended, without reused ones, and of the others.
+    expected: (Duration, Duration),
+    /// The time that the run may take, if it adds trials to the planned ones.
+    pub allowed: Option<Duration>,
 }
 
 impl Progress {
     pub(super) fn new(trials: &[Trial]) -> Self {
         let bar = std::io::stderr().is_terminal().then(|| {
-            let bar = ProgressBar::with_draw_target(
-                Some(trials.len() as u64),
-                ProgressDrawTarget::stderr(),
-            );
-            let template = "{bar:30} {pos}/{len} {elapsed} {msg}";
-            if let Ok(style) = ProgressStyle::with_template(template) {
+            let bar = ProgressBar::with_draw_target(Some(1), ProgressDrawTarget::stderr());
+            if let Ok(style) = ProgressStyle::with_template("{bar:30} {elapsed} {wide_msg}") {
                 bar.set_style(style);
             }
             bar
         });
-        let expected = trials.iter().map(|trial| trial.config.estimated_time()).collect();
-        let now = Instant::now();
-        let learnt = (Duration::ZERO, Duration::ZERO);
         Self {
             bar,
-            total: trials.len(),
-            expected,
-            names: names(trials),
-            started: now,
-            learnt,
-            last: now,
+            count: (0, trials.len()),
+            names: trials.iter().map(point).zip(names(trials)).collect(),
+            started: Instant::now(),
+            expected: (Duration::ZERO, super::estimated_time(trials)),
+            allowed: None,
         }
     }
 
-    pub(super) fn advance(&mut self, index: usize, outcome: &str) {
-        self.learn(index);
-        let text = format!("{}: {outcome}", self.names[index]);
+    pub(super) fn advance(&mut self, trial: &Trial, outcome: &str) {
+        let (elapsed, expected) = (self.started.elapsed(), trial.config.estimated_time());
+        self.count.0 += 1;
+        self.expected.1 = self.expected.1.saturating_sub(expected);
+        // Trials that were there already took no time, and say nothing about the pace.
+        if elapsed > Duration::from_millis(100) && outcome != "reused" {
+            self.expected.0 += expected;
+        }
+        let pace = elapsed.as_secs_f64() / self.expected.0.as_secs_f64();
+        let pace = if pace.is_finite() { pace.clamp(0.2, 5.0) } else { 1.0 };
+        let planned = self.expected.1.mul_f64(pace);
+        let (how, left) = match self.allowed.map(|allowed| allowed.saturating_sub(elapsed)) {
+            Some(allowed) if allowed >= planned => ("at most", allowed.as_secs()),
+            Some(_) | None => ("about", planned.as_secs()),
+        };
+        let (text, elapsed) = (format!("{}: {outcome}", self.name(trial)), elapsed.as_secs());
         if let Some(bar) = &self.bar {
-            bar.inc(1);
-            bar.set_message(format!("left about {} s; {text}", self.left(index).as_secs()));
+            bar.set_length(elapsed + left);
+            bar.set_position(elapsed);
+            bar.set_message(format!("{how} {left} s left; {text}"));
             return;
         }
-        let left = self.left(index);
-        say(&format!(
-            "[{}/{}] {} s, about {} s left: {text}",
-            index + 1,
-            self.total,
-            self.started.elapsed().as_secs(),
-            left.as_secs(),
-        ));
+        let number = match self.count {
+            (ended, planned) if ended <= planned => format!("{ended}/{planned}"),
+            (ended, planned) => format!("{planned}+{}", ended - planned),
+        };
+        say(&format!("[{number}] {elapsed} s, {how} {left} s left: {text}"));
     }
 
     /// Prints a line about a trial that is not over yet.
-    pub(super) fn note(&self, index: usize, text: &str) {
-        let line = format!("{}: {text}", self.names[index]);
+    pub(super) fn note(&self, trial: &Trial, text: &str) {
+        let line = format!("{}: {text}", self.name(trial));
         match &self.bar {
             Some(bar) => bar.println(line),
             None => say(&line),
         }
     }
 
-    /// Adds a trial's estimated and actual time. Reused trials take next to no time and are left
-    /// out.
-    fn learn(&mut self, index: usize) {
-        let took = std::mem::replace(&mut self.last, Instant::now()).elapsed();
-        if took > Duration::from_millis(100) {
-            self.learnt.0 += self.expected[index];
-            self.learnt.1 += took;
-        }
+    fn name(&self, trial: &Trial) -> String {
+        let name = self.names.get(&point(trial)).unwrap_or(&trial.experiment);
+        format!("{name} repeat {}", trial.repeat)
     }
+}
 
-    /// Time for the trials after `index`: their estimates, corrected by how long the earlier ones
-    /// took.
-    fn left(&self, index: usize) -> Duration {
-        let estimated: Duration = self.expected[index + 1..].iter().sum();
-        let (expected, took) = self.learnt;
-        let factor =
-            if expected.is_zero() { 1.0 } else { took.as_secs_f64() / expected.as_secs_f64() };
-        estimated.mul_f64(factor.clamp(0.2, 5.0))
+impl Drop for Progress {
+    fn drop(&mut self) {
+        self.bar.iter().for_each(ProgressBar::finish_and_clear);
     }
+}
 
-    pub(super) fn finish(&self) {
-        if let Some(bar) = &self.bar {
-            bar.finish_and_clear();
-        }
-    }
+fn point(trial: &Trial) -> (String, String) {
+    (trial.experiment.clone(), seedless(&trial.config))
 }
 
 /// Prints a line. A reader that has gone away does not end the run.
@@ -122,10 +115,10 @@ fn names(trials: &[Trial]) -> Vec<String> {
         let shown = differing.filter(|(key, _)| !UNNAMED.contains(&key.as_str()));
         varied.extend(shown.map(|(key, _)| (name, key)));
     }
-    let named = all.iter().zip(trials).map(|((name, parameters), trial)| {
+    let named = all.iter().map(|(name, parameters)| {
         let own = parameters.iter().filter(|(key, _)| varied.contains(&(name, *key)));
         let own: Vec<_> = own.map(|(key, value)| format!(" {key}={value}")).collect();
-        format!("{name}{} repeat {}", own.concat().replace('"', ""), trial.repeat)
+        format!("{name}{}", own.concat().replace('"', ""))
     });
     named.collect()
 }
@@ -146,10 +139,10 @@ mod tests {
             Trial { experiment: id.to_owned(), repeat: 0, config }
         };
         let names = names(&[("A", 1, "sync"), ("A", 32, "os"), ("B", 8, "os")].map(trial));
-        let ends = names.iter().map(|name| name.split_once("-erasure ").unwrap().1);
+        let ends = names.iter().map(|name| name.split_once("-erasure").unwrap().1);
         assert_eq!(
             ends.collect::<Vec<_>>(),
-            ["clients=1 durability=sync repeat 0", "clients=32 durability=os repeat 0", "repeat 0"]
+            [" clients=1 durability=sync", " clients=32 durability=os", ""]
         );
     }
 }

@@ -1,7 +1,10 @@
 //! Tests of the runner, with a launcher that starts nothing.
 
 use super::*;
+use crate::model::error::TrialError;
+use crate::model::result::{REPLACED, SET_ASIDE, TrialOutcome, TrialResult};
 use crate::model::sample::sample;
+use crate::model::trial::TrialConfig;
 
 #[derive(Default)]
 struct Fake {

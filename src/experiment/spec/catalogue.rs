@@ -3,9 +3,12 @@
 use super::folder::ENGINEERING;
 use super::{BUILT_IN, Experiment, SpecError};
 use serde::Deserialize;
+use std::collections::BTreeMap;
 use std::path::Path;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
 
-/// What an experiment file says of its place among the others.
+/// What an experiment file says of its place among the others, and of how it is run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct Entry {
@@ -18,10 +21,51 @@ pub struct Entry {
     /// True if it is in the subfolder `engineering`, and so runs only when it is named.
     #[serde(skip)]
     pub is_aside: bool,
+    /// False if its trials must run whole, even those that could take turns.
+    pub turns: Option<bool>,
+    repeats: Option<u32>,
+    #[serde(default)]
+    profile: BTreeMap<String, ProfileEntry>,
 }
 
-/// The keys of a file that belong to its [`Entry`] alone.
-pub(super) const KEYS: [&str; 2] = ["question", "order"];
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+struct ProfileEntry {
+    repeats: Option<u32>,
+    figures: Option<Vec<String>>,
+}
+
+impl Entry {
+    /// True if the file fixes the number of repeats under `profile`.
+    pub(crate) fn has_repeats(&self, profile: &str) -> bool {
+        let own = self.profile.get(profile).and_then(|profile| profile.repeats);
+        self.repeats.is_some() || own.is_some_and(|repeats| repeats > 0)
+    }
+
+    /// The ids of the figures that `profile` draws, if these are not all.
+    pub fn figures(&self, profile: &str) -> Option<&[String]> {
+        self.profile.get(profile)?.figures.as_deref()
+    }
+
+    /// Refuses a profile that names a figure which the experiment does not have.
+    pub(super) fn check(&self, experiment: &Experiment) -> Result<(), SpecError> {
+        let mut named = self.profile.values().flat_map(|profile| profile.figures.iter().flatten());
+        let Some(id) = named.find(|id| !experiment.has_figure(id)) else { return Ok(()) };
+        let reason = format!("figures of a profile: no [[figures]] block has the id '{id}'");
+        Err(SpecError::Value { file: experiment.file.clone(), reason })
+    }
+}
+
+/// Removes the keys of a file that belong to its [`Entry`] alone.
+pub(super) fn remove_keys(file: &mut DeTable<'_>) {
+    ["question", "order", "turns"].iter().for_each(|key| drop(file.remove(*key)));
+    if let Some(DeValue::Table(profiles)) = file.get_mut("profile").map(Spanned::get_mut) {
+        for (_, profile) in profiles.iter_mut() {
+            if let DeValue::Table(profile) = profile.get_mut() {
+                profile.remove("figures");
+            }
+        }
+    }
+}
 
 /// The entries of some experiments, in their order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,11 +3,14 @@
 //! A block is parsed once, into a form that has everything its kind needs. This module draws
 //! nothing.
 
-use crate::model::metric::Metric;
+use crate::model::metric::{Metric, Statistic};
 use distkv_store::system::quoting::one_line;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
+
+/// The `x` of a percentile plot, whose kind is [`FigureKind::Lines`]. It is no parameter of trials.
+pub const PERCENTILE: &str = "percentile";
 
 /// One figure of an experiment.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -47,7 +50,7 @@ pub enum FigureKind {
     },
     /// `y` in each interval of the run over time, with the run's events.
     Timeline,
-    /// Cumulative distribution of the samples that `y` names, over all trials.
+    /// Cumulative distribution of the samples or latencies that `y` names, over all trials.
     Cdf,
     /// Ratio of one series to the baseline over two parameters, with the line where the ratio is 1.
     Surface {
@@ -185,6 +188,7 @@ enum KindName {
     Stacked,
     Timeline,
     Cdf,
+    Percentiles,
     Surface,
 }
 
@@ -208,7 +212,7 @@ impl FigureSpec {
             | FigureKind::Timeline
             | FigureKind::Cdf => None,
         };
-        let x = Some(&self.x).filter(|x| !x.is_empty());
+        let x = Some(&self.x).filter(|x| !x.is_empty() && *x != PERCENTILE);
         let facet = self.adjusted.facet.as_ref();
         self.series.iter().chain(x).chain(y_axis).chain(facet).chain(self.only.keys())
     }
@@ -241,7 +245,8 @@ impl TryFrom<Block> for FigureSpec {
         if (block.y_axis.is_some() || block.of.is_some()) && block.kind != KindName::Surface {
             return Err(fault("y_axis and of belong to kind = \"surface\" alone"));
         }
-        let needs_x = !matches!(block.kind, KindName::Timeline | KindName::Cdf);
+        let needs_x =
+            !matches!(block.kind, KindName::Timeline | KindName::Cdf | KindName::Percentiles);
         match (&block.x, needs_x) {
             (None, true) => return Err(fault("x is missing: the parameter on the x axis")),
             (Some(_), false) => {
@@ -252,7 +257,7 @@ impl TryFrom<Block> for FigureSpec {
             (Some(_), true) | (None, false) => {}
         }
         let kind = match block.kind {
-            KindName::Lines => FigureKind::Lines,
+            KindName::Lines | KindName::Percentiles => FigureKind::Lines,
             KindName::Bars => FigureKind::Bars,
             KindName::Timeline => FigureKind::Timeline,
             KindName::Cdf => FigureKind::Cdf,
@@ -277,17 +282,13 @@ impl TryFrom<Block> for FigureSpec {
         let first_part = block.parts.iter().flatten().next().cloned();
         let y = block.y.clone().or(first_part);
         let y = y.ok_or_else(|| fault("y is missing: what is measured"))?;
-        if kind == FigureKind::Timeline && !y.is_in_time_lines() {
-            return Err(fault(&format!("a time line has no {y}; it has {}", Metric::TIMED_NAMES)));
-        }
-        if kind == FigureKind::Cdf && !matches!(y, Metric::Quantity(_)) {
-            return Err(fault(&format!("{y} is no sample; y names samples, as first_commit_ms")));
-        }
+        check_y(block.kind, &y).map_err(|reason| fault(&reason))?;
+        let percentile = (block.kind == KindName::Percentiles).then(|| PERCENTILE.to_owned());
         let adjusted = adjusted(&block).map_err(|reason| fault(&reason))?;
         Ok(Self {
             id: block.id,
             title: one_line(&block.title),
-            x: block.x.unwrap_or_default(),
+            x: block.x.or(percentile).unwrap_or_default(),
             y,
             series: block.series,
             only: block.only,
@@ -295,6 +296,33 @@ impl TryFrom<Block> for FigureSpec {
             kind,
             adjusted,
         })
+    }
+}
+
+/// Refuses a `y` that a figure of this kind cannot show.
+fn check_y(kind: KindName, y: &Metric) -> Result<(), String> {
+    let is_whole = y.latency().is_some_and(|(_, statistic)| statistic == Statistic::Whole);
+    let is_sample = matches!(y, Metric::Quantity(_)) && y.latency().is_none();
+    match kind {
+        KindName::Timeline if !y.is_in_time_lines() => {
+            Err(format!("a time line has no {y}; it has {}", Metric::TIMED_NAMES))
+        }
+        KindName::Cdf if !is_whole && !is_sample => {
+            Err(format!("{y} is no sample; y names samples, as put_latency or first_commit_ms"))
+        }
+        KindName::Percentiles if !is_whole => {
+            Err(format!("{y} has no percentiles; y names latencies, as put_latency"))
+        }
+        KindName::Lines | KindName::Bars | KindName::Stacked | KindName::Surface if is_whole => {
+            Err(format!("{y} is a whole distribution, for kind = \"percentiles\" or \"cdf\""))
+        }
+        KindName::Lines
+        | KindName::Bars
+        | KindName::Stacked
+        | KindName::Timeline
+        | KindName::Cdf
+        | KindName::Percentiles
+        | KindName::Surface => Ok(()),
     }
 }
 
@@ -336,8 +364,10 @@ fn adjusted(block: &Block) -> Result<Adjusted, String> {
     if block.kind == KindName::Stacked && y.scale == Some(ScaleKind::Log) {
         return Err("parts add up on a linear y_scale alone".to_owned());
     }
-    if block.ratio && !matches!(block.kind, KindName::Lines | KindName::Bars) {
-        return Err("ratio belongs to kind = \"lines\" and \"bars\"".to_owned());
+    if block.ratio
+        && !matches!(block.kind, KindName::Lines | KindName::Bars | KindName::Percentiles)
+    {
+        return Err("ratio belongs to kind = \"lines\", \"bars\" and \"percentiles\"".to_owned());
     }
     if block.own_y && block.facet.is_none() {
         return Err("own_y is of panels; facet is missing".to_owned());
@@ -421,6 +451,9 @@ mod tests {
             ("kind = \"timeline\"\nx = \"nodes\"\ny = \"throughput\"", "leave it out"),
             ("kind = \"timeline\"\ny = \"encode_speed\"", "time line has no"),
             ("kind = \"cdf\"\ny = \"throughput\"", "no sample"),
+            ("kind = \"cdf\"\ny = \"put_p95\"", "as put_latency"),
+            ("kind = \"percentiles\"\ny = \"put_p99\"", "as put_latency"),
+            ("x = \"nodes\"\ny = \"put_latency\"", "whole distribution"),
             ("x = \"nodes\"\ny = \"throughput\"\ny_range = [5, 1]", "y_range must rise"),
             (
                 "x = \"nodes\"\ny = \"throughput\"\ny_range = [0, 1]\ny_scale = \"log\"",

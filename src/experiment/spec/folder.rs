@@ -4,6 +4,7 @@
 use super::catalogue::{Catalogue, Entry};
 use super::{Experiment, SpecError};
 use crate::model::calibration::Calibration;
+use crate::results::effort::Efforts;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -11,6 +12,20 @@ impl Experiment {
     /// The experiments that [`Catalogue::read`] finds at `path`.
     pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
         Ok(Catalogue::read(path)?.0)
+    }
+}
+
+impl Efforts {
+    /// Removes from `experiments` the figures that their runs were not asked for.
+    pub fn keep_wanted_figures(&self, experiments: &mut [Experiment]) {
+        for one in experiments {
+            if let Some(ids) = self.0.get(&one.id).and_then(|effort| effort.figures.as_ref()) {
+                let is_it = |figure: &str, id: &String| {
+                    figure.eq_ignore_ascii_case(id) || figure == format!("{}-{id}", one.id)
+                };
+                one.figures.retain(|figure| ids.iter().any(|id| is_it(&figure.id, id)));
+            }
+        }
     }
 }
 

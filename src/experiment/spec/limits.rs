@@ -31,7 +31,7 @@ fn check(of: &str, what: &str, count: u64, most: u64) -> Result<(), SpecError> {
 }
 
 const POINTS_MAX: u64 = 10_000;
-const REPEATS_MAX: u64 = 10_000;
+pub(crate) const REPEATS_MAX: u64 = 10_000;
 /// So many of the shortest trials take some days.
 const TRIALS_MAX: u64 = 100_000;
 

@@ -53,16 +53,9 @@ impl ProcessStore {
         cluster.wait_for_leader(START_TIMEOUT).map_err(failed)?;
         let mut operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
         let_fast_node_lead(trial, &mut operator)?;
-        let balancers = match (trial.front, site.executable()) {
-            (Front::Direct, _) => None,
-            (Front::Balancer, Some(executable)) => {
-                Some(Balancers::start(executable, trial, dir.join(CLUSTER_FILE))?)
-            }
-            (Front::Balancer, None) => {
-                let note = "load balancers: skipped on several hosts";
-                return Err(TrialError::Skipped(note.to_owned()));
-            }
-        };
+        let program = site.executable().filter(|_| trial.front == Front::Balancer);
+        let start = |program| Balancers::start(program, trial, dir.join(CLUSTER_FILE));
+        let balancers = program.map(start).transpose()?;
         let target = match &balancers {
             Some(balancers) => balancers.target(trial, cancel)?,
             None => direct(trial, &cluster, cancel)?,

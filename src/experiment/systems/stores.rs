@@ -27,6 +27,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use thiserror::Error;
 
@@ -345,6 +346,9 @@ fn etcd_arguments(
         // The defaults are 1.5 MiB for the largest request and 2 GiB for the quota.
         ("--max-request-bytes", (96 << 20).to_string()),
         ("--quota-backend-bytes", (8_u64 << 30).to_string()),
+        // Without compaction etcd keeps every old version, and gets slower as its history grows.
+        ("--auto-compaction-mode", "periodic".to_owned()),
+        ("--auto-compaction-retention", "5s".to_owned()),
         ("--logger", "zap".to_owned()),
     ]
     .into_iter()
@@ -377,15 +381,26 @@ fn redis_arguments(port: u16, durability: Durability, data: &Path) -> Vec<OsStri
     arguments
 }
 
-/// Different ports of loopback that were free a moment ago.
+/// Different ports of loopback that were free a moment ago. None was given shortly before, since a
+/// store that starts at the same time may not have bound its ports yet.
 pub(super) fn free_ports(count: usize) -> Result<Vec<u16>, StoreError> {
+    static GIVEN: Mutex<Vec<u16>> = Mutex::new(Vec::new());
     let no_port = |source| StoreError::Io { what: "no free TCP port".to_owned(), source };
-    let bind = |_| TcpListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)));
-    // All listeners are held until all ports are known, so that no port is given twice.
-    let held: Vec<TcpListener> = (0..count).map(bind).collect::<Result<_, _>>().map_err(no_port)?;
-    let port = |listener: &TcpListener| listener.local_addr().map(|address| address.port());
-    held.iter().map(port).collect::<Result<_, _>>().map_err(no_port)
+    let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut ports = Vec::new();
+    while ports.len() < count {
+        let bound = TcpListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)));
+        let port = bound.and_then(|listener| listener.local_addr()).map_err(no_port)?.port();
+        if !given.contains(&port) {
+            given.insert(0, port);
+            ports.push(port);
+        }
+    }
+    given.truncate(PORTS_REMEMBERED);
+    Ok(ports)
 }
+
+const PORTS_REMEMBERED: usize = 256;
 
 /// A command whose process the kernel kills with this program or, to be exact, with the thread that
 /// starts it. This needs `setpriv`. The process id is that of `program`.

@@ -101,6 +101,16 @@ fn to_call_a_claim_a_check_changes_no_verdict() {
 }
 
 #[test]
+fn a_corrected_interval_does_not_depend_on_the_thresholds() {
+    let corrected = |threshold: f64| {
+        let mut all = claims(threshold);
+        all.claims.extend([1.8, 1.9].map(|other| claims(other).claims.remove(0)));
+        all.decide(&results(6)).remove(0).corrected.unwrap()
+    };
+    assert_eq!(corrected(1.1), corrected(1.99));
+}
+
+#[test]
 fn two_points_at_once_decide_nothing_and_are_named() {
     let mut twice = results(4);
     let mut other = twice[0].clone();
@@ -154,7 +164,7 @@ fn a_pair_with_a_trial_whose_cores_were_stolen_is_marked() {
 fn every_built_in_claim_names_points_that_the_paper_profile_has() {
     let claims = Claims::built_in().unwrap().claims;
     let findings = claims.iter().filter(|claim| !claim.check).count();
-    assert!((12..=16).contains(&findings), "{findings} are more than a reader keeps");
+    assert!((17..=21).contains(&findings), "{findings} are not about one for each question");
     let experiments = Experiment::built_in().unwrap();
     for claim in &claims {
         let named = experiments.iter().find(|known| known.id == claim.experiment);
@@ -162,9 +172,9 @@ fn every_built_in_claim_names_points_that_the_paper_profile_has() {
         let experiment = experiment.clone().under_profile("paper").unwrap();
         let trials = experiment.trials(1).unwrap();
         for select in [Some(&claim.above), claim.below.as_ref()].into_iter().flatten() {
-            let points = trials
-                .iter()
-                .filter(|trial| trial.repeat == 0 && has(trial, &claim.at) && has(trial, select));
+            let points = trials.iter().filter(|trial| {
+                trial.repeat == 0 && trial.config.has(&claim.at) && trial.config.has(select)
+            });
             assert_eq!(points.count(), 1, "{}: {select:?} must be one point", claim.id);
         }
     }

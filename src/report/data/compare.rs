@@ -1,11 +1,13 @@
 //! Ratios of series to the baseline, from paired trials.
 
-use super::Ratio;
-use super::grid::{Grid, Group, parameter_text};
+use super::grid::{Grid, Group, Row};
+use super::words::place_text;
+use super::{Points, Ratio};
 use crate::baseline::{self, Found, Parameters};
+use crate::bound::{Bound, bounds};
 use crate::paired::stand_together;
-use distkv_experiment::figure_spec::FigureSpec;
-use distkv_experiment::metric::Metric;
+use distkv_experiment::TrialConfig;
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
 use distkv_experiment::remarks::is_overrun;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
@@ -62,7 +64,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
             match found {
                 Found::Base(base) => all.pairs.push([*own, base]),
                 Found::Missing(why) => {
-                    let at = parameter_text(&spec.x, &grid.xs[own.place.0]);
+                    let at = place_text(&spec.x, &grid.xs[own.place.0]);
                     all.missing.push((format!("{} at {at}", own.group.legend_name()), why));
                 }
                 Found::Unwanted => {}
@@ -77,11 +79,27 @@ impl<'g, 'a> Comparison<'g, 'a> {
             Some(Ratio {
                 series: own.group.legend_name(),
                 x: grid.x_at(own.place.0),
-                x_text: parameter_text(&spec.x, &grid.xs[own.place.0]),
+                x_text: place_text(&spec.x, &grid.xs[own.place.0]),
                 ratio: paired(spec, own.trials, base.trials)?,
             })
         };
         self.pairs.iter().filter_map(ratio).collect()
+    }
+
+    /// The theoretical lines of `points` and of their baselines, which may be at another x.
+    pub fn bounds(&self, spec: &FigureSpec, points: &Points) -> Vec<Bound> {
+        let mut cells: BTreeMap<usize, (f64, Vec<&TrialResult>)> = BTreeMap::new();
+        for [own, base] in &self.pairs {
+            let series = points.series.iter().find(|line| line.name == own.group.legend_name());
+            let index = own.group.cells.keys().position(|place| *place == own.place);
+            let Some(point) = series.zip(index).and_then(|(line, at)| line.points.get(at)) else {
+                continue;
+            };
+            let cell = cells.entry(own.place.0).or_insert((point.x, Vec::new()));
+            cell.1.extend(own.trials.values().chain(base.trials.values()));
+        }
+        let cells = Vec::from_iter(cells.into_values());
+        spec.bound.map_or_else(Vec::new, |kind| bounds(kind, &spec.y, &cells))
     }
 
     /// The baseline in words. `plain` is its name in the experiment file, as the figure shows it.
@@ -103,13 +121,49 @@ impl<'g, 'a> Comparison<'g, 'a> {
 /// The baseline comes first among the series, so a few points are enough to explain its absence.
 const FAR_MAX: usize = 100;
 
+/// A trial of each point that the figure draws, with the estimate that it draws there. The slack is
+/// left out, because repeats do not reduce it.
+pub(crate) fn estimates<'a>(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    rows: &[Row<'a>],
+) -> Vec<(&'a TrialConfig, Estimate)> {
+    let series = spec.series.iter().chain(&spec.adjusted.facet).cloned().collect();
+    let spec = &FigureSpec { series, ..spec.clone() };
+    let Ok(grid) = Grid::of(experiment, spec, rows) else { return Vec::new() };
+    let config = |cell: &BTreeMap<u32, &'a TrialResult>| Some(&cell.values().next()?.trial.config);
+    if spec.adjusted.ratio || matches!(spec.kind, FigureKind::Surface { .. }) {
+        let ratio = |[own, base]: [Spot<'_, 'a>; 2]| {
+            Some((config(own.trials)?, ratio_and_slack(spec, own.trials, base.trials)?.0))
+        };
+        return Comparison::of(experiment, spec, &grid)
+            .pairs
+            .into_iter()
+            .filter_map(ratio)
+            .collect();
+    }
+    let level = |cell: &BTreeMap<u32, &'a TrialResult>| {
+        let values = Vec::from_iter(cell.values().filter_map(|result| spec.y.of(result)));
+        Some((config(cell)?, Estimate::of_mean(&values)?))
+    };
+    grid.groups.iter().flat_map(|group| group.cells.values()).filter_map(level).collect()
+}
+
 pub(super) fn paired(
     spec: &FigureSpec,
     cell: &BTreeMap<u32, &TrialResult>,
     base: &BTreeMap<u32, &TrialResult>,
 ) -> Option<Estimate> {
+    ratio_and_slack(spec, cell, base).map(|(ratio, slack)| ratio.with_slack(slack))
+}
+
+fn ratio_and_slack(
+    spec: &FigureSpec,
+    cell: &BTreeMap<u32, &TrialResult>,
+    base: &BTreeMap<u32, &TrialResult>,
+) -> Option<(Estimate, f64)> {
     // The latency in a growing queue depends on the length of the run, so its ratio means nothing.
-    let is_timed = matches!(spec.y, Metric::Latency { .. });
+    let is_timed = spec.y.latency().is_some();
     if is_timed && cell.values().chain(base.values()).any(|result| is_overrun(result)) {
         return None;
     }
@@ -121,5 +175,5 @@ pub(super) fn paired(
         Some(values)
     };
     let pairs: Vec<(f64, f64)> = cell.iter().filter_map(pair).collect();
-    Some(Estimate::of_ratio(&pairs)?.with_slack(slack))
+    Some((Estimate::of_mean_ratio(&pairs)?, slack))
 }

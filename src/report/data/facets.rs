@@ -1,8 +1,9 @@
 //! Adjustments that a figure's block in the experiment file makes to its data: a panel for each
 //! value of a parameter, and the ratio to the baseline as y.
 
-use super::grid::{Mixed, Row, axis, parameter_text, same};
+use super::grid::{Mixed, Row, axis, same};
 use super::points::{Point, Points};
+use super::words::place_text;
 use super::{FigureData, Origin, Plot, Ratio};
 use crate::bound::Bound;
 use distkv_experiment::figure_spec::FigureSpec;
@@ -38,12 +39,12 @@ impl FigureData {
         let mut of_one = spec.clone();
         of_one.adjusted.facet = None;
         let mut facets = Vec::new();
-        for value in axis(key, &selected) {
+        for value in axis(experiment, key, &selected) {
             let is_here = |row: &&&Row<'_>| same(row.parameter(key), &value);
             let rows: Vec<Row<'_>> =
                 selected.iter().filter(is_here).map(|row| (*row).clone()).collect();
             if let Some(data) = Self::of(experiment, &of_one, &rows)? {
-                facets.push(Facet { name: parameter_text(key, &value), value, data });
+                facets.push(Facet { name: place_text(key, &value), value, data });
             }
         }
         Ok(Self::of_facets(spec, facets))
@@ -61,6 +62,10 @@ impl FigureData {
             let is_new = |key: &&super::SeriesKey| whole.keys.iter().all(|k| k.name != key.name);
             let keys: Vec<super::SeriesKey> = data.keys.iter().filter(is_new).cloned().collect();
             whole.keys.extend(keys);
+            let x_and_y = whole.axes.len() - whole.set_up().len();
+            let mut set_up = whole.axes.split_off(x_and_y);
+            set_up.retain(|own| data.axes.iter().any(|other| other.values == own.values));
+            whole.axes.extend(set_up);
         }
         let of = |facet: &Facet| -> Vec<Ratio> {
             let at = |ratio: &Ratio| format!("{}, {}", ratio.x_text, facet.name);
@@ -104,10 +109,28 @@ impl FigureData {
         }
         points.series.retain(|line| !line.points.is_empty());
         points.bounds = bounds_over_full_copies(points);
+        remove_empty_places(points);
         let pairs = || points.series.iter().flat_map(|line| &line.points).map(|p| p.y.trials);
         self.origin.trials_min = pairs().min()?;
         self.origin.trials_max = pairs().max()?;
         Some(self)
+    }
+}
+
+/// Removes the names on x that have no point, as those of baselines have no ratio.
+fn remove_empty_places(Points { categories, series, bounds, .. }: &mut Points) {
+    let Some(names) = categories else { return };
+    let is_used =
+        |name: &String| series.iter().flat_map(|of| &of.points).any(|at| at.x_text == *name);
+    let used = names.iter().enumerate().filter(|(_, name)| is_used(name));
+    let (places, kept): (Vec<f64>, _) = used.map(|(at, name)| (at as f64, name.clone())).unzip();
+    *names = kept;
+    let moved = |x: f64| places.iter().position(|old| (old - x).abs() < 0.5).map(|new| new as f64);
+    for point in series.iter_mut().flat_map(|line| &mut line.points) {
+        point.x = moved(point.x).unwrap_or(point.x);
+    }
+    for bound in bounds {
+        bound.points = bound.points.iter().filter_map(|(x, y)| Some((moved(*x)?, *y))).collect();
     }
 }
 

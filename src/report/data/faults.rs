@@ -2,8 +2,8 @@
 //! results.
 
 use super::compare::Comparison;
-use super::grid::{Grid, Mixed, Row, axis, same};
-use super::{FigureData, Plot};
+use super::grid::{Grid, Mixed, Row, axis, in_file, same};
+use super::{FigureData, Plot, SeriesKey};
 use distkv_bench::Phase;
 use distkv_experiment::Trial;
 use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
@@ -88,6 +88,7 @@ const STAND_IN: &str = "planned_count";
 fn is_recorded(spec: &FigureSpec, config: &TrialConfig) -> bool {
     match spec.kind {
         FigureKind::Timeline => config.records_timeline(),
+        FigureKind::Cdf if spec.y.latency().is_some() => config.records(&spec.y),
         FigureKind::Cdf => config.records_samples(&spec.y.to_string()),
         FigureKind::Lines
         | FigureKind::Bars
@@ -120,7 +121,10 @@ fn no_ratio(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Str
         }
         let groups = Grid::of(experiment, spec, rows).map(|grid| grid.groups).unwrap_or_default();
         let names: Vec<&str> = groups.iter().map(|group| group.name.as_str()).collect();
-        if let Some(of) = of.as_deref().filter(|of| !names.is_empty() && !names.contains(of)) {
+        if let Some(of) = of
+            .as_deref()
+            .filter(|of| !names.is_empty() && !groups.iter().any(|one| one.is_named(of)))
+        {
             return format!("of: no series is '{of}'; there are {}", names.join(", "));
         }
     }
@@ -136,7 +140,7 @@ fn no_ratio(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Str
 fn missing_ratios(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Option<String> {
     let key = spec.adjusted.facet.as_deref().unwrap_or_default();
     let mut missing = Vec::new();
-    for value in axis(key, &rows.iter().collect::<Vec<_>>()) {
+    for value in axis(experiment, key, &rows.iter().collect::<Vec<_>>()) {
         let panel: Vec<Row<'_>> =
             rows.iter().filter(|row| same(row.parameter(key), &value)).cloned().collect();
         missing.extend(
@@ -199,7 +203,7 @@ fn unselected(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> (
     let list = |all: &[Value]| all.iter().map(text).collect::<Vec<_>>().join(", ");
     let (mut found, mut is_narrow) = (Vec::new(), false);
     for (key, wanted) in &spec.only {
-        let there = axis(key, &own);
+        let there = axis(experiment, key, &own);
         let known = in_file(experiment, key);
         let (narrower, unknown): (Vec<Value>, Vec<Value>) =
             absent(wanted, &there).into_iter().partition(|one| has(&known, one));
@@ -231,18 +235,6 @@ fn has(values: &[Value], wanted: &Value) -> bool {
     values.iter().any(|value| same(value, wanted))
 }
 
-/// All values of a parameter in an experiment file, over all profiles.
-fn in_file(experiment: &Experiment, key: &str) -> Vec<Value> {
-    let Experiment { fixed, axes, cases, profile, .. } = experiment;
-    let of_profiles = profile.values();
-    let single = [fixed].into_iter().chain(cases).chain(of_profiles.clone().map(|one| &one.fixed));
-    let single = single.chain(of_profiles.clone().flat_map(|one| &one.cases));
-    let lists = [axes].into_iter().chain(of_profiles.map(|one| &one.axes));
-    let all = single.filter_map(|values| values.get(key));
-    let all = all.chain(lists.filter_map(|axes| axes.get(key)).flatten());
-    all.filter_map(|value| serde_json::to_value(value).ok()).collect()
-}
-
 /// Messages about entries of `names` and `order` that are the name of no series.
 fn unknown_names(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Vec<String> {
     let Adjusted { names, order, .. } = &spec.adjusted;
@@ -257,6 +249,8 @@ fn unknown_names(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -
         there.extend(points.bounds.iter().map(|bound| bound.name.as_str()));
     }
     there.extend(data.keys.iter().map(|key| key.name.as_str()));
+    let written: Vec<String> = data.keys.iter().map(SeriesKey::written).collect();
+    there.extend(written.iter().map(String::as_str));
     there.sort_unstable();
     there.dedup();
     let is_there = |name: &str| there.iter().any(|one| one.trim_end_matches(" (sim)") == name);

@@ -1,14 +1,16 @@
 //! The trials of a figure: selected, and grouped by series, then by place on the axes.
 
-use super::{Origin, Ratio, SeriesKey};
+use super::words::{legend, place_text};
+use super::{IN_TURNS, Origin, Ratio, SeriesKey};
 use distkv_bench::Phase;
 use distkv_core::config::Policy;
-use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
+use distkv_core::types::Code;
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::hosts::facts::machines;
+use distkv_experiment::quantity::TURNS_COUNT;
 use distkv_experiment::remarks::remarks;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
-use distkv_experiment::stats::RANGE_BELOW;
 use distkv_experiment::trial::TrialKind;
 use distkv_store::system::quoting::one_line;
 use serde_json::Value;
@@ -52,7 +54,7 @@ pub(super) struct Group<'a> {
     pub key: Vec<Value>,
     /// The parameters in words.
     pub name: String,
-    /// The name after the renames of the figure.
+    /// The name for readers, or the one that the figure gives it.
     pub shown: String,
     /// True for simulated trials.
     pub simulated: bool,
@@ -90,8 +92,10 @@ fn absent(
     invalid: &[&Row<'_>],
     (used, others): (&[&Row<'_>], &[&Row<'_>]),
 ) -> Vec<String> {
-    let keys: Vec<&str> =
-        [spec.x.as_str(), y_axis].into_iter().filter(|key| !key.is_empty()).collect();
+    let keys: Vec<&str> = [spec.x.as_str(), y_axis]
+        .into_iter()
+        .filter(|key| !["", PERCENTILE].contains(key))
+        .collect();
     let place = |row: &Row<'_>| {
         let key: Vec<Value> = spec.series.iter().map(|key| row.parameter(key).clone()).collect();
         let at = keys.iter().map(|key| row.parameter(key).clone());
@@ -107,7 +111,7 @@ fn absent(
     };
     let text = |row: &&Row<'_>| {
         let (key, values) = place(row);
-        let at = keys.iter().zip(&values).map(|(key, value)| parameter_text(key, value));
+        let at = keys.iter().zip(&values).map(|(key, value)| place_text(key, value));
         match at.collect::<Vec<_>>().join(" and ") {
             nowhere if nowhere.is_empty() => series_name(spec, &key),
             at => format!("{} at {at}", series_name(spec, &key)),
@@ -133,22 +137,33 @@ impl<'a> Grid<'a> {
             | FigureKind::Cdf => "",
         };
         let mut grid = Self {
-            xs: axis(&spec.x, &used),
-            ys: axis(y_axis, &used),
+            xs: axis(experiment, &spec.x, &used),
+            ys: axis(experiment, y_axis, &used),
             groups: Vec::new(),
             invalid_count: invalid.len(),
             absent: absent(spec, y_axis, &invalid, (&used, &others)),
         };
+        let legends = Vec::from_iter(spec.series.iter().map(|key| axis(experiment, key, &used)));
         for row in used {
             grid.insert(spec, y_axis, row)?;
+        }
+        for group in &mut grid.groups {
+            let trials = Vec::from_iter(group.cells.values().flat_map(BTreeMap::values).copied());
+            group.shown = legend(&spec.series, &group.key, &trials).unwrap_or(group.name.clone());
         }
         let baseline = experiment.baseline.as_deref();
         let order = &spec.adjusted.order;
         grid.groups.sort_by_cached_key(|group| {
-            let asked = order.iter().position(|name| *name == group.name).unwrap_or(order.len());
+            let asked = order.iter().position(|name| group.is_named(name)).unwrap_or(order.len());
             let is_other = Some(group.name.as_str()) != baseline;
-            (asked, group.simulated, is_other, group.rank(), group.name.clone())
+            let places = legends.iter().zip(&group.key);
+            let places = places.map(|(all, own)| all.iter().position(|one| same(one, own)));
+            (asked, group.simulated, is_other, group.rank(), Vec::from_iter(places))
         });
+        for group in &mut grid.groups {
+            let given = spec.adjusted.names.iter().find(|(name, _)| group.is_named(name));
+            group.shown = given.map_or_else(|| group.shown.clone(), |(_, name)| name.clone());
+        }
         Ok(grid)
     }
 
@@ -163,7 +178,7 @@ impl<'a> Grid<'a> {
         let found = self.groups.iter().position(|g| g.key == key && g.simulated == simulated);
         let index = found.unwrap_or_else(|| {
             let name = series_name(spec, &key);
-            let shown = spec.adjusted.shown(&name);
+            let shown = String::new();
             self.groups.push(Group { key, name, shown, simulated, cells: BTreeMap::new() });
             self.groups.len() - 1
         });
@@ -174,6 +189,12 @@ impl<'a> Grid<'a> {
         }
     }
 
+    /// All its trials.
+    pub fn trials(&self) -> impl Iterator<Item = &'a TrialResult> {
+        let cells = self.groups.iter().flat_map(|group| group.cells.values());
+        cells.flat_map(BTreeMap::values).copied()
+    }
+
     /// How the numbers were produced.
     pub fn origin(&self) -> Origin {
         let cells = || self.groups.iter().flat_map(|group| group.cells.values());
@@ -182,9 +203,9 @@ impl<'a> Grid<'a> {
             trials_max: cells().map(BTreeMap::len).max().unwrap_or(0),
             ..Origin::default()
         };
-        let sources = cells().flat_map(BTreeMap::values).map(|result| &result.provenance.source);
+        let sources = self.trials().map(|result| &result.provenance.source);
         origin.builds = sources.collect::<BTreeSet<_>>().len();
-        for result in cells().flat_map(BTreeMap::values) {
+        for result in self.trials() {
             let machine = &result.provenance;
             origin.simulated |= machine.simulated;
             if result.trial.config.kind == TrialKind::Codec {
@@ -195,7 +216,8 @@ impl<'a> Grid<'a> {
             if count > 1 && !machine.simulated {
                 origin.machines.insert(count);
             }
-            for remark in remarks(result) {
+            let run = result.phase(Phase::Run).filter(|run| run.numbers.contains_key(TURNS_COUNT));
+            for remark in remarks(result).into_iter().chain(run.map(|_| IN_TURNS)) {
                 *origin.remarks.entry(remark).or_default() += 1;
             }
             origin.durability.insert(result.trial.config.durability.clone());
@@ -216,6 +238,11 @@ impl<'a> Grid<'a> {
 }
 
 impl Group<'_> {
+    /// True if `name` is that of its parameters, or that which readers see.
+    pub fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.shown == name
+    }
+
     /// The name in the legend, which marks simulated series.
     pub fn legend_name(&self) -> String {
         match (self.simulated, self.shown.as_str()) {
@@ -285,9 +312,9 @@ pub(super) fn same(one: &Value, other: &Value) -> bool {
     }
 }
 
-/// The values of one axis in order: numbers by size, codes by redundancy (highest first) and size,
-/// other names in the order that readers expect.
-pub(super) fn axis(key: &str, rows: &[&Row<'_>]) -> Vec<Value> {
+/// The values of one axis in order: numbers by size, codes by their nodes and then by k, known names
+/// in the order that readers expect, and others in that of the experiment's file.
+pub(super) fn axis(experiment: &Experiment, key: &str, rows: &[&Row<'_>]) -> Vec<Value> {
     let mut values: Vec<&Value> = Vec::new();
     for row in rows {
         let value = row.parameter(key);
@@ -295,26 +322,29 @@ pub(super) fn axis(key: &str, rows: &[&Row<'_>]) -> Vec<Value> {
             values.push(value);
         }
     }
-    values.sort_by(|one, other| order(one, other));
+    let written = in_file(experiment, key);
+    let rank = |value: &Value| {
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let code = text.parse::<Code>().ok().map(|code| (code.n(), code.k()));
+        (code, position(&text), written.iter().position(|one| same(one, value)), text)
+    };
+    values.sort_by(|one, other| match one.as_f64().zip(other.as_f64()) {
+        Some((one, other)) => one.total_cmp(&other),
+        None => rank(one).cmp(&rank(other)),
+    });
     values.into_iter().cloned().collect()
 }
 
-fn order(one: &Value, other: &Value) -> Ordering {
-    if let (Some(one), Some(other)) = (one.as_f64(), other.as_f64()) {
-        return one.total_cmp(&other);
-    }
-    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let rank = |value: &Value| {
-        let text = text(value);
-        let code = text.parse::<distkv_core::types::Code>().ok();
-        let redundancy = code.map_or(0, |code| {
-            let share = 32_000 * u32::from(code.n()) / u32::from(code.k());
-            (u32::MAX - share, u32::from(code.n())).0
-        });
-        let size = code.map_or(0, |code| code.n());
-        (redundancy, size, position(&text), text)
-    };
-    rank(one).cmp(&rank(other))
+/// All values of a parameter in an experiment file, over all profiles.
+pub(super) fn in_file(experiment: &Experiment, key: &str) -> Vec<Value> {
+    let Experiment { fixed, axes, cases, profile, .. } = experiment;
+    let of_profiles = profile.values();
+    let single = [fixed].into_iter().chain(cases).chain(of_profiles.clone().map(|one| &one.fixed));
+    let single = single.chain(of_profiles.clone().flat_map(|one| &one.cases));
+    let lists = [axes].into_iter().chain(of_profiles.map(|one| &one.axes));
+    let all = single.filter_map(|values| values.get(key));
+    let all = all.chain(lists.filter_map(|axes| axes.get(key)).flatten());
+    all.filter_map(|value| serde_json::to_value(value).ok()).collect()
 }
 
 fn series_name(spec: &FigureSpec, key: &[Value]) -> String {
@@ -364,11 +394,8 @@ pub fn parameter_text(key: &str, value: &Value) -> String {
 
 impl Ratio {
     /// The side of 1 on which the whole interval lies; `Equal` if the interval includes 1. None if
-    /// there are so few trials that the interval is hardly more than their range.
+    /// there is no interval.
     pub fn side(&self) -> Option<Ordering> {
-        if self.ratio.trials < RANGE_BELOW {
-            return None;
-        }
         let (low, high) = (self.ratio.low?, self.ratio.high?);
         Some(match (low > 1.0, high < 1.0) {
             (true, _) => Ordering::Greater,

@@ -6,10 +6,13 @@ mod compare;
 mod facets;
 mod faults;
 mod grid;
+mod percentiles;
 mod points;
 mod surface;
 mod timelines;
+mod words;
 
+pub(crate) use compare::estimates;
 pub use facets::Facet;
 pub use faults::unmatched;
 pub(crate) use faults::{PlanFault, plan_fault};
@@ -17,11 +20,12 @@ pub use grid::{Mixed, Row, parameter_text};
 pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
 pub use surface::{Cell, Level, Surface};
 pub use timelines::{Distribution, Timeline, TimelineEstimate};
+pub(crate) use words::store_name;
 
 pub use crate::old_names::data::*;
 
 use super::caption::number_text;
-use super::figure_spec::{Adjusted, FigureKind, FigureSpec};
+use super::figure_spec::{Adjusted, FigureKind, FigureSpec, PERCENTILE};
 use super::metric::Metric;
 use super::stats::Estimate;
 use compare::Comparison;
@@ -37,6 +41,11 @@ pub const ERROR_SHARE_BOUND: f64 = 0.01;
 pub const ERRORS: &str = "errors > 1 %";
 /// The note at a percentile of too few operations.
 pub const GREATEST: &str = "of few operations: the slowest one";
+
+/// The note at a point whose trials all gave the same number.
+pub const EXACT: &str = "deterministic: the same in all trials";
+/// The remark on trials that were measured side by side with those that they are compared with.
+pub const IN_TURNS: &str = "loaded in alternating turns";
 
 /// All data of one figure.
 #[derive(Clone, Debug)]
@@ -63,7 +72,8 @@ pub struct FigureData {
     pub absent: Vec<String>,
     /// The parameters behind the names of the series.
     pub keys: Vec<SeriesKey>,
-    /// The values behind the texts on the axes: x, then y if it is a parameter too.
+    /// The values behind the texts on the axes: x, then y if it is a parameter too. The parameters
+    /// of the set-up follow, each with its one value.
     pub axes: Vec<AxisValues>,
     /// Adjustments from the block of the figure in the experiment file.
     pub adjusted: Adjusted,
@@ -78,6 +88,15 @@ pub struct SeriesKey {
     pub simulated: bool,
     /// Parameters by name, the same for all series of a figure.
     pub parameters: Vec<(String, Value)>,
+}
+
+impl SeriesKey {
+    /// The name as experiment files have it: the values of the parameters, or else the legend's.
+    pub fn written(&self) -> String {
+        let values = self.parameters.iter().map(|(key, value)| parameter_text(key, value));
+        let written = Vec::from_iter(values.filter(|text| !text.is_empty())).join(" ");
+        if written.is_empty() { self.name.clone() } else { written }
+    }
 }
 
 /// The values of a parameter along an axis.
@@ -178,8 +197,17 @@ impl FigureData {
         };
         let Some(mut plot) = plot else { return Ok(None) };
         let (mut ratios, mut absent) = (Vec::new(), grid.absent.clone());
+        let mut axes = axes(spec, &grid);
         if let Plot::Points(points) = &mut plot {
-            ratios = compared.ratios(spec, &grid);
+            match spec.y.latency().filter(|_| spec.x == PERCENTILE) {
+                Some((operation, _)) => {
+                    (*points, ratios, axes[0]) = percentiles::of(operation, spec, &grid, &compared);
+                }
+                None => ratios = compared.ratios(spec, &grid),
+            }
+            if spec.adjusted.ratio && spec.x != PERCENTILE {
+                points.bounds = compared.bounds(spec, points);
+            }
             if spec.adjusted.ratio && !compared.missing.is_empty() {
                 // The theoretical gain would be taken against the wrong baseline, too.
                 points.bounds.clear();
@@ -188,8 +216,10 @@ impl FigureData {
                 absent.extend(first.map(|(point, _)| format!("the baseline of {point}{more}")));
             }
         }
-        let baseline =
-            experiment.baseline.as_deref().map(|name| one_line(&spec.adjusted.shown(name)));
+        let baseline = experiment.baseline.as_deref().map(|name| {
+            let given = spec.adjusted.names.get(name);
+            given.map_or_else(|| words::place_text("policy", &name.into()), |name| one_line(name))
+        });
         Ok(Some(Self {
             id: spec.id.clone(),
             experiment: experiment.id.clone(),
@@ -201,10 +231,17 @@ impl FigureData {
             origin: grid.origin(),
             invalid_count: grid.invalid_count,
             keys: grid.groups.iter().map(|group| group.series_key(&spec.series)).collect(),
-            axes: axes(spec, &grid),
+            axes,
             absent,
             adjusted: spec.adjusted.clone(),
         }))
+    }
+
+    /// The parameters that all its trials have in common, in words.
+    pub fn set_up(&self) -> Vec<&str> {
+        let is_surface = matches!(crate::caption::panels(self)[0].plot, Plot::Surface(_));
+        let common = self.axes.iter().skip(1 + usize::from(is_surface));
+        common.filter_map(|axis| Some(axis.values.first()?.0.as_str())).collect()
     }
 
     /// Names of the series in the order of the legend, without theoretical lines.
@@ -231,12 +268,15 @@ impl FigureData {
 fn axes(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<AxisValues> {
     let of = |key: &str, values: &[Value]| AxisValues {
         key: key.to_owned(),
-        values: values.iter().map(|value| (parameter_text(key, value), value.clone())).collect(),
+        values: values.iter().map(|value| (words::place_text(key, value), value.clone())).collect(),
     };
     let mut axes = vec![of(&spec.x, &grid.xs)];
     if let FigureKind::Surface { y_axis, .. } = &spec.kind {
         axes.push(of(y_axis, &grid.ys));
     }
+    let mut set_up = words::set_up(&Vec::from_iter(grid.trials()));
+    set_up.retain(|one| axes.iter().all(|axis| axis.key != one.key));
+    axes.extend(set_up);
     axes
 }
 

@@ -1,6 +1,7 @@
 //! Points over x, and bars made of parts.
 
-use super::grid::{Grid, Group, parameter_text};
+use super::grid::{Grid, Group};
+use super::words::place_text;
 use super::{ERROR_SHARE_BOUND, ERRORS, GREATEST};
 use crate::bound::{Bound, bounds};
 use distkv_experiment::figure_spec::FigureSpec;
@@ -41,7 +42,7 @@ pub struct Point {
     pub x: f64,
     /// The value of x as text, as in the table.
     pub x_text: String,
-    /// Median and interval.
+    /// Estimate and interval.
     pub y: Estimate,
     /// True if errors are above the bound, or if the load was not served in full.
     pub hollow: bool,
@@ -85,9 +86,9 @@ pub struct Stack {
     pub category: usize,
     /// Index into [`StackedBars::bars`].
     pub bar: usize,
-    /// Median of each part; None when it was not measured.
+    /// Estimate of each part; None when it was not measured.
     pub parts: Vec<Option<Estimate>>,
-    /// Median over trials of the sum of all parts.
+    /// Estimate of the sum of all parts.
     pub total: Estimate,
 }
 
@@ -95,12 +96,12 @@ impl Points {
     pub(super) fn of(spec: &FigureSpec, grid: &Grid<'_>, as_bars: bool) -> Self {
         let is_category = as_bars || grid.has_names_on_x();
         let at = |index: usize| if is_category { index as f64 } else { grid.x_at(index) };
-        let text = |index: usize| parameter_text(&spec.x, &grid.xs[index]);
+        let text = |index: usize| place_text(&spec.x, &grid.xs[index]);
         let point = |((x, _), cell): (&(usize, usize), &BTreeMap<u32, &TrialResult>)| {
             let values: Vec<f64> = cell.values().filter_map(|result| spec.y.of(result)).collect();
             let slack = cell.values().map(|result| spec.y.slack(result)).fold(0.0, f64::max);
-            let y = Estimate::of(&values)?.with_slack(slack);
-            // One bad trial is enough: a median would hide two bad ones of five.
+            let y = Estimate::of_mean(&values)?.with_slack(slack);
+            // One bad trial is enough: a mean would hide it.
             let is_bad = cell.values().any(|result| failed_share(result) > ERROR_SHARE_BOUND);
             let mut notes: Vec<&str> = Vec::new();
             for remark in cell.values().flat_map(|result| remarks(result)) {
@@ -146,13 +147,13 @@ impl StackedBars {
                 let Some(cell) = group.cells.get(&(category, 0)) else { continue };
                 let of_part = |part: &Metric| {
                     let each = cell.values().filter_map(|result| part.of(result));
-                    Estimate::of(&each.collect::<Vec<_>>())
+                    Estimate::of_mean(&each.collect::<Vec<_>>())
                 };
                 let sum = |result: &&TrialResult| {
                     parts.iter().filter_map(|part| part.of(result)).sum::<f64>()
                 };
                 let totals: Vec<f64> = cell.values().map(sum).collect();
-                let Some(total) = Estimate::of(&totals) else { continue };
+                let Some(total) = Estimate::of_mean(&totals) else { continue };
                 let parts = parts.iter().map(of_part).collect();
                 stacks.push(Stack { category, bar, parts, total });
             }
@@ -167,7 +168,7 @@ impl StackedBars {
             unit: unit.to_string(),
             unit_of_parts: unit,
             y_label: format!("{y_what} ({unit})"),
-            categories: grid.xs.iter().map(|x| parameter_text(&spec.x, x)).collect(),
+            categories: grid.xs.iter().map(|x| place_text(&spec.x, x)).collect(),
             bars: grid.groups.iter().map(Group::legend_name).collect(),
             parts: parts.iter().map(part).collect(),
             stacks,
@@ -188,7 +189,7 @@ pub(super) fn x_label(key: &str, cells: &[(f64, Vec<&TrialResult>)]) -> String {
         "value_bytes" => "value size (bytes)",
         "loss_percent" => "datagrams lost (%)",
         "nodes" => "nodes N",
-        "code" => "code k+m (shards)",
+        "code" => "code k+m",
         "rate_mbit" => "egress per node (Mbit/s)",
         "delay_ms" => "added one-way delay (ms)",
         "offered_ops_per_s" => "offered load (op/s)",

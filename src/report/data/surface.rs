@@ -53,8 +53,8 @@ impl Surface {
         of: Option<&str>,
         grid: &Grid<'_>,
     ) -> Option<Self> {
-        let is_asked_for = |name: &str| of.is_none_or(|of| of == name);
-        let first = compared.pairs.iter().find(|[own, _]| is_asked_for(&own.group.name))?;
+        let first =
+            compared.pairs.iter().find(|[own, _]| of.is_none_or(|of| own.group.is_named(of)))?;
         let [group, base] = first.map(|spot| spot.group);
         let axis = |key: &str, values: &[serde_json::Value]| {
             let place = |value: &serde_json::Value| {

@@ -6,7 +6,7 @@ use crate::table::Table;
 use distkv_experiment::TrialConfig;
 use distkv_experiment::quantity;
 use distkv_experiment::remarks;
-use distkv_experiment::result::TrialResult;
+use distkv_experiment::result::{StoredLatency, TrialResult};
 use distkv_experiment::sample::sample;
 
 fn experiment(figure: &str) -> Experiment {
@@ -25,6 +25,7 @@ fn results(at: &[(u64, f64)]) -> Vec<TrialResult> {
             for repeat in 0..2_u32 {
                 let config = TrialConfig {
                     policy: policy.to_owned(),
+                    code: if policy == "craft" { "3+2" } else { "1+4" }.to_owned(),
                     value_bytes: *value_bytes,
                     rate_mbit: *rate_mbit,
                     seed: u64::from(repeat),
@@ -64,9 +65,11 @@ fn a_missing_cell_of_a_surface_is_named_by_both_axes() {
     assert_eq!(data.absent, ["craft at 1 KiB and 100 Mbit/s"]);
     assert!(note(&data).contains("no valid trial: craft at 1 KiB and 100 Mbit/s"));
     let has_brackets = |all: &[TrialResult]| note(&figure(&experiment, all)).contains("brackets");
+    assert!(!has_brackets(&all), "two trials have no interval");
+    let third = all.iter().filter(|result| result.trial.repeat == 0).cloned();
+    let third: Vec<TrialResult> = third.map(|result| at_repeat(result, 2)).collect();
+    all.extend(third);
     assert!(has_brackets(&all));
-    all.retain(|result| result.trial.repeat == 0);
-    assert!(!has_brackets(&all), "a single trial has no interval");
 }
 
 #[test]
@@ -103,7 +106,7 @@ fn what_was_not_served_is_hollow_and_what_disturbed_a_trial_is_said() {
     }
     let data = figure(&experiment, &all);
     let Plot::Points(points) = &data.plot else { panic!("{:?}", data.plot) };
-    let craft = points.series.iter().find(|line| line.name == "craft").unwrap();
+    let craft = points.series.iter().find(|line| line.name == "coded 3+2").unwrap();
     let seen: Vec<_> = craft.points.iter().map(|at| (at.hollow, at.notes.clone())).collect();
     let expected = [
         (true, vec![ERRORS]),
@@ -135,7 +138,7 @@ fn the_latency_of_a_load_that_is_too_much_is_hollow_and_has_no_ratio() {
         let line = points.series.iter().find(|line| line.name == name).unwrap();
         line.points.iter().map(|point| point.hollow).collect()
     };
-    assert_eq!((hollow("replicate"), hollow("craft")), (vec![false, true], vec![false, false]));
+    assert_eq!((hollow("5 copies"), hollow("coded 3+2")), (vec![false, true], vec![false, false]));
     let at: Vec<&str> = data.ratios.iter().map(|ratio| ratio.x_text.as_str()).collect();
     assert_eq!(at, ["1 KiB"], "the queue's length is no property of the store");
     let said = note(&data);
@@ -143,19 +146,19 @@ fn the_latency_of_a_load_that_is_too_much_is_hollow_and_has_no_ratio() {
 }
 
 #[test]
-fn a_percentile_of_few_operations_and_a_range_are_called_what_they_are() {
+fn a_percentile_of_few_operations_is_called_so_and_two_trials_have_no_interval() {
     let experiment = experiment("x = \"value_bytes\"\ny = \"put_p999\"");
     let mut all = results(&[(1024, 0.0), (4096, 0.0)]);
     for result in all.iter_mut().filter(|result| result.trial.config.value_bytes == 4096) {
-        result.phases[1].latency.get_mut(quantity::PUT).unwrap().count = 100;
+        let mut few = hdrhistogram::Histogram::<u64>::new(3).unwrap();
+        few.record_n(700, 100).unwrap();
+        result.phases[1].latency.insert(quantity::PUT.to_owned(), StoredLatency::of(&few).unwrap());
     }
     let data = figure(&experiment, &all);
     let said = note(&data);
     assert!(said.contains("at 4 KiB and 1 more: of few operations"), "{said}");
     let table = Table::of(&data);
-    let headings = table.read_by_people().0.join(",");
-    assert!(headings.contains(",least,most,") && !headings.contains("95 %"), "{headings}");
-    assert!(table.csv().contains(",range,") && !table.csv().contains("95 %"), "{}", table.csv());
+    assert!(!table.csv().contains("95 %"), "{}", table.csv());
 }
 
 #[test]
@@ -193,7 +196,7 @@ fn an_interval_of_capacities_has_the_bracket_of_each_search_in_it() {
     let Plot::Points(points) = &data.plot else { panic!("{:?}", data.plot) };
     let is_near = |one: f64, other: f64| (one / other - 1.0).abs() < 1e-9;
     for line in &points.series {
-        let held = if line.name == "craft" { 200.0 } else { 100.0 };
+        let held = if line.name == "coded 3+2" { 200.0 } else { 100.0 };
         let y = line.points[0].y;
         assert!(is_near(y.median, held * 1.04_f64.sqrt()), "the middle: {y:?}");
         assert!(is_near(y.low.unwrap(), held) && is_near(y.high.unwrap(), held * 1.04), "{y:?}");
@@ -208,18 +211,18 @@ fn the_few_trials_of_some_points_are_told_from_the_many_of_others() {
     let experiment = experiment("x = \"value_bytes\"\ny = \"throughput\"");
     let mut all = results(&[(1024, 0.0), (4096, 0.0)]);
     let few = figure(&experiment, &all);
-    assert!(note(&few).ends_with("median of 2 trials, range"), "{}", note(&few));
+    assert!(note(&few).ends_with("geometric mean of 2 trials, no interval"), "{}", note(&few));
     let first = all[0].clone();
     for repeat in 2..6_u32 {
         all.push(sample("X", repeat, first.trial.config.clone(), 1000 + u64::from(repeat)));
     }
     let mixed = figure(&experiment, &all);
-    let end = "median of 2 to 6 trials, range; with a digit: 95 % CI of so many";
+    let end = "geometric mean of 2 to 6 trials, 95 % CI from 3 trials on";
     assert!(note(&mixed).ends_with(end), "{}", note(&mixed));
     let table = Table::of(&mixed);
-    assert!(table.read_by_people().0.contains(&"95 % low or least"));
+    assert!(table.read_by_people().0.contains(&"95 % low"));
     let csv = table.csv();
-    assert!(csv.contains(",6,95 %,") && csv.contains(",2,range,"), "{csv}");
+    assert!(csv.contains(",6,95 %,") && csv.contains(",2,,"), "{csv}");
 }
 
 #[test]

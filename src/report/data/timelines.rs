@@ -3,7 +3,7 @@
 use super::grid::{Grid, Group};
 use distkv_bench::Phase;
 use distkv_experiment::figure_spec::FigureSpec;
-use distkv_experiment::metric::Metric;
+use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::stats::{Estimate, median};
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,7 +37,8 @@ pub struct Distribution {
     pub name: String,
     /// True for simulated trials.
     pub simulated: bool,
-    /// All samples of all trials, sorted; never empty.
+    /// All samples of all trials, sorted; never empty. Of latencies, these are equally spaced
+    /// quantiles of all trials' histograms together.
     pub values: Vec<f64>,
     /// Median of the samples, with its interval.
     pub median: Estimate,
@@ -65,6 +66,9 @@ pub(super) fn timelines(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Timeline> {
 }
 
 pub(super) fn distributions(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Distribution> {
+    if let Some((operation, _)) = spec.y.latency() {
+        return grid.groups.iter().filter_map(|group| latencies(operation, group)).collect();
+    }
     let name = spec.y.to_string();
     let of = |group: &Group<'_>| {
         // The samples of the phase `run`, or of the first phase that has any.
@@ -84,6 +88,27 @@ pub(super) fn distributions(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Distribut
         })
     };
     grid.groups.iter().filter_map(of).collect()
+}
+
+/// Number of the quantiles that stand for a histogram.
+const QUANTILES: u32 = 200;
+
+fn latencies(operation: &str, group: &Group<'_>) -> Option<Distribution> {
+    let mut all = trials(group).into_iter().filter_map(|trial| trial.latencies(operation));
+    let mut sum = all.next()?;
+    let mut medians = vec![Statistic::Whole.of(&sum)];
+    for one in all {
+        medians.push(Statistic::Whole.of(&one));
+        sum.add(one).ok()?;
+    }
+    let at =
+        |step: u32| Statistic::Percentile(f64::from(100 * step) / f64::from(QUANTILES)).of(&sum);
+    Some(Distribution {
+        name: format!("{}, n={}", group.legend_name(), sum.len()),
+        simulated: group.simulated,
+        values: (1..=QUANTILES).map(at).collect(),
+        median: Estimate::of_mean(&medians)?,
+    })
 }
 
 fn trials<'a>(group: &Group<'a>) -> Vec<&'a TrialResult> {

@@ -2,8 +2,7 @@
 
 use super::legend::{Entry, Sample};
 use super::lines::{
-    self, draw_bounds, draw_mark, draw_one, fill_of, legend, short_text, theory, x_axis, x_label,
-    y_axis,
+    self, draw_bounds, draw_one, fill_of, legend, short_text, slot, theory, x_axis, x_label, y_axis,
 };
 use super::marks::{self, Fill};
 use super::panels::{Shared, heights};
@@ -39,8 +38,9 @@ pub(super) fn part<'a>(
         None => legend(points, shared, Sample::Bar),
     };
     let body = move |area: &Area<'_>, panel: &Panel<'_>| {
-        let width = FILLED / points.series.len().max(1) as f64;
         for (index, line) in points.series.iter().enumerate() {
+            let (index, count) = slot(index, points);
+            let width = FILLED / count as f64;
             let look = shared.look(&line.name);
             inline_svg::series(area, Some(shared.index(&line.name)))?;
             for point in &line.points {
@@ -53,13 +53,10 @@ pub(super) fn part<'a>(
                 let middle = i32::midpoint(one.0, two.0);
                 inline_svg::point(area, (middle, two.1))?;
                 let cap = ((two.0 - one.0) / 3).min(28);
-                let mut top = two.1;
                 if let (Some(low), Some(high)) = (point.y.low, point.y.high) {
                     let ends = (panel.y_at(low), panel.y_at(high));
-                    top = top.min(ends.1);
                     marks::interval(area, (middle, cap), ends, BLACK)?;
                 }
-                draw_mark(area, (middle - 20, top - 8), shared.mark(&point.y))?;
             }
         }
         inline_svg::series(area, None)?;
@@ -148,8 +145,7 @@ pub(super) fn stacked<'a>(
             let width = FILLED / bars.bars.len().max(1) as f64;
             let left = stack.category as f64 - FILLED / 2.0 + width * stack.bar as f64;
             let ends = (left, left + 0.9 * width);
-            let mark = shared.mark(&stack.total);
-            draw_stack(area, panel, (stack, scale), ends, (&looks, &label(stack), mark))?;
+            draw_stack(area, panel, (stack, scale), ends, (&looks, &label(stack)))?;
         }
         Ok(())
     };
@@ -176,7 +172,7 @@ fn draw_stack(
     panel: &Panel<'_>,
     (stack, scale): (&Stack, f64),
     (left, right): (f64, f64),
-    (looks, label, mark): (&[Look], &str, Option<String>),
+    (looks, label): (&[Look], &str),
 ) -> Drawn {
     let mut from = 0.0;
     let middle = i32::midpoint(panel.x_at(left), panel.x_at(right));
@@ -202,10 +198,6 @@ fn draw_stack(
         let cap = ((panel.x_at(right) - panel.x_at(left)) / 3).min(28);
         marks::interval(area, (middle, cap), (end(low), end(high)), BLACK)?;
         top = top.min(end(high));
-    }
-    if mark.is_some() {
-        draw_mark(area, (middle - 20, top - 8), mark)?;
-        top -= 70;
     }
     if label.is_empty() {
         return Ok(());

@@ -5,14 +5,14 @@ use super::marks::{self, Fill};
 use super::panels::Shared;
 use super::scale::{Axis, Scale, Tick};
 use super::sheet::{Panel, SheetPart};
-use super::style::{Look, NOTE, TEXT, text_style, text_width};
+use super::style::Look;
 use super::{Area, Drawn, inline_svg};
 use crate::caption::y_words;
 use crate::data::{FigureData, Point, Points};
-use plotters::prelude::{PathElement, Text};
-use plotters::style::text_anchor::{HPos, VPos};
+use distkv_experiment::figure_spec::{AxisSpec, PERCENTILE, ScaleKind};
+use plotters::prelude::PathElement;
 use plotters::style::{BLACK, Color as _};
-use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 /// Distance between the points of two series at one x, so that no interval hides another.
 const DODGE: i32 = 22;
@@ -49,7 +49,6 @@ pub(super) fn part<'a>(
                 draw_point(area, panel, (point, at(point)), look)?;
             }
         }
-        draw_marks(area, panel, (points, shared))?;
         inline_svg::series(area, None)
     };
     let (x, y) = (x_axis(data, points), y_axis(data, shared));
@@ -90,7 +89,15 @@ pub(super) fn x_axis(data: &FigureData, points: &Points) -> Axis {
     all.sort_by(|one, other| one.x.total_cmp(&other.x));
     all.dedup_by(|one, other| one.x.total_cmp(&other.x).is_eq());
     let xs: Vec<f64> = all.iter().map(|point| point.x).collect();
-    let scale = Scale::adjusted(&xs, false, &data.adjusted.x);
+    let mut adjusted = data.adjusted.x.clone();
+    if points.x_key == PERCENTILE {
+        adjusted = AxisSpec { scale: Some(ScaleKind::Log), ..adjusted };
+        // Only the median and the nines have ticks.
+        all.retain(|point| {
+            point.x == 2.0 || (point.x.log10() - point.x.log10().round()).abs() < 1e-6
+        });
+    }
+    let scale = Scale::adjusted(&xs, false, &adjusted);
     let is_seen = |point: &&&Point| (0.0..=1.0).contains(&scale.share(point.x));
     let ticks = all.iter().filter(is_seen).map(|point| (point.x, short_text(&point.x_text)));
     let ticks: Vec<Tick> = ticks.collect();
@@ -172,10 +179,19 @@ pub(super) fn fill_of(point: &Point, look: Look) -> Fill {
     }
 }
 
+/// The place of a series among those at one x, and their number. If no two series share an x, each is
+/// alone there.
+pub(super) fn slot(index: usize, points: &Points) -> (usize, usize) {
+    let xs = || points.series.iter().flat_map(|line| &line.points).map(|point| point.x.to_bits());
+    let is_alone = xs().collect::<BTreeSet<_>>().len() == xs().count();
+    if is_alone { (0, 1) } else { (index, points.series.len()) }
+}
+
 /// Horizontal shift of a series, so that series are side by side: a small distance if x is a
 /// number, a share of the category's width if x is a name.
 fn shift(index: usize, points: &Points, panel: &Panel<'_>) -> i32 {
-    let count = i32::try_from(points.series.len()).unwrap_or(1);
+    let (index, count) = slot(index, points);
+    let count = i32::try_from(count).unwrap_or(1);
     let step = match &points.categories {
         Some(_) if count > 1 => (panel.x_at(1.0) - panel.x_at(0.0)) * 7 / 10 / count,
         Some(_) => 0,
@@ -196,96 +212,10 @@ fn draw_point(
     marks::marker(area, at, look, fill_of(point, look))
 }
 
-/// Draws the mark of a point, from its lower left corner: the number of trials, or a star for a
-/// single trial.
-pub(super) fn draw_mark(area: &Area<'_>, (x, y): marks::At, mark: Option<String>) -> Drawn {
-    let Some(mark) = mark else { return Ok(()) };
-    let size = mark_size(&mark);
-    // A star stands high in its line.
-    let down = if mark == "*" { 38 } else { 0 };
-    area.draw(&Text::new(mark, (x, y + down), text_style(size, HPos::Left, VPos::Bottom)))
-}
-
-fn mark_size(mark: &str) -> f64 {
-    if mark == "*" { TEXT } else { 0.85 * NOTE }
-}
-
-/// The mark of a point, and its place.
-struct Mark {
-    /// Index of the point's series.
-    series: usize,
-    text: String,
-    /// The lower left corner.
-    at: marks::At,
-    width: i32,
-}
-
-/// Height of a mark, with space above it.
-const MARK_LINE: i32 = 60;
-
-impl Mark {
-    fn touches(&self, other: &Self) -> bool {
-        let is_left_of = |one: &Self, other: &Self| one.at.0 + one.width <= other.at.0;
-        let is_beside = is_left_of(self, other) || is_left_of(other, self);
-        !is_beside && (self.at.1 - other.at.1).abs() < MARK_LINE
-    }
-}
-
-/// Draws the marks of all points: right of all series, or above the point if x is a name, because
-/// the next series stands right of it.
-fn draw_marks(area: &Area<'_>, panel: &Panel<'_>, (points, shared): (&Points, &Shared)) -> Drawn {
-    let mut all = Vec::new();
-    let last = points.series.len().saturating_sub(1);
-    for (index, line) in points.series.iter().enumerate() {
-        for point in line.points.iter().filter(|point| panel.holds(point.x, point.y.median)) {
-            let Some(text) = shared.mark(&point.y) else { continue };
-            let (x, y) = panel.at(point.x, point.y.median);
-            let x = match points.categories {
-                Some(_) => x + shift(index, points, panel) - 20,
-                None => x + shift(last, points, panel) + 48,
-            };
-            let width = text_width(&text, mark_size(&text));
-            all.push(Mark { series: shared.index(&line.name), text, at: (x, y - 30), width });
-        }
-    }
-    for mark in apart(all, i32::midpoint(panel.top, panel.bottom)) {
-        inline_svg::series(area, Some(mark.series))?;
-        draw_mark(area, mark.at, Some(mark.text))?;
-    }
-    Ok(())
-}
-
-/// Moves marks that touch others towards `middle`, the middle of the panel. So they stay inside and
-/// in the order of their points.
-fn apart(mut all: Vec<Mark>, middle: i32) -> Vec<Mark> {
-    all.sort_by_key(|mark| Reverse((mark.at.1 - middle).abs()));
-    let mut placed: Vec<Mark> = Vec::new();
-    for mut mark in all {
-        let step = if mark.at.1 < middle { MARK_LINE } else { -MARK_LINE };
-        while let Some(other) = placed.iter().find(|other| other.touches(&mark)) {
-            mark.at.1 = other.at.1 + step;
-        }
-        placed.push(mark);
-    }
-    placed
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::data::parameter_text;
-
-    #[test]
-    fn no_mark_covers_another_and_their_order_is_that_of_the_points() {
-        let mark = |text: &str, at| Mark { series: 0, text: text.to_owned(), at, width: 78 };
-        let near_top = [mark("10", (500, 203)), mark("5", (500, 200)), mark("3", (300, 201))];
-        let near_bottom = [mark("*", (500, 900)), mark("7", (450, 905))];
-        let placed = apart(near_top.into_iter().chain(near_bottom).collect(), 500);
-        let at = |text: &str| placed.iter().find(|mark| mark.text == text).unwrap().at;
-        assert_eq!([at("5"), at("10")], [(500, 200), (500, 200 + MARK_LINE)]);
-        assert_eq!([at("7"), at("*")], [(450, 905), (500, 905 - MARK_LINE)]);
-        assert_eq!(at("3"), (300, 201), "no other is near it");
-    }
 
     #[test]
     fn only_a_number_with_one_unit_stands_without_it() {

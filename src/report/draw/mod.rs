@@ -17,7 +17,7 @@ mod style;
 mod surface;
 mod timelines;
 
-use super::caption::{note, panels, what};
+use super::caption::{footnote, panels, what};
 use super::data::{FigureData, Plot};
 use super::figure::FigureError;
 use legend::Entry;
@@ -93,7 +93,7 @@ fn sheet(data: &FigureData, is_bare: bool) -> Result<String, FigureError> {
         title: said(title(data, all[0])),
         legend,
         parts,
-        note: said(note(data)),
+        note: said(footnote(data)),
         width: data.adjusted.width,
     };
     sheet.draw().map_err(fault)
@@ -107,7 +107,7 @@ fn part<'a>(data: &'a FigureData, shared: &'a Shared) -> (Vec<Entry>, Option<She
         Plot::Stacked(stacked) => bars::stacked(data, stacked, shared),
         Plot::Timeline(timelines) => timelines::part(data, timelines, shared),
         Plot::Distributions(all) => timelines::distributions(data, all, shared),
-        Plot::Surface(surface) => surface::part(data, surface, shared),
+        Plot::Surface(surface) => surface::part(data, surface),
         // A panel has no panels of its own.
         Plot::Facets(_) => return (Vec::new(), None),
     };
@@ -119,7 +119,7 @@ fn part<'a>(data: &'a FigureData, shared: &'a Shared) -> (Vec<Entry>, Option<She
 fn title(data: &FigureData, first: &FigureData) -> String {
     let Plot::Surface(surface) = &first.plot else { return data.title.clone() };
     let (series, baseline) = (&surface.series, &surface.baseline);
-    format!("{} of {series}, times that of {baseline}; {}", what(&data.metric), data.title)
+    format!("{}: {} of {series}, times that of {baseline}", data.title, what(&data.metric))
 }
 
 /// Converts a sheet's SVG: text to outlines, and the whole to PNG and PDF.

@@ -1,10 +1,9 @@
-//! What the panels of a figure have in common: the looks of the series, the range and unit of y,
-//! and the marks of points with few trials.
+//! What the panels of a figure have in common: the looks of the series, and the range and unit of y.
 
 use super::style::{Look, looks};
-use crate::caption::{is_mixed, marks_few, panels};
-use crate::data::{FigureData, Plot, Point, Stack, Timeline, TimelineEstimate, parameter_text};
-use crate::stats::{Estimate, RANGE_BELOW};
+use crate::caption::panels;
+use crate::data::{FigureData, Plot, Point, SeriesKey, Stack, Timeline, TimelineEstimate};
+use crate::stats::Estimate;
 
 pub(super) struct Shared {
     looks: Vec<(String, Look)>,
@@ -17,9 +16,6 @@ pub(super) struct Shared {
     pub is_alone: bool,
     /// Approximate width of a panel, in units of the sheet.
     pub room: i32,
-    has_more_than_one: bool,
-    is_mixed: bool,
-    marks_few: bool,
 }
 
 impl Shared {
@@ -49,9 +45,6 @@ impl Shared {
             ys: if data.adjusted.own_y { ys(one) } else { whole },
             is_alone: all.len() == 1,
             room,
-            has_more_than_one: data.origin.trials_max > 1,
-            is_mixed: is_mixed(&data.origin),
-            marks_few: marks_few(data),
         }
     }
 
@@ -69,18 +62,6 @@ impl Shared {
     pub fn bound(&self, name: &str) -> usize {
         self.bounds.iter().position(|known| known == name).unwrap_or(0)
     }
-
-    /// The mark beside a point: a star for a single trial, or the number of trials if the interval
-    /// is of another kind than at most points.
-    pub fn mark(&self, of: &Estimate) -> Option<String> {
-        match of.trials {
-            0 | 1 => self.has_more_than_one.then(|| "*".to_owned()),
-            trials => {
-                let is_rare = (trials < RANGE_BELOW) == self.marks_few;
-                (self.is_mixed && is_rare).then(|| trials.to_string())
-            }
-        }
-    }
 }
 
 /// The name without the number of samples: `craft` for `craft, n=210`.
@@ -94,10 +75,7 @@ fn names(data: &FigureData) -> Vec<(String, String, bool)> {
     let of = |name: &str, simulated: bool| {
         let name = without_count(name);
         let key = data.keys.iter().find(|key| key.name == name);
-        let parameters = key.map(|key| key.parameters.as_slice()).unwrap_or_default();
-        let values = parameters.iter().map(|(key, value)| parameter_text(key, value));
-        let stands_for = values.filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" ");
-        let stands_for = if stands_for.is_empty() { name.to_owned() } else { stands_for };
+        let stands_for = key.map_or_else(|| name.to_owned(), SeriesKey::written);
         (name.to_owned(), stands_for, simulated)
     };
     match &data.plot {

@@ -35,7 +35,10 @@ const PALETTE: [RGBColor; 7] = [
 
 /// Names with a fixed colour. If a legend entry contains several, the first one in this list
 /// decides.
-const COLOURS: [(&str, usize); 14] = [
+const COLOURS: [(&str, usize); 17] = [
+    ("copies", 0),
+    ("coded", 1),
+    ("RS-Paxos", 2),
     ("replicate", 0),
     ("craft", 1),
     ("rs-paxos", 2),

@@ -4,12 +4,10 @@
 use super::legend::{Entry, Sample};
 use super::lines::{short_text, x_label};
 use super::marks::At;
-use super::panels::Shared;
 use super::scale::{Axis, Scale, Tick};
 use super::sheet::{Panel, SheetPart};
 use super::style::{NOTE, TEXT, text_style, text_width};
 use super::{Area, Drawn, inline_svg};
-use crate::caption::interval_name;
 use crate::data::{FigureData, Level, Surface};
 use crate::stats::Estimate;
 use plotters::prelude::{PathElement, Rectangle, Text};
@@ -27,11 +25,7 @@ fn band() -> RGBAColor {
     BLACK.mix(0.28)
 }
 
-pub(super) fn part<'a>(
-    data: &'a FigureData,
-    surface: &'a Surface,
-    shared: &'a Shared,
-) -> (Vec<Entry>, SheetPart<'a>) {
+pub(super) fn part<'a>(data: &'a FigureData, surface: &'a Surface) -> (Vec<Entry>, SheetPart<'a>) {
     let ticks = |places: &[(f64, String)]| {
         let name = |(index, place): (usize, &(f64, String))| (index as f64, short_text(&place.1));
         places.iter().enumerate().map(name).collect::<Vec<Tick>>()
@@ -46,10 +40,9 @@ pub(super) fn part<'a>(
     let entry = |is_there: bool, sample: Sample, name: &str| {
         is_there.then(|| Entry { sample, name: name.to_owned() })
     };
-    let holds = format!("{} holds 1", interval_name(&data.origin));
     let legend = [
         entry(!surface.is_on_one_side(), Sample::Contour, "break-even (1x)"),
-        entry(has_band(surface), Sample::Band(band()), &holds),
+        entry(has_band(surface), Sample::Band(band()), "95 % CI holds 1"),
     ];
     let (xs, ys) = (ticks(&surface.xs), ticks(&surface.ys));
     let x_label = x_label(data, &surface.x_label, &xs);
@@ -58,7 +51,7 @@ pub(super) fn part<'a>(
         draw_fields(area, panel, surface)?;
         draw_band(area, panel, surface)?;
         draw_contour(area, panel, surface)?;
-        draw_numbers(area, panel, surface, shared)
+        draw_numbers(area, panel, surface)
     };
     let part = SheetPart::new(axis(xs, x_label), axis(ys, y_label), 0, body);
     (legend.into_iter().flatten().collect(), part)
@@ -151,9 +144,8 @@ fn draw_contour(area: &Area<'_>, panel: &Panel<'_>, surface: &Surface) -> Drawn 
 }
 
 /// Writes the ratio at each place, on a white background over the line; in brackets if its interval
-/// includes 1. The corner has the number of trials if the interval is of another kind than at most
-/// places.
-fn draw_numbers(area: &Area<'_>, panel: &Panel<'_>, surface: &Surface, shared: &Shared) -> Drawn {
+/// includes 1.
+fn draw_numbers(area: &Area<'_>, panel: &Panel<'_>, surface: &Surface) -> Drawn {
     let place = panel.x_at(1.0) - panel.x_at(0.0);
     for cell in &surface.cells {
         let at = panel.at(cell.x as f64, cell.y as f64);
@@ -162,8 +154,7 @@ fn draw_numbers(area: &Area<'_>, panel: &Panel<'_>, surface: &Surface, shared: &
         let number = if median >= 1.95 { format!("{median:.1}x") } else { format!("{median:.2}x") };
         let text = match (low, high) {
             (Some(low), Some(high)) if low <= 1.0 && high >= 1.0 => format!("({number})"),
-            (Some(_), _) => number,
-            (None, _) => format!("{number}*"),
+            (Some(_) | None, _) => number,
         };
         let fits = text_width(&text, TEXT) + 120 < place;
         let size = if fits { TEXT } else { NOTE };
@@ -172,11 +163,6 @@ fn draw_numbers(area: &Area<'_>, panel: &Panel<'_>, surface: &Surface, shared: &
         let corners = [(at.0 - half, at.1 - height), (at.0 + half, at.1 + height)];
         area.draw(&Rectangle::new(corners, WHITE.mix(0.8).filled()))?;
         area.draw(&Text::new(text, at, text_style(size, HPos::Center, VPos::Center)))?;
-        if let (Some(mark), Some(_)) = (shared.mark(&cell.ratio), low) {
-            let corner = panel.at(cell.x as f64 + 0.5, cell.y as f64 - 0.5);
-            let style = text_style(0.85 * NOTE, HPos::Right, VPos::Bottom);
-            area.draw(&Text::new(mark, (corner.0 - 16, corner.1 - 12), style))?;
-        }
     }
     Ok(())
 }

@@ -1,15 +1,15 @@
 //! What experiment files and the files beside them define: figures, questions, claims and prices.
 
 use super::FolderError;
-use crate::claims::{Claims, ClaimsFileError, Names};
+use crate::claims::{Claim, Claims, ClaimsFileError, Wordings};
 use crate::cost::Prices;
 use crate::figure;
 use crate::page::RunState;
 use crate::result::TrialResult;
-use distkv_experiment::Plan;
 use distkv_experiment::folder::{USUAL, folder_of, resolved};
 use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::{BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
+use distkv_experiment::{ClaimPoints, Plan, PlanError, Request};
 use distkv_store::system::quoting::file_name_part;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -25,8 +25,8 @@ pub struct Definitions {
     pub catalogue: Catalogue,
     /// The claims about them.
     pub claims: Claims,
-    /// The names of those claims.
-    pub names: Names,
+    /// The names of those claims, and the sentences of their answers.
+    pub wordings: Wordings,
     /// The prices of what their operations take.
     pub prices: Prices,
 }
@@ -35,9 +35,9 @@ impl Definitions {
     /// The experiments at `path`, with the claims and prices beside them or the built-in ones.
     pub fn read(path: &Path) -> Result<Self, FolderError> {
         let (experiments, catalogue) = Catalogue::read(path)?;
-        let (claims, names) =
+        let (claims, wordings) =
             read_beside(path, "claims.toml", BUILT_IN_CLAIMS, Claims::parse_named)?;
-        Ok(Self { experiments, catalogue, claims, names, prices: Self::prices_at(path)? })
+        Ok(Self { experiments, catalogue, claims, wordings, prices: Self::prices_at(path)? })
     }
 
     /// The prices beside the experiments at `path`, or the built-in ones.
@@ -45,11 +45,35 @@ impl Definitions {
         read_beside(path, "prices.toml", BUILT_IN_PRICES, Prices::parse)
     }
 
+    /// Plans `request`, whose `only` may also name claims, by their ids or names.
+    pub fn plan(&self, mut request: Request, notice: &dyn Fn(&str)) -> Result<Plan, PlanError> {
+        let all = &self.experiments;
+        request.only.retain(|given| {
+            let given = given.trim();
+            let is_it = |claim: &&Claim| {
+                let name = self.wordings.get(&claim.id).and_then(|of| of.name.as_ref());
+                [&claim.id].into_iter().chain(name).any(|own| own.eq_ignore_ascii_case(given))
+                    && all.iter().any(|one| one.id == claim.experiment)
+            };
+            let is_experiment = all.iter().any(|one| one.is_selected(all, given));
+            let claim = self.claims.claims.iter().find(is_it).filter(|_| !is_experiment);
+            request.claims.extend(claim.map(|claim| ClaimPoints {
+                name: given.to_owned(),
+                id: claim.id.clone(),
+                experiment: claim.experiment.clone(),
+                sides: claim.sides(),
+            }));
+            claim.is_none()
+        });
+        Plan::new(request, |trial| self.claims.need(trial), notice)
+    }
+
     /// Refuses a figure of `plan` that cannot be drawn. `notice` gets a line for each that this run
     /// will not draw whole.
     pub fn check_figures(plan: &Plan, notice: &dyn Fn(&str)) -> Result<(), FolderError> {
         let mut planned = plan.experiments.clone();
         plan.overrides.let_follow(&mut planned);
+        plan.efforts.keep_wanted_figures(&mut planned);
         for (planned, file) in planned.iter().zip(&plan.files).filter(|one| one.0.repeats > 0) {
             let in_file = |error| FolderError::Other(format!("{}: {error}", file.file));
             figure::check_plan(planned, file)
@@ -82,7 +106,7 @@ impl Definitions {
             experiments: Vec::new(),
             catalogue: Catalogue::default(),
             claims: Claims { claims: Vec::new() },
-            names: Names::new(),
+            wordings: Wordings::new(),
             prices: Prices::built_in()?,
         };
         for (_, path) in paths {
@@ -92,7 +116,7 @@ impl Definitions {
             let entries = own.catalogue.entries.into_iter();
             all.catalogue.entries.extend(entries.filter(|one| is_own(&one.id)));
             for claim in own.claims.claims.into_iter().filter(|one| is_own(&one.experiment)) {
-                all.names.extend(own.names.remove_entry(&claim.id));
+                all.wordings.extend(own.wordings.remove_entry(&claim.id));
                 all.claims.claims.push(claim);
             }
             if path == first {

@@ -3,7 +3,7 @@
 //! Invariant: nothing is drawn while a trial measures, and the report is on the disk before the
 //! next trial starts. The files of single figures are written only at the end of the run.
 
-use super::{FolderError, RunFolder};
+use super::{Definitions, FolderError, RunFolder};
 use crate::figure;
 use crate::page::{Given, RunState, Unfinished};
 use crate::result::{ResultError, TrialResult};
@@ -14,7 +14,8 @@ use std::time::{Duration, Instant};
 /// Keeps `run.json` and the report of a run up to date. Of a share it keeps only the options, because
 /// a share does not know the progress of the others.
 pub struct LiveReport<'a> {
-    plan: &'a Plan,
+    pub(super) plan: &'a Plan,
+    pub(super) defined: &'a Definitions,
     /// The time from which the report is drawn again.
     pub(super) next: Instant,
 }
@@ -27,7 +28,7 @@ const SHARE: u32 = 50;
 impl<'a> LiveReport<'a> {
     /// Stores the options of the planned experiments, which the report shows in the commands under
     /// its figures.
-    pub fn begin(plan: &'a Plan) -> Result<Self, ResultError> {
+    pub fn begin(plan: &'a Plan, defined: &'a Definitions) -> Result<Self, ResultError> {
         let (mut state, options) = (RunState::read(&plan.out)?, plan.request.options());
         let is_share = plan.request.share.is_some();
         let has_trials = |one: &&Experiment| plan.trials.iter().any(|of| of.experiment == one.id);
@@ -41,11 +42,11 @@ impl<'a> LiveReport<'a> {
         std::fs::create_dir_all(&plan.out)
             .map_err(|source| ResultError::Io { path: plan.out.clone(), source })?;
         state.write(&plan.out)?;
-        Ok(Self { plan, next: Instant::now() + FIRST })
+        Ok(Self { plan, defined, next: Instant::now() + FIRST })
     }
 
     /// Draws the report if the last drawing is long enough ago.
-    pub fn after_trial(&mut self) {
+    pub(super) fn draw_if_due(&mut self) {
         let started = Instant::now();
         if started >= self.next {
             // An error does not end the run, because its end reports the same.
@@ -88,7 +89,7 @@ impl<'a> LiveReport<'a> {
     fn draw_page(&self) -> Result<(), FolderError> {
         let folder = RunFolder::read(&self.plan.out, None, self.plan.drawn(), &|_| ())?;
         folder.decide()?;
-        let figures = figure::data_of(&folder.defined.experiments, &folder.results)?;
+        let figures = figure::data_of(&folder.wanted_experiments(), &folder.results)?;
         Ok(folder.write_page(&self.plan.out, &figures).map(drop)?)
     }
 }
@@ -112,9 +113,9 @@ fn joined(experiment: &Experiment, options: &[Given], earlier: &[Given]) -> Vec<
     let is_part = some.len() < all.len() && some.is_subset(&all);
     let mut joined = if is_part { earlier.to_vec() } else { options.to_vec() };
     let repeats = [options, earlier].into_iter().flat_map(|given| values(given, CLAIM_REPEATS));
-    let most = repeats.max_by_key(|count| count.parse::<u32>().ok()).unwrap_or_default();
-    for own in joined.iter_mut().filter(|own| own.0 == CLAIM_REPEATS) {
-        own.1.clone_from(&most);
+    let most = repeats.max_by_key(|count| count.parse::<u32>().ok());
+    for (own, most) in joined.iter_mut().filter(|own| own.0 == CLAIM_REPEATS).zip(most) {
+        own.1 = most;
     }
     joined
 }

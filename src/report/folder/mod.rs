@@ -1,10 +1,13 @@
 //! The folder of a run: reads its results, decides its claims, and draws its figures and report.
 
+#[cfg(test)]
+mod budget_tests;
 mod definitions;
 mod live;
 #[cfg(test)]
 mod tests;
 mod verdicts;
+mod wishes;
 
 pub use definitions::Definitions;
 pub use live::LiveReport;
@@ -15,11 +18,16 @@ use crate::figure::{self, FigureError};
 use crate::page::{self, PageError};
 use crate::paper::{self, PaperError};
 use crate::result::{ResultError, SET_ASIDE, TrialResult, write_atomically};
-use crate::{findings, hlog, summary};
+use crate::{hlog, summary};
+use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
 use distkv_experiment::spec::{Experiment, SpecError, seedless};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+
+/// The most lines of answers and warnings. With the tally of the trials and the place of the report,
+/// the end of a run then has at most 25.
+const LINES_MAX: usize = 22;
 
 /// Why a folder cannot be read, decided or drawn.
 #[derive(Debug, thiserror::Error)]
@@ -47,6 +55,7 @@ pub struct RunFolder<'a> {
     dir: &'a Path,
     defined: Definitions,
     overrides: Overrides,
+    efforts: Efforts,
     /// The selected trials, including invalid ones.
     results: Vec<TrialResult>,
     /// Invalid trials that were repeated.
@@ -72,7 +81,7 @@ pub struct Wanted {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Drawn {
-    /// What the figures show, and warnings about their trials, in lines for a terminal.
+    /// The answers, and warnings about their trials, in lines for a terminal.
     pub text: String,
     /// The files and folders for a reader, each with a word for it.
     pub places: Vec<(&'static str, PathBuf)>,
@@ -107,7 +116,8 @@ impl<'a> RunFolder<'a> {
             None => Definitions::of_run(dir, &results, notice)?,
         };
         overrides.let_follow(&mut defined.experiments);
-        let mut folder = Self { dir, defined, overrides, results, set_aside, notice };
+        let efforts = Efforts::read(dir)?;
+        let mut folder = Self { dir, defined, overrides, efforts, results, set_aside, notice };
         folder.remove_stale();
         folder.check_known(given.is_some())?;
         Ok(folder)
@@ -122,15 +132,15 @@ impl<'a> RunFolder<'a> {
         }
         let Self { defined: Definitions { experiments, catalogue, prices, .. }, results, .. } =
             self;
-        let chosen = if is_part { &selected(experiments, &wanted.only)? } else { experiments };
+        let chosen =
+            &if is_part { selected(experiments, &wanted.only)? } else { self.wanted_experiments() };
         let figures = figure::draw_all(chosen, results, &out.join("figures"))?;
         figure::unmatched(chosen, results).iter().for_each(|line| (self.notice)(line));
         if is_part && figures.is_empty() {
             let only = wanted.only.join(",");
             return Err(FolderError::Other(format!("--only {only}: there are no results for it")));
         }
-        let mut text = summary::sentences(&figures);
-        let mut places = vec![("figures", out.join("figures"))];
+        let mut places = Vec::new();
         if wanted.hlog {
             hlog::write_all(&out.join("histograms"), results)
                 .map_err(|error| FolderError::Other(error.to_string()))?;
@@ -143,17 +153,27 @@ impl<'a> RunFolder<'a> {
             };
             places.push(("paper", main));
         }
-        if !is_part {
-            distkv_experiment::trials_csv::write(out, results)?;
-            let listed = (&experiments[..], catalogue);
-            let all = summary::listed(listed, &figures, results, &self.set_aside, Some(prices));
-            write_atomically(&out.join("summary.md"), all.as_bytes())?;
-            places.push(("report", self.write_page(out, &figures)?));
-            places.push(("summary", out.join("summary.md")));
-            let findings = findings::list_by_catalogue(catalogue, &figures);
-            text = format!("{text}\n{findings}{}", summary::warnings(results));
+        if is_part {
+            places.insert(0, ("figures", out.join("figures")));
+            return Ok(Drawn { text: summary::sentences(&figures), places });
         }
+        distkv_experiment::trials_csv::write(out, results)?;
+        let answers =
+            |lines| page::answers_text(self.dir, (experiments, catalogue), &figures, lines);
+        let lead = answers(usize::MAX)?;
+        let all = summary::listed(chosen, &lead, &figures, results, &self.set_aside, Some(prices));
+        write_atomically(&out.join("summary.md"), all.as_bytes())?;
+        places.push(("report", self.write_page(out, &figures)?));
+        let warnings = summary::warnings(results).replace("\n\n", "\n").trim_start().to_owned();
+        let text = answers(LINES_MAX.saturating_sub(warnings.lines().count()))? + &warnings;
         Ok(Drawn { text, places })
+    }
+
+    /// The experiments, each with the figures that its runs were asked for.
+    fn wanted_experiments(&self) -> Vec<Experiment> {
+        let mut experiments = self.defined.experiments.clone();
+        self.efforts.keep_wanted_figures(&mut experiments);
+        experiments
     }
 
     fn write_page(&self, out: &Path, figures: &[FigureData]) -> Result<PathBuf, PageError> {

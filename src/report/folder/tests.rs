@@ -17,6 +17,10 @@ fn run_of(experiments: &[&str]) -> tempfile::TempDir {
     run
 }
 
+fn built_in() -> Definitions {
+    Definitions::read(Path::new("no-such-folder")).unwrap()
+}
+
 fn plan(out: &Path, only: &str, change: impl FnOnce(&mut Request)) -> Plan {
     let mut request = Request::new("paper");
     (request.out, request.only) = (Some(out.to_owned()), vec![only.to_owned()]);
@@ -93,8 +97,11 @@ fn the_usual_files_come_first_and_a_figure_of_another_file_gets_an_id_of_its_own
 fn every_claim_has_a_name_of_its_own_which_its_verdict_shows() {
     let run = run_of(&["E1"]);
     let folder = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap();
-    let Definitions { claims, names, .. } = &folder.defined;
-    assert_eq!(BTreeSet::from_iter(names.values()).len(), claims.claims.len());
+    let Definitions { claims, wordings, .. } = &folder.defined;
+    assert_eq!(
+        BTreeSet::from_iter(wordings.values().flat_map(|of| &of.name)).len(),
+        claims.claims.len()
+    );
     assert!(folder.decide().unwrap()[0].contains(" per node (large-puts) | E1 |"));
     let json = std::fs::read_to_string(run.path().join("claims.json")).unwrap();
     assert!(json.contains("\"name\": \"large-puts\""), "{json}");
@@ -106,9 +113,10 @@ fn a_page_is_there_before_the_run_is_over_and_says_how_far_it_is() {
     let mut plan = plan(out.path(), "value-size", |_| ());
     let done = plan.existing[0].trial.clone();
     plan.trials = [0, 1].map(|repeat| Trial { repeat, ..done.clone() }).into();
-    let mut run = LiveReport::begin(&plan).unwrap();
+    let defined = built_in();
+    let mut run = LiveReport::begin(&plan, &defined).unwrap();
     run.next = std::time::Instant::now();
-    run.after_trial();
+    run.draw_if_due();
     let page = || std::fs::read_to_string(out.path().join("report.html")).unwrap();
     assert!(page().contains("Under way: 1 of 2 trials are there, 50 %."));
     run.end(true).unwrap();
@@ -128,7 +136,7 @@ fn options_that_select_some_points_leave_those_of_the_whole_experiment() {
             request.set = sets.iter().map(ToString::to_string).collect();
             request.claim_repeats = Some(claim_repeats);
         });
-        LiveReport::begin(&plan).unwrap();
+        LiveReport::begin(&plan, &built_in()).unwrap();
         let stored = RunState::read(out.path()).unwrap().options["E8"].clone();
         let shown =
             stored.into_iter().filter(|one| ["--set", "--claim-repeats"].contains(&&*one.0));

@@ -1,18 +1,18 @@
-//! The verdicts on the page, from `claims.json`: a tally, the claims by question, the folded
-//! checks.
+//! The verdicts of a run as `claims.json` has them: each in a sentence, their tally, and their table.
 //!
 //! Any list of flat objects is accepted (or an object with such a list under `claims`), so that the
 //! page does not depend on how a claim is decided. The columns of the table are the keys in
 //! `FIRST`, then all other keys.
 
 use super::Grid;
-use super::story::Chapter;
+use crate::answer::Outcome;
 use crate::caption::number_text;
-use crate::claims::{TOO_FEW, Verdict};
+use crate::claims::TOO_FEW;
 use crate::claims_table::marked_pairs;
-use askama::Template;
+use distkv_experiment::effort::budget_text;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
+use std::time::Duration;
 use thiserror::Error;
 
 /// `claims.json` cannot be shown.
@@ -66,130 +66,137 @@ impl ShownClaim<'_> {
     }
 
     /// True for a check of the harness, which is no claim of the thesis.
-    fn is_check(&self) -> bool {
+    pub fn is_check(&self) -> bool {
         self.row.get("check").and_then(Value::as_bool) == Some(true)
     }
 
+    /// The name of its outcome. Files of older versions have only a verdict.
     pub fn verdict(&self) -> &str {
-        self.text(&["verdict"])
+        self.text(&["outcome", "verdict"])
+    }
+
+    pub fn is_undecided(&self) -> bool {
+        outcome_named(self.verdict()) == Some(Outcome::Undecided)
+    }
+
+    pub fn experiment(&self) -> &str {
+        self.text(&["experiment"])
+    }
+
+    /// The time that its answer is expected to take, if the budget ran out before.
+    pub fn more_time(&self) -> Option<Duration> {
+        self.row.get("more_seconds")?.as_u64().map(Duration::from_secs)
     }
 
     pub fn id(&self) -> &str {
         self.text(&["id"])
     }
 
-    fn words(&self) -> &str {
+    pub fn words(&self) -> &str {
         self.text(&["claim", "text", "statement"])
     }
 
-    /// The measured ratio with its interval and threshold, or the reason why there is none.
-    fn measured(&self) -> String {
-        let number = self.row.get("ratio").and_then(Value::as_f64);
-        let why = self.row.get("why").and_then(Value::as_str).unwrap_or_default();
-        let Some(number) = number else {
-            return if why.is_empty() { String::new() } else { format!("{why}.") };
-        };
+    /// What was measured, as a sentence without its full stop; None without a ratio.
+    pub fn answer(&self) -> Option<String> {
+        let ratio = number_text(self.row.get("ratio")?.as_f64()?);
         let mut ends = ["corrected", "interval"].into_iter().filter_map(|key| self.row.get(key));
-        let ends = ends.find(|ends| !ends.is_null());
-        let ends = ends.map_or_else(String::new, |ends| format!(" ({})", shown(Some(ends))));
+        let pairs = self.count("pairs");
+        let behind = match ends.find(|ends| !ends.is_null()) {
+            Some(ends) => format!(" ({})", shown(Some(ends))),
+            None if pairs == 1 => " (one pair of trials)".to_owned(),
+            None if pairs > 1 => format!(" ({pairs} pairs of trials)"),
+            None => String::new(),
+        };
+        let mut sentence = match self.text(&["answer"]) {
+            "" => format!("{}; measured: {ratio}{behind}", self.words()),
+            given => given.replace("{}", &(ratio + &behind)),
+        };
+        sentence.extend(
+            self.row.get("store").and_then(Value::as_str).map(|store| format!(" ({store})")),
+        );
         let is_simulated = self.row.get("simulated").and_then(Value::as_bool) == Some(true);
-        let how = if is_simulated { "Simulated" } else { "Measured" };
-        let threshold = self.text(&["threshold"]);
-        let claimed = if threshold.is_empty() { "" } else { ", claimed: " };
-        let why = if why.is_empty() { String::new() } else { format!("; {why}") };
-        let count = |key: &str| usize::try_from(self.row.get(key)?.as_u64()?).ok();
-        let [pairs, drifted, stolen] =
-            ["pairs", "drifted", "stolen"].map(|key| count(key).unwrap_or(0));
-        let marked = marked_pairs(pairs, drifted, stolen);
-        format!("{how}: {}{ends}{claimed}{threshold}{why}{marked}.", number_text(number))
+        Some(sentence + if is_simulated { " (simulated)" } else { "" })
+    }
+
+    /// The answer and the verdict in one line.
+    pub fn line(&self) -> String {
+        let more = self.more_time().map(|time| format!(", needs {} more", budget_text(time)));
+        let (verdict, threshold) = (self.verdict().replace('_', " "), self.text(&["threshold"]));
+        let sentence = self.answer().unwrap_or_else(|| self.words().to_owned());
+        format!("{sentence}. [{threshold}: {verdict}{}]", more.unwrap_or_default())
+    }
+
+    /// The threshold, the pairs, and what is to be said about them.
+    pub fn details(&self) -> String {
+        let [pairs, drifted, stolen] = ["pairs", "drifted", "stolen"].map(|key| self.count(key));
+        let claimed = match self.text(&["answer"]) {
+            "" => self.text(&["threshold"]),
+            _ => self.words(),
+        };
+        let parts = [
+            (!claimed.is_empty()).then(|| format!("Claimed: {claimed}")),
+            (pairs > 1).then(|| format!("{pairs} pairs")),
+            self.row.get("why").and_then(Value::as_str).map(str::to_owned),
+        ];
+        Vec::from_iter(parts.into_iter().flatten()).join("; ")
+            + &marked_pairs(pairs, drifted, stolen)
+    }
+
+    fn count(&self, key: &str) -> usize {
+        self.row.get(key).and_then(|count| usize::try_from(count.as_u64()?).ok()).unwrap_or(0)
     }
 }
 
-/// The verdict with this name in `claims.json`; None if this program gives no such verdict.
-fn verdict_named(name: &str) -> Option<Verdict> {
+/// The outcome with this name in `claims.json`; None if this program gives no such outcome.
+fn outcome_named(name: &str) -> Option<Outcome> {
     serde_json::from_value(name.into()).ok()
 }
 
 /// The sign of a verdict, so that colour is never the only cue.
-fn sign(verdict: &str) -> &'static str {
-    match verdict_named(verdict) {
-        Some(Verdict::Holds) => "\u{2713}",
-        Some(Verdict::ReachesItsBound) => "\u{21e5}",
-        Some(Verdict::DoesNotHold) => "\u{2717}",
-        Some(Verdict::Undecided) => "?",
+pub(super) fn sign(verdict: &str) -> &'static str {
+    match outcome_named(verdict) {
+        Some(Outcome::Holds) => "\u{2713}",
+        Some(Outcome::ReachesItsBound) => "\u{21e5}",
+        Some(Outcome::DoesNotHold) => "\u{2717}",
+        Some(Outcome::NearThreshold) => "\u{2248}",
+        Some(Outcome::Undecided) => "?",
         None => "",
     }
 }
 
 /// Each verdict with the number of claims that have it. Unknown verdicts come last.
-fn counted<'a>(claims: &[&'a ShownClaim<'_>]) -> Vec<(&'a str, String)> {
+pub(super) fn counted<'a>(claims: &[&'a ShownClaim<'_>]) -> Vec<(&'a str, String)> {
     let mut verdicts: Vec<&str> = claims.iter().map(|claim| claim.verdict()).collect();
     verdicts.sort_unstable_by_key(|name| {
-        let known = verdict_named(name);
+        let known = outcome_named(name);
         (known.is_none(), known, *name)
     });
     let equal = verdicts.chunk_by(|one, other| one == other);
     equal.map(|equal| (equal[0], format!(": {}", equal.len()))).collect()
 }
 
-/// The section of the verdicts.
-#[derive(Template)]
-#[template(path = "claims.html")]
-pub(super) struct Verdicts<'a> {
-    claims: Vec<&'a ShownClaim<'a>>,
-    by_question: Vec<(&'a str, Vec<&'a ShownClaim<'a>>)>,
-    checks: Vec<&'a ShownClaim<'a>>,
-    undecided: Option<String>,
-    /// The command that adds trials, so that more claims are decided.
-    more: String,
-    numbers: Grid,
-}
-
-impl<'a> Verdicts<'a> {
-    pub fn of(all: &'a [ShownClaim<'a>], chapters: &[Chapter<'a>], more: String) -> Self {
-        let (checks, mut claims): (Vec<_>, Vec<_>) = all.iter().partition(|one| one.is_check());
-        let place = |one: &ShownClaim<'_>| {
-            let experiment = one.text(&["experiment"]);
-            chapters.iter().position(|chapter| chapter.has(experiment)).unwrap_or(chapters.len())
-        };
-        claims.sort_by_key(|one| place(one));
-        let question = |one| chapters.get(place(one)).map_or("Others", |chapter| chapter.question);
-        let together = claims.chunk_by(|one, other| place(one) == place(other));
-        let by_question = together.map(|own| (question(own[0]), own.to_vec())).collect();
-        let open =
-            all.iter().filter(|one| verdict_named(one.verdict()) == Some(Verdict::Undecided));
-        let open: Vec<&Row> = open.map(|one| &one.row).collect();
-        let undecided = (!open.is_empty()).then(|| undecided(&open));
-        Self { claims, by_question, checks, undecided, more, numbers: table(all) }
-    }
-}
-
-/// The number of undecided claims by reason.
-fn undecided(open: &[&Row]) -> String {
-    let with = |pairs: u64| {
-        open.iter().filter(|row| row.get("pairs").and_then(Value::as_u64) == Some(pairs)).count()
+/// The number of undecided claims and checks by reason; None if there are none.
+pub(super) fn undecided(all: &[ShownClaim<'_>]) -> Option<String> {
+    let reason = |one: &ShownClaim<'_>| match one.row.get("pairs").and_then(Value::as_u64) {
+        _ if one.more_time().is_some() => "need more time than the budget had",
+        Some(0) => "have no pair of trials with a ratio",
+        Some(1) => "rest on single trials, which decide nothing",
+        Some(_) | None => "are too close to their threshold for so few trials",
     };
-    let (absent, single) = (with(0), with(1));
-    let mut reasons = Vec::new();
-    if single > 0 {
-        reasons.push(format!("{single} rest on single trials, which decide nothing"));
-    }
-    if absent > 0 {
-        reasons.push(format!("{absent} are of points that only --profile paper may have"));
-    }
-    let close = open.len() - single - absent;
-    if close > 0 {
-        reasons.push(format!("{close} are too close to their threshold for so few trials"));
-    }
-    format!("This run leaves {} undecided: {}.", open.len(), reasons.join("; "))
+    let mut reasons = Vec::from_iter(all.iter().filter(|one| one.is_undecided()).map(reason));
+    reasons.sort_unstable();
+    let texts =
+        reasons.chunk_by(|one, other| one == other).map(|of| format!("{} {}", of.len(), of[0]));
+    let texts = Vec::from_iter(texts).join("; ");
+    (!reasons.is_empty()).then(|| format!("This run leaves {} undecided: {texts}.", reasons.len()))
 }
 
-fn table(all: &[ShownClaim<'_>]) -> Grid {
+pub(super) fn table(all: &[ShownClaim<'_>]) -> Grid {
     let keys: BTreeSet<&str> =
         all.iter().flat_map(|one| one.row.keys()).map(|key| &**key).collect();
     let first = FIRST.iter().copied().filter(|key| keys.contains(key));
     let others = keys.iter().copied().filter(|key| !FIRST.contains(key));
-    let columns: Vec<&str> = first.chain(others).collect();
+    let columns: Vec<&str> = first.chain(others).filter(|key| *key != "answer").collect();
     let cells = |ShownClaim { row, .. }: &ShownClaim<'_>| {
         let is_measured = row.get("ratio").is_some_and(Value::is_number);
         let cell = |key: &&str| match row.get(*key) {
@@ -221,11 +228,20 @@ fn shown(value: Option<&Value>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::claims::Claims;
+    use crate::cost::Prices;
+    use crate::page::{ClaimsError, Content, html};
 
-    fn shown_of(text: Option<&str>, more: &str) -> Result<String, ClaimsError> {
-        let verdicts = read(text, |row| row.contains_key("p").then_some("e1-figure"))?;
-        Ok(Verdicts::of(&verdicts.unwrap(), &[], more.to_owned()).to_string())
+    fn page(claims: &str) -> Result<String, ClaimsError> {
+        html(&Content {
+            run: "r".as_ref(),
+            experiments: &[],
+            figures: &[],
+            results: &[],
+            claims: Some(claims),
+            prices: &Prices::built_in().unwrap(),
+            stated_claims: &Claims { claims: Vec::new() },
+        })
     }
 
     #[test]
@@ -233,45 +249,51 @@ mod tests {
         let text = r#"{"claims": [
             {"interval": [1.91234, 2.3], "id": "T1", "verdict": "does_not_hold", "p": null},
             {"id": "T2", "verdict": "holds", "interval": {"low": 1.5}}]}"#;
-        let table = shown_of(Some(text), "").unwrap();
+        let table = page(text).unwrap();
         let heads = "<th scope=\"col\">id<th scope=\"col\">verdict";
         assert!(table.contains(heads), "{table}");
         assert!(table.contains("<td>does not hold<td>1.91 to 2.30<td>-"), "{table}");
-        assert!(read(None, |_| None).unwrap().is_none());
-        assert!(shown_of(Some("[]"), "").unwrap().contains("no results for any"));
-        assert!(shown_of(Some("{}"), "").unwrap_err().to_string().contains("no list"));
-        assert!(shown_of(Some("[1]"), "").is_err() && shown_of(Some("nonsense"), "").is_err());
+        assert!(page("[]").unwrap().contains("no results for any"));
+        assert!(page("{}").unwrap_err().to_string().contains("no list"));
+        assert!(page("[1]").is_err() && page("nonsense").is_err());
     }
 
     #[test]
-    fn what_single_trials_leave_open_is_one_line_with_what_decides_it() {
+    fn what_is_left_open_is_one_line_with_what_decides_it() {
         let one =
             r#"{"id": "T1", "verdict": "undecided", "ratio": 2.0, "interval": null, "pairs": 1}"#;
         let none = r#"{"id": "T2", "verdict": "undecided", "ratio": null, "pairs": 0}"#;
-        let text = shown_of(Some(&format!("[{one}, {one}, {none}]")), "reproduce <x>").unwrap();
+        let near = r#"{"id": "T3", "verdict": "undecided", "outcome": "near_threshold"}"#;
+        let text = page(&format!("[{one}, {one}, {none}, {near}]")).unwrap();
         let line = text.lines().find(|line| line.contains("This run")).unwrap();
-        assert!(line.contains("leaves 3 undecided: 2 rest on single trials"), "{line}");
-        assert!(line.contains("1 are of points") && line.contains("reproduce &lt;x&gt;"), "{line}");
+        assert!(
+            line.contains("3 undecided: 1 have no pair") && line.contains("2 rest on"),
+            "{line}"
+        );
+        assert!(line.contains("distkv reproduce") && line.contains("--claim-repeats 8"), "{line}");
         assert!(text.contains("<td>2.00<td>too few pairs"), "{text}");
+        assert!(text.contains("measured: 2.00 (one pair of trials)"), "{text}");
+        let text = page(r#"[{"id": "T1", "verdict": "undecided", "more_seconds": 200}]"#).unwrap();
+        assert!(text.contains("1 need more time") && text.contains("--budget 4m --out"), "{text}");
     }
 
     #[test]
-    fn claims_come_first_with_a_tally_and_checks_are_folded_below() {
+    fn claims_come_first_with_a_tally_and_checks_come_last() {
         let text = r#"[
             {"id": "C1", "claim": "harness", "verdict": "holds", "check": true},
-            {"id": "T1", "claim": "a", "verdict": "reaches_its_bound", "ratio": 2.5, "p": 1,
-             "corrected": [2.4, 2.6], "threshold": "at least 2", "pairs": 9, "drifted": 2,
-             "stolen": 3},
+            {"id": "T1", "claim": "a", "verdict": "reaches_its_bound", "ratio": 2.5, "pairs": 9,
+             "corrected": [2.4, 2.6], "answer": "It is {} times as fast",
+             "drifted": 2, "stolen": 3},
             {"id": "T2", "claim": "b", "verdict": "holds"}]"#;
-        let text = shown_of(Some(text), "").unwrap();
-        let tally = text.lines().next().unwrap();
+        let text = page(text).unwrap();
+        let tally = text.lines().find(|line| line.contains("class=\"tally\"")).unwrap();
         assert!(tally.contains("holds: 1<") && tally.contains("reaches its bound: 1<"), "{tally}");
-        let measured = "Measured: 2.50 (2.40 to 2.60), claimed: at least 2; no steady state in 2 \
-                        of 9 pairs; over 5 % of CPU time stolen in 3 of 9 pairs.";
-        assert!(text.contains(measured), "{text}");
-        assert!(text.contains("<a href=\"#e1-figure\">Figure e1-figure</a>"), "{text}");
-        let folded = text.find("<details><summary>1 checks of the harness").unwrap();
-        assert!(text.find("id=\"claim-T2\"").unwrap() < folded);
-        assert!(text.find("id=\"claim-C1\"").unwrap() > folded);
+        let details = "Claimed: a; 9 pairs; no steady state in 2 of 9 pairs; over 5 % of CPU time \
+                       stolen in 3 of 9 pairs";
+        assert!(
+            text.contains("It is 2.50 (2.40 to 2.60) times as fast.") && text.contains(details)
+        );
+        let places = ["claim-T2", "environment", "cite", "claim-C1"];
+        assert!(places.map(|id| text.find(&format!("id=\"{id}\"")).unwrap()).is_sorted());
     }
 }

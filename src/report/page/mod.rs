@@ -1,9 +1,10 @@
-//! The page `report.html`: verdicts, then the main figures, then all others by question, then the
-//! environment. Each figure is there once, with its data and command.
+//! The page `report.html`: the answers beside their figures, all other figures by question, the
+//! environment, and the checks. Each figure is there once, with its data and command.
 //!
 //! The page is one file that fetches nothing: styles, script and figures are inline, and its
 //! content security policy forbids all else. The same files of a run give the same bytes.
 
+mod answers;
 mod claims;
 mod environment;
 mod figures;
@@ -13,18 +14,19 @@ mod story;
 pub use claims::ClaimsError;
 pub use state::{Given, RunState, Unfinished};
 
-use super::caption::sentence;
 use super::claims::{Claims, ClaimsFileError};
 use super::cost::Prices;
 use super::data::FigureData;
 use super::draw;
 use super::figure::FigureError;
-use super::findings::{self, Finding, built_in_catalogue};
+use super::findings::built_in_catalogue;
 use super::result::TrialResult;
 use super::result::{ResultError, write_atomically};
+use answers::Answered;
 use askama::Template;
 use askama::filters::Escaper;
-use claims::{ShownClaim, Verdicts};
+use claims::ShownClaim;
+use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::{Experiment, PROFILES, seedless};
 use distkv_store::system::quoting::shell_word;
@@ -104,18 +106,34 @@ pub(crate) fn write_listed(
     for data in figures {
         drawn.push((data, draw::for_page(data)?));
     }
-    let path = run.join("claims.json");
-    let claims = match std::fs::read_to_string(&path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => None,
-        claims => Some(claims.map_err(|source| ResultError::Io { path, source })?),
-    };
+    let claims = read_claims(run)?;
     let claims = claims.as_deref();
     let content =
         Content { run, experiments, figures: &drawn, results, claims, prices, stated_claims };
-    let page = page_of(&content, &RunState::read(run)?, catalogue)?;
+    let page = page_of(&content, &RunState::read(run)?, &Efforts::read(run)?, catalogue)?;
     let path = out.join("report.html");
     write_atomically(&path, page.as_bytes())?;
     Ok(path)
+}
+
+fn read_claims(run: &Path) -> Result<Option<String>, ResultError> {
+    let path = run.join("claims.json");
+    match std::fs::read_to_string(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        claims => claims.map(Some).map_err(|source| ResultError::Io { path, source }),
+    }
+}
+
+/// The answers that the page of the run begins with, as plain text of at most `lines` lines.
+pub(crate) fn answers_text(
+    run: &Path,
+    listed: (&[Experiment], &Catalogue),
+    figures: &[FigureData],
+    lines: usize,
+) -> Result<String, PageError> {
+    let verdicts = claims::read(read_claims(run)?.as_deref(), |_| None)?.unwrap_or_default();
+    let answers = Answered::all(listed, &Vec::from_iter(figures), &verdicts);
+    Ok(answers::text(&answers, &verdicts, &Efforts::read(run)?, lines))
 }
 
 /// The input of the page.
@@ -139,39 +157,44 @@ pub struct Content<'a> {
 
 /// The whole page of a finished run.
 pub fn html(content: &Content<'_>) -> Result<String, ClaimsError> {
-    page_of(content, &RunState::default(), &built_in_catalogue())
+    page_of(content, &RunState::default(), &Efforts::default(), &built_in_catalogue())
 }
 
 fn page_of(
     content: &Content<'_>,
     state: &RunState,
+    efforts: &Efforts,
     catalogue: &Catalogue,
 ) -> Result<String, ClaimsError> {
     let data: Vec<&FigureData> = content.figures.iter().map(|figure| figure.0).collect();
     let chapters = chapters(content.experiments, catalogue);
     let shown = Shown::of(content);
     let verdicts = claims::read(content.claims, |row| Some(shown.figure_of(row)?.id.as_str()))?;
-    let page = Page {
-        content,
-        state,
-        findings: findings::by_catalogue(catalogue, &data),
-        verdicts: verdicts.as_deref().unwrap_or_default(),
-    };
-    let claims =
-        verdicts.as_deref().map(|all| Verdicts::of(all, &chapters, page.command_for_more()));
+    let has_claims = verdicts.is_some();
+    let verdicts = &verdicts.unwrap_or_default();
+    let answers = Answered::all((content.experiments, catalogue), &data, verdicts);
+    let page = Page { content, state, efforts, answers, verdicts };
     let chapters = chapters.iter().map(|chapter| {
         (chapter, Vec::from_iter(chapter.experiments.iter().filter_map(|one| page.section(one))))
     });
     let chapters: Vec<_> = chapters.filter(|(_, sections)| !sections.is_empty()).collect();
+    let answers = page.answers.iter().map(|answer| {
+        let mut sections = chapters.iter().flat_map(|one| &one.1);
+        let own = sections.find(|section| section.experiment.id == answer.experiment);
+        (answer, own.map_or(&[][..], |section| &section.above))
+    });
+    let (checks, claims) = verdicts.iter().partition(|one| one.is_check());
     let html = Html {
         run: content.run_name(),
         unfinished: state.unfinished.as_ref(),
         results: content.results,
         prices: content.prices,
+        has_claims,
         claims,
-        // An answer that only repeats the caption of its figure is left out.
-        answers: page.findings.iter().filter(|one| one.answer != sentence(one.figure)).collect(),
-        leading: chapters.iter().flat_map(|one| &one.1).flat_map(|one| &one.above).collect(),
+        checks,
+        undecided: claims::undecided(verdicts).map(|text| (text, page.command_for_more())),
+        numbers: claims::table(verdicts),
+        answers: answers.collect(),
         chapters: &chapters,
     };
     Ok(html.to_string() + "\n")
@@ -184,9 +207,14 @@ struct Html<'a> {
     unfinished: Option<&'a Unfinished>,
     results: &'a [TrialResult],
     prices: &'a Prices,
-    claims: Option<Verdicts<'a>>,
-    answers: Vec<&'a Finding<'a>>,
-    leading: Vec<&'a Figure<'a>>,
+    /// False without a `claims.json`.
+    has_claims: bool,
+    claims: Vec<&'a ShownClaim<'a>>,
+    checks: Vec<&'a ShownClaim<'a>>,
+    /// What is undecided, and the command that adds trials for it.
+    undecided: Option<(String, String)>,
+    numbers: Grid,
+    answers: Vec<(&'a Answered<'a>, &'a [Figure<'a>])>,
     chapters: &'a [(&'a Chapter<'a>, Vec<Section<'a>>)],
 }
 
@@ -233,7 +261,8 @@ impl Content<'_> {
 struct Page<'a> {
     content: &'a Content<'a>,
     state: &'a RunState,
-    findings: Vec<Finding<'a>>,
+    efforts: &'a Efforts,
+    answers: Vec<Answered<'a>>,
     verdicts: &'a [ShownClaim<'a>],
 }
 
@@ -257,9 +286,11 @@ impl Page<'_> {
 
     /// The options that give this experiment as many repeats as its results have: `repeats` for all
     /// points, `--claim-repeats` for those that decide claims. `run.json` has only the options of
-    /// the last call. None if more trials are to come.
+    /// the last call. None if more trials are to come, or if the runner chooses their number.
     fn repeats(&self, experiment: &Experiment) -> Option<Vec<Given>> {
-        if self.state.is_under_way(&experiment.id) {
+        if self.state.is_under_way(&experiment.id)
+            || self.efforts.precision(&experiment.id).is_some()
+        {
             return None;
         }
         let mut counts: BTreeMap<String, u32> = BTreeMap::new();
@@ -300,14 +331,21 @@ impl Page<'_> {
         let had = had.filter(|option| option.0 == CLAIM_REPEATS);
         let had = had.filter_map(|option| option.1.parse::<u32>().ok()).max();
         let had = had.filter(|had| *had > 0);
-        options.retain(|option| option.0 != CLAIM_REPEATS);
-        if chosen.len() < self.content.experiments.len() {
+        let budget = answers::next_budget(self.verdicts, self.efforts);
+        options.retain(|option| option.0 != CLAIM_REPEATS && option.0 != "--budget");
+        // A whole profile names none of its experiments, and so draws only its own figures.
+        let has_list =
+            |one: &&Experiment| self.efforts.0.get(&one.id).is_some_and(|of| of.figures.is_some());
+        if chosen.len() < self.content.experiments.len() && !chosen.iter().any(has_list) {
             // The id of an experiment would select its parts, too; that of a figure does not.
             let id = |one: &&Experiment| one.figures.first().map_or(&one.id, |of| &of.id).clone();
             let ids: Vec<String> = chosen.iter().map(id).collect();
             options.push(("--only".to_owned(), ids.join(",")));
         }
-        options.push((CLAIM_REPEATS.to_owned(), had.map_or(8, |had| 2 * had).to_string()));
+        options.push(match budget {
+            Some(budget) => ("--budget".to_owned(), budget),
+            None => (CLAIM_REPEATS.to_owned(), had.map_or(8, |had| 2 * had).to_string()),
+        });
         let out = shell_word(self.content.run_name());
         format!("distkv reproduce{} --out {out}", written(&options))
     }
@@ -336,13 +374,9 @@ impl Page<'_> {
         profile.into_iter().chain(set).collect()
     }
 
-    /// True for a figure at the head of the page: one marked `paper = true`, or, if no figure is
-    /// marked, one that answers a question.
+    /// True for a figure that stands beside an answer.
     fn is_leading(&self, data: &FigureData) -> bool {
-        if self.content.figures.iter().any(|figure| figure.0.adjusted.paper) {
-            return data.adjusted.paper;
-        }
-        self.findings.iter().any(|one| one.figure.id == data.id)
+        self.answers.iter().flat_map(|one| &one.figures).any(|figure| figure.id == data.id)
     }
 
     /// The section of an experiment; None if it has no figure.

@@ -47,10 +47,6 @@ impl Chapter<'_> {
     pub fn label(&self) -> &str {
         if let [only] = self.experiments[..] { only.name() } else { self.question }
     }
-
-    pub fn has(&self, experiment: &str) -> bool {
-        self.experiments.iter().any(|one| one.id == experiment)
-    }
 }
 
 /// Finds the figure that shows a claim.

@@ -3,12 +3,14 @@
 //! A trial of kind `capacity` offers one load after the other instead, in search of the highest
 //! that holds.
 
+mod in_turns;
 #[cfg(test)]
 mod tests;
 
 use super::capacity::{self, CapacitySearch, ProbeVerdict};
 use super::faults::FaultedTarget;
 use super::phase::phase_result;
+use super::turns::Seat;
 use crate::hosts::{BegunPhase, Site};
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
@@ -21,7 +23,7 @@ use crate::systems::floor::Floor;
 use crate::systems::processes::ProcessStore;
 use crate::systems::simulated::SimulatedStore;
 use crate::systems::stores::ExternalTestedStore;
-use crate::systems::{Rest, TestedStore};
+use crate::systems::{Rest, TestedStore, Used};
 use distkv_bench::{
     BenchError, CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Target, Watched,
     Workload, counter, nearest_count, run_phase_after,
@@ -31,14 +33,15 @@ use distkv_core::types::ReadMode;
 use std::path::Path;
 use std::time::Duration;
 
-/// Starts the store of a trial, with its files in `dir`, and runs the trial on it.
+/// Starts the store of a trial, with its files in `dir`, and runs the trial on it. With a `seat`, the
+/// trial takes turns with others.
 pub(super) fn measure(
     site: &Site,
     trial: &TrialConfig,
     dir: &Path,
+    seat: Option<&Seat>,
     cancel: &CancelFlag,
 ) -> Result<TrialOutcome, TrialError> {
-    check_return(trial)?;
     let mut tested: Box<dyn TestedStore> = match (trial.measured_store(), trial.target) {
         (Some(MeasuredStore::External(kind)), _) => {
             Box::new(ExternalTestedStore::start(kind, trial, dir, cancel)?)
@@ -49,37 +52,32 @@ pub(super) fn measure(
         (_, TrialTarget::Sim) => Box::new(SimulatedStore::start(trial, cancel)?),
         (_, TrialTarget::Processes) => Box::new(ProcessStore::start(site, trial, dir, cancel)?),
     };
-    run(&mut *tested, trial, cancel)
+    run(&mut *tested, trial, seat, cancel)
 }
 
-/// Skips a trial that would overwrite all records without its failed nodes, if no write is possible
-/// without them.
-fn check_return(trial: &TrialConfig) -> Result<(), TrialError> {
-    if !trial.failed_nodes_return {
-        return Ok(());
-    }
-    let policy: Policy = trial.policy.parse().map_err(failed)?;
-    let code = trial.parsed_code().map_err(failed)?;
+/// The reason to skip a trial that would overwrite all records without its failed nodes, if no write
+/// is possible without them.
+pub(super) fn cannot_return(trial: &TrialConfig) -> Option<String> {
+    let count = trial.failed_nodes_return.then_some(trial.failed_nodes)?;
+    let (policy, code): (Policy, _) = (trial.policy.parse().ok()?, trial.parsed_code().ok()?);
     let most = Quorums::of(policy, code, u32::from(trial.nodes)).tolerated;
-    let count = trial.failed_nodes;
-    if u32::from(count) <= most {
-        return Ok(());
-    }
-    let why = format!("{policy} {code} serves without {most} at most");
-    Err(TrialError::Skipped(format!("failed_nodes {count}: skipped, {why}")))
+    (u32::from(count) > most).then(|| {
+        format!("failed_nodes {count}: skipped, {policy} {code} serves without {most} at most")
+    })
 }
 
 /// Loads, measures and stops a started store.
 pub(crate) fn run(
     tested: &mut dyn TestedStore,
     trial: &TrialConfig,
+    seat: Option<&Seat>,
     cancel: &CancelFlag,
 ) -> Result<TrialOutcome, TrialError> {
     let workload = workload(trial)?;
     let (trial, records) = (trial.clone(), workload.record_count);
     let (probes, invalid) = (Vec::new(), Vec::new());
     let mut plain = PlainTrial { tested, trial, cancel, workload, records, probes, invalid };
-    let measured = plain.phases()?;
+    let measured = plain.phases(seat)?;
     // A cancelled phase ends without its last checks.
     if cancel.is_cancelled() {
         return Err(TrialError::Cancelled);
@@ -110,7 +108,7 @@ struct PlainTrial<'a> {
 }
 
 impl PlainTrial<'_> {
-    fn phases(&mut self) -> Result<Vec<Measurement>, TrialError> {
+    fn phases(&mut self, seat: Option<&Seat>) -> Result<Vec<Measurement>, TrialError> {
         let mut phases = Vec::new();
         self.tested.set_loading(true);
         let load = PhaseConfig { offered: None, ..self.config(Duration::ZERO) };
@@ -135,6 +133,7 @@ impl PlainTrial<'_> {
             // measured.
             let warmup = Duration::from_millis(trial.warmup_ms);
             let mut warm = None;
+            seat.inspect(|seat| seat.wait_for_warm_up());
             if !warmup.is_zero() {
                 let config = PhaseConfig { seed: !trial.seed, ..self.config(warmup) };
                 let run = self.phase(Phase::Run, &config, false)?;
@@ -145,14 +144,15 @@ impl PlainTrial<'_> {
             if let Some(operations) = slow_operations(trial, warm.as_ref(), &phases[0]) {
                 (config.operations, config.duration) = (Some(operations), None);
             }
-            phases.push(match trial.kind {
-                TrialKind::Capacity => self.capacity(&config)?,
-                TrialKind::Cluster
-                | TrialKind::Codec
-                | TrialKind::Failover
-                | TrialKind::Rejoin
-                | TrialKind::Replace => self.measured(Phase::Run, &config)?,
+            let most = in_turns::most_turns(trial, warm.as_ref().unwrap_or(&phases[0]));
+            let turns = seat.map(|seat| (seat, seat.wait_for_first_turn(most)));
+            phases.push(match turns {
+                Some((seat, count)) if count > 1 => self.in_turns(seat, count)?,
+                _ if trial.kind == TrialKind::Capacity => self.capacity(&config)?,
+                _ => self.measured(Phase::Run, &config)?,
             });
+            // A single turn is a whole run, after which the other trials still have theirs.
+            seat.inspect(|seat| seat.end_turn());
         }
         Ok(phases)
     }
@@ -296,9 +296,10 @@ impl PlainTrial<'_> {
     /// Runs a phase that is part of the trial's result.
     fn measured(&mut self, phase: Phase, config: &PhaseConfig) -> Result<Measurement, TrialError> {
         let mut measured = self.with_resources(phase, config, true)?;
-        // Injecting the faults delays the generator.
-        if phase == Phase::Run && self.trial.faults.is_empty() {
-            self.invalid.append(&mut measured.invalid);
+        // A generator is late more often beside a fast store, so such a trial is marked and still
+        // counts. Injecting faults delays every generator.
+        if phase == Phase::Run && self.trial.faults.is_empty() && !measured.invalid.is_empty() {
+            measured.numbers.insert(quantity::LATE_SHARE.to_owned(), 1.0);
         }
         if phase == Phase::Run && self.trial.clients_max > 0 {
             let clients = f64::from(self.trial.clients);
@@ -318,14 +319,20 @@ impl PlainTrial<'_> {
         let times = self.tested.machine_times();
         let mut measured = self.phase(phase, config, has_faults)?;
         measured.numbers.extend(self.tested.machine_times().since(times).numbers());
+        self.add_resources(&before, &mut measured)?;
+        Ok(measured)
+    }
+
+    /// Waits until the nodes are level, and adds their leaders and all that they used since `before`.
+    fn add_resources(&mut self, before: &Used, to: &mut Measurement) -> Result<(), TrialError> {
         let apart = self.tested.settle(Rest::Level)?;
         // With faults or unequal links, nodes may lag behind each other.
         let may_lag = !self.trial.faults.is_empty() || !self.trial.node_rate_shares.is_empty();
         self.invalid.extend(apart.filter(|_| !may_lag));
-        measured.processes = NodeResources::between(&before, self.tested.used()?);
-        measured.leader_at_start = Leadership::among(&before);
-        self.count_elections(&mut measured);
-        Ok(measured)
+        to.processes = NodeResources::between(before, self.tested.used()?);
+        to.leader_at_start = Leadership::among(before);
+        self.count_elections(to);
+        Ok(())
     }
 
     /// Runs a phase on all generators. If it `has_faults`, a run has those of the trial.

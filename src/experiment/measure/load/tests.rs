@@ -196,7 +196,7 @@ fn trial(faults: &[&str]) -> TrialConfig {
 }
 
 fn outcome(tested: &mut FakeStore, trial: &TrialConfig) -> TrialOutcome {
-    run(tested, trial, &CancelFlag::default()).unwrap()
+    run(tested, trial, None, &CancelFlag::default()).unwrap()
 }
 
 fn said(trial: &TrialConfig, outcome: TrialOutcome) -> Vec<&'static str> {
@@ -325,7 +325,7 @@ fn nodes_that_return_in_virtual_time_hold_their_shards_again() {
     };
     trial.normalise();
     let mut tested = SimulatedStore::start(&trial, &CancelFlag::default()).unwrap();
-    let found = run(&mut tested, &trial, &CancelFlag::default()).unwrap();
+    let found = run(&mut tested, &trial, None, &CancelFlag::default()).unwrap();
     assert!(found.invalid.is_empty(), "{:?}", found.invalid);
     let nodes = &found.phases[1].nodes;
     assert!(nodes.len() == 5 && nodes.iter().all(|node| node.payload_bytes > 0), "{nodes:?}");
@@ -337,10 +337,10 @@ fn nodes_return_only_where_the_others_can_write_without_them() {
     let checked = |policy: &str, failed_nodes: u8| {
         let policy = policy.to_owned();
         let trial = TrialConfig { policy, failed_nodes, failed_nodes_return: true, ..trial(&[]) };
-        check_return(&trial).map_err(|error| error.to_string())
+        cannot_return(&trial)
     };
-    assert_eq!([checked("craft", 2), checked("rs-paxos", 1)], [Ok(()), Ok(())]);
-    let why = checked("rs-paxos", 2).unwrap_err();
+    assert_eq!([checked("craft", 2), checked("rs-paxos", 1)], [None, None]);
+    let why = checked("rs-paxos", 2).unwrap();
     assert!(why.contains("rs-paxos 3+2 serves without 1 at most"), "{why}");
 }
 
@@ -431,4 +431,35 @@ fn an_open_loop_keeps_its_service_times_its_parts_and_its_kinds() {
     trial.offered_ops_per_s = 0.0;
     let found = outcome(&mut FakeStore::new([false, false], &[(0, 1)]), &trial);
     assert!(found.phases[1].service_latency.is_empty() && found.phases[1].not_started == 0);
+}
+
+#[test]
+fn a_trial_counts_and_is_marked_when_its_generator_was_late() {
+    let mut tested = FakeStore::new([false, false], &[(0, 1)]);
+    (tested.target.seen_at_once, tested.target.answers_after) = (1, Duration::from_millis(10));
+    let trial = TrialConfig { duration_ms: 2000, ..trial(&[]) };
+    let found = outcome(&mut tested, &trial);
+    assert!(found.invalid.is_empty(), "{:?}", found.invalid);
+    assert_eq!(said(&trial, found), [remarks::LATE_GENERATOR]);
+}
+
+#[test]
+fn turns_add_up_to_the_whole_run_and_are_long_against_the_slowest_store() {
+    let trial = TrialConfig { warmup_ms: 200, duration_ms: 2000, ..trial(&[]) };
+    // A turn has a quarter of a second, or 50 rounds of the slower store.
+    for (slower_ms, turns) in [(2, Some(8.0)), (12, Some(3.0)), (30, None)] {
+        let runs = crate::measure::turns::side_by_side(2, 1, |index, seat| {
+            let mut tested = FakeStore::new([false, false], &[(0, 1)]);
+            tested.target.answers_after = Duration::from_millis([1, slower_ms][index]);
+            run(&mut tested, &trial, Some(&seat), &CancelFlag::default()).unwrap().phases.remove(1)
+        });
+        for (run, ms) in runs.iter().zip([1, slower_ms]) {
+            assert_eq!(run.numbers.get(quantity::TURNS_COUNT).copied(), turns);
+            assert!((run.seconds - 2.0).abs() < 1e-6, "{}", run.seconds);
+            assert!((run.throughput_ops_per_s * ms as f64 / 2e3 - 1.0).abs() < 0.02, "{run:?}");
+            let in_intervals = run.timeline.iter().flat_map(|point| point.operations.values());
+            assert_eq!(in_intervals.sum::<u64>(), run.operations);
+            assert!(turns.is_none_or(|turns| run.timeline.len() as f64 == turns));
+        }
+    }
 }

@@ -1,14 +1,16 @@
 //! Metrics: the numbers that a figure can show of a result, with their names, labels and units.
 //!
 //! A name has one of four forms: an entry of a fixed list (`throughput`); a kind of operation and a
-//! quantile of its latency (`get_p99`); a quantity that a trial recorded under this name, which
+//! statistic of its latency (`get_p99`); a quantity that a trial recorded under this name, which
 //! ends in its unit (`capacity_ops_per_s`); or a count of the nodes, per operation
 //! (`syncs_per_op`).
 
+mod latency;
 #[cfg(test)]
 mod tests;
 
 pub use super::quantity::Unit;
+pub use latency::Statistic;
 
 use super::quantity::{self, ALL_KINDS, GET, OPERATION_KINDS};
 use super::result::{NodeResources, PhaseResult, StoredLatency, TimelinePoint, TrialResult};
@@ -64,7 +66,7 @@ pub enum Metric {
     /// Speed of decoding alone, without a cluster.
     DecodeSpeed,
     /// A number that the trial recorded under this name, the median of its samples of this name, or
-    /// a count of its nodes per operation.
+    /// a count of its nodes per operation. Also any other statistic of a latency: `put_p95`.
     Quantity(String),
     /// The peak resident memory of the node with the most.
     PeakMemory,
@@ -150,12 +152,8 @@ impl Metric {
 
     /// Description of the metric in words.
     pub fn what(&self) -> String {
-        if let Self::Latency { operation, quantile } = self {
-            let known = QUANTILES.iter().find(|known| known.1 == *quantile);
-            let quantile = known.map_or("", |known| known.2);
-            let is_of_all = operation == ALL_KINDS;
-            let operation = if is_of_all { String::new() } else { format!("{operation} ") };
-            return format!("{operation}latency {quantile}");
+        if let Some((operation, statistic)) = self.latency() {
+            return statistic.words(operation);
         }
         let Self::Quantity(name) = self else {
             return self.named().map_or("", |known| known.2).to_owned();
@@ -183,6 +181,9 @@ impl Metric {
 
     /// The metric's unit.
     pub fn unit_kind(&self) -> Unit {
+        if self.latency().is_some() {
+            return Unit::Milliseconds;
+        }
         if let Self::Quantity(name) = self {
             let ending = UNITS.iter().find(|unit| name.ends_with(unit.0));
             return ending.map_or(Unit::Share, |unit| unit.1);
@@ -240,7 +241,9 @@ impl Metric {
         let run = || result.phase(Phase::Run);
         let value = match self {
             Self::Throughput => loaded(result)?.throughput_ops_per_s,
-            Self::Latency { operation, quantile } => quantile.of(latency(result, operation)?),
+            Self::Latency { operation, quantile } if operation != ALL_KINDS => {
+                quantile.of(latency(result, operation)?)
+            }
             Self::ErrorShare => 100.0 * error_share(result),
             Self::PayloadAfterLoad => at_rest(result.phase(Phase::Load)?, |n| n.payload_bytes)?,
             Self::PayloadAfterRun => at_rest(run()?, |n| n.payload_bytes)?,
@@ -268,15 +271,19 @@ impl Metric {
             }
             Self::EncodeSpeed => result.codec.as_ref()?.encode_gb_per_s,
             Self::DecodeSpeed => result.codec.as_ref()?.decode_gb_per_s,
-            Self::Quantity(name) => quantity(result, name)?,
+            Self::Quantity(name) if self.latency().is_none() => quantity(result, name)?,
+            Self::Quantity(_) | Self::Latency { .. } => {
+                let (operation, statistic) = self.latency()?;
+                statistic.of(&result.latencies(operation)?)
+            }
         };
         value.is_finite().then_some(value)
     }
 
     /// True if there were so few operations that the quantile is the latency of the slowest one.
     pub fn is_greatest(&self, result: &TrialResult) -> bool {
-        let Self::Latency { operation, quantile } = self else { return false };
-        latency(result, operation).is_some_and(|of| of.count < quantile.fewest())
+        let Some((operation, statistic)) = self.latency() else { return false };
+        result.latencies(operation).is_some_and(|all| statistic.is_greatest_of(all.len()))
     }
 
     /// The inaccuracy of [`Metric::of`] that comes from the way in which one trial measures, as the
@@ -290,13 +297,12 @@ impl Metric {
 }
 
 impl Quantile {
-    /// With fewer operations than this, the quantile is the latency of the slowest one.
-    const fn fewest(self) -> u64 {
+    const fn percent(self) -> f64 {
         match self {
-            Self::P50 => 2,
-            Self::P90 => 10,
-            Self::P99 => 100,
-            Self::P999 => 1000,
+            Self::P50 => 50.0,
+            Self::P90 => 90.0,
+            Self::P99 => 99.0,
+            Self::P999 => 99.9,
         }
     }
 
@@ -344,14 +350,14 @@ impl FromStr for Metric {
         let is_plain =
             name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_');
         let has_unit = UNITS.iter().any(|unit| name.ends_with(unit.0)) || name == "availability";
-        if is_plain && has_unit {
+        if is_plain && has_unit || latency::parsed(name).is_some() {
             return Ok(Self::Quantity(name.to_owned()));
         }
         let names = NAMED.iter().map(|known| known.0).collect::<Vec<_>>().join(", ");
         let units = UNITS.iter().map(|unit| unit.0).collect::<Vec<_>>().join(", ");
         Err(format!(
-            "unknown metric '{name}'; known: {names}; put_p50 and the like; recorded quantities, \
-             which end in {units}"
+            "unknown metric '{name}'; known: {names}; put_p50, get_p99.9, put_mean and the like; \
+             recorded quantities, which end in {units}"
         ))
     }
 }

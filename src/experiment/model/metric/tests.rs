@@ -119,3 +119,36 @@ fn every_counter_of_nodes_is_a_metric() {
     let metric: Metric = "parcels_lost_per_op".parse().unwrap();
     assert_eq!((metric.what().as_str(), metric.unit_kind()), ("parcels lost", Unit::PerOperation));
 }
+
+#[test]
+fn any_percentile_and_the_mean_come_from_the_stored_histogram() {
+    let mut result = sample("X", 0, TrialConfig::default(), 900);
+    let run = &mut result.phases[1];
+    for (kind, from) in [("put", 1), ("get", 1001)] {
+        let mut histogram = hdrhistogram::Histogram::<u64>::new(4).unwrap();
+        (from..from + 1000).for_each(|us| histogram.record(us).unwrap());
+        run.latency.insert(kind.to_owned(), StoredLatency::of(&histogram).unwrap());
+    }
+    for (name, ms, words) in [
+        ("put_p95", 0.95, "put latency p95"),
+        ("put_p5", 0.05, "put latency p5"),
+        ("get_p97.5", 1.975, "get latency p97.5"),
+        ("put_p995", 0.995, "put latency p99.5"),
+        ("put_p100", 1.0, "put latency p100"),
+        ("put_mean", 0.5005, "mean put latency"),
+        ("all_p50", 1.0, "latency p50"),
+    ] {
+        let metric: Metric = name.parse().unwrap();
+        assert!((metric.of(&result).unwrap() - ms).abs() < 1.1e-3, "{name}");
+        assert_eq!(
+            (metric.label(), metric.to_string()),
+            (format!("{words} (ms)"), name.to_owned())
+        );
+        assert!(!metric.is_greatest(&result) && metric.more_is_better() == Some(false));
+    }
+    assert!("put_p9999".parse::<Metric>().unwrap().is_greatest(&result));
+    assert_eq!("scan_mean".parse::<Metric>().unwrap().of(&result), None);
+    for name in ["put_p", "put_p100.5", "put_p9x", "pot_mean", "put_p1.2.3"] {
+        assert!(name.parse::<Metric>().is_err(), "{name}");
+    }
+}

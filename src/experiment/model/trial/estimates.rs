@@ -49,6 +49,22 @@ impl TrialConfig {
         }
     }
 
+    /// Expected time to write all records once.
+    fn writing_time(&self) -> Duration {
+        let records = self.records as f64;
+        let seconds = records * (self.transfer_seconds() + 1.0 / SMALL_PUTS_PER_S);
+        Duration::from_secs_f64(seconds.min(ROUND_SECONDS_MAX))
+    }
+
+    /// Expected time for the bytes of one put. The slower one counts: the shared disk that all nodes
+    /// write to, or the leader's link.
+    fn transfer_seconds(&self) -> f64 {
+        let parts = self.parsed_code().map_or(1.0, |code| f64::from(code.k()));
+        let (part_bytes, nodes) = (self.value_bytes as f64 / parts, f64::from(self.nodes));
+        let link = if self.rate_mbit > 0.0 { self.rate_mbit * 125_000.0 } else { f64::MAX };
+        (part_bytes * nodes / DISK_BYTES_PER_S).max(part_bytes * (nodes - 1.0) / link)
+    }
+
     /// Expected time of the trial: start-up and stop, load, warm-up and measurement.
     pub fn estimated_time(&self) -> Duration {
         let duration = Duration::from_millis(self.duration_ms);
@@ -56,15 +72,7 @@ impl TrialConfig {
             let due = self.offered_ops_per_s * duration.as_secs_f64();
             return SIMULATED_TIME + SIMULATED_OPERATION.mul_f64(due.max(0.0));
         }
-        // The slower one counts: the shared disk that all nodes write to, or the leader's link.
-        let parts = self.parsed_code().map_or(1.0, |code| f64::from(code.k()));
-        let part_bytes = self.records as f64 * self.value_bytes as f64 / parts;
-        let link = if self.rate_mbit > 0.0 { self.rate_mbit * 125_000.0 } else { f64::MAX };
-        let nodes = f64::from(self.nodes);
-        let moved = (part_bytes * nodes / DISK_BYTES_PER_S).max(part_bytes * (nodes - 1.0) / link);
-        let round = moved + self.records as f64 / SMALL_PUTS_PER_S;
-        let round = Duration::from_secs_f64(round.min(ROUND_SECONDS_MAX));
-        let writing = |rounds: u32| round * rounds;
+        let writing = |rounds: u32| self.writing_time() * rounds;
         // What is written without the failed nodes is sent to them when they return.
         let returning = if self.failed_nodes_return { 2 } else { 0 };
         let loaded = START_TIME + writing(1 + returning + self.overwrite_rounds);
@@ -73,7 +81,12 @@ impl TrialConfig {
             TrialKind::Cluster if self.overwrite_rounds > 0 => loaded,
             TrialKind::Cluster => {
                 let tries = u32::try_from(self.clients_tried().count()).unwrap_or(0);
-                warm + duration + duration / 2 * tries
+                // A closed loop of slow puts is measured for five rounds, after one of warm-up.
+                let is_closed = self.offered_ops_per_s <= 0.0 && self.duration_ms > 0;
+                let puts = if is_closed { f64::from(self.clients) } else { 0.0 };
+                let round = puts * (1.0 - self.read_share) * self.transfer_seconds();
+                let round = Duration::from_secs_f64(round.clamp(0.0, ROUND_SECONDS_MAX));
+                warm + round + duration.max(round * 5) + duration / 2 * tries
             }
             TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
             TrialKind::Codec => duration * 2,
@@ -86,13 +99,13 @@ impl TrialConfig {
 /// A longer estimate for writing all records tells nothing more, and sums of such would overflow.
 const ROUND_SECONDS_MAX: f64 = 1e7;
 /// Time to start and stop a cluster.
-const START_TIME: Duration = Duration::from_secs(1);
+const START_TIME: Duration = Duration::from_millis(800);
 /// Time from a kill until the node has caught up and the next pause is over.
 const KILL_TIME: Duration = Duration::from_millis(1300);
 /// Rate at which all nodes together write to one disk, with its syncs.
-const DISK_BYTES_PER_S: f64 = 100e6;
+const DISK_BYTES_PER_S: f64 = 300e6;
 /// Rate of puts that are so small that their bytes do not count.
-const SMALL_PUTS_PER_S: f64 = 4000.0;
+const SMALL_PUTS_PER_S: f64 = 6000.0;
 /// Time after a probe for a capacity, in which operations still end and the nodes catch up.
 const PROBE_TIME: Duration = Duration::from_millis(300);
 /// Real time that a simulated trial takes. The true time depends on the events in it.

@@ -4,6 +4,7 @@
 //! interrupted run resumes and a changed trial runs anew.
 
 pub(crate) mod cluster;
+pub(crate) mod compared;
 pub(crate) mod estimates;
 pub mod faults;
 pub(crate) mod front;
@@ -11,6 +12,7 @@ pub(crate) mod kinds;
 pub(crate) mod store;
 pub(super) mod unequal;
 
+pub use compared::has_values;
 pub use front::Front;
 pub use kinds::{ClientSide, PlacementKind, TransportKind, TrialKind, TrialTarget};
 pub use store::{CommandLine, StoreKind};

@@ -22,7 +22,7 @@ fn load_into(dir: &Path, trial: &TrialConfig) -> PhaseResult {
     let Some(MeasuredStore::Floor(kind, _)) = trial.measured_store() else { panic!("no floor") };
     let cancel = CancelFlag::default();
     let mut floor = Floor::start(kind, trial, dir, &cancel).unwrap();
-    let mut outcome = load::run(&mut floor, trial, &cancel).unwrap();
+    let mut outcome = load::run(&mut floor, trial, None, &cancel).unwrap();
     assert_eq!(outcome.invalid, [""; 0]);
     assert_eq!(outcome.phases[0].operations, PUTS);
     outcome.phases.remove(0)

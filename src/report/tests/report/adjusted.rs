@@ -30,7 +30,7 @@ fn y_is_the_ratio_to_the_baseline_and_series_have_the_names_and_order_given() {
     let data = figure("g-ratio");
     let points = points(&data);
     let names: Vec<&str> = points.series.iter().map(|line| line.name.as_str()).collect();
-    assert_eq!(names, ["crossword", "coded"], "the baseline is the line at 1");
+    assert_eq!(names, ["crossword 3+2", "coded"], "the baseline is the line at 1");
     let last = points.series[1].points.last().unwrap();
     assert!((2.0..3.5).contains(&last.y.median) && last.y.trials == 5, "{last:?}");
     // The theoretical line is a ratio too: coding sends a third of the bytes.
@@ -39,13 +39,13 @@ fn y_is_the_ratio_to_the_baseline_and_series_have_the_names_and_order_given() {
     let csv = Table::of(&data).csv();
     assert!(csv.starts_with("policy,value_bytes,throughput_ratio,low,high,"), "{csv}");
     assert!(csv.contains("\ncraft,1048576,"), "programs read what it stands for: {csv}");
-    assert!(sentence(&data).contains("relative to replicate, crossword "), "{}", sentence(&data));
+    assert!(sentence(&data).contains("relative to 5 copies, crossword "), "{}", sentence(&data));
 }
 
 #[test]
 fn sizes_stand_down_and_policies_across() {
     let table = Across::of(&figure("g-ratio"));
-    assert_eq!(table.series[..2], ["crossword", "coded"]);
+    assert_eq!(table.series[..2], ["crossword 3+2", "coded"]);
     let places: Vec<&str> = table.rows.iter().map(|row| row.0[0].as_str()).collect();
     assert_eq!(places, ["1 KiB", "64 KiB", "256 KiB", "1 MiB"]);
     assert!(table.rows.iter().all(|row| row.1.iter().all(|field| !field.is_empty())));
@@ -65,7 +65,7 @@ fn panels_share_a_legend_and_their_axis_unless_each_has_its_own() {
     let csv = Table::of(&data).csv();
     assert!(csv.starts_with("rate_mbit,policy,value_bytes,put_p50_ms,"), "{csv}");
     assert!(csv.contains("\n50,craft,1024,") && csv.contains("\n200,craft,1024,"), "{csv}");
-    assert!(note(&data).contains("median of 5 trials"), "{}", note(&data));
+    assert!(note(&data).contains("mean of 5 trials"), "{}", note(&data));
     // With one y axis for all, the panels look different.
     let own = figure("g-facets-own");
     let mut common = own.clone();
@@ -102,26 +102,29 @@ fn what_matches_nothing_is_said_with_the_figure_the_key_and_what_there_is() {
         is_said("figure g-bare: no trial has rate_mbit = 70, 80; there are 50, 200"),
         "{said:?}"
     );
-    assert!(is_said("figure g-ratio: order: no series is 'raft'; there are craft"), "{said:?}");
+    assert!(is_said("figure g-ratio: order: no series is 'raft'; there are 5 copies"), "{said:?}");
     // The built-in figures select nothing in vain, but a profile can have fewer points.
     let experiments = Experiment::built_in().unwrap();
     let said = unmatched(&experiments, &built_in("paper").1);
     // rs-paxos bears one failure, and the others return from two.
-    assert!(said.len() == 1 && said[0].contains("no ratio for rs-paxos at returned"), "{said:?}");
+    assert!(
+        said.len() == 1 && said[0].contains("no ratio for RS-Paxos 3+2 at returned"),
+        "{said:?}"
+    );
     let said = unmatched(&experiments, &built_in("quick").1);
     assert!(said.iter().all(|one| one.ends_with("narrower than its file")), "{said:?}");
-    let wanted = "figure e2-throughput-16k: no trial has value_bytes = 16384; there are 1024, ";
+    let wanted = "figures e7-encode-5-4, e7-decode-5-4: no trial has code = 5+4; there are 3+2";
     assert!(said.iter().any(|one| one.starts_with(wanted)), "{said:?}");
 }
 
 #[test]
-fn ten_figures_make_the_paper_and_all_where_none_is_marked() {
+fn the_main_figures_make_the_paper_and_all_where_none_is_marked() {
     let (experiments, results) = built_in("paper");
     let dir = tempfile::tempdir().unwrap();
     let drawn = draw_all(&experiments, &results, dir.path()).unwrap();
     let chosen = paper::chosen(drawn.iter());
     let ids: Vec<&str> = chosen.iter().map(|data| data.id.as_str()).collect();
-    assert_eq!(ids.len(), 10, "{ids:?}");
+    assert_eq!(ids.len(), 16, "{ids:?}");
     assert!(ids.contains(&"e2-break-even") && ids.contains(&"e13-timeline"), "{ids:?}");
     let unmarked: Vec<FigureData> =
         drawn.iter().filter(|data| !data.adjusted.paper).cloned().collect();

@@ -155,12 +155,13 @@ fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
         ["does coding pay?", "does coding save?", "What do reads cost?", "Other experiments"];
     let places = questions.map(|name| text.find(&format!("{name}</h2>")).unwrap());
     assert!(places.is_sorted(), "{places:?}");
-    // The main figures lead the page, and each figure is there once.
-    let (verdicts, rest) = text.split_once("<section id=\"main-figures\">").unwrap();
-    let main = rest.split("</section>").next().unwrap();
-    assert!(verdicts.contains("<section id=\"claims\">") && !verdicts.contains("<figure "));
-    assert!(main.contains("<p><strong>From which size does coding pay?</strong> "), "{main}");
-    assert_eq!(main.matches("<figure ").count(), 10);
+    // The answers lead the page, each beside its figure, and each figure is there once.
+    let main = text.split_once("<section id=\"claims\">").unwrap().1;
+    let answers: Vec<&str> =
+        main.split("</section>").next().unwrap().split("class=\"answer\"").collect();
+    assert!(answers[1].contains("<h3>From which size does coding pay?</h3>"), "{}", answers[1]);
+    assert!(answers[1].contains("<figure id=\"e1-gain\""), "{}", answers[1]);
+    assert!(answers[1..].iter().all(|answer| answer.contains("<figure ")));
     assert_eq!(text.matches("<figure ").count(), figures.len());
     for id in ["E8", "E16", "E18"] {
         assert!(text.contains(&format!("<summary>Costs of {id}</summary>")), "{id}");

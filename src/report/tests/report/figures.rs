@@ -91,8 +91,8 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
     let found = findings(&refs);
     assert_eq!(found.len(), 5);
     assert_eq!(found[0].question, "From which size does coding pay?");
-    assert!(found[0].answer.contains(" times the throughput of replicate"), "{}", found[0].answer);
-    assert_eq!(found[2].figure.id, "e3-payload", "it is marked for the paper");
+    assert!(found[0].answer.contains(" times the throughput of copies"), "{}", found[0].answer);
+    assert_eq!(found[2].figure.id, "e3-disk", "it is marked for the paper");
     for one in &found {
         assert!(one.answer.ends_with('.') && one.answer.contains(char::is_numeric), "{one:?}");
         assert!(one.answer.len() < 330, "{}", one.answer);
@@ -109,15 +109,15 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
 #[test]
 fn a_sentence_says_what_the_data_show() {
     let text = sentence(&figure("g-size-throughput"));
-    assert!(text.starts_with("Throughput: relative to replicate"), "{text}");
+    assert!(text.starts_with("Throughput: relative to 5 copies"), "{text}");
     assert!(text.contains("above it from 4 KiB on, not told apart at 1 KiB"), "{text}");
     assert!(text.contains("at 1 MiB"), "{text}");
     let text = sentence(&figure("g-surface"));
     assert!(text.contains("break-even near") && text.contains("10 Mbit/s"), "{text}");
     let text = sentence(&figure("g-stages"));
-    assert!(text.contains(" with craft at 4 KiB"), "{text}");
+    assert!(text.contains(" with coded 3+2 at 4 KiB"), "{text}");
     let text = sentence(&figure("g-facets-own"));
-    assert!(text.contains(" at replicate") && !text.contains(" with "), "one bar each: {text}");
+    assert!(text.contains(" at copies") && !text.contains(" with "), "one bar each: {text}");
     let text = sentence(&figure("g-failure-throughput"));
     assert!(text.contains("until 'kill leader', at worst 0 at 3.0 s"), "{text}");
     let text = sentence(&figure("g-failure-first-commit"));
@@ -127,13 +127,81 @@ fn a_sentence_says_what_the_data_show() {
 #[test]
 fn a_note_says_how_the_numbers_were_made() {
     let text = note(&figure("g-size-throughput"));
+    assert!(text.starts_with("5 nodes, 8 clients, 200 Mbit/s per node; "), "{text}");
     assert!(text.contains("share one machine") && text.contains("durability sync"), "{text}");
-    assert!(text.contains("median of 5 trials") && text.contains("simulated"), "{text}");
+    assert!(
+        text.contains("geometric mean of 5 trials, 95 % CI") && text.contains("simulated"),
+        "{text}"
+    );
     assert_eq!(figure("g-size-throughput").invalid_count, 1);
     let text = note(&figure("g-storage"));
     assert!(text.contains("one trial"), "{text}");
     assert!(!note(&figure("g-codec")).contains("machine"));
     assert!(note(&figure("g-loss-p999")).contains("hollow"));
+}
+
+#[test]
+fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
+    let names = ["5 copies", "RS-Paxos 3+2", "coded 3+2", "coded 3+2 (sim)"];
+    assert_eq!(figure("g-size-throughput").series_names(), names);
+    let (experiments, mut results) = built_in("paper");
+    for result in results.iter_mut().filter(|one| one.trial.config.store == "etcd") {
+        result.provenance.store_version = Some("etcd Version: 3.4.23".to_owned());
+    }
+    let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
+    let drawn = |id: &str| {
+        let own = experiments.iter().find(|one| one.has_figure(id)).unwrap();
+        let spec = own.figures.iter().find(|spec| spec.id == id).unwrap();
+        FigureData::of(own, spec, &rows).unwrap().unwrap()
+    };
+    assert!(drawn("e8-throughput").series_names().contains(&"etcd 3.4.23"));
+    let places = |id: &str| {
+        let Plot::Points(points) = drawn(id).plot else { panic!("{id}") };
+        (points.categories.unwrap(), points.bounds)
+    };
+    assert_eq!(
+        places("e18-throughput").0,
+        ["as it is", "+3 ms on one", "+10 ms on one", "1 % long"]
+    );
+    assert_eq!(
+        places("e3-disk").0,
+        ["3 copies", "2+1", "5 copies", "2+3", "3+2", "7 copies", "4+3"]
+    );
+    let (codes, bounds) = places("e4-gain");
+    assert_eq!(codes, ["2+1", "2+3", "3+2", "2+5", "3+4", "4+3"]);
+    let bounds = bounds[0].points.iter().map(|(x, y)| format!("{x} {y:.0}"));
+    assert!(bounds.eq(["0 2", "1 2", "2 3", "3 2", "4 3", "5 4"]));
+    // These are single trials, which the sentence says, and no star.
+    assert!(findings(&[&drawn("e1-gain")])[0].answer.contains("(one trial) times"));
+    assert!(!distkv_report::draw::for_page(&drawn("e2-break-even")).unwrap().contains('*'));
+}
+
+#[test]
+fn latencies_are_drawn_by_percentile_and_as_a_distribution() {
+    let (_, results) = gallery();
+    let is_own = |config: &distkv_experiment::TrialConfig| {
+        config.policy == "replicate" && config.value_bytes == 65536
+    };
+    let own =
+        results.iter().filter(|one| one.trial.experiment == "G-size" && is_own(&one.trial.config));
+    let own: Vec<_> =
+        own.filter(|one| one.is_valid()).map(|one| &one.phases[1].latency["put"]).collect();
+    let data = figure("g-size-percentiles");
+    let Plot::Points(points) = &data.plot else { panic!("{:?}", data.plot) };
+    // A thousand operations tell no percentile above 99.9.
+    let last = points.series[0].points.last().unwrap();
+    let logs = own.iter().map(|of| (of.p999_us as f64 / 1e3).ln()).sum::<f64>() / own.len() as f64;
+    assert!(last.x_text == "99.9 %" && (last.x - 1000.0).abs() < 1e-6, "{last:?}");
+    assert!((last.y.median.ln() - logs).abs() < 0.01 && last.y.low.is_some(), "{last:?}");
+    let csv = distkv_report::table::Table::of(&data).csv();
+    assert!(
+        csv.starts_with("policy,percentile,put_latency_ms,") && csv.contains("\ncraft,99,"),
+        "{csv}"
+    );
+    assert!(data.ratios.iter().any(|ratio| ratio.x_text == "99 %" && ratio.ratio.median < 0.5));
+    let Plot::Distributions(all) = figure("g-size-cdf").plot else { panic!() };
+    let most = own.iter().map(|of| of.max_us).max().unwrap() as f64 / 1e3;
+    assert_eq!((all[0].name.as_str(), all[0].quantile(1.0)), ("5 copies, n=5000", most));
 }
 
 #[test]

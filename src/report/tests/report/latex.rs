@@ -4,6 +4,7 @@
 //! CI).
 
 use crate::synthetic::gallery;
+use distkv_report::across::Across;
 use distkv_report::figure::draw_all;
 use distkv_report::paper;
 use std::process::{Command, Stdio};
@@ -15,10 +16,21 @@ fn pdflatex_sets_the_paper() {
     let drawn = draw_all(&experiments, &results, &run.path().join("figures")).unwrap();
     let main = paper::write(run.path(), &drawn).unwrap();
     let dir = main.parent().unwrap();
+    // Every table also fits on a page of its own, even one of many series and rows.
+    let (series, fields) =
+        (vec!["coded 10+4".to_owned(); 9], vec!["1234 (1000-1500)".to_owned(); 9]);
+    let rows = vec![(vec!["256 KiB".to_owned()], fields); 60];
+    let large = Across { what: "y".to_owned(), places: vec!["x".to_owned()], series, rows };
+    let tables = drawn.iter().map(Across::of).chain([large]);
+    let floats = tables
+        .map(|table| format!("\\begin{{table}}\n{}\\end{{table}}\\clearpage\n", table.tex("t")));
+    let head = "\\documentclass{article}\\usepackage{booktabs}\\begin{document}\n";
+    let page = head.to_owned() + &String::from_iter(floats) + "\\end{document}\n";
+    std::fs::write(dir.join("tables.tex"), page).unwrap();
     // The second pass resolves the labels of the first.
-    for pass in 1..=2 {
+    for (pass, file) in ["main.tex", "main.tex", "tables.tex"].into_iter().enumerate() {
         let mut latex = Command::new("pdflatex");
-        latex.args(["-interaction=nonstopmode", "-halt-on-error", "-file-line-error", "main.tex"]);
+        latex.args(["-interaction=nonstopmode", "-halt-on-error", "-file-line-error", file]);
         let latex = latex.current_dir(dir).stdin(Stdio::null()).output();
         let Ok(output) = latex else {
             let is_required = std::env::var_os("DISTKV_REQUIRE_LATEX").is_some();
@@ -28,6 +40,7 @@ fn pdflatex_sets_the_paper() {
         };
         let said = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success(), "pass {pass} of pdflatex:\n{said}");
+        assert!(!said.contains("Overfull") && !said.contains("too large"), "{file}:\n{said}");
     }
     let log = std::fs::read(dir.join("main.log")).unwrap();
     let log = String::from_utf8_lossy(&log);

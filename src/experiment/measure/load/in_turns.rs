@@ -1,0 +1,71 @@
+//! The run of a trial that shares its time with others: short turns that add up to one phase.
+
+use super::{COUNTED_ROUNDS, PlainTrial};
+use crate::machine::times::MachineTimes;
+use crate::measure::turns::Seat;
+use crate::model::error::{TrialError, failed};
+use crate::model::quantity;
+use crate::model::trial::TrialConfig;
+use distkv_bench::{Measurement, Phase, PhaseConfig, nearest_count};
+use distkv_store::system::process::usage;
+use std::time::Duration;
+
+/// The shortest turn. The speed of a shared machine hardly changes within it.
+const TURN: Duration = Duration::from_millis(250);
+
+/// The number of turns that the trial's time has room for, at the pace of `paced`. A turn does not
+/// count the operations that are under way at its end, so it must be long against them.
+pub(super) fn most_turns(trial: &TrialConfig, paced: &Measurement) -> u32 {
+    let seconds = Duration::from_millis(trial.duration_ms).as_secs_f64();
+    let rounds = paced.throughput() * seconds / f64::from(trial.clients.max(1));
+    let most = (seconds / TURN.as_secs_f64()).min(rounds / COUNTED_ROUNDS);
+    u32::try_from(nearest_count(most.floor())).unwrap_or(u32::MAX)
+}
+
+impl PlainTrial<'_> {
+    /// Measures the run in `count` turns, of which the first is due now. The store's resources are
+    /// those of the whole time, so that work which it puts off until a pause counts.
+    pub(super) fn in_turns(&mut self, seat: &Seat, count: u32) -> Result<Measurement, TrialError> {
+        let turn = Duration::from_millis(self.trial.duration_ms) / count;
+        let before = self.tested.used()?;
+        let (mut turns, mut times, mut own_cpu) = (Vec::new(), MachineTimes::default(), 0.0);
+        for index in 0..u64::from(count) {
+            let seed = self.trial.seed.wrapping_add(index << 16);
+            let config = PhaseConfig { seed, series_interval: turn, ..self.config(turn) };
+            let (times_before, cpu_before) = (self.tested.machine_times(), usage(None).cpu_seconds);
+            turns.push(self.phase(Phase::Run, &config, false)?);
+            times = times.plus(self.tested.machine_times().since(times_before));
+            own_cpu += usage(None).cpu_seconds - cpu_before;
+            seat.end_turn();
+        }
+        let mut run = joined(turns)?;
+        run.numbers.extend(times.numbers());
+        self.add_resources(&before, &mut run)?;
+        // This process makes the load of the other trials, too.
+        let own = run.processes.iter_mut().find(|one| one.role == quantity::GENERATOR);
+        own.into_iter().for_each(|generator| generator.cpu_seconds = own_cpu);
+        Ok(run)
+    }
+}
+
+/// The turns as one run without its pauses. Each is an interval of the time line.
+fn joined(mut turns: Vec<Measurement>) -> Result<Measurement, TrialError> {
+    let (count, mut seconds) = (turns.len() as f64, 0.0);
+    for turn in &mut turns {
+        turn.start_unix = seconds;
+        seconds += turn.seconds;
+        let is_late = !std::mem::take(&mut turn.invalid).is_empty();
+        turn.numbers.insert(quantity::LATE_SHARE.to_owned(), f64::from(u8::from(is_late)));
+    }
+    let mut run = Measurement::sum(&turns).map_err(failed)?;
+    for turn in turns {
+        for (name, samples) in turn.samples {
+            run.samples.entry(name).or_default().extend(samples);
+        }
+        for (name, number) in turn.numbers {
+            *run.numbers.entry(name).or_default() += number / count;
+        }
+    }
+    run.numbers.insert(quantity::TURNS_COUNT.to_owned(), count);
+    Ok(run)
+}

@@ -1,0 +1,116 @@
+//! Lets the trials of one comparison run side by side, so that all see the same machine.
+//!
+//! Each trial has a thread and a [`Seat`]. All start their stores and load their records at once.
+//! Then they warm up one after the other, take their turns, and stop together. Every round of turns
+//! has a random order of its own.
+//!
+//! Invariant: from the first warm-up to the end of the last turn, at most one trial does anything.
+
+use distkv_core::rng::Rng;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::thread;
+
+/// The place of a trial among those that take turns. A trial leaves them by dropping it.
+pub(crate) struct Seat {
+    done: Sender<u32>,
+    called: Receiver<u32>,
+}
+
+impl Seat {
+    /// Waits until all trials have loaded their records and this one may warm up.
+    pub(super) fn wait_for_warm_up(&self) {
+        self.wait(0);
+    }
+
+    /// Waits for the first turn. `most` is the highest number of turns into which this trial's time
+    /// can be divided. Returns the number that every trial gets.
+    pub(super) fn wait_for_first_turn(&self, most: u32) -> u32 {
+        self.wait(most).max(1)
+    }
+
+    /// Ends a turn, and waits for the next one or, after the last, until all trials have had theirs.
+    pub(super) fn end_turn(&self) {
+        self.wait(0);
+    }
+
+    fn wait(&self, number: u32) -> u32 {
+        let _ = self.done.send(number);
+        self.called.recv().unwrap_or(0)
+    }
+}
+
+/// Runs `count` trials side by side. Each gets its index and its seat.
+pub(super) fn side_by_side<T: Send>(
+    count: usize,
+    seed: u64,
+    trial: impl Fn(usize, Seat) -> T + Sync,
+) -> Vec<T> {
+    thread::scope(|scope| {
+        let begin = |index| {
+            let ((done, is_done), (call, called), trial) = (channel(), channel(), &trial);
+            (scope.spawn(move || trial(index, Seat { done, called })), (call, is_done))
+        };
+        let (threads, seats): (Vec<_>, Vec<_>) = (0..count).map(begin).unzip();
+        call_in_turns(seats, Rng::new(seed));
+        let ended = threads.into_iter().map(thread::ScopedJoinHandle::join);
+        ended.map(|end| end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
+    })
+}
+
+fn call_in_turns(mut seats: Vec<(Sender<u32>, Receiver<u32>)>, mut order: Rng) {
+    seats.retain(|(_, is_done)| is_done.recv().is_ok());
+    let mut round = |number: u32| {
+        seats.sort_by_cached_key(|_| order.next_u64());
+        let answers = seats.iter().filter_map(|(call, is_done)| {
+            call.send(number).ok()?;
+            is_done.recv().ok()
+        });
+        answers.min()
+    };
+    let turns = round(0).unwrap_or(0).max(1);
+    for _ in 0..turns {
+        round(turns);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+    use std::sync::Mutex;
+
+    #[test]
+    fn trials_take_equally_many_turns_one_at_a_time_and_one_that_fails_holds_up_nobody() {
+        let log = Mutex::new(Vec::new());
+        let note = |what: &'static str, index: usize| log.lock().unwrap().push((what, index));
+        let counts = side_by_side(5, 1, |index, seat| {
+            note("load", index);
+            if index == 3 {
+                return 0;
+            }
+            seat.wait_for_warm_up();
+            note("warm", index);
+            let count = seat.wait_for_first_turn(20 + index as u32);
+            for _ in 0..if index == 4 { 0 } else { count } {
+                note("begin", index);
+                thread::yield_now();
+                note("end", index);
+                seat.end_turn();
+            }
+            if index != 4 {
+                note("stop", index);
+            }
+            count
+        });
+        assert_eq!(counts, [20, 20, 20, 0, 20]);
+        let log = log.into_inner().unwrap();
+        let steps: Vec<&str> = log.iter().map(|entry| entry.0).collect();
+        let turns = ["begin", "end"].repeat(60);
+        assert_eq!(steps, [&["load"; 5][..], &["warm"; 4], &turns, &["stop"; 3]].concat());
+        let begun = log.iter().filter(|entry| entry.0 == "begin").map(|entry| entry.1);
+        let begun: Vec<usize> = begun.collect();
+        let orders: BTreeSet<&[usize]> = begun.chunks(3).collect();
+        assert!(orders.iter().all(|order| BTreeSet::from_iter(*order).len() == 3), "{orders:?}");
+        assert!(orders.len() > 3, "{orders:?}");
+    }
+}

@@ -1,0 +1,104 @@
+//! Numbers from the stored histograms of latencies: any percentile and the mean, of any kind of
+//! operation.
+
+use super::Metric;
+use crate::model::quantity::{ALL_KINDS, OPERATION_KINDS};
+use crate::model::result::TrialResult;
+use distkv_bench::Phase;
+use hdrhistogram::Histogram;
+
+/// What a metric takes from a histogram.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Statistic {
+    /// The latency that this percentage of all operations did not exceed.
+    Percentile(f64),
+    /// The arithmetic mean.
+    Mean,
+    /// The whole distribution, as in `put_latency`. Where one number is needed, it is the median.
+    Whole,
+}
+
+impl Metric {
+    /// The kind of operation and the statistic, if this is a metric of latency.
+    pub fn latency(&self) -> Option<(&str, Statistic)> {
+        if let Self::Latency { operation, quantile } = self {
+            return Some((operation, Statistic::Percentile(quantile.percent())));
+        }
+        let Self::Quantity(name) = self else { return None };
+        parsed(name)
+    }
+
+    /// The metric for a percentile of the latency of one kind of operation.
+    pub fn percentile(operation: &str, percent: f64) -> Self {
+        Self::Quantity(format!("{operation}_p{percent}"))
+    }
+}
+
+/// Reads `put_mean`, `put_latency`, `put_p95` or `put_p99.99`. As in `put_p999`, the point may be left
+/// out after the first two digits.
+pub(super) fn parsed(name: &str) -> Option<(&str, Statistic)> {
+    let (operation, rest) = name.split_once('_')?;
+    let statistic = match rest {
+        "mean" => Statistic::Mean,
+        "latency" => Statistic::Whole,
+        _ => {
+            let digits = rest.strip_prefix('p')?;
+            digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.').then_some(())?;
+            let percent = match digits.split_at_checked(2) {
+                Some((whole, part)) if digits != "100" && !digits.contains('.') => {
+                    format!("{whole}.{part}0").parse()
+                }
+                Some(_) | None => digits.parse(),
+            };
+            Statistic::Percentile(percent.ok().filter(|percent| *percent <= 100.0)?)
+        }
+    };
+    (OPERATION_KINDS.contains(&operation) || operation == ALL_KINDS)
+        .then_some((operation, statistic))
+}
+
+impl Statistic {
+    /// The statistic of a histogram of microseconds, in milliseconds.
+    pub fn of(self, histogram: &Histogram<u64>) -> f64 {
+        let us = match self {
+            Self::Percentile(percent) => histogram.value_at_percentile(percent) as f64,
+            Self::Mean => histogram.mean(),
+            Self::Whole => histogram.value_at_quantile(0.5) as f64,
+        };
+        us / 1000.0
+    }
+
+    /// True if so few operations cannot tell this percentile from the latency of the slowest one.
+    pub fn is_greatest_of(self, count: u64) -> bool {
+        let Self::Percentile(percent) = self else { return false };
+        percent < 100.0 && count as f64 * (100.0 - percent) < 100.0 - 1e-6
+    }
+
+    /// The metric in words, for one kind of operation.
+    pub(super) fn words(self, operation: &str) -> String {
+        let operation =
+            if operation == ALL_KINDS { String::new() } else { format!("{operation} ") };
+        match self {
+            Self::Percentile(percent) => format!("{operation}latency p{percent}"),
+            Self::Mean => format!("mean {operation}latency"),
+            Self::Whole => format!("{operation}latency"),
+        }
+    }
+}
+
+impl TrialResult {
+    /// The latencies of one kind of operation in the run, or of `all`, in microseconds. None if there
+    /// are none.
+    pub fn latencies(&self, operation: &str) -> Option<Histogram<u64>> {
+        let kinds = self.phase(Phase::Run)?.latency.iter();
+        let mut sum: Option<Histogram<u64>> = None;
+        for (_, stored) in kinds.filter(|(kind, _)| *kind == operation || operation == ALL_KINDS) {
+            let mut one = stored.histogram().ok()?;
+            one.auto(true);
+            sum.iter().try_for_each(|sum| one.add(sum)).ok()?;
+            sum = Some(one);
+        }
+        sum.filter(|sum| !sum.is_empty())
+    }
+}

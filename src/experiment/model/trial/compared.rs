@@ -1,0 +1,105 @@
+//! Which trials are compared with each other, and which of those can share their time in turns.
+
+use super::store::MeasuredStore;
+use super::{Trial, TrialConfig, TrialKind, TrialTarget};
+use distkv_core::types::Durability;
+use serde_json::{Map, Value};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The most nodes that run side by side.
+const NODES_MAX: usize = 48;
+/// The part of a trial's start that it spends waiting for an election, beside the others.
+const SAVED_START: Duration = Duration::from_millis(700);
+
+/// Parameters whose values are compared with each other.
+const COMPARED: [&str; 15] = [
+    "backend",
+    "balancers",
+    "code",
+    "command",
+    "connections",
+    "direct_writes",
+    "front",
+    "generators",
+    "label",
+    "leader_copy",
+    "policy",
+    "read_mode",
+    "store",
+    "sync_thread",
+    "transport",
+];
+
+impl TrialConfig {
+    /// True if the trial has all these values.
+    pub fn has(&self, values: &BTreeMap<String, toml::Value>) -> bool {
+        has_values(&self.parameters(), values)
+    }
+
+    /// True if pauses do not change what the trial measures, so that it can be loaded in short turns.
+    /// That needs a steady closed loop in which nothing piles up: no queue of an open loop, no
+    /// unsynced data, and no backlog of a slow node.
+    pub fn can_take_turns(&self) -> bool {
+        let is_real = self.target == TrialTarget::Processes
+            && self.measured_store() != Some(MeasuredStore::Command);
+        let is_steady = self.kind == TrialKind::Cluster
+            && self.duration_ms > 0
+            && self.overwrite_rounds == 0
+            && self.clients_max == 0
+            && self.faults.is_empty();
+        let piles_up = self.offered_ops_per_s > 0.0
+            || self.durability == Durability::Os.name()
+            || self.has_unequal_nodes()
+            || self.has_slow_disks();
+        is_real && is_steady && !piles_up
+    }
+
+    /// True if there are several points, all of which can take turns, and their idle nodes are not so
+    /// many that they would disturb the store under load.
+    pub(crate) fn can_all_take_turns(points: &[&Self]) -> bool {
+        let nodes: usize = points.iter().map(|point| usize::from(point.nodes)).sum();
+        points.len() > 1 && nodes <= NODES_MAX && points.iter().all(|point| point.can_take_turns())
+    }
+
+    /// The expected time of one trial of each point. In turns, all are set up at the same time.
+    pub fn time_together(points: &[&Self], in_turns: bool) -> Duration {
+        let whole: Duration = points.iter().map(|point| point.estimated_time()).sum();
+        if !in_turns || !Self::can_all_take_turns(points) {
+            return whole;
+        }
+        whole.saturating_sub(SAVED_START * (u32::try_from(points.len()).unwrap_or(1) - 1))
+    }
+
+    /// A text that is equal for points that are compared with each other.
+    pub(crate) fn conditions(&self) -> String {
+        let mut common = self.parameters();
+        common.retain(|key, _| !COMPARED.contains(&key.as_str()) && key != "seed");
+        // Other stores have no such cache, and are compared with ours whatever its size.
+        common.remove("cache_bytes");
+        Value::Object(common).to_string()
+    }
+}
+
+/// True if a trial's `parameters` have all these values. Whole and decimal numbers are alike.
+pub fn has_values(parameters: &Map<String, Value>, values: &BTreeMap<String, toml::Value>) -> bool {
+    values.iter().all(|(key, wanted)| {
+        let (wanted, found) = (serde_json::json!(wanted), parameters.get(key));
+        let numbers = found.and_then(Value::as_f64).zip(wanted.as_f64());
+        numbers.map_or(found == Some(&wanted), |(one, other)| one.total_cmp(&other).is_eq())
+    })
+}
+
+/// The indices of the trials of each comparison, in the order of their first ones. A comparison is one
+/// repeat of the points of an experiment that have the same conditions.
+pub(crate) fn comparisons(trials: &[Trial]) -> Vec<Vec<usize>> {
+    let (mut all, mut places) = (Vec::<Vec<usize>>::new(), BTreeMap::new());
+    for (index, Trial { experiment, repeat, config }) in trials.iter().enumerate() {
+        let place = *places.entry((experiment, repeat, config.conditions())).or_insert(all.len());
+        if place == all.len() {
+            all.push(Vec::new());
+        }
+        all[place].push(index);
+    }
+    all
+}

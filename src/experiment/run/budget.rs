@@ -1,0 +1,292 @@
+//! Carries out a plan: its first round, and then more repeats where the answers are open, until all
+//! are known or the budget is spent.
+//!
+//! The runner knows neither claims nor figures. A [`Guide`] tells it which points they wish for. Of
+//! the claims, the one that is nearest to its answer comes first; of the figures' points, the one
+//! whose interval narrows most in a second. The tests of the claims are valid however time is divided.
+
+use super::comparison::{Runner, Way};
+use super::plan::Plan;
+use super::{Reuse, RunError, RunTally, shared};
+use crate::measure::TrialLauncher;
+use crate::model::result::TrialResult;
+use crate::model::trial::compared::comparisons;
+use crate::model::trial::{Trial, TrialConfig, TrialTarget};
+use crate::results::effort::Efforts;
+use crate::spec::limits::REPEATS_MAX;
+use crate::spec::{seed_of_repeat, seedless};
+use distkv_bench::CancelFlag;
+use distkv_core::rng::Rng;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+/// Knows what the results of a run are for.
+pub trait Guide {
+    /// What is still open in the experiment with this id, all of whose `results` are given.
+    fn wishes(&self, experiment: &str, results: &[TrialResult]) -> Vec<Wish>;
+
+    /// Called whenever new results are on disk, while nothing is measured.
+    fn after_comparison(&mut self);
+}
+
+/// A reason for one more repeat of some points.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Wish {
+    /// A claim has no answer yet.
+    Answer {
+        /// The points that it compares.
+        points: Vec<TrialConfig>,
+        /// The number of further pairs that it is expected to need.
+        pairs: usize,
+        /// True for a check of the harness, which shares its time with the figures.
+        is_check: bool,
+    },
+    /// The interval of a figure's point is too wide.
+    Narrower {
+        /// The point. All that it is compared with are repeated with it.
+        point: Box<TrialConfig>,
+        /// What one more repeat is expected to gain, in a unit that all points have in common.
+        gain: f64,
+    },
+}
+
+/// How the run of a plan has ended.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct RunEnd {
+    /// Its trials.
+    pub tally: RunTally,
+    /// True if the budget ran out before the first round was complete.
+    pub is_cut_short: bool,
+}
+
+/// While claims are open, they get so many times the time of checks and figures together.
+const CLAIMS_TIMES: u32 = 4;
+/// Points are given up after so many added repeats in a row without a valid result.
+const FAILURES_MAX: u32 = 2;
+
+/// A repeat that could be run next.
+struct Candidate {
+    experiment: String,
+    points: Vec<TrialConfig>,
+    /// The points for whose sake it is run, without seeds.
+    wished: Vec<String>,
+    time: Duration,
+    is_for_claim: bool,
+    /// The candidate with the highest rank among those for claims, or among the others, is next.
+    /// Answers rank above all points of figures.
+    rank: (bool, f64),
+}
+
+struct PlanRun<'a> {
+    plan: &'a Plan,
+    runner: Runner<'a>,
+    guide: &'a mut dyn Guide,
+    efforts: Efforts,
+    /// The time up to which the efforts are counted.
+    counted: Instant,
+}
+
+impl Plan {
+    /// Runs the plan, after [`Self::claim_folder`] and with the machine to itself
+    /// ([`alone`](crate::machine::guard::alone)).
+    pub fn run(
+        &self,
+        launcher: &mut dyn TrialLauncher,
+        cancel: &CancelFlag,
+        guide: &mut dyn Guide,
+    ) -> Result<RunEnd, RunError> {
+        let reuse = if self.request.fresh { Reuse::Own } else { Reuse::All };
+        let mut runner = Runner::new(reuse, &self.trials, launcher, &self.out, cancel)?;
+        let left = self.request.allowed_time().saturating_sub(self.spent(&self.efforts));
+        runner.progress.allowed = Some(left).filter(|_| !self.open.is_empty());
+        let (efforts, counted) = (self.efforts.clone(), Instant::now());
+        let mut run = PlanRun { plan: self, runner, guide, efforts, counted };
+        run.write_efforts()?;
+        let is_cut_short = !run.first_round()?;
+        if !is_cut_short && !self.open.is_empty() {
+            run.add_repeats()?;
+        }
+        Ok(RunEnd { tally: run.runner.tally, is_cut_short })
+    }
+}
+
+impl PlanRun<'_> {
+    /// Runs the planned trials. Returns false if a budget that the user gave does not suffice.
+    fn first_round(&mut self) -> Result<bool, RunError> {
+        let Plan { trials, request, .. } = self.plan;
+        let is_shared = shared(trials);
+        for members in comparisons(trials) {
+            let own: Vec<Trial> = members.iter().map(|index| trials[*index].clone()).collect();
+            if self.runner.is_cancelled() {
+                break;
+            }
+            let is_spent = request.budget.is_some_and(|all| self.plan.spent(&self.efforts) > all);
+            if is_spent && !self.runner.has_all(&own) {
+                return Ok(false);
+            }
+            self.compare(&own, is_shared[members[0]])?;
+        }
+        Ok(true)
+    }
+
+    /// Gives the trials of one comparison their results, and counts the time that this takes.
+    fn compare(&mut self, trials: &[Trial], may_share: bool) -> Result<Vec<TrialResult>, RunError> {
+        let experiment = &trials[0].experiment;
+        let points = trials.iter().map(|trial| &trial.config);
+        let points: Vec<&TrialConfig> = points.filter(|point| !self.runner.skips(point)).collect();
+        let way = Way { may_share, in_turns: self.plan.takes_turns(experiment, &points) };
+        let (run_before, mut results) = (self.runner.tally.run, Vec::new());
+        // Virtual time is the same at any moment, so a simulated trial needs no partner beside it.
+        let together = if trials[0].config.target == TrialTarget::Sim { 1 } else { trials.len() };
+        for some in trials.chunks(together) {
+            results.extend(self.runner.compare(some, way)?);
+        }
+        if self.runner.tally.run > run_before {
+            let effort = self.efforts.0.entry(experiment.clone()).or_default();
+            effort.seconds +=
+                std::mem::replace(&mut self.counted, Instant::now()).elapsed().as_secs_f64();
+            effort.expected_seconds += self.plan.time_of(experiment, &points).as_secs_f64();
+            self.write_efforts()?;
+            self.guide.after_comparison();
+        }
+        Ok(results)
+    }
+
+    /// Shares write no efforts, because several of them would write to one file.
+    fn write_efforts(&self) -> Result<(), RunError> {
+        if self.plan.request.share.is_none() {
+            self.efforts.write(&self.plan.out)?;
+        }
+        Ok(())
+    }
+
+    /// Adds repeats while something is open and there is time for them.
+    fn add_repeats(&mut self) -> Result<(), RunError> {
+        let mut results = self.open_results()?;
+        let candidates = results.iter().flat_map(|(id, own)| self.candidates(id, own));
+        let mut candidates: Vec<Candidate> = candidates.collect();
+        let mut failures: BTreeMap<Vec<String>, u32> = BTreeMap::new();
+        let (mut of_claims, mut of_others) = (Duration::ZERO, Duration::ZERO);
+        while !self.runner.is_cancelled() {
+            let spent = self.plan.spent(&self.efforts) + self.counted.elapsed();
+            let left = self.plan.request.allowed_time().saturating_sub(spent);
+            candidates.retain(|one| {
+                one.time <= left
+                    && failures.get(&one.wished).is_none_or(|count| *count < FAILURES_MAX)
+            });
+            let is_for_claim = of_claims <= of_others * CLAIMS_TIMES;
+            let best = candidates.iter().max_by(|one, other| {
+                let [first, second] = [one, other].map(|of| of.is_for_claim == is_for_claim);
+                (first, one.rank.0)
+                    .cmp(&(second, other.rank.0))
+                    .then(one.rank.1.total_cmp(&other.rank.1))
+            });
+            let Some(best) = best else { break };
+            *(if best.is_for_claim { &mut of_claims } else { &mut of_others }) += best.time;
+            let (id, own) =
+                (best.experiment.clone(), results.entry(best.experiment.clone()).or_default());
+            let new = self.repeat(best, own)?;
+            let valid =
+                new.iter().filter(|one| one.is_valid()).map(|one| seedless(&one.trial.config));
+            let has_failed =
+                valid.filter(|point| best.wished.contains(point)).count() < best.wished.len();
+            let count = failures.entry(best.wished.clone()).or_default();
+            *count = if has_failed { *count + 1 } else { 0 };
+            own.extend(new);
+            candidates.retain(|one| one.experiment != id);
+            candidates.extend(self.candidates(&id, own));
+        }
+        Ok(())
+    }
+
+    /// The results of the experiments that get more repeats, by experiment. Added repeats of another
+    /// build are set aside if the first round was measured anew.
+    fn open_results(&self) -> Result<BTreeMap<String, Vec<TrialResult>>, RunError> {
+        let (all, _) = TrialResult::read_usable(&self.plan.out.join("trials"))?;
+        let (is_drawn, mut open) = (self.plan.drawn(), BTreeMap::<_, Vec<_>>::new());
+        for result in all {
+            if !self.plan.open.contains(&result.trial.experiment) || !is_drawn(&result) {
+                continue;
+            }
+            match self.runner.refuses(&result) {
+                true => self.runner.set_aside(&result.id)?,
+                false => open.entry(result.trial.experiment.clone()).or_default().push(result),
+            }
+        }
+        Ok(open)
+    }
+
+    /// The repeats that would fulfil the wishes for an experiment. Only planned points are repeated.
+    fn candidates(&self, experiment: &str, results: &[TrialResult]) -> Vec<Candidate> {
+        let planned =
+            self.plan.trials.iter().filter(|one| one.experiment == experiment && one.repeat == 0);
+        let planned = planned.map(|trial| &trial.config).filter(|point| !self.runner.skips(point));
+        let planned: Vec<_> =
+            planned.map(|point| (point, seedless(point), point.conditions())).collect();
+        let effort = self.efforts.0.get(experiment).cloned().unwrap_or_default();
+        let candidate = |wish: Wish| {
+            let (wished, conditions): (Vec<String>, _) = match &wish {
+                Wish::Answer { points, .. } => (points.iter().map(seedless).collect(), None),
+                Wish::Narrower { point, .. } => (vec![seedless(point)], Some(point.conditions())),
+            };
+            let is_planned = |point: &String| planned.iter().any(|known| known.1 == *point);
+            let own = planned
+                .iter()
+                .filter(|of| wished.contains(&of.1) || conditions.as_ref() == Some(&of.2));
+            let points: Vec<&TrialConfig> = own.map(|of| of.0).collect();
+            let time = effort.forecast(self.plan.time_of(experiment, &points));
+            let seconds = time.as_secs_f64().max(1e-3);
+            let (is_for_claim, rank) = match wish {
+                Wish::Answer { pairs, is_check, .. } => {
+                    (!is_check, (true, -seconds * pairs as f64))
+                }
+                Wish::Narrower { gain, .. } => (false, (false, gain / seconds)),
+            };
+            let (experiment, points) =
+                (experiment.to_owned(), points.into_iter().cloned().collect());
+            let is_possible = wished.iter().all(is_planned);
+            is_possible.then_some(Candidate {
+                experiment,
+                points,
+                wished,
+                time,
+                is_for_claim,
+                rank,
+            })
+        };
+        self.guide.wishes(experiment, results).into_iter().filter_map(candidate).collect()
+    }
+
+    /// Runs a candidate as a repeat that none of the trials in its comparisons has had.
+    fn repeat(
+        &mut self,
+        Candidate { experiment, points, .. }: &Candidate,
+        earlier: &[TrialResult],
+    ) -> Result<Vec<TrialResult>, RunError> {
+        let conditions: BTreeSet<String> = points.iter().map(TrialConfig::conditions).collect();
+        let mut latest_first: Vec<&Trial> = earlier.iter().map(|result| &result.trial).collect();
+        latest_first.sort_by_key(|trial| std::cmp::Reverse(trial.repeat));
+        let last =
+            latest_first.iter().find(|trial| conditions.contains(&trial.config.conditions()));
+        let repeat = last.map_or(0, |trial| trial.repeat + 1);
+        if u64::from(repeat) >= REPEATS_MAX {
+            return Ok(Vec::new());
+        }
+        let seed = seed_of_repeat(self.plan.request.seed, repeat);
+        let trial = |point: &TrialConfig| Trial {
+            experiment: experiment.clone(),
+            repeat,
+            config: TrialConfig { seed, ..point.clone() },
+        };
+        let (mut trials, mut order) = (Vec::from_iter(points.iter().map(trial)), Rng::new(seed));
+        trials.sort_by_cached_key(|_| order.next_u64());
+        let mut results = Vec::new();
+        for members in comparisons(&trials) {
+            let own: Vec<Trial> = members.iter().map(|index| trials[*index].clone()).collect();
+            results.extend(self.compare(&own, true)?);
+        }
+        Ok(results)
+    }
+}

@@ -1,0 +1,374 @@
+//! Measures one comparison and stores its results, or finds them stored already.
+//!
+//! Invariant: the trials of a comparison are measured together. If one of them lacks a valid result,
+//! all are run again, and their earlier results are set aside.
+
+use super::progress::Progress;
+use super::{Reuse, RunError, RunTally, is_of_same_build};
+use crate::machine::restrictions::{OtherPrograms, withheld};
+use crate::machine::suspension::{SUSPENDED, watched};
+use crate::machine::{guard, provenance};
+use crate::measure::TrialLauncher;
+use crate::model::error::TrialError;
+use crate::model::result::{
+    Provenance, REPLACED, SCHEMA_VERSION, SET_ASIDE, TrialOutcome, TrialResult,
+};
+use crate::model::trial::store::{MeasuredStore, StoreKind};
+use crate::model::trial::{Trial, TrialConfig, TrialTarget};
+use crate::model::{quantity, steady};
+use crate::results::atomic_file::{check_writable, write_atomically};
+use distkv_bench::{CancelFlag, Phase};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// A run under way.
+pub(super) struct Runner<'a> {
+    launcher: &'a mut dyn TrialLauncher,
+    out: &'a Path,
+    cancel: &'a CancelFlag,
+    reuse: Reuse,
+    machine: Provenance,
+    packed: BTreeMap<String, TrialResult>,
+    /// The valid results of this run, by [`Trial::content`].
+    had: BTreeMap<String, TrialResult>,
+    pub progress: Progress,
+    pub tally: RunTally,
+}
+
+/// How a comparison may get its results.
+#[derive(Clone, Copy)]
+pub(super) struct Way {
+    /// From another experiment of this run that has all of them.
+    pub may_share: bool,
+    /// Side by side, in turns.
+    pub in_turns: bool,
+}
+
+/// How one trial ended, unless the run was cancelled: with a result, or skipped for a reason.
+type TrialEnd = Result<TrialResult, String>;
+
+impl<'a> Runner<'a> {
+    /// Checks that `planned` can be run with its results in `out`.
+    pub fn new(
+        reuse: Reuse,
+        planned: &[Trial],
+        launcher: &'a mut dyn TrialLauncher,
+        out: &'a Path,
+        cancel: &'a CancelFlag,
+    ) -> Result<Self, RunError> {
+        check_folders(out)?;
+        guard::check_space(out, guard::needed_bytes(planned))?;
+        Ok(Self {
+            machine: launcher.provenance(provenance::collect(&out.join("work"))),
+            packed: TrialResult::read_packs(&out.join("trials"))?.0,
+            had: BTreeMap::new(),
+            progress: Progress::new(planned),
+            tally: RunTally::default(),
+            launcher,
+            out,
+            cancel,
+            reuse,
+        })
+    }
+
+    /// True if the run is to stop. The tally then says so.
+    pub fn is_cancelled(&mut self) -> bool {
+        self.tally.cancelled |= self.cancel.is_cancelled();
+        self.tally.cancelled
+    }
+
+    /// True if the launcher is known to skip trials of this point.
+    pub fn skips(&self, config: &TrialConfig) -> bool {
+        self.launcher.skips(config).is_some()
+    }
+
+    /// True if a result is too foreign for this run.
+    pub fn refuses(&self, result: &TrialResult) -> bool {
+        self.reuse == Reuse::Own && self.is_foreign(result)
+    }
+
+    fn is_foreign(&self, result: &TrialResult) -> bool {
+        !is_of_same_build(&result.provenance, &self.machine)
+    }
+
+    /// True if nothing is left to measure of `trials`.
+    pub fn has_all(&self, trials: &[Trial]) -> bool {
+        trials.iter().all(|trial| self.stored(trial).is_some() || self.skips(&trial.config))
+    }
+
+    /// Gives each of `trials` a result. Returns those that were not stored before.
+    pub fn compare(&mut self, trials: &[Trial], way: Way) -> Result<Vec<TrialResult>, RunError> {
+        let mut wanted = Vec::new();
+        for trial in trials {
+            match self.launcher.skips(&trial.config).filter(|_| self.stored(trial).is_none()) {
+                Some(note) => drop(self.finish(trial, Err(note))?),
+                None => wanted.push(trial),
+            }
+        }
+        let stored: Option<Vec<_>> = wanted.iter().map(|trial| self.stored(trial)).collect();
+        if let Some(stored) = stored {
+            for result in stored {
+                self.tally.foreign += usize::from(self.is_foreign(&result));
+                self.tally.reused += 1;
+                self.progress.advance(&result.trial, "reused");
+                self.had.entry(result.trial.content()).or_insert(result);
+            }
+            return Ok(Vec::new());
+        }
+        let of_others = wanted.iter().map(|trial| self.had.get(&trial.content()).cloned());
+        if let Some(others) = of_others.collect::<Option<Vec<_>>>().filter(|_| way.may_share) {
+            return wanted
+                .iter()
+                .zip(others)
+                .map(|(trial, other)| self.share(trial, &other))
+                .collect();
+        }
+        wanted.retain(|trial| !self.skips(&trial.config));
+        let together = if way.in_turns && self.has_room_for(&wanted) { wanted.len() } else { 1 };
+        let mut results = Vec::new();
+        for (index, some) in wanted.chunks(together.max(1)).enumerate() {
+            let Some(ends) = self.measure_unsuspended(some)? else { break };
+            // No earlier result may pair with a new one, even if the run ends before its trial.
+            for partner in wanted.iter().filter(|_| index == 0) {
+                self.set_aside(&partner.id())?;
+            }
+            for (trial, end) in some.iter().zip(ends) {
+                results.extend(self.finish(trial, end)?);
+            }
+        }
+        Ok(results)
+    }
+
+    fn file(&self, id: &str) -> PathBuf {
+        self.out.join("trials").join(format!("{id}.json"))
+    }
+
+    /// The stored result that may stand for `trial`, if there is one.
+    fn stored(&self, trial: &Trial) -> Option<TrialResult> {
+        let id = trial.id();
+        let found =
+            TrialResult::read(&self.file(&id)).ok().or_else(|| self.packed.get(&id).cloned());
+        found.filter(|result| result.is_valid() && result.id == id && !self.refuses(result))
+    }
+
+    fn share(&mut self, trial: &Trial, other: &TrialResult) -> Result<TrialResult, RunError> {
+        let result = other.shared_with(trial, trial.id());
+        self.set_aside(&result.id)?;
+        result.write(&self.out.join("trials"))?;
+        self.tally.foreign += usize::from(self.is_foreign(other));
+        self.tally.shared += 1;
+        self.progress.advance(trial, &format!("as in {}", other.trial.experiment));
+        Ok(result)
+    }
+
+    /// True if the disk has room for the stores of all `trials` at once.
+    fn has_room_for(&self, trials: &[&Trial]) -> bool {
+        let needed = guard::needed_together(trials.iter().map(|trial| &trial.config));
+        let checked = guard::check_space(self.out, needed);
+        if let (Err(_), [first, _, ..]) = (&checked, trials) {
+            let mib = needed.div_ceil(1 << 20);
+            let why = format!("its comparison needs {mib} MiB of disk for turns, so it runs whole");
+            self.progress.note(first, &why);
+        }
+        checked.is_ok()
+    }
+
+    /// Stores and counts the end of a trial.
+    fn finish(&mut self, trial: &Trial, end: TrialEnd) -> Result<Option<TrialResult>, RunError> {
+        let result = match end {
+            Ok(result) => result,
+            Err(note) => {
+                self.tally.skipped += 1;
+                self.progress.advance(trial, &note);
+                return Ok(None);
+            }
+        };
+        result.write(&self.out.join("trials"))?;
+        self.tally.run += 1;
+        self.tally.invalid += usize::from(!result.is_valid());
+        if result.is_valid() {
+            self.had.insert(trial.content(), result.clone());
+        }
+        self.progress.advance(trial, &outcome_text(&result));
+        Ok(Some(result))
+    }
+
+    /// Moves the file of a trial out of the results, if it has one. It may hold a measurement, and
+    /// attempts before the valid one are part of the findings. A packed result stays in its pack.
+    pub fn set_aside(&self, id: &str) -> Result<(), RunError> {
+        let file = self.file(id);
+        if !file.exists() {
+            return Ok(());
+        }
+        let is_invalid = TrialResult::read(&file).is_ok_and(|result| !result.is_valid());
+        let kept = free_name(&self.out.join(if is_invalid { SET_ASIDE } else { REPLACED }), id)?;
+        std::fs::rename(file, &kept).map_err(|source| RunError::Io { path: kept, source })
+    }
+
+    /// Measures `trials` together, and again if the run was suspended meanwhile. The spoilt attempts
+    /// are kept as invalid results. None if the run was cancelled.
+    fn measure_unsuspended(
+        &mut self,
+        trials: &[&Trial],
+    ) -> Result<Option<Vec<TrialEnd>>, RunError> {
+        for _ in 1..SUSPENDED_ATTEMPTS {
+            let ends = self.measure(trials)?;
+            let results = || ends.iter().flatten().flatten();
+            let mut reasons = results().flat_map(|result| &result.invalid_reasons);
+            let Some(why) = reasons.find(|why| why.starts_with(SUSPENDED)) else { return Ok(ends) };
+            for result in results() {
+                let kept = free_name(&self.out.join(SET_ASIDE), &result.id)?;
+                write_atomically(&kept, serde_json::json!(result).to_string().as_bytes())?;
+                self.progress.note(&result.trial, &format!("{why}, so the trial is repeated"));
+            }
+        }
+        self.measure(trials)
+    }
+
+    /// Measures `trials` together, each in a fresh directory. None if the run was cancelled.
+    fn measure(&mut self, trials: &[&Trial]) -> Result<Option<Vec<TrialEnd>>, RunError> {
+        if self.is_cancelled() {
+            return Ok(None);
+        }
+        let configs = || trials.iter().map(|trial| &trial.config);
+        // Nodes refuse puts on a disk that is nearly full, and the trial would measure that.
+        guard::check_space(self.out, guard::needed_together(configs()))?;
+        let dirs: Vec<PathBuf> =
+            trials.iter().map(|of| self.out.join("work").join(of.id())).collect();
+        dirs.iter().try_for_each(|dir| remove_dir(dir).and_then(|()| make_dir(dir)))?;
+        let placed: Vec<_> = configs().zip(dirs.iter().map(PathBuf::as_path)).collect();
+        let (started_at, others) = (provenance::now_rfc3339(), OtherPrograms::now());
+        let (outcomes, suspended) = watched(|| match placed[..] {
+            [(config, dir)] => vec![self.launcher.run(config, dir, self.cancel)],
+            _ => self.launcher.run_in_turns(&placed, self.cancel),
+        });
+        let foreign_share = others.share_since();
+        if outcomes.iter().any(|outcome| matches!(outcome, Err(TrialError::Cancelled))) {
+            self.tally.cancelled = true;
+            return dirs.iter().try_for_each(|dir| remove_dir(dir)).map(|()| None);
+        }
+        let mut ends = Vec::new();
+        for ((trial, dir), outcome) in trials.iter().zip(&dirs).zip(outcomes) {
+            let outcome = match outcome {
+                Err(TrialError::Failed(why)) => {
+                    Ok(TrialOutcome { invalid: vec![why], ..TrialOutcome::default() })
+                }
+                outcome => outcome.map_err(|skipped| skipped.to_string()),
+            };
+            let end = outcome.map(|mut outcome| {
+                self.add_conditions(&trial.config, &mut outcome, suspended.clone(), foreign_share);
+                self.result(trial, outcome, &started_at)
+            });
+            if end.as_ref().map_or(true, TrialResult::is_valid) {
+                remove_dir(dir)?;
+            } else if !is_command(&trial.config) {
+                // The directory of a user's program stays whole, because its logs may have any name.
+                keep_logs(dir)?;
+            }
+            ends.push(end);
+        }
+        Ok(Some(ends))
+    }
+
+    /// Adds to the outcome of a real trial what happened to the machine meanwhile.
+    fn add_conditions(
+        &self,
+        config: &TrialConfig,
+        outcome: &mut TrialOutcome,
+        suspended: Option<String>,
+        foreign_share: Option<f64>,
+    ) {
+        if config.target == TrialTarget::Sim {
+            return;
+        }
+        outcome.invalid.splice(..0, suspended);
+        let run = outcome.phases.iter_mut().find(|phase| phase.phase() == Some(Phase::Run));
+        if let Some(run) = run.filter(|_| self.machine.hosts.is_empty()) {
+            run.numbers.extend(withheld(&self.machine));
+            // The processes that a user's program starts cannot be told from those of others.
+            let share = foreign_share.filter(|_| !is_command(config));
+            run.numbers.extend(share.map(|share| (quantity::FOREIGN_SHARE.to_owned(), share)));
+        }
+    }
+
+    fn result(&self, trial: &Trial, mut outcome: TrialOutcome, started_at: &str) -> TrialResult {
+        steady::note(&trial.config, &mut outcome.phases);
+        let provenance = Provenance {
+            durability: trial.config.durability.clone(),
+            simulated: trial.config.target == TrialTarget::Sim,
+            store_version: trial.config.external_store().and_then(StoreKind::version),
+            started_at: started_at.to_owned(),
+            ..self.machine.clone()
+        };
+        TrialResult {
+            schema_version: SCHEMA_VERSION,
+            id: trial.id(),
+            trial: trial.clone(),
+            provenance,
+            phases: outcome.phases,
+            codec: outcome.codec,
+            invalid_reasons: outcome.invalid,
+            shared_with: None,
+        }
+    }
+}
+
+const SUSPENDED_ATTEMPTS: u32 = 3;
+
+/// A path in `dir` for one more result of the trial `id`.
+fn free_name(dir: &Path, id: &str) -> Result<PathBuf, RunError> {
+    make_dir(dir)?;
+    let mut names = (1..).map(|number: u32| dir.join(format!("{id}-{number}.json")));
+    Ok(names.find(|path| !path.exists()).unwrap_or_default())
+}
+
+fn is_command(config: &TrialConfig) -> bool {
+    config.measured_store() == Some(MeasuredStore::Command)
+}
+
+fn outcome_text(result: &TrialResult) -> String {
+    match result.invalid_reasons.first() {
+        Some(reason) => format!("invalid: {reason}"),
+        None => match (result.phase(Phase::Run), &result.codec) {
+            (Some(run), _) => format!("{:.0} op/s", run.throughput_ops_per_s),
+            (None, Some(codec)) => format!("encode {:.2} GB/s", codec.encode_gb_per_s),
+            (None, None) => "done".to_owned(),
+        },
+    }
+}
+
+/// Creates the folders of a run and checks that its files can be written, before hours of trials.
+fn check_folders(out: &Path) -> Result<(), RunError> {
+    for folder in ["trials", "work", "figures"].map(|name| out.join(name)) {
+        make_dir(&folder)?;
+        check_writable(&folder.join("any"))?;
+    }
+    Ok(check_writable(&out.join("summary.md"))?)
+}
+
+fn make_dir(dir: &Path) -> Result<(), RunError> {
+    std::fs::create_dir_all(dir).map_err(|source| RunError::Io { path: dir.to_owned(), source })
+}
+
+/// Removes the nodes' data of a failed trial. Their logs explain the failure, and stay.
+fn keep_logs(dir: &Path) -> Result<(), RunError> {
+    let failed = |source| RunError::Io { path: dir.to_owned(), source };
+    for entry in std::fs::read_dir(dir).map_err(failed)? {
+        let path = entry.map_err(failed)?.path();
+        if path.ends_with("cluster") {
+            keep_logs(&path)?;
+        } else if path.is_dir() {
+            remove_dir(&path)?;
+        }
+    }
+    Ok(())
+}
+
+fn remove_dir(dir: &Path) -> Result<(), RunError> {
+    match std::fs::remove_dir_all(dir) {
+        Err(source) if source.kind() != std::io::ErrorKind::NotFound => {
+            Err(RunError::Io { path: dir.to_owned(), source })
+        }
+        Ok(()) | Err(_) => Ok(()),
+    }
+}

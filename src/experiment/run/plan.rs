@@ -1,0 +1,384 @@
+//! The plan of a run: its first round, its budget, and all else that is known before it begins.
+
+use super::request::Request;
+use super::{is_of_same_build, plan, shared};
+use crate::machine::{guard, provenance, restrictions};
+use crate::measure::skipped;
+use crate::model::conditions::{Distortion, distortions};
+use crate::model::metric::Metric;
+use crate::model::result::TrialResult;
+use crate::model::trial::compared::comparisons;
+use crate::model::trial::{Trial, TrialConfig, TrialTarget};
+use crate::results::atomic_file::ResultError;
+use crate::results::effort::{Efforts, budget_text};
+use crate::spec::catalogue::Catalogue;
+use crate::spec::figure::{FigureKind, FigureSpec};
+use crate::spec::folder::USUAL;
+use crate::spec::overrides::Overrides;
+use crate::spec::{Experiment, SpecError, seed_of_repeat, seedless};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Why a request has no plan.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum PlanError {
+    /// An experiment cannot be run as written.
+    #[error(transparent)]
+    Spec(#[from] SpecError),
+    /// The results that are there already cannot be read.
+    #[error(transparent)]
+    Results(#[from] ResultError),
+    /// The request makes no sense, for this reason.
+    #[error("{0}")]
+    Refused(String),
+}
+
+/// The trials of a run, and all else that is known before it begins.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Plan {
+    /// What was asked for.
+    pub request: Request,
+    /// The chosen experiments as in their files.
+    pub files: Vec<Experiment>,
+    /// The same under the profile and `--set`; those that the profile leaves out have no repeats.
+    pub experiments: Vec<Experiment>,
+    /// What `--set` has changed.
+    pub overrides: Overrides,
+    /// The trials of the first round in their order; with a share, only its own.
+    pub trials: Vec<Trial>,
+    /// The folder of the results.
+    pub out: PathBuf,
+    /// The results that are there already.
+    pub existing: Vec<TrialResult>,
+    /// What the folder's experiments have had so far, and what is wanted of them now.
+    pub efforts: Efforts,
+    /// The ids of the experiments to which the runner adds repeats.
+    pub open: BTreeSet<String>,
+    /// The ids of the experiments whose trials must run whole.
+    whole: BTreeSet<String>,
+}
+
+impl Plan {
+    /// Plans `request`, and writes nothing. Trials for which `decides_claim` holds may get more
+    /// repeats. `notice` gets what the user should know beside the plan.
+    pub fn new(
+        request: Request,
+        decides_claim: impl Fn(&Trial) -> bool,
+        notice: &dyn Fn(&str),
+    ) -> Result<Self, PlanError> {
+        let ((files, catalogue), mut overrides) = (request.chosen()?, Overrides::default());
+        let path = &request.experiments;
+        if !crate::spec::folder::resolved(path).exists() && path != Path::new(USUAL) {
+            notice(&format!("{}: not found; using the built-in experiments", path.display()));
+        }
+        let open = files.iter().filter(|file| request.is_open(&file.id, &catalogue));
+        let mut open: BTreeSet<String> = open.map(|file| file.id.clone()).collect();
+        let experiments =
+            files.iter().map(|file| request.applied(file, open.contains(&file.id), &mut overrides));
+        let experiments = experiments.collect::<Result<Vec<_>, _>>()?;
+        // Experiments with overrides decide no claim, so their trials need no extra repeats.
+        let needs = |trial: &Trial| {
+            let id = &trial.experiment;
+            !overrides.is_of(id) && !open.contains(id) && decides_claim(trial)
+        };
+        let mut trials = plan(&experiments, request.seed, request.repeats_for_claims(), needs)?;
+        for file in files.iter().filter(|file| request.is_for_claims(file)) {
+            trials.retain(|trial| trial.experiment != file.id || request.wants(file, trial));
+        }
+        open.retain(|id| trials.iter().any(|trial| trial.experiment == *id));
+        if let Some(reason) = fault(&request, &experiments, &overrides, &trials) {
+            return Err(PlanError::Refused(reason));
+        }
+        if let Some(share) = request.share {
+            trials = share.of(trials);
+        }
+        let hosts = request.hosts.as_ref().and_then(|file| file.file_stem());
+        let hosts = hosts.map_or_else(String::new, |stem| format!("-{}", stem.to_string_lossy()));
+        let name = format!("{}{hosts}{}", request.profile, overrides.suffix());
+        let out = request.out.clone().unwrap_or_else(|| Path::new("results").join(name));
+        let folder = out.join("trials");
+        let existing =
+            if folder.is_dir() { TrialResult::read_noting(&folder, notice)? } else { Vec::new() };
+        if existing.iter().any(|one| one.provenance.hosts.is_empty() == request.hosts.is_some()) {
+            return Err(PlanError::Refused(format!(
+                "{}: results of one machine and of several cannot be mixed: give another --out",
+                out.display()
+            )));
+        }
+        let is_whole = |file: &&Experiment| {
+            let turns = catalogue.get(&file.id).and_then(|entry| entry.turns);
+            !turns.unwrap_or_else(|| !file.figures.iter().any(needs_whole_trials))
+        };
+        let whole = files.iter().filter(is_whole).map(|file| file.id.clone()).collect();
+        let efforts = Efforts::read(&out)?;
+        let mut plan = Self {
+            request,
+            files,
+            experiments,
+            overrides,
+            trials,
+            out,
+            existing,
+            efforts,
+            open,
+            whole,
+        };
+        plan.note_wanted(&catalogue);
+        plan.check_budget()?;
+        Ok(plan)
+    }
+
+    /// Enters into the efforts what this run wants of its experiments.
+    fn note_wanted(&mut self, catalogue: &Catalogue) {
+        let begun: BTreeSet<String> = self.kept().map(|one| one.trial.experiment.clone()).collect();
+        for file in
+            self.files.iter().filter(|one| self.trials.iter().any(|of| of.experiment == one.id))
+        {
+            let is_new = !begun.contains(&file.id) || !self.efforts.0.contains_key(&file.id);
+            let effort = self.efforts.0.entry(file.id.clone()).or_default();
+            if !begun.contains(&file.id) {
+                (effort.seconds, effort.expected_seconds) = (0.0, 0.0);
+            }
+            if self.open.contains(&file.id) {
+                effort.precision = Some(self.request.wanted_precision());
+            }
+            // Figures that an earlier run was asked for stay in the report.
+            let listed =
+                catalogue.get(&file.id).and_then(|entry| entry.figures(&self.request.profile));
+            let is_listed = !self.request.names(file) && (is_new || effort.figures.is_some());
+            effort.figures = listed.filter(|_| is_listed).map(<[String]>::to_vec);
+        }
+    }
+
+    /// Refuses a budget that is too small for what is left of the first round.
+    fn check_budget(&self) -> Result<(), PlanError> {
+        let Some(budget) = self.request.budget else { return Ok(()) };
+        let kept: BTreeSet<&str> = self.kept().map(|one| one.id.as_str()).collect();
+        let left = self.expected_time(|trial| !kept.contains(trial.id().as_str()));
+        let least = self.spent(&self.efforts) + left;
+        if left.is_zero() || least <= budget {
+            return Ok(());
+        }
+        Err(PlanError::Refused(format!(
+            "--budget {} is too small for a first round of every point: give at least --budget {}, \
+             or ask for less with --only",
+            budget_text(budget),
+            budget_text(least)
+        )))
+    }
+
+    /// The time that this run's experiments have had, by `efforts`.
+    pub fn spent(&self, efforts: &Efforts) -> Duration {
+        let ids: BTreeSet<&str> = self.trials.iter().map(|one| one.experiment.as_str()).collect();
+        efforts.spent(ids)
+    }
+
+    /// The expected time of those comparisons of the first round that have a trial to be measured for
+    /// which `is_counted` holds.
+    pub fn expected_time(&self, is_counted: impl Fn(&Trial) -> bool) -> Duration {
+        let measured = self.measured().filter(|all| all.iter().any(|trial| is_counted(trial)));
+        let time = |all: Vec<&Trial>| {
+            self.time_of(&all[0].experiment, &Vec::from_iter(all.iter().map(|one| &one.config)))
+        };
+        measured.map(time).sum()
+    }
+
+    /// The disk space of the largest comparison, with the reserve that nodes keep free.
+    pub fn needed_bytes(&self) -> u64 {
+        let bytes = |all: Vec<&Trial>| {
+            let configs: Vec<&TrialConfig> = all.iter().map(|one| &one.config).collect();
+            let together =
+                if self.takes_turns(&all[0].experiment, &configs) { all.len() } else { 1 };
+            configs.chunks(together).map(|some| guard::needed_together(some.iter().copied())).max()
+        };
+        self.measured().filter_map(bytes).max().unwrap_or(0)
+    }
+
+    /// The comparisons of the first round without trials that are shared or skipped; none is empty.
+    fn measured(&self) -> impl Iterator<Item = Vec<&Trial>> {
+        let (is_shared, is_on_hosts) = (shared(&self.trials), self.request.hosts.is_some());
+        let own = move |members: Vec<usize>| {
+            let own = members.into_iter().filter(|at| !is_shared[*at]).map(|at| &self.trials[at]);
+            Vec::from_iter(own.filter(|trial| skipped(&trial.config, is_on_hosts).is_none()))
+        };
+        comparisons(&self.trials).into_iter().map(own).filter(|all| !all.is_empty())
+    }
+
+    /// True if these points of one comparison of an experiment are loaded in turns.
+    pub(super) fn takes_turns(&self, experiment: &str, points: &[&TrialConfig]) -> bool {
+        !self.whole.contains(experiment) && TrialConfig::can_all_take_turns(points)
+    }
+
+    /// The expected time of one trial of each of these points of an experiment.
+    pub(super) fn time_of(&self, experiment: &str, points: &[&TrialConfig]) -> Duration {
+        TrialConfig::time_together(points, self.takes_turns(experiment, points))
+    }
+
+    /// The results of planned trials that this run will not measure again.
+    fn kept(&self) -> impl Iterator<Item = &TrialResult> {
+        let (done, foreign) = self.done();
+        let anew: BTreeSet<&String> =
+            foreign.into_iter().filter(|_| self.request.fresh).map(|one| &one.id).collect();
+        done.into_iter().filter(move |one| !anew.contains(&one.id))
+    }
+
+    /// The valid results of planned trials that are there already, and those among them that
+    /// another build or machine has measured.
+    pub fn done(&self) -> (Vec<&TrialResult>, Vec<&TrialResult>) {
+        let (planned, now) = (self.ids(), provenance::collect(&self.out));
+        let valid =
+            || self.existing.iter().filter(|one| one.is_valid() && planned.contains(&one.id));
+        (
+            valid().collect(),
+            valid().filter(|one| !is_of_same_build(&one.provenance, &now)).collect(),
+        )
+    }
+
+    /// The conditions of this machine that will distort the trials.
+    pub fn distortions(&self) -> Vec<Distortion> {
+        let real = || self.trials.iter().filter(|trial| trial.config.target != TrialTarget::Sim);
+        if self.request.hosts.is_some() || real().next().is_none() {
+            return Vec::new();
+        }
+        let machine = provenance::collect(&self.out);
+        let use_disk = real().any(|trial| trial.config.uses_disk());
+        distortions(&machine, &restrictions::withheld(&machine), use_disk)
+    }
+
+    /// Stores the overrides beside the results.
+    ///
+    /// # Errors
+    /// If the folder has trials of these experiments with other overrides.
+    pub fn claim_folder(&self) -> Result<(), SpecError> {
+        let ran = |id: &str| self.existing.iter().any(|one| one.trial.experiment == id);
+        self.overrides.note(&self.out, &self.experiments, ran)
+    }
+
+    /// Tells which results belong in the figures after this run: all of other experiments, and of
+    /// its own the planned points, with all repeats that earlier runs have made.
+    pub fn drawn(&self) -> impl Fn(&TrialResult) -> bool {
+        let mut known = self.experiments.clone();
+        if self.overrides == Overrides::default() && !self.request.set.is_empty() {
+            // `--set` has only selected trials of the files, and the others still count.
+            let whole = |file: &Experiment| file.clone().under_profile(&self.request.profile).ok();
+            known.extend(self.files.iter().filter_map(whole));
+        }
+        let points = |one: &Experiment| {
+            let all = one.points().unwrap_or_default();
+            Vec::from_iter(all.iter().map(|point| (one.id.clone(), seedless(point))))
+        };
+        let (points, ids) = (known.iter().flat_map(points).collect::<BTreeSet<_>>(), self.ids());
+        move |TrialResult { id, trial, .. }| {
+            let is_repeat = trial.config.seed == seed_of_repeat(self.request.seed, trial.repeat)
+                && points.contains(&(trial.experiment.clone(), seedless(&trial.config)));
+            is_repeat || ids.contains(id) || self.files.iter().all(|own| own.id != trial.experiment)
+        }
+    }
+
+    /// The reasons why results of planned trials are invalid, each with its count, the most frequent
+    /// first.
+    pub fn invalid_reasons(&self) -> Vec<(String, usize)> {
+        let (results, _) = TrialResult::read_usable(&self.out.join("trials")).unwrap_or_default();
+        let (planned, mut counts) = (self.ids(), BTreeMap::new());
+        for result in results.into_iter().filter(|result| planned.contains(&result.id)) {
+            if let Some(reason) = result.invalid_reasons.into_iter().next() {
+                *counts.entry(reason).or_default() += 1;
+            }
+        }
+        let mut counts: Vec<(String, usize)> = counts.into_iter().collect();
+        counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        counts
+    }
+
+    fn ids(&self) -> BTreeSet<String> {
+        self.trials.iter().map(Trial::id).collect()
+    }
+}
+
+/// True for a figure that pauses would falsify: one over time, of disk use, or of index snapshots.
+fn needs_whole_trials(figure: &FigureSpec) -> bool {
+    let of_disk = [Metric::PayloadAfterRun, Metric::RecordsAfterRun, Metric::AllocatedAfterRun];
+    let is_of_snapshots = figure.y.to_string().starts_with("snapshot_");
+    figure.kind == FigureKind::Timeline || of_disk.contains(&figure.y) || is_of_snapshots
+}
+
+/// The reason why a plan would not do what was asked: a `--set` has no effect, an experiment in
+/// `--only` has no trial, or nothing would run.
+fn fault(
+    request: &Request,
+    experiments: &[Experiment],
+    overrides: &Overrides,
+    trials: &[Trial],
+) -> Option<String> {
+    for claim in &request.claims {
+        let has =
+            |side| trials.iter().any(|of| of.experiment == claim.experiment && of.config.has(side));
+        if overrides.is_of(&claim.experiment) {
+            return Some(format!(
+                "--only {}: trials that --set changes decide no claim",
+                claim.name
+            ));
+        }
+        if !claim.sides.iter().all(has) {
+            let (name, profile) = (&claim.name, &request.profile);
+            return Some(format!(
+                "--only {name}: this run of the profile {profile} lacks its points; \
+                 --profile paper has those of all claims"
+            ));
+        }
+    }
+    let is_taken = |set: &&String| experiments.iter().any(|one| one.has_taken(set).unwrap_or(true));
+    if let Some(set) = request.set.iter().find(|set| !is_taken(set)) {
+        let why = "no trial would use it, because another setting overrides it";
+        return Some(format!("{set}: {why}: omit it"));
+    }
+    let has_any = |id: &&str| trials.iter().any(|trial| trial.experiment == *id);
+    let ids = experiments.iter().map(|experiment| experiment.id.as_str());
+    let idle: Vec<&str> = ids.filter(|id| !has_any(id)).collect();
+    if !idle.is_empty() && (trials.is_empty() || !request.is_for_all()) {
+        let why = "by its axes and repeats, it has none in this profile";
+        return Some(format!("no trial to run: {}: {why}", idle.join(", ")));
+    }
+    let notes: Option<BTreeSet<_>> = trials.iter().map(|one| one.config.not_simulated()).collect();
+    Some(format!("no trial to run: {}", Vec::from_iter(notes?).join("; ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The built-in experiments that `profile` runs with these options, and their repeats.
+    fn chosen(profile: &str, only: &[&str], set: &[&str]) -> Vec<(String, u32)> {
+        let owned = |texts: &[&str]| texts.iter().map(ToString::to_string).collect();
+        let (only, set, out) = (owned(only), owned(set), Some("no-such-folder".into()));
+        let request = Request { only, set, out, ..Request::new(profile) };
+        let all = Plan::new(request, |_| false, &|_| ()).unwrap().experiments.into_iter();
+        all.filter(|one| one.repeats > 0).map(|one| (one.id, one.repeats)).collect()
+    }
+
+    #[test]
+    fn what_a_profile_leaves_out_runs_only_by_its_name() {
+        assert_eq!(chosen("paper", &[], &[]).len(), 17);
+        let usual = chosen("quick", &[], &[]);
+        let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
+        assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);
+        assert_eq!(chosen("quick", &["E20"], &["repeats=3"]), [("E20".to_owned(), 3)]);
+        assert_eq!(chosen("paper", &["equal-storage"], &[]), [("E1-storage".to_owned(), 3)]);
+    }
+
+    #[test]
+    fn a_name_or_figure_selects_its_experiment_and_an_id_its_parts_too() {
+        let selected_by = |name: &str| -> Vec<String> {
+            chosen("quick", &[name], &[]).into_iter().map(|(id, _)| id).collect()
+        };
+        assert_eq!(selected_by("e18"), ["E18", "E18-size"]);
+        assert_eq!(selected_by("slow-disk"), ["E18"]);
+        assert_eq!(selected_by("e18-throughput"), ["E18"]);
+        assert_eq!(selected_by("E18-size-throughput"), ["E18-size"]);
+        assert_eq!(selected_by("E18-e18-throughput"), ["E18"], "as in a report");
+        assert_eq!(selected_by("E12-reads"), ["E12-reads"], "a figure and an experiment");
+    }
+}

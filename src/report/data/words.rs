@@ -1,0 +1,113 @@
+//! The words that figures have for parameters: on axes, in legends, and for the set-up in captions.
+//!
+//! Readers know "coded 3+2" and "5 copies", where experiment files say `craft` and `replicate`.
+
+use super::AxisValues;
+use super::grid::{parameter_text, same};
+use distkv_core::types::Code;
+use distkv_experiment::TrialConfig;
+use distkv_experiment::result::TrialResult;
+use distkv_experiment::trial::TrialKind;
+use serde_json::Value;
+
+/// A parameter's value as a place on an axis, or as the name of a panel.
+pub(super) fn place_text(key: &str, value: &Value) -> String {
+    let text = parameter_text(key, value);
+    match (key, text.as_str()) {
+        ("policy", "replicate") => "copies".to_owned(),
+        ("policy", "craft") => "coded".to_owned(),
+        ("policy", "rs-paxos") => "RS-Paxos".to_owned(),
+        ("workload", _) => text.to_uppercase(),
+        ("code", _) => copies(&text).unwrap_or(text),
+        _ => text,
+    }
+}
+
+/// `5 copies` for the code `1+4`; None for a code that is no replication.
+fn copies(code: &str) -> Option<String> {
+    let count = code.parse::<Code>().ok().filter(|code| code.k() == 1)?.n();
+    Some(if count == 1 { "1 copy".to_owned() } else { format!("{count} copies") })
+}
+
+/// The name of a series in the legend, from the `keys` that name it and its `trials`. None if it is
+/// not named by its system or its code.
+pub(super) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult]) -> Option<String> {
+    let has = |key: &str| keys.iter().any(|known| known == key);
+    let first = &trials.first()?.trial.config;
+    let code = trials.iter().all(|of| of.trial.config.code == first.code).then_some(&first.code);
+    let policy = place_text("policy", &first.policy.as_str().into());
+    let is_ours = first.policy.parse::<distkv_core::config::Policy>().is_ok();
+    let (system, said): (String, &[&str]) = match code {
+        _ if !is_ours && (has("policy") || has("store")) => {
+            (store_name(trials[0])?, &["policy", "store"])
+        }
+        Some(code) if is_ours && (has("policy") || has("code")) => {
+            let kind = if has("policy") { &policy } else { "coded" };
+            let copies = copies(code).filter(|_| !has("policy") || first.policy == "replicate");
+            (copies.unwrap_or_else(|| format!("{kind} {code}")), &["policy", "code"])
+        }
+        None if has("policy") => (policy, &["policy"]),
+        Some(_) | None => return None,
+    };
+    let rest = keys.iter().zip(values).filter(|(key, _)| !said.contains(&key.as_str()));
+    let rest = rest.map(|(key, value)| parameter_text(key, value)).filter(|part| !part.is_empty());
+    Some(rest.fold(system, |name, part| {
+        format!("{name}{}{part}", if part.starts_with('+') { " " } else { ", " })
+    }))
+}
+
+/// The other store that a trial measured, with its version: `etcd 3.4.23`. None if it measured none.
+pub(crate) fn store_name(result: &TrialResult) -> Option<String> {
+    let name = result.trial.config.external_store()?.name();
+    let said = result.provenance.store_version.as_deref().unwrap_or_default();
+    let mut words = said.split([' ', '=']);
+    let version = words.find(|word| word.starts_with(|first: char| first.is_ascii_digit()));
+    Some(version.map_or_else(|| name.to_owned(), |version| format!("{name} {version}")))
+}
+
+/// Parameters that a caption names even if they have their default.
+const ALWAYS: [&str; 5] = ["nodes", "code", "value_bytes", "clients", "rate_mbit"];
+/// Parameters that say nothing about the set-up, or that the caption names in other words.
+const NEVER: [&str; 11] = [
+    "seed",
+    "costs",
+    "warmup_ms",
+    "interval_ms",
+    "nice",
+    "label",
+    "faults",
+    "command",
+    "kind",
+    "target",
+    "durability",
+];
+
+/// The set-up that all `trials` have in common, each parameter as an axis with one value.
+pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
+    let all: Vec<_> = trials.iter().map(|result| result.trial.config.parameters()).collect();
+    let (Some(first), usual) = (all.first(), TrialConfig::default().parameters()) else {
+        return Vec::new();
+    };
+    let is_codec = trials[0].trial.config.kind == TrialKind::Codec;
+    let always = if is_codec { &ALWAYS[1..3] } else { &ALWAYS[..] };
+    let changed = first.keys().filter(|key| first.get(*key) != usual.get(*key)).map(String::as_str);
+    let changed = changed.filter(|key| !always.contains(key) && !NEVER.contains(key));
+    let common = |key: &str| {
+        let value = first.get(key)?;
+        let is_common = all.iter().all(|other| other.get(key).is_some_and(|own| same(own, value)));
+        let text = parameter_text(key, value);
+        let phrase = match key {
+            "nodes" => format!("{value} nodes"),
+            "code" => format!("code {text}"),
+            "value_bytes" => format!("{} of {text}", if is_codec { "shards" } else { "values" }),
+            "rate_mbit" if value.as_f64() == Some(0.0) => "no emulated limit on links".to_owned(),
+            "rate_mbit" => format!("{text} per node"),
+            "offered_ops_per_s" => format!("{text} offered"),
+            "duration_ms" => format!("{text} measured per trial"),
+            "clients" | "records" => text,
+            _ => format!("{key} = {text}"),
+        };
+        is_common.then(|| AxisValues { key: key.to_owned(), values: vec![(phrase, value.clone())] })
+    };
+    always.iter().copied().chain(changed).filter_map(common).collect()
+}

@@ -1,0 +1,52 @@
+//! Tells the runner where more repeats are wanted: for claims without an answer, and for wide
+//! intervals in the main figures.
+
+use super::LiveReport;
+use crate::data::{Row, estimates};
+use crate::result::TrialResult;
+use crate::sequential::gain;
+use distkv_experiment::{Guide, Wish};
+
+impl Guide for LiveReport<'_> {
+    fn wishes(&self, experiment: &str, results: &[TrialResult]) -> Vec<Wish> {
+        let plan = self.plan;
+        let mut own =
+            Vec::from_iter(plan.experiments.iter().filter(|of| of.id == experiment).cloned());
+        plan.overrides.let_follow(&mut own);
+        plan.efforts.keep_wanted_figures(&mut own);
+        let Some(own) = own.first() else { return Vec::new() };
+        let is_for_claims = plan.request.is_for_claims(own);
+        let is_asked =
+            |id: &str| !is_for_claims || plan.request.claims.iter().any(|of| of.id == id);
+        let mut wishes = Vec::new();
+        if !plan.overrides.is_of(experiment) {
+            let answers =
+                self.defined.claims.answer(results, &plan.efforts, &self.defined.wordings);
+            let asked = answers.into_iter().flatten().filter(|one| is_asked(&one.decided.id));
+            wishes.extend(asked.filter_map(|answer| {
+                let (points, pairs) = answer.more?;
+                Some(Wish::Answer { points, pairs, is_check: answer.decided.check })
+            }));
+        }
+        let is_listed = plan.efforts.0.get(experiment).is_some_and(|of| of.figures.is_some());
+        let is_named =
+            |id: &str| plan.request.only.iter().any(|of| of.trim().eq_ignore_ascii_case(id));
+        let has_main = own.figures.iter().any(|spec| spec.adjusted.paper);
+        let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
+        for (index, spec) in own.figures.iter().enumerate().filter(|_| !is_for_claims) {
+            if is_listed || is_named(&spec.id) || spec.adjusted.paper || !has_main && index == 0 {
+                wishes.extend(estimates(own, spec, &rows).into_iter().filter_map(
+                    |(point, estimate)| {
+                        let gain = gain(&estimate, plan.request.wanted_precision())?;
+                        Some(Wish::Narrower { point: Box::new(point.clone()), gain })
+                    },
+                ));
+            }
+        }
+        wishes
+    }
+
+    fn after_comparison(&mut self) {
+        self.draw_if_due();
+    }
+}
