@@ -184,7 +184,12 @@ pub fn unmatched(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -
         Ok(_) | Err(_) => {}
     }
     // A narrower run lacks series that the figure may name.
-    if !is_narrow {
+    let own = Vec::from_iter(&rows);
+    let lacks_series = spec.series.iter().filter(|key| !spec.only.contains_key(*key)).any(|key| {
+        let there = axis(experiment, key, &own);
+        in_file(experiment, key).iter().any(|value| !has(&there, value))
+    });
+    if !is_narrow && !lacks_series {
         found.extend(unknown_names(experiment, spec, &rows));
     }
     found

@@ -115,6 +115,11 @@ fn what_matches_nothing_is_said_with_the_figure_the_key_and_what_there_is() {
     assert!(said.iter().all(|one| one.ends_with("narrower than its file")), "{said:?}");
     let wanted = "figures e7-encode-5-4, e7-decode-5-4: no trial has code = 5+4; there are 3+2";
     assert!(said.iter().any(|one| one.starts_with(wanted)), "{said:?}");
+    // The trials of one claim lack series that a figure names.
+    let mut of_claim = built_in("quick").1;
+    of_claim.retain(|one| one.trial.experiment == "E1" && one.trial.config.rate_mbit == 0.0);
+    let said = unmatched(&experiments, &of_claim);
+    assert!(said.iter().all(|one| !one.contains("e1-gain")), "{said:?}");
 }
 
 #[test]
