@@ -96,6 +96,34 @@ fn quorums(status: &NodeStatus) -> Option<Quorums> {
     Some(Quorums::of(policy, code, u32::try_from(status.members.len()).ok()?))
 }
 
+/// The failures that a cluster tolerates, in words. Every prepare quorum can rebuild what was
+/// acknowledged, so the same number bounds absent nodes and lost disks, and their sum.
+pub(super) fn tolerance(quorums: Quorums) -> String {
+    format!("{} may fail (absent nodes and lost disks together)", quorums.tolerated)
+}
+
+/// The silent members for which the change under way may have to wait (rule M4), with the remedy.
+pub(super) fn awaited_members(leader: &NodeStatus) -> Option<String> {
+    let leaves = leader.change.as_ref()?.leaves;
+    let is_silent = |node: u8| leader.peers.iter().any(|peer| peer.node == node && !peer.alive);
+    let staying =
+        leader.members.iter().map(|member| member.node).filter(|node| Some(*node) != leaves);
+    let silent: Vec<String> =
+        staying.filter(|node| is_silent(*node)).map(|node| NodeId(node).to_string()).collect();
+    let remedy = match leaves.is_some_and(is_silent) {
+        true => {
+            "the change goes on without them when the leader has missed them \
+             for some ten seconds; replace them next"
+        }
+        false => {
+            "if the code needs their shards, the change waits until they return; if they \
+             are lost, run 'distkv admin cancel-change' and replace them first"
+        }
+    };
+    (!silent.is_empty())
+        .then(|| format!("waiting for silent members ({}): {remedy}", silent.join(", ")))
+}
+
 /// A table with a row for each node. `lag` is the distance to the last slot known to be chosen.
 fn table(statuses: &[(NodeId, Option<NodeStatus>)]) -> String {
     let known = || statuses.iter().filter_map(|(_, status)| status.as_ref());
@@ -164,11 +192,12 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)]) -> String {
     if let Some(leader) = NodeStatus::of_leader(known()) {
         let _ = writeln!(
             text,
-            "epoch {}: {} {}, {} members",
+            "epoch {}: {} {}, {} members{}",
             leader.epoch,
             leader.policy,
             leader.code,
-            leader.members.len()
+            leader.members.len(),
+            quorums(leader).map(|of| format!("; {}", tolerance(of))).unwrap_or_default()
         );
         if let Some(change) = &leader.change {
             let joins = change.joins.map(|newcomer| {
@@ -179,6 +208,7 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)]) -> String {
             let leaves = change.leaves.map(|node| format!(" {} leaves;", NodeId(node)));
             let (joins, leaves) = (joins.unwrap_or_default(), leaves.unwrap_or_default());
             let _ = writeln!(text, "change:{joins}{leaves} code {} afterwards", change.code);
+            text.extend(awaited_members(leader).map(|line| line + "\n"));
         }
     } else if let Some(reason) = leaderless(&known().collect::<Vec<_>>()) {
         let _ = writeln!(text, "{reason}");
@@ -261,7 +291,7 @@ fn is_idle(status: &NodeStatus, leader: Option<&NodeStatus>) -> bool {
 }
 
 /// The values of which a node lacks its shards, and the remedy.
-fn unrebuilt(status: &NodeStatus) -> String {
+pub(super) fn unrebuilt(status: &NodeStatus) -> String {
     let StorageStatus { unrebuilt_count, unrebuilt_keys, .. } = &status.storage;
     let more = if *unrebuilt_count > unrebuilt_keys.len() as u64 { ", ..." } else { "" };
     format!(

@@ -9,7 +9,7 @@ use crate::config::SyncThread;
 use crate::netem::CardRoom;
 use crate::replica::{BATCH_BYTES, Output, Replica, Ticket};
 use crate::resources::{NODE, NodeResources};
-use crate::storage::{Disk, Log, LogError};
+use crate::storage::{Disk, Log, LogError, StoredValue};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
 use crate::types::{Bytes, Record};
@@ -68,6 +68,9 @@ pub struct NodeDriver<D> {
     is_told_low: bool,
     /// Live records may be moved: something was synced, or space is short.
     is_compaction_due: bool,
+    /// The time of the next step that gives space back, and whether the last one found work.
+    upkeep_at: Instant,
+    has_upkeep: bool,
 }
 
 impl<D: Disk> NodeDriver<D> {
@@ -95,6 +98,8 @@ impl<D: Disk> NodeDriver<D> {
             unchecked_bytes: 0,
             is_told_low: false,
             is_compaction_due: false,
+            upkeep_at: now,
+            has_upkeep: false,
         }
     }
 
@@ -131,6 +136,31 @@ impl<D: Disk> NodeDriver<D> {
             // The work is in proportion to what was written, so that nobody waits for long.
             self.log.compact_in_step()?;
         }
+        if network.now() >= self.upkeep_at {
+            self.keep_up(network)?;
+        }
+        Ok(())
+    }
+
+    /// Drops some surplus shards or, if there are none, cleans a log that rests.
+    fn keep_up(&mut self, network: &impl Network) -> Result<(), LogError> {
+        let (replica, now) = (&self.replica, network.now());
+        let rate = replica.healing_bytes_per_second(now);
+        let kept = |stored: &StoredValue| replica.kept_shards(stored);
+        let read_bytes =
+            self.log.drop_surplus(replica.surplus_until(), rate / UPKEEP_STEPS_PER_SECOND, kept)?;
+        let is_idle = self.syncing.is_none();
+        let may_clean = is_idle && replica.is_resting(now) && !replica.has_snapshot_work();
+        self.has_upkeep = read_bytes > 0 || may_clean && self.log.clean_at_rest(CLEANED_BYTES)?;
+        if self.has_upkeep && is_idle {
+            // Otherwise all copies would wait for the sync of the next client.
+            self.log.sync()?;
+        }
+        let pause = Duration::from_micros(
+            (read_bytes * 1_000_000 / rate).max(1_000_000 / UPKEEP_STEPS_PER_SECOND),
+        );
+        // On a slow disk, this work leaves at least half of the time to heartbeats and reads.
+        self.upkeep_at = now + pause.max(2 * network.now().since(now));
         Ok(())
     }
 
@@ -180,7 +210,9 @@ impl<D: Disk> NodeDriver<D> {
     /// When the next turn is due, unless something arrives or a sync ends before.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
-        let timers = [self.replica.poll_timeout(), self.held_until, Some(self.space_due)];
+        let upkeep_at = self.has_upkeep.then_some(self.upkeep_at);
+        let timers =
+            [self.replica.poll_timeout(), upkeep_at, self.held_until, Some(self.space_due)];
         timers.into_iter().flatten().min()
     }
 
@@ -342,6 +374,9 @@ impl SyncSize {
     }
 }
 
+/// The most steps in a second that give space back, and the bytes that one examines at rest.
+const UPKEEP_STEPS_PER_SECOND: u64 = 50;
+const CLEANED_BYTES: u64 = 1 << 20;
 /// Below so many values a sync is small, unless it has so many bytes.
 const VALUES_MIN: usize = 4;
 const BYTES_MIN: usize = 1 << 20;

@@ -205,12 +205,22 @@ mutants! {
     DropsAnswers = "connections" against AnsweredBeforeClosed,
 }
 
+/// Further ways to break a rule. [`Mutant`] is released, and so gains no variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum LaterMutant {
+    /// Rule 2: surplus shards are dropped when a prepare quorum holds its own, not every member.
+    DropsEarly,
+    /// The choice rule: with a wide code, the promises of a majority decide.
+    PreparesWithMajority,
+}
+
 #[cfg(debug_assertions)]
 pub use switch::{breaking, breaks, is_any};
 
 #[cfg(debug_assertions)]
 mod switch {
-    use super::Mutant;
+    use super::{LaterMutant, Mutant};
     use std::cell::Cell;
 
     thread_local! {
@@ -219,7 +229,22 @@ mod switch {
         static REACHED: Cell<u64> = const { Cell::new(0) };
     }
 
-    const _: () = assert!(Mutant::ALL.len() <= 128, "a bit for each mutant");
+    const _: () = assert!(Mutant::ALL.len() <= LATER_BIT as usize, "a bit for each mutant");
+
+    /// The bit of the first [`LaterMutant`].
+    const LATER_BIT: u32 = 96;
+
+    impl LaterMutant {
+        /// As [`breaks`].
+        pub(crate) fn breaks(self) -> bool {
+            is_active(1 << (LATER_BIT + self as u32))
+        }
+
+        /// As [`breaking`].
+        pub fn breaking<T>(self, run: impl FnOnce() -> T) -> (std::thread::Result<T>, u64) {
+            with_active(1 << (LATER_BIT + self as u32), run)
+        }
+    }
 
     fn bit(mutant: Mutant) -> u128 {
         1 << mutant as u32
@@ -229,7 +254,11 @@ mod switch {
     /// answer counts as a difference.
     #[must_use]
     pub fn breaks(mutant: Mutant) -> bool {
-        let is_broken = ACTIVE.get() & bit(mutant) != 0;
+        is_active(bit(mutant))
+    }
+
+    fn is_active(bit: u128) -> bool {
+        let is_broken = ACTIVE.get() & bit != 0;
         if is_broken {
             REACHED.set(REACHED.get() + 1);
         }
@@ -248,7 +277,11 @@ mod switch {
         mutants: &[Mutant],
         run: impl FnOnce() -> T,
     ) -> (std::thread::Result<T>, u64) {
-        ACTIVE.set(mutants.iter().fold(0, |all, mutant| all | bit(*mutant)));
+        with_active(mutants.iter().fold(0, |all, mutant| all | bit(*mutant)), run)
+    }
+
+    fn with_active<T>(bits: u128, run: impl FnOnce() -> T) -> (std::thread::Result<T>, u64) {
+        ACTIVE.set(bits);
         REACHED.set(0);
         let outcome = std::panic::catch_unwind(std::panic::AssertUnwindSafe(run));
         ACTIVE.set(0);
@@ -268,6 +301,14 @@ pub const fn breaks(_mutant: Mutant) -> bool {
 #[must_use]
 pub const fn is_any() -> bool {
     false
+}
+
+#[cfg(not(debug_assertions))]
+impl LaterMutant {
+    /// Always false in a release build.
+    pub(crate) const fn breaks(self) -> bool {
+        false
+    }
 }
 
 /// Proves at compile time that a release build breaks no rule.

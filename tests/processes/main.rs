@@ -24,6 +24,7 @@ mod membership;
 mod operated;
 #[cfg(feature = "manual")]
 mod package;
+mod power;
 mod proxy;
 mod reclaim;
 mod redis_tools;

@@ -244,8 +244,8 @@ fn a_newcomer_that_never_comes_up_is_given_up() {
     write(&mut client, 5..10);
     let text = done(&cluster, &["cancel-change"]);
     assert!(text.contains("the id 7 is spent"), "{text}");
-    let errors = refused(&cluster, &["remove-node", "--id", "1", "--code", "2+0"]);
-    assert!(errors.contains("k <= F + 1"), "{errors}");
+    let errors = refused(&cluster, &["remove-node", "--id", "1", "--code", "2+1"]);
+    assert!(errors.contains("2+1 has 3 shards"), "{errors}");
     check(&mut client, 0..10);
 }
 
@@ -291,4 +291,33 @@ fn a_node_is_replaced_while_the_leadership_changes_hands_and_its_holder_dies() {
         cluster.kill(NodeId(node)).unwrap();
     }
     check(&mut client, 0..70);
+}
+
+#[test]
+fn a_wide_code_serves_without_m_machines_and_all_of_them_are_replaced() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Hybrid, (4, 3), |_| ());
+    let mut client = Client::new(cluster.cluster(), Duration::from_secs(30)).unwrap();
+    write(&mut client, 0..10);
+    await_found("the code stays narrow", LIMIT, || {
+        let (code, text) = told(&mut admin(&cluster, &["policy", "hybrid", "--code", "5+2"]));
+        if code == Some(0) { Ok(()) } else { Err(text) }
+    });
+    write(&mut client, 10..20);
+    let shown =
+        told(Command::new(PROGRAM).args(["status", "--cluster"]).arg(cluster.cluster_file()));
+    assert!(shown.1.contains("5+2, 7 members; 2 may fail"), "{}", shown.1);
+    [0, 3].into_iter().for_each(|node| cluster.kill(NodeId(node)).unwrap());
+    write(&mut client, 20..30);
+    for (old, new) in [("0", 7), ("3", 8)] {
+        let address = cluster.start_newcomer(NodeId(new)).unwrap().to_string();
+        let text = done(
+            &cluster,
+            &["replace-node", "--old", old, "--new", &new.to_string(), "--address", &address],
+        );
+        assert!(old == "3" || text.contains("waiting for silent members ("), "{text}");
+    }
+    [1, 2].into_iter().for_each(|node| cluster.kill(NodeId(node)).unwrap());
+    check(&mut client, 0..30);
+    write(&mut client, 30..35);
 }

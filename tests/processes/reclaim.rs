@@ -1,6 +1,7 @@
 //! Real processes under overwriting, long absence and damage: the log's size is bounded, snapshots
 //! bring nodes back, and the scrub restores lost shards.
 
+use super::power::PoweredDisk;
 use super::start;
 use distkv::client::{Client, ClientDriver};
 use distkv::config::{ClusterConfig, Policy};
@@ -219,4 +220,50 @@ fn rot_at_rest_is_found_by_the_scrub_and_healed_from_the_others() {
         cluster.kill(node).unwrap();
     }
     check_round(&config, 0..keys, 0, bytes);
+}
+
+#[test]
+fn a_cluster_heals_and_gives_its_space_back_through_power_cuts() {
+    let disk = PoweredDisk::new(160 << 20);
+    let mut cluster = start::start(&disk.path(), Policy::Craft, (3, 2), |config| {
+        config.limits.repair_bytes_per_second = 4 << 20;
+        start::set(config, "storage", &[("segment_bytes", 256 << 10), ("reserve_bytes", 4 << 20)]);
+    });
+    let (config, nodes) = (Arc::clone(cluster.cluster()), cluster.nodes());
+    let dirs: Vec<PathBuf> = nodes.iter().map(|node| cluster.data_dir(*node)).collect();
+    let used = || dirs.iter().map(|dir| segment_bytes(dir)).sum::<u64>();
+    let mut driver = ClientDriver::new(&config, 16, Duration::from_secs(20)).unwrap();
+    let (keys, bytes, limit) = (400, 40_000, Duration::from_secs(90));
+    let live = |keys| (0..keys).map(|key| value_of(key, 0, bytes).len() as u64).sum::<u64>();
+    // Whenever a few more segments have gone, the power fails in the middle of the work.
+    let shrink_to = |cluster: &mut LocalCluster, bound: u64| {
+        let mut cut_count = 0;
+        while cut_count < 3 && used() > bound {
+            let next = bound.max(used() - (1 << 20));
+            start::until("no space is given back", limit, || used() <= next);
+            nodes.iter().for_each(|node| cluster.kill(*node).unwrap());
+            disk.cut_power();
+            nodes.iter().for_each(|node| cluster.start_node(*node).unwrap());
+            cluster.wait_for_leader(limit).unwrap();
+            cut_count += 1;
+        }
+        assert!(cut_count > 0, "there was nothing to give back");
+        start::until("the work does not end", limit, || used() <= bound);
+    };
+    write_round(&mut driver, 1, 0, bytes);
+    nodes[3..].iter().for_each(|node| cluster.kill(*node).unwrap());
+    write_round(&mut driver, keys, 0, bytes);
+    assert!(used() > 3 * live(keys));
+    nodes[3..].iter().for_each(|node| cluster.start_node(*node).unwrap());
+    shrink_to(&mut cluster, 2 * live(keys) + (2 << 20));
+    // Every value now needs the shards of both nodes that were away.
+    nodes[..2].iter().for_each(|node| cluster.kill(*node).unwrap());
+    check_round(&config, 0..keys, 0, bytes);
+    nodes[..2].iter().for_each(|node| cluster.start_node(*node).unwrap());
+    let mut client = Client::new(&config, Duration::from_secs(20)).unwrap();
+    for key in (0..keys).filter(|key| key % 4 > 0) {
+        client.delete(format!("key-{key}").as_bytes()).unwrap();
+    }
+    shrink_to(&mut cluster, live(keys) / 2 + (3 << 20));
+    (0..keys).step_by(4).for_each(|key| check_round(&config, key..key + 1, 0, bytes));
 }

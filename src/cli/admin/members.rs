@@ -1,9 +1,9 @@
 //! Changes of the members by `distkv admin`: the request, and its progress until the end.
 
 use crate::cli::CliError;
-use crate::cli::status::newcomer_progress;
+use crate::cli::status::{awaited_members, newcomer_progress, unrebuilt};
 use crate::client::{Client, ClientError};
-use crate::config::{EpochConfig, Policy, default_code};
+use crate::config::{EpochConfig, Policy};
 use crate::kv::{Admin, NodeStatus, Role};
 use crate::types::{Code, Epoch, NodeId};
 use std::net::SocketAddr;
@@ -61,8 +61,7 @@ fn code_after(leader: &NodeStatus, wanted: &MemberChange) -> Result<Code, CliErr
     let current: Code = leader.code.parse()?;
     let code = match &wanted.code {
         Some(text) => text.parse()?,
-        None if nodes == current.n() => current,
-        None => default_code(policy, current.k(), nodes)?,
+        None => checked_epoch(leader, current.n(), policy, current)?.code_for(nodes)?,
     };
     Ok(checked_epoch(leader, nodes, policy, code)?.code)
 }
@@ -87,6 +86,7 @@ fn watch(
     patience: Duration,
 ) -> Result<(), CliError> {
     let (mut said, mut say_at) = (String::new(), Instant::now());
+    let mut awaited = None;
     loop {
         // Only the last leader is asked: a question to all nodes waits for the dead ones.
         let still = client.status(led)?.filter(|status| status.role == Role::Leader);
@@ -106,6 +106,10 @@ fn watch(
             if line != said {
                 println!("{line}");
                 (said, say_at) = (line, Instant::now() + SAY_AGAIN);
+            }
+            let before = std::mem::replace(&mut awaited, awaited_members(&leader));
+            if let Some(line) = awaited.as_ref().filter(|_| awaited != before) {
+                println!("{line}");
             }
         }
         if leader.change.is_none() && leader.settled {
@@ -134,7 +138,10 @@ fn progress(client: &mut Client, leader: &NodeStatus, wanted: &MemberChange) -> 
         Some(peer) if peer.alive => {
             // The change goes on even if this client cannot reach the newcomer.
             let own = client.status(id).ok().flatten();
-            format!("{id} {}", newcomer_progress(leader, id, own.as_ref()))
+            match own.as_ref().filter(|own| own.storage.unrebuilt_count > 0) {
+                Some(own) => unrebuilt(own).trim_end().to_owned(),
+                None => format!("{id} {}", newcomer_progress(leader, id, own.as_ref())),
+            }
         }
         Some(_) | None => format!(
             "{id} does not answer: run 'distkv node' for it with --id {node} and --address \
@@ -159,7 +166,7 @@ pub(super) fn await_leader(
         }
         if Instant::now() >= end {
             bail!(
-                "no node has led for {} s: check that a majority of the members run ('distkv \
+                "no node has led for {} s: check that enough of the members run ('distkv \
                  status')",
                 patience.as_secs()
             );

@@ -23,7 +23,7 @@ use std::time::Duration;
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ClusterArgs {
-    /// Number of nodes [default: 5]
+    /// Number of nodes [default: K+M of --code, or 5]
     #[arg(long, value_name = "N",
         value_parser = clap::value_parser!(u8).range(1..=i64::from(NODES_MAX)))]
     pub nodes: Option<u8>,
@@ -159,7 +159,8 @@ pub(super) fn configuration(
     args: &ClusterArgs,
     members: impl FnOnce(u8) -> Result<Vec<Member>, LaunchError>,
 ) -> Result<ClusterConfig, CliError> {
-    let nodes = args.nodes.unwrap_or(DEFAULT_NODES);
+    let named = args.code.as_deref().map(str::parse::<Code>).transpose()?;
+    let nodes = args.nodes.or(named.map(Code::n)).unwrap_or(DEFAULT_NODES);
     let policy = args.policy.as_deref().map_or(Ok(Policy::DEFAULT), str::parse)?;
     let code = super::code_of(args.code.as_deref(), policy, nodes)?;
     // Code and policy are checked before the search for ports.
@@ -272,13 +273,13 @@ fn check_same(args: &ClusterArgs, found: &ClusterConfig, file: &Path) -> Result<
 pub(super) fn description(config: &ClusterConfig) -> String {
     let quorums = config.quorums();
     format!(
-        "{} nodes, policy {}, code {}, durability {}{}; {} may fail",
+        "{} nodes, policy {}, code {}, durability {}{}; {}",
         quorums.nodes,
         config.policy,
         config.code,
         config.durability,
         if config.keys.is_some() { ", sealed" } else { "" },
-        quorums.tolerated
+        super::status::tolerance(quorums)
     )
 }
 
@@ -304,6 +305,8 @@ const EXAMPLES: &str = "\
 Examples:
   Start five nodes, with values in three data and two parity shards, and data in ./distkv-cluster:
     distkv cluster --nodes 5 --code 3+2
+  Start nine nodes, of which any three may fail:
+    distkv cluster --code 6+3
   Start three nodes with full copies and without disk syncs, at the ports 7400 to 7402:
     distkv cluster --nodes 3 --policy replicate --durability os --port 7400 --data /tmp/three
   Encrypt all datagrams, with keys that only the nodes and their clients have:

@@ -105,7 +105,11 @@ impl ClusterConfig {
         code: Code,
         members: Vec<Member>,
     ) -> Result<Self, ConfigError> {
-        let config = Self {
+        Self::unchecked(cluster, policy, code, members).checked()
+    }
+
+    fn unchecked(cluster: u64, policy: Policy, code: Code, members: Vec<Member>) -> Self {
+        Self {
             cluster,
             policy,
             code,
@@ -122,8 +126,7 @@ impl ClusterConfig {
             limits: Limits::default(),
             timing: Timing::default(),
             tables: toml::Table::new(),
-        };
-        config.checked()
+        }
     }
 
     /// Parses a cluster file without host names.
@@ -219,6 +222,18 @@ impl ClusterConfig {
         toml::to_string(&raw).expect("every field of a cluster file is plain TOML")
     }
 
+    /// As [`Self::to_toml`], without the settings that have their default values. The cluster then
+    /// gets the defaults of later versions.
+    pub fn to_brief_toml(&self) -> String {
+        let table = |of: &Self| of.to_toml().parse::<toml::Table>().expect("it was just written");
+        let mut own = table(self);
+        let mut defaults =
+            table(&Self::unchecked(default_cluster(), self.policy, self.code, Vec::new()));
+        defaults.retain(|key, _| !["policy", "code"].contains(&key));
+        remove_equal(&mut own, &defaults);
+        own.to_string()
+    }
+
     /// The first configuration epoch, which the cluster file defines.
     pub fn epoch(&self) -> EpochConfig {
         EpochConfig {
@@ -266,6 +281,17 @@ impl ClusterConfig {
         self.timing.check()?;
         Ok(self)
     }
+}
+
+/// Removes the values that `defaults` has too, and the tables that this leaves empty.
+fn remove_equal(table: &mut toml::Table, defaults: &toml::Table) {
+    table.retain(|key, value| match (value, defaults.get(key)) {
+        (toml::Value::Table(inner), Some(toml::Value::Table(defaults))) => {
+            remove_equal(inner, defaults);
+            !inner.is_empty()
+        }
+        (value, default) => Some(&*value) != default,
+    });
 }
 
 fn check_members(members: &[Member]) -> Result<(), ConfigError> {
@@ -327,15 +353,13 @@ mod tests {
                 assert_eq!(q.prepare, (u32::from(n) + u32::from(k)).div_ceil(2));
                 assert_eq!(q.accept, (u32::from(n) + u32::from(k)) / 2);
                 assert_eq!(q.tolerated, u32::from(n - k) / 2);
-                match cluster(Policy::Craft, k, n) {
-                    Ok(c) => {
-                        assert!(u32::from(k) <= f + 1);
-                        if n % 2 == 1 {
-                            assert_eq!(c.quorums().accept, f + u32::from(k));
-                        }
-                        assert_eq!(c.quorums().tolerated, f);
-                    }
-                    Err(_) => assert!(u32::from(k) > f + 1),
+                for policy in [Policy::Craft, Policy::Hybrid] {
+                    let epoch = cluster(policy, k, n).unwrap().epoch();
+                    let q = epoch.quorums();
+                    assert_eq!(epoch.is_wide(), u32::from(k) > f + 1);
+                    assert_eq!(q.tolerated, f.min(u32::from(n - k)));
+                    assert_eq!(q.prepare, q.nodes - q.tolerated);
+                    assert_eq!(q.accept, q.tolerated + u32::from(k));
                 }
             }
             assert_eq!(cluster(Policy::Replicate, 1, n).unwrap().quorums().tolerated, f);
@@ -381,7 +405,7 @@ mod tests {
         let cases = [
             (good.replace("id = 1", "id = 0"), "node id 0 is given twice"),
             (good.replace(":7001", ":7000"), "given to node 0 and node 1"),
-            (good.replace("3+2", "4+1"), "k <= F + 1: 4 > 2 + 1"),
+            (good.replace("3+2", "4+1").replace("craft", "crossword"), "4 is not 2 + 1"),
             (good.replace("3+2", "3+3"), "k + m must be 5"),
             (good.replace("3+2", "0+5"), "k must be at least 1"),
             (good.replace("policy", "polcy"), "polcy"),
@@ -392,5 +416,26 @@ mod tests {
             let error = ClusterConfig::from_toml(&text).unwrap_err().to_string();
             assert!(error.contains(expected), "{error} lacks {expected}");
         }
+    }
+
+    #[test]
+    fn a_brief_file_has_only_what_differs_from_the_defaults() {
+        let mut config = cluster(Policy::Hybrid, 1, 1).unwrap();
+        (config.limits.sessions, config.leader_copy) = (7, true);
+        let text = config.to_brief_toml();
+        let mut keys: Vec<_> =
+            text.lines().filter_map(|line| Some(line.split_once(" = ")?.0)).collect();
+        keys.sort_unstable();
+        assert_eq!(keys, ["address", "code", "id", "leader_copy", "policy", "sessions"]);
+        assert_eq!(ClusterConfig::from_toml(&text), Ok(config));
+    }
+
+    #[test]
+    fn a_wide_code_stays_wide_when_members_change() {
+        let after = |k, n, nodes| {
+            cluster(Policy::Hybrid, k, n).unwrap().epoch().code_for(nodes).unwrap().to_string()
+        };
+        assert_eq!([8, 9, 10].map(|nodes| after(6, 9, nodes)), ["6+2", "6+3", "7+3"]);
+        assert_eq!([4, 5, 6].map(|nodes| after(3, 5, nodes)), ["2+2", "3+2", "3+3"]);
     }
 }

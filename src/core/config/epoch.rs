@@ -4,7 +4,7 @@
 //! [`super::Configuration`], the header of a log entry: every node receives headers in full, and
 //! the Paxos machine reads this one when it is applied.
 
-use super::policy::check;
+use super::policy::{check, default_code};
 use super::{ConfigError, Policy, Quorums};
 use crate::types::{Code, DecodeError, Epoch, NODES_MAX, Reader, Writer, invalid};
 
@@ -43,6 +43,27 @@ impl EpochConfig {
     /// The quorums that follow from policy, code and N.
     pub fn quorums(&self) -> Quorums {
         Quorums::of(self.policy, self.code, u32::from(self.nodes))
+    }
+
+    /// True for a wide code: k exceeds F + 1 under `craft` or `hybrid`. Older programs cannot read
+    /// such an epoch.
+    pub fn is_wide(&self) -> bool {
+        let largest = self.policy.largest_k(self.nodes.into());
+        largest.is_some_and(|largest| u32::from(self.code.k()) > largest)
+    }
+
+    /// The code that a change to `nodes` members takes by default. A wide code grows by data shards
+    /// and shrinks by parity shards, so that every prepare quorum can still rebuild older values.
+    ///
+    /// # Errors
+    /// [`ConfigError`] if there is no such code.
+    pub fn code_for(&self, nodes: u8) -> Result<Code, ConfigError> {
+        if nodes != self.code.n() && !self.is_wide() {
+            return default_code(self.policy, self.code.k(), nodes);
+        }
+        let m = self.code.m().min(nodes.saturating_sub(self.code.k()));
+        Code::new(nodes - m, m)
+            .map_err(|error| ConfigError::Value { key: "code", problem: error.to_string() })
     }
 
     /// The code of full copies, for replicated values and for values without a payload.
@@ -106,8 +127,9 @@ mod tests {
         }
         let code = Code::new(4, 1).unwrap();
         let epoch = Epoch(1);
-        let craft = EpochConfig { epoch, nodes: 5, policy: Policy::Craft, code, hybrid_bytes: 0 };
-        assert!(craft.checked().is_err());
-        assert!(EpochConfig::read(&mut Reader::new(written(&craft))).is_err());
+        let wide =
+            EpochConfig { epoch, nodes: 5, policy: Policy::Crossword, code, hybrid_bytes: 0 };
+        assert!(wide.checked().is_err());
+        assert!(EpochConfig::read(&mut Reader::new(written(&wide))).is_err());
     }
 }

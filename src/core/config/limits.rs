@@ -46,17 +46,17 @@ pub struct Limits {
     /// Slots between index snapshots, or half the number of keys if that is more. Snapshots make
     /// restarts fast.
     pub snapshot_slots: u64,
-    /// Superseded bytes in the log that trigger an index snapshot, or the size of the live values
-    /// if that is more. The log can then free their space.
+    /// An index snapshot begins when the superseded bytes in the log reach a sixteenth of this, or
+    /// of the live values if they are more. The log can then free their space.
     pub garbage_bytes: u64,
-    /// Slots kept before the latest index snapshot. A node that is behind by less catches up slot
-    /// by slot. Fewer are kept if their superseded values exceed 256 MiB, `garbage_bytes` and the
-    /// size of the live values.
+    /// Slots kept before the latest index snapshot while a member lacks them, so that it can catch
+    /// up slot by slot. Fewer are kept if their superseded values exceed 256 MiB, `garbage_bytes`
+    /// and the size of the live values.
     pub kept_slots: u64,
     /// Size of the index from which a node warns that peers need twice the memory to take it over.
     pub index_bytes: usize,
     /// Shard bytes read per second while lost shards are restored after an index snapshot from a
-    /// peer.
+    /// peer, or surplus shards are dropped.
     pub repair_bytes_per_second: u64,
     /// Shard bytes that the scrub reads and verifies per second; 0 turns it off.
     pub scrub_bytes_per_second: u64,

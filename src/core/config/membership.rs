@@ -407,7 +407,9 @@ mod tests {
 
     #[test]
     fn a_change_to_impossible_rules_is_refused() {
-        let begun = first(4).with_change(change(None, Some(0), (3, 0)));
+        let mut crossword = first(4);
+        crossword.rules.policy = Policy::Crossword;
+        let begun = crossword.with_change(change(None, Some(0), (3, 0)));
         assert!(matches!(begun, Err(ChangeError::Unsafe(_))), "{begun:?}");
         let begun = first(4).with_change(change(newcomer(2), None, (2, 3)));
         assert_eq!(begun, Err(ChangeError::IdUsed));

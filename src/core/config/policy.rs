@@ -19,13 +19,14 @@ pub enum Policy {
     Replicate,
     /// One shard per node and a larger prepare quorum; tolerates floor((N-k)/2) failures.
     RsPaxos,
-    /// One shard per node and a majority prepare quorum; full copies when too few nodes are alive.
+    /// One shard per node, and full copies when too few nodes are alive. The prepare quorum is a
+    /// majority, or k nodes if that is more.
     Craft,
     /// k = F + 1, a majority prepare quorum, and c consecutive shards per node. c is set for each
     /// value from its size and the measured links, and grows when nodes fail.
     Crossword,
     /// Full copies of values below a size. Of larger ones each node is sent one shard, and more
-    /// while nodes are slow or missing.
+    /// while nodes are slow or missing. The prepare quorum is that of `craft`.
     Hybrid,
 }
 
@@ -73,8 +74,9 @@ impl Policy {
         }
     }
 
-    /// The largest k that can be chosen in a cluster of `nodes`; `None` if k is always
-    /// [`Self::default_k`].
+    /// The largest k that [`default_code`] picks in a cluster of `nodes`; `None` if k is always
+    /// [`Self::default_k`]. `craft` and `hybrid` also take a larger k, which tolerates fewer
+    /// failures than a majority would.
     pub const fn largest_k(self, nodes: u32) -> Option<u32> {
         match self {
             Self::Replicate | Self::Crossword => None,
@@ -84,8 +86,8 @@ impl Policy {
     }
 }
 
-/// The default code for a cluster of `nodes`. It keeps `k` if the policy allows it, so that old and
-/// new values need equally many nodes.
+/// The default code for a cluster of `nodes`. It keeps `k` up to [`Policy::largest_k`], so that old
+/// and new values need equally many nodes.
 pub fn default_code(policy: Policy, k: u8, nodes: u8) -> Result<Code, ConfigError> {
     let count = u32::from(nodes);
     let largest = policy.largest_k(count);
@@ -121,12 +123,14 @@ impl Quorums {
         let majority = nodes / 2 + 1;
         let k = u32::from(code.k());
         let prepare = match policy {
-            Policy::Replicate | Policy::Craft | Policy::Crossword | Policy::Hybrid => majority,
+            Policy::Replicate | Policy::Crossword => majority,
+            // The home shards of any prepare quorum must rebuild a value.
+            Policy::Craft | Policy::Hybrid => majority.max(k),
             Policy::RsPaxos => (nodes + k).div_ceil(2),
         };
         // k single shards remain after any N - Q1 acceptors are lost.
         let accept = k + nodes.saturating_sub(prepare);
-        let working = if policy.grows_assignments() { majority } else { prepare.max(accept) };
+        let working = if policy.grows_assignments() { prepare } else { prepare.max(accept) };
         Self { nodes, prepare, accept, working, tolerated: nodes.saturating_sub(working) }
     }
 
@@ -152,10 +156,6 @@ pub(super) fn check(policy: Policy, code: Code, nodes: u32) -> Result<(), Config
                 "use a smaller k".to_owned(),
             )
         }
-        Policy::Craft | Policy::Hybrid if k > f + 1 => unsafe_because(
-            format!("{policy} needs k <= F + 1: {k} > {f} + 1 with N = {nodes}"),
-            format!("use k = {} or the policy rs-paxos", f + 1),
-        ),
         Policy::Crossword if k != f + 1 => unsafe_because(
             format!("crossword needs k = F + 1: {k} is not {f} + 1 with N = {nodes}"),
             format!("use the code {}+{} or the policy craft", f + 1, nodes - f - 1),

@@ -5,13 +5,14 @@
 //! nodes holds at least k distinct shards of it through A. So k distinct shards are left, whichever
 //! N - Q1 nodes are missing. The tests compare this with a search of all subsets, for N up to 9.
 
-use crate::types::ShardSet;
+use crate::types::{NODES_MAX, ShardSet};
 
 /// True if a value is chosen. `acks[rank]` is the set of shards that the node of that rank holds
 /// durably of one value id, accepted at one ballot; it is empty if the node has not accepted.
 /// `prepare` is Q1, `k` the code's k.
 ///
-/// Above `EXACT_NODES_MAX` nodes, if shards overlap, `true` may come late, but is never wrong.
+/// Above `EXACT_NODES_MAX` nodes, `true` may come late if shards overlap in another way than
+/// leaders send them, but it is never wrong.
 pub fn is_chosen(acks: &[ShardSet], prepare: u32, k: u32) -> bool {
     let nodes = u32::try_from(acks.len()).unwrap_or(u32::MAX);
     assert!(prepare <= nodes, "Q1 {prepare} of {nodes} nodes");
@@ -54,16 +55,27 @@ pub fn is_chosen(acks: &[ShardSet], prepare: u32, k: u32) -> bool {
         let lost_count = holders.iter().copied().take_while(is_lost).count();
         return holders.len() - lost_count >= k as usize;
     }
-    if acks.len() <= EXACT_NODES_MAX {
-        return survives(&partial, away - full_count, ShardSet::EMPTY, k);
+    let away = away - full_count;
+    runs_survive(acks, away, k)
+        || acks.len() <= EXACT_NODES_MAX && survives(&partial, away, ShardSet::EMPTY, k)
+}
+
+/// True if the consecutive shards that nodes without a full copy hold from their rank on keep k
+/// distinct ones, whichever `away` of these nodes are taken away. Any a runs of c shards with
+/// different starts cover at least a + c - 1 shards, or all.
+fn runs_survive(acks: &[ShardSet], away: u32, k: u32) -> bool {
+    let nodes = u8::try_from(acks.len()).unwrap_or(u8::MAX);
+    let mut by_length = [0_u32; NODES_MAX as usize + 1];
+    for (held, rank) in acks.iter().zip(0..nodes).filter(|(held, _)| held.count() < k) {
+        let run = (rank..nodes).chain(0..rank).take_while(|index| held.contains(*index));
+        by_length[run.count()] += 1;
     }
-    // One distinct shard for each node (its home, if it has it) is a lower bound of what is left.
-    let home_count = acks
-        .iter()
-        .zip(0_u8..)
-        .filter(|(held, rank)| held.count() < k && held.contains(*rank))
-        .count();
-    u32::try_from(home_count).unwrap_or(0) >= k + (away - full_count)
+    let mut count = 0;
+    k <= u32::from(nodes)
+        && (1..k).rev().any(|c| {
+            count += by_length[c as usize];
+            count + c > k + away
+        })
 }
 
 /// True if `kept` and `rest` keep k distinct shards, whichever `away` of `rest` are taken away.
@@ -172,5 +184,22 @@ mod tests {
             let (prepare, k) = (10, 4);
             assert!(!is_chosen(&acks, prepare, k) || naive(&acks, prepare, k), "{acks:?}");
         }
+    }
+
+    #[test]
+    fn runs_of_ten_plus_four_choose_in_time_and_never_too_early() {
+        let mut rng = Rng::new(8);
+        let run = |rank: u8, c: u64| (0..c as u8).map(|step| (rank + step) % 14).collect();
+        for away in 0..=4 {
+            let held = |rank| run(rank, if u64::from(rank) < away { 0 } else { away + 1 });
+            assert!(is_chosen(&(0..14).map(held).collect::<Vec<_>>(), 10, 10), "{away} away");
+        }
+        let mut chosen_count = 0;
+        for _ in 0..2_000 {
+            let acks: Vec<ShardSet> = (0..14).map(|rank| run(rank, rng.below(11))).collect();
+            chosen_count += u32::from(is_chosen(&acks, 10, 10));
+            assert!(!is_chosen(&acks, 10, 10) || naive(&acks, 10, 10), "{acks:?}");
+        }
+        assert!((200..1_900).contains(&chosen_count), "{chosen_count}");
     }
 }

@@ -13,6 +13,8 @@
 //! old copy counts. This holds for each address. A node that has moved must greet again, because
 //! its first greeting is ignored until the old address is silent.
 //!
+//! Greetings also carry the reports of `healing`.
+//!
 //! Older program versions count a greeting as garbage, and need not send one.
 
 use super::Replica;
@@ -52,6 +54,8 @@ pub(super) struct Greeting {
     settings: Bytes,
     /// True if the sender has no greeting from this address of the receiver.
     wants_answer: bool,
+    /// The last slot up to which the sender durably holds its shards. Older programs send none.
+    held: Option<Slot>,
 }
 
 /// What a node knows of its peers' logs and settings, and tells them of its own.
@@ -125,6 +129,7 @@ impl Greeting {
         to.u64(self.reach.last.0);
         to.small(&self.settings);
         to.u8(u8::from(self.wants_answer));
+        self.held.iter().for_each(|held| to.u64(held.0));
         to.finish()
     }
 
@@ -152,6 +157,7 @@ impl Greeting {
             },
             settings: from.bytes("settings")?,
             wants_answer: from.u8("wants_answer")? != 0,
+            held: from.counter("held").ok().map(Slot),
         })
     }
 }
@@ -287,6 +293,7 @@ impl Replica {
             reach: if is_start { self.greetings.started } else { self.greetings.durable },
             settings: settings.into(),
             wants_answer: self.greetings.heard_from.get(&node) != Some(&to),
+            held: Some(self.held()),
         };
         match self.transport.send(now, to, &greeting.encode()) {
             Ok(id) if is_start => {
@@ -302,10 +309,11 @@ impl Replica {
         }
     }
 
-    /// Tells the peers that have greeted this node how far its log has come, if that has changed.
-    pub(super) fn tell_reach(&mut self, now: Instant) {
+    /// Tells the peers that have greeted this node how far its log has come, if that has changed
+    /// or `is_due`.
+    pub(super) fn tell_reach(&mut self, now: Instant, is_due: bool) {
         let durable = self.greetings.durable;
-        if now < self.greetings.tell_at || durable == self.greetings.told {
+        if !is_due && (now < self.greetings.tell_at || durable == self.greetings.told) {
             return;
         }
         (self.greetings.told, self.greetings.tell_at) = (durable, now + TELL_INTERVAL);
@@ -340,6 +348,8 @@ impl Replica {
             return false;
         }
         self.compare_settings(node, &greeting.settings);
+        let held = greeting.held.filter(|_| !self.greetings.different.contains(node.0));
+        self.hear_held(now, node.0, held);
         if greeting.wants_answer {
             self.greet(now, node.0, from, true);
             self.greet(now, node.0, from, false);
@@ -392,6 +402,7 @@ mod tests {
             reach: LogReach::default(),
             settings: Bytes::new(),
             wants_answer: true,
+            held: None,
         };
         assert!(replica.handle_greeting(now, address(1), &greeting));
         let elsewhere = SocketAddr::from(([10, 0, 1, 1], 7000));
@@ -402,5 +413,33 @@ mod tests {
         assert!(!replica.handle_envelope(now, elsewhere, envelope()), "it has not greeted");
         assert!(replica.handle_greeting(now, elsewhere, &greeting));
         assert!(replica.handle_envelope(now, elsewhere, envelope()));
+    }
+
+    #[test]
+    fn nothing_new_begins_while_a_member_runs_an_older_program_or_is_silent() {
+        let (now, mut replica) = (Instant::ZERO, first_of_three());
+        let greet = |replica: &mut Replica, node: u8, held: Option<Slot>| {
+            let (from, reach, settings) = (NodeId(node), LogReach::default(), Bytes::new());
+            let sent = Greeting {
+                from,
+                incarnation: 9,
+                boot: 1,
+                life: 1,
+                is_start: false,
+                reach,
+                settings,
+                wants_answer: false,
+                held,
+            };
+            let greeting = Greeting::decode(sent.encode().concat().into()).unwrap();
+            assert_eq!(greeting, sent);
+            assert!(replica.handle_greeting(now, address(node), &greeting));
+            replica.all_know_wide_codes(now, NodeSet::first(3))
+        };
+        assert!(!greet(&mut replica, 1, Some(Slot(5))));
+        assert!(!greet(&mut replica, 2, None));
+        assert!(greet(&mut replica, 2, Some(Slot::ZERO)));
+        assert!(!replica.all_know_wide_codes(now + Duration::from_secs(60), NodeSet::first(3)));
+        assert!(!greet(&mut replica, 2, None), "it was downgraded");
     }
 }

@@ -10,6 +10,7 @@
 mod admission;
 mod cache;
 mod greeting;
+mod healing;
 mod notices;
 mod reads;
 mod receive;
@@ -47,6 +48,7 @@ use crate::types::{
 use admission::Admission;
 use cache::Cache;
 use greeting::Greetings;
+use healing::Healing;
 use reads::Reads;
 use scrub::Scrub;
 use snapshots::{Restored, Snapshots};
@@ -189,6 +191,7 @@ pub struct Replica {
     started_at: Instant,
     admission: Admission,
     greetings: Greetings,
+    healing: Healing,
     /// Messages to nodes that this process has not greeted yet, the last one first.
     held: VecDeque<(u8, paxos::Message)>,
     snapshots: Snapshots,
@@ -286,6 +289,7 @@ impl Replica {
             started_at: now,
             admission,
             greetings,
+            healing: Healing::new(now),
             held: VecDeque::new(),
             snapshots,
             scrub: Scrub::new(now),
@@ -494,7 +498,7 @@ impl Replica {
     fn advance(&mut self, now: Instant) {
         self.apply_chosen(now);
         self.judge(now);
-        self.tell_reach(now);
+        self.advance_healing(now);
         self.notice_standing();
         self.notice_repair();
         self.expect_members();

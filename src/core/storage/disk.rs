@@ -28,6 +28,15 @@ pub trait Disk {
         self.create(name, bytes)
     }
 
+    /// Like [`Self::reuse`], for a file that is only kept for a later reuse. Nothing needs to be
+    /// durable.
+    ///
+    /// # Errors
+    /// As [`Self::create`].
+    fn set_aside(&mut self, old: &str, name: &str, bytes: u64) -> Result<(), DiskError> {
+        self.reuse(old, name, bytes)
+    }
+
     /// Writes `parts` one after the other from `offset` (bytes) on. After a crash, any part of this
     /// write may be there.
     ///

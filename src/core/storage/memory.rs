@@ -6,12 +6,14 @@ use super::error::LogError;
 use super::log::LogUsage;
 use super::stored::StoredValue;
 use crate::types::{Bytes, Record, Shard, ShardSet, Slot};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Values by slot, bounded in payload bytes.
 #[derive(Debug)]
 pub(super) struct MemoryLog {
     values: BTreeMap<Slot, StoredValue>,
+    /// Slots with several shards that were not visited yet.
+    pub(super) surplus: BTreeSet<Slot>,
     /// Slot of the latest index snapshot, and its parts so far.
     index: (Slot, Vec<Bytes>),
     payload_bytes: u64,
@@ -21,7 +23,13 @@ pub(super) struct MemoryLog {
 impl MemoryLog {
     pub(super) const fn new(max_bytes: u64) -> Self {
         let index = (Slot::ZERO, Vec::new());
-        Self { values: BTreeMap::new(), index, payload_bytes: 0, max_bytes }
+        Self {
+            values: BTreeMap::new(),
+            surplus: BTreeSet::new(),
+            index,
+            payload_bytes: 0,
+            max_bytes,
+        }
     }
 
     pub(super) fn append(&mut self, records: &[Record]) -> Result<(), LogError> {
@@ -70,10 +78,22 @@ impl MemoryLog {
 
     pub(super) fn reclaim(&mut self, slots: &[Slot]) {
         for slot in slots {
+            self.surplus.remove(slot);
             if let Some(value) = self.values.remove(slot) {
                 self.payload_bytes -= bytes_of(&value.shards);
             }
         }
+    }
+
+    /// Keeps only the shards of `value` in its slot.
+    pub(super) fn replace(&mut self, mut value: StoredValue) {
+        // A slice would keep the message with all shards in memory.
+        value.meta.header = Bytes::copy_from_slice(&value.meta.header);
+        for shard in &mut value.shards {
+            shard.bytes = Bytes::copy_from_slice(&shard.bytes);
+        }
+        self.reclaim(&[value.meta.slot()]);
+        self.accept(value);
     }
 
     /// An eighth is kept free: a node that exceeds the bound stops, and all its data is lost.
@@ -101,6 +121,9 @@ impl MemoryLog {
             }
         }
         value.shards.sort_by_key(|shard| shard.index);
+        if value.shards.len() > 1 {
+            self.surplus.insert(slot);
+        }
         self.payload_bytes += bytes_of(&value.shards);
         self.values.insert(slot, value);
     }

@@ -22,6 +22,7 @@ mod reclaim;
 mod record;
 mod recovery;
 mod replayed;
+mod resting;
 mod rolling;
 mod scan;
 mod segment_table;
@@ -29,6 +30,7 @@ mod segments;
 mod sim_disk;
 mod slow_syncs;
 mod stored;
+mod surplus;
 mod survey;
 mod syncing;
 #[cfg(test)]

@@ -17,7 +17,8 @@ pub struct LogOptions {
     /// When an appended record counts as durable.
     #[serde(skip)]
     pub durability: Durability,
-    /// Length of a segment file, from 64 KiB to 1 GiB. A longer record gets its own segment.
+    /// Greatest length of a segment file, from 64 KiB to 1 GiB. Segments grow with the log up to
+    /// it. A longer record gets its own segment.
     pub segment_bytes: u32,
     /// Longest record (all shards of one append of one slot).
     pub record_bytes_max: u32,
@@ -26,7 +27,7 @@ pub struct LogOptions {
     /// Bytes per read during recovery.
     pub scan_bytes: usize,
     /// Live records are moved together when the log exceeds this multiple of their size by more
-    /// than two segments. From 1.2 to 100.
+    /// than a segment. From 1.2 to 100.
     pub space_multiple: f64,
     /// Most payload bytes for durability `memory`.
     pub memory_bytes_max: u64,
@@ -42,7 +43,7 @@ impl Default for LogOptions {
             record_bytes_max: 128 << 20,
             write_buffer_bytes: 1 << 20,
             scan_bytes: 1 << 20,
-            space_multiple: 2.0,
+            space_multiple: 1.4,
             memory_bytes_max: 4 << 30,
         }
     }

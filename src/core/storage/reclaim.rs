@@ -34,7 +34,9 @@ impl<D: Disk> SegmentLog<D> {
             assert!(*slot <= floor, "{slot} is above the floor {floor}");
             for place in self.index.places(*slot) {
                 self.segments.drop_record(*place);
+                self.dropped_bytes += u64::from(place.bytes);
             }
+            self.surplus.remove(slot);
             self.index.set(*slot, &[]);
         }
         // The floor rises now: a segment that this empties may be deleted before more slots are
@@ -58,7 +60,7 @@ impl<D: Disk> SegmentLog<D> {
         let told = if is_sound { self.settle() } else { Ok(()) };
         let result = told.and_then(|()| self.roll_when_worth_it()).and_then(|()| {
             // There may be no further write after which this could be done.
-            if self.room()?.is_short { self.work_off(0).map(drop) } else { Ok(()) }
+            if self.room()?.is_short { self.work_off(0, 0).map(drop) } else { Ok(()) }
         });
         self.has_failed |= result.is_err();
         result
@@ -73,15 +75,20 @@ impl<D: Disk> SegmentLog<D> {
         self.place(&EncodedRecord::reach(Some(self.reach))).map(drop)
     }
 
-    /// Starts a new segment if that allows deleting at least twice its size. A full disk thus gets
+    /// The length of the sealed segments of which nothing is needed.
+    pub(super) fn dead_segment_bytes(&self) -> u64 {
+        let sealed = self.segments.range(..self.current).map(|(_, segment)| segment);
+        sealed.filter(|segment| segment.is_dead()).map(|segment| segment.allocated_bytes).sum()
+    }
+
+    /// Starts a new segment if that allows deleting twice its greatest size. A full disk thus gets
     /// free space although nothing is written.
     fn roll_when_worth_it(&mut self) -> Result<(), LogError> {
         let room = self.room()?;
         let is_current = |number: &u32| *number == self.current;
-        let gone = self.segments.iter().filter(|(n, s)| !is_current(n) && s.is_dead());
-        let mut dead: u64 = gone.map(|(_, segment)| segment.allocated_bytes).sum();
-        let usual = self.options.segment_bytes;
-        let next = if room.is_short { short_segment_bytes(usual) } else { usual };
+        let mut dead = self.dead_segment_bytes();
+        let longest = self.options.segment_bytes;
+        let next = u64::from(if room.is_short { short_segment_bytes(longest) } else { longest });
         if room.is_short {
             // Only a sealed segment can be emptied.
             let sealed = self.segments.iter().filter(|(number, _)| !is_current(number));
@@ -91,14 +98,11 @@ impl<D: Disk> SegmentLog<D> {
             dead += self.usage().dead_bytes.saturating_sub(elsewhere);
         }
         let has_room = room.free_bytes.is_none_or(|free| free > 4 * u64::from(SEGMENT_BYTES_MIN));
-        if dead < 2 * u64::from(next) || !has_room {
+        if dead < 2 * next || !has_room {
             return Ok(());
         }
         self.seal()?;
-        self.options.segment_bytes = next;
-        let opened = self.open_segment(0);
-        self.options.segment_bytes = usual;
-        opened
+        self.open_sized(0, next.min(self.usual_bytes()))
     }
 
     /// Copies live records out of the emptiest segments if the log exceeds its size bound, and
@@ -106,12 +110,29 @@ impl<D: Disk> SegmentLog<D> {
     /// examined; 0 if there is nothing to do.
     pub(super) fn compact(&mut self, budget_bytes: u64) -> Result<u64, LogError> {
         self.check_alive()?;
-        let result = self.work_off(budget_bytes);
+        let result = self.work_off(budget_bytes, self.busy_bound_bytes());
         self.has_failed |= result.is_err();
         result
     }
 
-    fn work_off(&mut self, mut budget_bytes: u64) -> Result<u64, LogError> {
+    /// The size that all records together may have under load.
+    pub(super) fn busy_bound_bytes(&self) -> u64 {
+        self.bound_bytes(self.options.space_multiple) + self.usual_bytes()
+    }
+
+    /// So many times the size of the live records.
+    #[expect(clippy::cast_possible_truncation, reason = "a bound need not be exact")]
+    pub(super) fn bound_bytes(&self, multiple: f64) -> u64 {
+        let usage = self.segments.usage(self.cursor);
+        ((usage.record_bytes + usage.snapshot_bytes) as f64 * multiple) as u64
+    }
+
+    /// Empties segments while all records together exceed `bound_bytes`, or space is short.
+    pub(super) fn work_off(
+        &mut self,
+        mut budget_bytes: u64,
+        bound_bytes: u64,
+    ) -> Result<u64, LogError> {
         let mut room = self.room()?;
         let is_short = room.is_short;
         if is_short {
@@ -120,7 +141,7 @@ impl<D: Disk> SegmentLog<D> {
         }
         let mut looked_at = 0;
         while looked_at < budget_bytes {
-            let step = self.empty_some(budget_bytes - looked_at, room)?;
+            let step = self.empty_some(budget_bytes - looked_at, bound_bytes, room)?;
             if step == 0 {
                 break;
             }
@@ -143,12 +164,17 @@ impl<D: Disk> SegmentLog<D> {
         Ok(FreeSpace { free_bytes, is_short })
     }
 
-    fn empty_some(&mut self, budget_bytes: u64, room: FreeSpace) -> Result<u64, LogError> {
+    fn empty_some(
+        &mut self,
+        budget_bytes: u64,
+        bound_bytes: u64,
+        room: FreeSpace,
+    ) -> Result<u64, LogError> {
         // All records of the segment may have been dropped since the last step.
         let open = self.emptying.take().filter(|of| self.segments.contains_key(&of.segment));
-        self.emptying = open.or_else(|| self.emptiest(room));
+        self.emptying = open.or_else(|| self.emptiest(bound_bytes, room));
         let segment = self.emptying.as_ref().and_then(|of| self.segments.get(&of.segment));
-        if !segment.is_some_and(|segment| self.has_room_for(segment, room)) {
+        if !segment.is_some_and(|segment| self.has_room_for(segment.record_bytes, room)) {
             return Ok(0);
         }
         self.copy_announced()?;
@@ -157,15 +183,16 @@ impl<D: Disk> SegmentLog<D> {
 
     /// The sealed segment with the smallest live share, if the log exceeds its size bound and
     /// emptying the segment is worth the writes.
-    fn emptiest(&self, room: FreeSpace) -> Option<Emptying> {
-        let usage = self.usage();
-        let live = usage.record_bytes + usage.snapshot_bytes;
-        let used = live + usage.dead_bytes;
-        let slack = 2 * u64::from(self.options.segment_bytes);
-        let bound = live as f64 * self.options.space_multiple + slack as f64;
-        if used as f64 <= bound && !room.is_short {
+    fn emptiest(&self, bound_bytes: u64, room: FreeSpace) -> Option<Emptying> {
+        let usage = self.segments.usage(self.cursor);
+        let used = usage.record_bytes + usage.snapshot_bytes + usage.dead_bytes;
+        // Dead segments go with the start of the next one, without any copying.
+        let is_within = used <= bound_bytes || used <= bound_bytes + self.dead_segment_bytes();
+        if is_within && !room.is_short {
             return None;
         }
+        // The segment that takes the copies has an opening too, so emptying cannot gain that.
+        let opening_bytes = OPENING_BYTES + 16 * self.segments.len() as u64;
         // The largest live share in tenths that is worth the writes.
         let live_parts_max = if room.is_short { 8 } else { 9 };
         let may_go = |(number, segment): &(&u32, &Segment)| {
@@ -174,8 +201,9 @@ impl<D: Disk> SegmentLog<D> {
                 && !segment.is_dead()
                 && segment.snapshot_bytes == 0
                 && segment.last_slot <= self.state.floor
-                && segment.record_bytes * 10 <= u64::from(segment.end) * live_parts_max
-                && self.has_room_for(segment, room)
+                && (segment.record_bytes + opening_bytes) * 10
+                    <= u64::from(segment.end) * live_parts_max
+                && self.has_room_for(segment.record_bytes, room)
         };
         let part = |segment: &Segment| {
             segment.record_bytes.saturating_mul(1 << 20) / u64::from(segment.end.max(1))
@@ -187,10 +215,10 @@ impl<D: Disk> SegmentLog<D> {
             .map(|(number, segment)| Emptying::new(*number, segment))
     }
 
-    /// True if there is space for a second copy of the segment's live records until it is deleted.
+    /// True if there is space for a second copy of `record_bytes` until the first is deleted.
     /// Other nodes on this disk may do the same.
-    fn has_room_for(&self, segment: &Segment, room: FreeSpace) -> bool {
-        let least = u64::from(self.options.segment_bytes / 2) + 2 * segment.record_bytes;
+    pub(super) fn has_room_for(&self, record_bytes: u64, room: FreeSpace) -> bool {
+        let least = u64::from(self.options.segment_bytes / 2) + 2 * record_bytes;
         room.free_bytes.is_none_or(|free| free >= least)
     }
 }
@@ -200,6 +228,8 @@ fn short_segment_bytes(usual: u32) -> u32 {
     (usual / 16).max(SEGMENT_BYTES_MIN)
 }
 
+/// The length of the records that open a segment, without their lists of segments.
+const OPENING_BYTES: u64 = 4608;
 /// Bytes examined in one step if space is short. Deletes free less, so the work keeps up with
 /// clients that delete, and a step takes less than an election timeout.
 const SHORT_BUDGET_BYTES: u64 = 32 << 20;

@@ -81,7 +81,7 @@ impl ReplayedValues {
                         value = later.value;
                     }
                 }
-                log.index.set(slot, &entry.parts);
+                log.set_parts(slot, &entry.parts);
                 entry.parts.iter().for_each(|part| log.segments.add_record(slot, part.place));
                 match value {
                     ReplayedValue::Whole(meta) => {

@@ -20,11 +20,43 @@ use crate::types::Slot;
 pub(super) const SPARE: &str = "spare";
 
 impl<D: Disk> SegmentLog<D> {
+    /// The length of new segments. It is a small part of the live data, because the open segment
+    /// and the spare hold little of use. Each new segment costs syncs, so a small log that is
+    /// overwritten gets longer ones. Lengths are powers of two, so that spares fit.
+    pub(super) fn usual_bytes(&self) -> u64 {
+        let by_size = self.segments.usage(self.cursor).record_bytes / LIVE_PARTS;
+        let by_load = self.dropped_bytes.min(BUSY_BYTES);
+        let bytes = by_size.max(by_load).max(SMALL_BYTES);
+        (1_u64 << bytes.ilog2()).min(self.options.segment_bytes.into())
+    }
+
     /// Starts the next segment, with room for a record of `record_bytes`, and deletes dead
     /// segments. The records of the last segment must be durable.
     pub(super) fn open_segment(&mut self, record_bytes: u64) -> Result<(), LogError> {
+        let several =
+            (RECORDS_MIN * record_bytes).next_power_of_two().min(self.options.segment_bytes.into());
+        self.open_sized(record_bytes, self.usual_bytes().max(several))
+    }
+
+    /// As [`Self::open_segment`], with the length `wanted_bytes` if that is enough.
+    pub(super) fn open_sized(
+        &mut self,
+        record_bytes: u64,
+        wanted_bytes: u64,
+    ) -> Result<(), LogError> {
         let dead = self.segments.iter().filter(|(_, segment)| segment.is_dead());
         let mut dead: Vec<(u32, u64)> = dead.map(|(n, of)| (*n, of.allocated_bytes)).collect();
+        // Segments die in bursts, and new files are slower than reused ones. So a busy log leaves
+        // dead segments to later starts while it is within its bound, or shorter than one longest
+        // segment.
+        let allowed_bytes = self.busy_bound_bytes().max(self.options.segment_bytes.into());
+        if self.segments.usage(0).allocated_bytes <= allowed_bytes
+            && self.dropped_bytes > 0
+            && !self.room()?.is_short
+        {
+            let fitting = dead.iter().position(|(_, bytes)| *bytes > wanted_bytes / 2);
+            dead.truncate(fitting.map_or(usize::MAX, |at| at + 1));
+        }
         for (number, _) in &dead {
             self.segments.remove(*number);
         }
@@ -35,7 +67,7 @@ impl<D: Disk> SegmentLog<D> {
         let doubt = self.doubt.map(EncodedRecord::doubt);
         let head_bytes: u64 = copies.iter().chain(&doubt).map(EncodedRecord::record_bytes).sum();
         let least = u64::from(SEGMENT_BYTES_MIN).max(head_bytes + record_bytes);
-        let usual = u64::from(self.options.segment_bytes).max(least);
+        let usual = wanted_bytes.max(least);
         // Dead segments are deleted after this one is created, so it is as short as possible if
         // space is short.
         let is_short = self.disk.free_bytes()?.is_some_and(|free| free < 2 * usual);
@@ -69,7 +101,7 @@ impl<D: Disk> SegmentLog<D> {
         self.flush()?;
         self.sync_file()?;
         self.synced = self.cursor;
-        self.keep_spare(&mut dead)?;
+        self.keep_spare(&mut dead, wanted_bytes)?;
         let dead: Vec<String> = dead.into_iter().map(|(number, _)| file_name(number)).collect();
         Ok(self.disk.delete_all(&dead)?)
     }
@@ -89,14 +121,13 @@ impl<D: Disk> SegmentLog<D> {
 
     /// Takes the longest of the `dead` segments that has at most the usual length, and at least
     /// half of it.
-    fn keep_spare(&mut self, dead: &mut Vec<(u32, u64)>) -> Result<(), LogError> {
-        let usual = u64::from(self.options.segment_bytes);
+    fn keep_spare(&mut self, dead: &mut Vec<(u32, u64)>, usual: u64) -> Result<(), LogError> {
         let fitting = dead.iter().filter(|(_, bytes)| (usual / 2..=usual).contains(bytes));
         let Some(&(number, bytes)) = fitting.max_by_key(|(_, bytes)| *bytes) else { return Ok(()) };
         if !self.binding.is_secret || self.room()?.is_short {
             return Ok(());
         }
-        match self.disk.reuse(&file_name(number), SPARE, bytes) {
+        match self.disk.set_aside(&file_name(number), SPARE, bytes) {
             // The log does without a spare.
             Err(DiskError::NoSpace { .. }) => return Ok(()),
             kept => kept?,
@@ -127,3 +158,11 @@ impl<D: Disk> SegmentLog<D> {
 
 /// Freeing less than this is not worth a system call.
 const GIVEN_BACK_BYTES_MIN: u64 = 64 << 10;
+/// The length of the segments of a small log.
+pub(super) const SMALL_BYTES: u64 = 1 << 20;
+/// The least length of segments while values are overwritten.
+const BUSY_BYTES: u64 = 4 << 20;
+/// A segment takes at most this part of the live data, unless the log is small.
+const LIVE_PARTS: u64 = 16;
+/// A segment that a long record begins has room for so many of them.
+const RECORDS_MIN: u64 = 4;

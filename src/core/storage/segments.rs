@@ -22,7 +22,7 @@ use super::segment_table::SegmentTable;
 use super::stored::{DoubtBounds, StoredValue};
 use crate::types::{Bytes, NODES_MAX, Record, Shard, ShardSet, Slot};
 use bytes::BytesMut;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// The log on a disk.
@@ -41,6 +41,10 @@ pub(super) struct SegmentLog<D> {
     pub index: SlotIndex,
     pub index_snapshots: IndexSnapshots,
     pub emptying: Option<Emptying>,
+    /// Slots with several shards that were not visited yet.
+    pub surplus: BTreeSet<Slot>,
+    /// The bytes of records that were dropped since the log last rested.
+    pub dropped_bytes: u64,
     /// Length of the spare file, if there is one.
     pub spare_bytes: Option<u64>,
     /// Number of the segment being written; 0 before the first.
@@ -79,6 +83,8 @@ impl<D: Disk> SegmentLog<D> {
             index: SlotIndex::default(),
             index_snapshots: IndexSnapshots::default(),
             emptying: None,
+            surplus: BTreeSet::new(),
+            dropped_bytes: 0,
             spare_bytes: None,
             current: 0,
             name: String::new(),
@@ -236,13 +242,13 @@ impl<D: Disk> SegmentLog<D> {
                 let part = ValuePart { place, ballot: *ballot, shards: set };
                 self.segments.add_record(meta.slot(), place);
                 let Some(mut entry) = old else {
-                    self.index.set(meta.slot(), &[part]);
+                    self.set_parts(meta.slot(), &[part]);
                     return Ok(());
                 };
                 for part in entry.join(meta.id, part) {
                     self.segments.drop_record(part.place);
                 }
-                self.index.set(meta.slot(), &entry.parts);
+                self.set_parts(meta.slot(), &entry.parts);
                 Ok(())
             }
             Record::Index { slot, part, parts, bytes, floor } => {
@@ -334,7 +340,7 @@ impl<D: Disk> SegmentLog<D> {
     }
 
     /// Encodes a record and appends it. All heads share a buffer, which saves an allocation each.
-    fn place_new(&mut self, record: &Record) -> Result<RecordPlace, LogError> {
+    pub(super) fn place_new(&mut self, record: &Record) -> Result<RecordPlace, LogError> {
         let mut head = std::mem::take(&mut self.head);
         head.clear();
         let encoded = EncodedRecord::new(record, head);

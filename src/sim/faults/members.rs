@@ -109,14 +109,14 @@ impl World {
 
     /// True if a machine or a directory may be lost for good now. It takes the place of damage that
     /// the cluster could tolerate. After a loss, no other change can be closed if every home shard
-    /// is needed (docs/operating.md), so its replacement comes first.
+    /// is needed (docs/operating.md), so replacements of lost nodes come first.
     pub(super) fn can_lose(&self) -> bool {
-        let is_replaced = |node: &SimNode| node.is_leaving || !node.is_lost();
+        let is_of_loss = |plan: &Plan| plan.leaves.is_some_and(|rank| self.nodes[rank].is_lost());
         self.plans.losses_left > 0
             && self.has_begun()
-            && self.plans.is_empty()
+            && self.plans.waiting.iter().all(is_of_loss)
             && self.damaged.is_untouched()
-            && self.nodes.iter().all(is_replaced)
+            && !self.is_short()
     }
 
     pub(super) fn book_loss(&mut self) {
@@ -168,6 +168,9 @@ impl World {
         let first = self.scenario.cluster.members.len();
         let count = self.leader().map_or(first, |leader| leader.configuration().members.len());
         let nodes = u8::try_from(count).unwrap_or(u8::MAX);
+        if admin.code().is_some_and(|code| code.n() == nodes) {
+            return admin.clone();
+        }
         let Ok(code) = default_code(policy, k, nodes) else { return admin.clone() };
         Admin::Policy { policy, k: code.k(), m: code.m(), hybrid_bytes }
     }
@@ -279,13 +282,7 @@ impl World {
         let grown = now.members.len() + usize::from(plan.joins.is_some());
         let nodes = grown - usize::from(plan.leaves.is_some());
         let nodes = u8::try_from(nodes).unwrap_or(u8::MAX);
-        let current = now.rules.code;
-        let code = if nodes == current.n() {
-            Ok(current)
-        } else {
-            default_code(now.rules.policy, current.k(), nodes)
-        };
-        let Ok(code) = code else { return self.end_change(plan, false) };
+        let Ok(code) = now.rules.code_for(nodes) else { return self.end_change(plan, false) };
         let id = |rank: usize| self.nodes[rank].id.0;
         let change = Admin::Change {
             joins: plan.joins.map(|rank| (id(rank), self.nodes[rank].address)),
@@ -379,8 +376,8 @@ const fn is_final(refusal: Refusal) -> bool {
 
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 /// The most changes that wait at a time.
-const PLANS_MAX: usize = 3;
+const PLANS_MAX: usize = 4;
 /// The smallest size of a cluster after a removal.
 const MEMBERS_MIN: usize = 3;
 /// The most machines in a run; their addresses differ in one byte.
-pub(crate) const NODES_MAX: usize = 14;
+pub(crate) const NODES_MAX: usize = 18;

@@ -11,7 +11,7 @@ pub(super) mod shrink;
 use crate::faults::members::NODES_MAX;
 use crate::world::clock::ClockSetting;
 use crate::world::phase::Missing;
-use distkv_core::config::{ClusterConfig, ConfigError, EpochConfig, default_code};
+use distkv_core::config::{ClusterConfig, ConfigError, EpochConfig};
 use distkv_core::kv::Admin;
 use distkv_core::netem::{self, LinkConfig, NetemConfigError};
 use distkv_core::time::Duration;
@@ -229,11 +229,7 @@ impl Scenario {
         // For every number of nodes that the cluster may have, with the code that the operator then
         // takes.
         let spare = |rules: &EpochConfig, nodes: u8| {
-            let code = if nodes == rules.code.n() {
-                rules.code
-            } else {
-                default_code(rules.policy, rules.code.k(), nodes).ok()?
-            };
+            let code = rules.code_for(nodes).ok()?;
             let quorums = EpochConfig { nodes, code, ..*rules }.quorums();
             Some(quorums.nodes.saturating_sub(quorums.prepare))
         };

@@ -7,15 +7,16 @@ use super::draw::{draw_policy, pick};
 use super::fault::{Damage, Fault, Setting};
 use super::{Scenario, address_of};
 use crate::world::phase::Absence;
-use distkv_core::config::{ClusterConfig, Member, Timing};
+use distkv_core::config::{ClusterConfig, Member, Policy, Timing};
 use distkv_core::kv::Admin;
 use distkv_core::rng::Rng;
 use distkv_core::time::Duration;
-use distkv_core::types::{Durability, NODES_MAX, NodeId};
+use distkv_core::types::{Code, Durability, NODES_MAX, NodeId};
 
 /// Changes the cluster file.
 pub(super) fn cluster(seed: u64, cluster: &mut ClusterConfig) {
     size(&mut Rng::new(seed ^ 0x51_2E), cluster);
+    wide(&mut Rng::new(seed ^ 0x31_DE), cluster);
     ids(&mut Rng::new(seed ^ 0x01_D5), cluster);
     timing(&mut Rng::new(seed ^ 0x71_3E), &mut cluster.timing);
     limits(&mut Rng::new(seed ^ 0x11_317), cluster);
@@ -29,8 +30,23 @@ fn size(rng: &mut Rng, cluster: &mut ClusterConfig) {
     }
     let nodes = [1, 2, 2, 8, 9][pick(rng, 5)];
     (cluster.policy, cluster.code) = draw_policy(rng, nodes);
-    let member = |id| Member { id: NodeId(id), address: address_of(usize::from(id)) };
-    cluster.members = (0..nodes).map(member).collect();
+    cluster.members = members(nodes);
+}
+
+/// A code with k above F + 1.
+fn wide(rng: &mut Rng, cluster: &mut ClusterConfig) {
+    if !rng.chance(0.12) {
+        return;
+    }
+    let (k, m) = [(3, 1), (4, 1), (4, 1), (4, 2), (4, 2), (4, 2), (5, 2), (6, 3), (6, 3), (10, 4)]
+        [pick(rng, 10)];
+    cluster.policy = [Policy::Hybrid, Policy::Hybrid, Policy::Craft][pick(rng, 3)];
+    cluster.code = Code::new(k, m).expect("these are codes");
+    cluster.members = members(k + m);
+}
+
+fn members(nodes: u8) -> Vec<Member> {
+    (0..nodes).map(|id| Member { id: NodeId(id), address: address_of(usize::from(id)) }).collect()
 }
 
 /// Ids with gaps, since an id is not a rank.
@@ -90,12 +106,38 @@ pub(super) fn scenario(seed: u64, scenario: &mut Scenario) {
     promises(&mut Rng::new(seed ^ 0x9_2013E), scenario);
     sectors(&mut Rng::new(seed ^ 0x5EC_7025), scenario);
     paths(&mut Rng::new(seed ^ 0xA7_45), scenario);
+    widened(&mut Rng::new(seed ^ 0x31_DE4), scenario);
+    losses(&mut Rng::new(seed ^ 0x10_55E5), scenario);
     places(&mut Rng::new(seed ^ 0x9_1ACE5), scenario);
     around(&mut Rng::new(seed ^ 0xA_4E3), scenario);
     settings(&mut Rng::new(seed ^ 0x5E7_7145), scenario);
     usurpers(&mut Rng::new(seed ^ 0x05_192E), scenario);
     stops(&mut Rng::new(seed ^ 0x57_0B5), scenario);
     scenario.faults.sort_by_key(|(at, _)| *at);
+}
+
+/// An operator who changes to a wide code, and so raises the prepare quorum.
+fn widened(rng: &mut Rng, scenario: &mut Scenario) {
+    let nodes = scenario.cluster.code.n();
+    if nodes >= 4 && rng.chance(0.05) {
+        let (policy, m) = (Policy::Hybrid, (nodes - 2) / 2);
+        let admin = Admin::Policy { policy, k: nodes - m, m, hybrid_bytes: Some(0) };
+        scenario.faults.push((draw_start(rng, scenario), Fault::Operator(admin)));
+    }
+}
+
+/// As many machines as the cluster tolerates are lost together, and replaced one after the other.
+fn losses(rng: &mut Rng, scenario: &mut Scenario) {
+    let spare = scenario.nodes_to_spare() as usize;
+    if spare < 2 || changes_machines(scenario) || !rng.chance(0.25) {
+        return;
+    }
+    let (start, nodes) = (draw_start(rng, scenario), scenario.cluster.members.len());
+    let first = pick(rng, nodes as u64);
+    for node in (first..first + spare).map(|rank| rank % nodes) {
+        scenario.faults.push((start, Fault::ReplaceNode { node, is_lost: true, is_stopped: true }));
+    }
+    scenario.cluster.limits.gathers = scenario.cluster.limits.gathers.max(4);
 }
 
 /// Processes of busy machines wake up late, and answer several datagrams together.

@@ -108,7 +108,9 @@ fn the_disks_thread_costs_a_lone_put_its_wake_ups_and_lets_large_batches_overlap
 fn a_leader_waits_for_syncs_of_several_values_only_on_shared_cores() {
     let latency = |cores| {
         let placement = Placement::Shared { cores };
-        let config = TimedConfig { placement, sessions: 8, ..config(Policy::Replicate, 1, 1) };
+        let mut config = TimedConfig { placement, sessions: 8, ..config(Policy::Replicate, 1, 1) };
+        // The syncs of index snapshots would count, too.
+        Arc::make_mut(&mut config.cluster).limits.garbage_bytes = 1 << 30;
         puts(config, 1000).1
     };
     // With a second core the disk's thread syncs, and both threads must wake up.

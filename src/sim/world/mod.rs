@@ -10,6 +10,7 @@ pub(super) mod node;
 pub(super) mod operator;
 pub(super) mod outsider;
 pub(super) mod phase;
+mod resting;
 
 use super::faults::{FaultEnd, LinkTroubles};
 use super::scenario::{Plant, Scenario, card};
@@ -94,6 +95,8 @@ pub(super) struct World {
     pub(super) node_states: Vec<Option<NodeState>>,
     pub(super) phase: SimPhase,
     pub(super) patience: Patience,
+    /// Set in the runs that rest before their last reads.
+    resting: Option<resting::Resting>,
     pub(super) missing: Vec<Missing>,
     /// If set, all machines lose power for this time once the next write is acknowledged.
     pub(super) power_cut_after_write: Option<Duration>,
@@ -193,6 +196,7 @@ impl World {
             aimed_faults: Vec::new(),
             phase: SimPhase::Faulty,
             patience: Patience::of(SimPhase::Faulty, Instant::ZERO),
+            resting: Rng::new(seed ^ 0x2E57).chance(0.25).then(Default::default),
             missing: Vec::new(),
             power_cut_after_write: None,
             troubles: BTreeMap::new(),

@@ -23,6 +23,8 @@ pub(crate) enum SimPhase {
     Short,
     /// Nothing is wrong. With `is_last`, the run ends when all nodes are level.
     Whole { is_last: bool },
+    /// Nothing is written, and the nodes give space back.
+    Resting,
     /// All nodes are level. New clients read every key from any node, and none may show an older
     /// state than this slot's.
     Level { applied: Slot },
@@ -135,7 +137,16 @@ impl World {
                 }
             }
             SimPhase::Whole { is_last: true } if is_done && !self.is_beyond_recovery => {
-                if self.is_at_rest() {
+                if self.is_at_rest() && self.resting.is_some() {
+                    self.say(|| "the cluster rests".to_owned());
+                    self.phase = SimPhase::Resting;
+                    self.patience = Patience::of(self.phase, self.now);
+                } else if self.is_at_rest() {
+                    self.read_everywhere();
+                }
+            }
+            SimPhase::Resting => {
+                if self.has_rested() {
                     self.read_everywhere();
                 }
             }
@@ -322,6 +333,9 @@ impl World {
         }
         let waiting = self.waiting();
         Err(match self.phase {
+            SimPhase::Resting => {
+                format!("no progress: surplus shards or garbage stay at rest ({waiting})")
+            }
             SimPhase::Short => format!(
                 "no progress with {:?}: after {SHORT_BOUND:?} clients still wait ({waiting})",
                 self.missing

@@ -93,7 +93,8 @@ pub(super) fn refusal_text(refusal: Refusal) -> &'static str {
         Refusal::Behind => "no node that was asked has applied what this client has seen",
         Refusal::Unsafe => {
             "not safe: some set of nodes that must suffice for an election would not hold enough \
-             shards of new values, or of values that there are"
+             shards of new values, or of values that there are; or the code is wide, and a member is \
+             away or still runs an older program ('distkv status')"
         }
         Refusal::ChangeUnderWay => {
             "another change of the members is under way: wait for it ('distkv status'), or give it up \

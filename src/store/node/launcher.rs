@@ -471,9 +471,9 @@ impl Drop for LocalCluster {
 /// Writes the cluster file atomically, because the data of a cluster cannot be opened without it.
 /// Symbolic links are followed. A file with the same settings stays as it is, with its comments.
 fn write_cluster_file(file: &Path, cluster: &ClusterConfig) -> io::Result<()> {
-    let wanted = cluster.to_toml();
+    let wanted = cluster.to_brief_toml();
     let found = text::read(file).ok().and_then(|text| ClusterConfig::from_toml(&text).ok());
-    if found.is_some_and(|found| found.to_toml() == wanted) {
+    if found.is_some_and(|found| found.to_brief_toml() == wanted) {
         return Ok(());
     }
     let file = file.canonicalize().unwrap_or_else(|_| file.to_owned());

@@ -225,8 +225,11 @@ impl FileDisk {
         (old_bytes, bytes): (u64, u64),
     ) -> Result<(), DiskError> {
         let prepared = self
-            .with_space(|| if old_bytes < bytes { space::reserve(&file, bytes) } else { Ok(()) })
-            .and_then(|()| file.sync_all())
+            .with_space(|| match old_bytes < bytes {
+                true => space::reserve(&file, bytes).and_then(|()| file.sync_all()),
+                // Only its name is new.
+                false => Ok(()),
+            })
             .and_then(|()| self.sync_directory());
         if let Err(error) = prepared {
             // Best effort: the error to report is that of the reservation.
@@ -310,6 +313,19 @@ impl Disk for FileDisk {
         let file = self.with_space(|| fs::rename(&from, &to)).and_then(|()| open());
         let file = file.map_err(|error| self.error(old, "rename", &error))?;
         self.prepare(name, file, (found.len(), bytes))
+    }
+
+    fn set_aside(&mut self, old: &str, name: &str, _bytes: u64) -> Result<(), DiskError> {
+        self.settle(old)?;
+        self.open.remove(old);
+        self.expected.remove(old);
+        match self.with_space(|| fs::rename(self.directory.join(old), self.directory.join(name))) {
+            // The reuse of a missing file creates a new one.
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                Err(self.error(old, "rename", &error))
+            }
+            Ok(()) | Err(_) => Ok(()),
+        }
     }
 
     fn write_at(&mut self, name: &str, offset: u64, parts: &[Bytes]) -> Result<(), DiskError> {

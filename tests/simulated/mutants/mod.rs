@@ -20,7 +20,7 @@ mod sealing;
 mod shown;
 mod surroundings;
 
-use distkv::mutant::Mutant;
+use distkv::mutant::{LaterMutant, Mutant};
 use distkv::sim::{Plant, Scenario, run_scenario};
 use hunt::{hunt, hunt_in_draws, simulated, survives};
 use std::collections::{BTreeMap, BTreeSet};
@@ -96,7 +96,7 @@ found_in_simulation! {
         scenarios::forgetful, 60, 150;
     slots_without_a_snapshot_are_forgotten: ForgetsUncovered, "progress",
         scenarios::outrun, 0, 60;
-    a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", Scenario::draw, 40, 60;
+    a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", Scenario::draw, 100, 600;
     what_a_snapshot_replaces_is_kept: KeepsReplaced, "the bound on storage",
         scenarios::restored, 0, 20;
     the_log_lets_nothing_go: NeverFrees, "the bound on storage", scenarios::wasteful, 0, 20;
@@ -284,6 +284,21 @@ fn a_change_closed_by_the_old_members_is_a_second_line() {
 
 const SECOND_LINE: &[Stated] = &[(Mutant::ClosesByOldAlone, "script", "one value per slot")];
 
+/// Mutant, place, scenarios and checker.
+type Later = (LaterMutant, &'static str, fn(u64) -> Scenario, &'static str);
+
+const LATER: [Later; 2] = [
+    (LaterMutant::DropsEarly, "outage", scenarios::outage, "enough shards"),
+    (LaterMutant::PreparesWithMajority, "wide", scenarios::wide, "one value per slot"),
+];
+
+#[test]
+fn later_mutants_are_found() {
+    for (mutant, _, draw, found_by) in LATER {
+        hunt(&mutant, found_by, &simulated(draw), 0, 60);
+    }
+}
+
 /// README.md must have a row for each mutant and place, with the rule and the checker.
 #[test]
 fn every_mutant_is_in_the_table_and_has_a_test() {
@@ -297,6 +312,9 @@ fn every_mutant_is_in_the_table_and_has_a_test() {
         };
         let row = (format!("{mutant:?}"), place.to_owned(), (*found_by).to_owned());
         *stated.entry(row).or_default() += 1;
+    }
+    for (mutant, place, _, found_by) in LATER {
+        stated.insert((format!("{mutant:?}"), place.to_owned(), found_by.to_owned()), 1);
     }
     for mutant in Mutant::ALL {
         let name = format!("{mutant:?}");

@@ -15,7 +15,29 @@ pub fn churn(seed: u64) -> Scenario {
     let mut rng = Rng::new(seed);
     let nodes = pick(&mut rng, &[3_u8, 3, 4, 5]);
     let policy = pick(&mut rng, &Policy::ALL);
-    let mut scenario = quick(&mut rng, nodes, policy);
+    churned(quick(&mut rng, nodes, policy), rng)
+}
+
+/// As [`churn`], with a code whose prepare quorum is more than a majority.
+pub fn wide(seed: u64) -> Scenario {
+    let mut rng = Rng::new(seed);
+    let mut scenario = quick(&mut rng, 5, Policy::Hybrid);
+    scenario.cluster.code = Code::new(4, 1).unwrap();
+    churned(scenario, rng)
+}
+
+/// A node is away until the faults end, while the others write many keys and take snapshots.
+pub fn outage(seed: u64) -> Scenario {
+    let mut scenario = quick(&mut Rng::new(seed), 3, Policy::Craft);
+    (scenario.cluster.limits.snapshot_slots, scenario.key_count) = (8, 100);
+    scenario
+        .faults
+        .push((Duration::from_millis(500), Fault::Crash { node: 0, down: scenario.heal_at }));
+    scenario
+}
+
+fn churned(mut scenario: Scenario, mut rng: Rng) -> Scenario {
+    let nodes = scenario.cluster.code.n();
     let end_ms = millis(scenario.heal_at);
     let mut at_ms = 300;
     while at_ms < end_ms - 100 {

@@ -4,7 +4,7 @@
 //! [`decide`] is a pure function of the promises: it is tested by itself.
 
 use crate::config::Configuration;
-use crate::mutant::{Mutant, Rule, breaks, enforced};
+use crate::mutant::{LaterMutant, Mutant, Rule, breaks, enforced};
 use crate::paxos::acceptor::{configuration, is_sound};
 use crate::paxos::message::{Promise, PromiseEntry, ShardedValue};
 use crate::paxos::{Paxos, Role};
@@ -129,6 +129,10 @@ pub(in crate::paxos) fn decide(promises: &BTreeMap<u8, Collected>) -> Decision {
     let whole_count = u32::try_from(whole.len()).unwrap_or(u32::MAX);
     let mut epoch = first.rules;
     let mut prepare = epoch.quorums().prepare;
+    let majority = u32::from(epoch.nodes) / 2 + 1;
+    if (majority..prepare).contains(&whole_count) && LaterMutant::PreparesWithMajority.breaks() {
+        prepare = majority;
+    }
     let mut evidence: BTreeMap<Slot, SlotEvidence<'_>> = BTreeMap::new();
     let mut sound_count = whole_count;
     for promise in &whole {

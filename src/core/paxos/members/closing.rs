@@ -14,7 +14,7 @@ use crate::mutant::{Rule, enforced};
 use crate::paxos::leader::Leader;
 use crate::paxos::{Paxos, Role};
 use crate::time::{Duration, Instant};
-use crate::types::{Bytes, Slot};
+use crate::types::{Bytes, NodeSet, Slot};
 
 /// The state of closing a change of members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +65,7 @@ impl Paxos {
                 let is_patient = now.since(leader.entered_at) < election * PATIENCE_ELECTIONS;
                 let near = Slot(leader.commit.0.saturating_sub(self.near_slots()));
                 let enough = if is_patient { leader.commit_history.older } else { near };
-                if !self.is_ready(leader, &after, enough) {
+                if !self.is_ready(now, leader, &after, enough) {
                     return;
                 }
                 if change.leaves == Some(self.node) {
@@ -79,7 +79,7 @@ impl Paxos {
                 let commit = leader.commit;
                 let is_quiet = commit.next() == leader.next_slot
                     && self.acceptor.applied == commit
-                    && self.is_ready(leader, &after, commit);
+                    && self.is_ready(now, leader, &after, commit);
                 self.mark_durable();
                 let Role::Leader(leader) = &mut self.role else { return };
                 if is_quiet {
@@ -98,15 +98,31 @@ impl Paxos {
     }
 
     /// True if the newcomer and enough others durably hold their shards up to `slot`.
-    fn is_ready(&self, leader: &Leader, after: &Configuration, slot: Slot) -> bool {
+    fn is_ready(&self, now: Instant, leader: &Leader, after: &Configuration, slot: Slot) -> bool {
         let level = self.level(leader, slot);
+        let silence = LOST_AFTER.max(self.config.timing.election() * PATIENCE_ELECTIONS);
+        let lost =
+            leader.voters().filter(|(_, peer)| !peer.is_alive && now.since(peer.heard) >= silence);
+        let excused = excused(&leader.configuration, lost.map(|(node, _)| node).collect());
         let newcomer = leader.configuration.newcomer();
         let is_ready = newcomer.is_none_or(|seat| level.contains(seat.id.0))
-            && self.lacking(&leader.configuration, after, level).is_none();
+            && (excused.is_empty()
+                || level.intersection(after.ids()).count() >= after.rules.quorums().prepare)
+            && self.lacking(&leader.configuration, after, level.union(excused)).is_none();
         enforced(Rule::ClosesWhenReady, is_ready)
     }
 }
 
+/// The `lost` members for which the change under way does not wait (rule M4). If a lost member
+/// leaves, no shard leaves with it, so the change can only help. A member that still runs may hold
+/// the surplus shards that stand in for the lost ones.
+pub(in crate::paxos) fn excused(configuration: &Configuration, lost: NodeSet) -> NodeSet {
+    let leaves = configuration.change.and_then(|change| change.leaves);
+    if leaves.is_some_and(|id| lost.contains(id.0)) { lost } else { NodeSet::EMPTY }
+}
+
+/// A member counts as lost after so long a silence, which a restart rarely takes.
+const LOST_AFTER: Duration = Duration::from_secs(10);
 /// The number of election timeouts after which it is enough to be near.
 const PATIENCE_ELECTIONS: u32 = 16;
 /// The least distance that counts as near.

@@ -11,6 +11,7 @@
 //! of the members contains one that durably knows its membership.
 
 pub(super) mod closing;
+pub(super) mod surplus;
 
 use super::acceptor::effects::Effect;
 use super::choice::is_chosen;
@@ -525,8 +526,13 @@ impl Paxos {
             || epochs.since > self.effects.durable_mark()
             || !self.has_vote();
         if is_pressing {
-            self.effects.mark(self.acceptor.applied);
+            self.mark_applied();
         }
+    }
+
+    /// Makes the applied slot durable without waiting for other records.
+    pub(crate) fn mark_applied(&mut self) {
+        self.effects.mark(self.acceptor.applied);
     }
 }
 

@@ -10,6 +10,7 @@
 use super::super::choice::EXACT_NODES_MAX;
 use super::{Pick, PolicyInput, least_c};
 use crate::time::Duration;
+use crate::types::NODES_MAX;
 
 pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
     pick_saving(input, payload_bytes, Duration::ZERO)
@@ -38,15 +39,16 @@ pub(super) fn pick_saving(
     Pick { code, c: (least..=k).find(is_good).unwrap_or(least) }
 }
 
-/// True if c may take every value up to k. In larger clusters the choice rule is not exact for
-/// overlapping shards, so only c = 1 and full copies are of use.
+/// True if c may take every value up to k. Larger clusters have only c = 1 and full copies, unless
+/// their code is wide: one absent node would then multiply all bytes by k.
 pub(super) fn has_steps(input: &PolicyInput<'_>) -> bool {
-    usize::from(input.epoch.nodes) <= EXACT_NODES_MAX
+    usize::from(input.epoch.nodes) <= EXACT_NODES_MAX || input.epoch.is_wide()
 }
 
 /// The expected time of the `needed`-th acknowledgement, with `bytes` on their way to each node.
 fn expected(input: &PolicyInput<'_>, bytes: usize, needed: usize) -> Duration {
-    let mut times = [Duration::MAX; EXACT_NODES_MAX];
+    let mut times = [Duration::MAX; NODES_MAX as usize];
+    let times = &mut times[..input.alive.count() as usize];
     for (time, rank) in times.iter_mut().zip(input.alive.iter()) {
         *time = input.delays.expected(rank, bytes);
     }

@@ -12,6 +12,6 @@ pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
     }
 }
 
-/// Further shards stay on the disks as long as their value, so they must save more time than
+/// Further shards must be written now and dropped later, so they must save more time than
 /// healthy nodes differ by.
 const SAVING_MIN: Duration = Duration::from_millis(3);

@@ -129,8 +129,15 @@ mod tests {
     #[test]
     fn every_policy_works_with_every_set_of_nodes_it_tolerates() {
         for policy in Policy::ALL {
-            for nodes in 1..=9_u8 {
-                let epoch = epoch(policy, nodes);
+            let wide = ["3+1", "4+2", "6+3", "10+4"].into_iter().filter_map(|code| {
+                let code: Code = code.parse().unwrap();
+                EpochConfig { code, ..epoch(policy, code.n()) }
+                    .checked()
+                    .ok()
+                    .filter(EpochConfig::is_wide)
+            });
+            for epoch in (1..=9).map(|nodes| epoch(policy, nodes)).chain(wide) {
+                let nodes = epoch.nodes;
                 let (quorums, delays) = (epoch.quorums(), DelayModel::new(usize::from(nodes)));
                 for set in 1_u64..1 << nodes {
                     let alive = NodeSet(set);

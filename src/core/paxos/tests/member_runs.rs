@@ -2,7 +2,7 @@
 
 use super::cluster::Cluster;
 use super::random::{change_policy, work};
-use crate::config::{Policy, default_code};
+use crate::config::Policy;
 use crate::rng::Rng;
 
 fn run(seed: u64) {
@@ -14,6 +14,8 @@ fn run(seed: u64) {
         (Policy::Craft, 3, 5),
         (Policy::Crossword, 2, 4),
         (Policy::Hybrid, 2, 5),
+        (Policy::Hybrid, 4, 5),
+        (Policy::Hybrid, 4, 6),
         (Policy::RsPaxos, 2, 4),
         (Policy::RsPaxos, 2, 5),
     ];
@@ -59,7 +61,7 @@ fn change(cluster: &mut Cluster, rng: &mut Rng, leader: u8) {
         1 if n > 2 => (false, Some(some), n - 1),
         _ => (true, Some(some), n),
     };
-    let Ok(code) = default_code(now.rules.policy, now.rules.code.k(), nodes) else { return };
+    let Ok(code) = now.rules.code_for(nodes) else { return };
     let joins = if joins {
         if now.change.is_some() || cluster.count() >= 20 {
             return;

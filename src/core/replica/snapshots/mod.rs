@@ -11,6 +11,7 @@ pub(super) mod pace;
 #[cfg(test)]
 mod tests;
 
+use super::healing::REST;
 use super::scrub::walk::Walk;
 use super::{Output, Replica, ReplicaError};
 use crate::config::{Epochs, Limits};
@@ -18,7 +19,7 @@ use crate::kv::{Applied, Entry, Execution, State, StorageStatus};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::Paxos;
 use crate::storage::{IndexSnapshot, Recovered, SettledEntry};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::types::{DecodeError, Slot, ValueMeta};
 use contents::{IndexEncoder, SnapshotContents};
 use garbage::{AscendingSlots, Garbage};
@@ -32,6 +33,12 @@ pub(super) struct Snapshots {
     durable: Slot,
     /// Slot of the last snapshot begun.
     begun: Slot,
+    /// The length of that snapshot.
+    begun_bytes: u64,
+    /// The time at which the last snapshot at rest began.
+    rested_at: Option<Instant>,
+    /// The highest floor that was given to the log, or waits for that.
+    floor: Slot,
     /// The snapshot that is being encoded and written.
     encoder: Option<IndexEncoder>,
     garbage: Garbage,
@@ -127,6 +134,7 @@ impl Snapshots {
 impl Replica {
     /// Records the garbage that the applied value `meta` leaves.
     pub(super) fn note_garbage(&mut self, meta: &ValueMeta, execution: Option<Execution>) {
+        self.healing.note_applied(meta.payload_bytes);
         let k = self.parts_of_value();
         let snapshots = &mut self.snapshots;
         if !execution.is_some_and(|execution| execution.is_current) {
@@ -157,6 +165,8 @@ impl Replica {
     /// Handles a snapshot that has become durable, and begins the next one when it is due.
     pub(super) fn advance_snapshots(&mut self, now: Instant) {
         let stored = self.paxos.stored_index();
+        // No member will ask for the garbage in slots that all of them hold.
+        let unneeded = self.healing.held_by_all.min(stored).max(self.snapshots.floor);
         if stored > self.snapshots.durable {
             self.snapshots.durable = stored;
             // On a nearly full disk, free space matters more than catching up slot by slot.
@@ -166,11 +176,14 @@ impl Replica {
                 self.snapshots.garbage.floor(&self.state, &self.config.cluster.limits)
             };
             let is_covered = enforced(Rule::SnapshotCoversFloor, floor <= stored);
-            self.snapshots.forget(if is_covered { floor } else { stored });
+            self.snapshots.forget(unneeded.max(if is_covered { floor } else { stored }));
+        } else if unneeded > self.snapshots.floor {
+            self.snapshots.forget(unneeded);
         }
         if self.snapshots.encoder.is_some() {
             self.continue_snapshot(now);
         } else if self.is_snapshot_due(now) {
+            self.snapshots.rested_at = self.is_resting(now).then_some(now);
             self.begin_snapshot();
         }
         self.snapshots.drop_next(now, self.state.applied(), self.items_at_once());
@@ -196,8 +209,9 @@ impl Replica {
     /// The bytes of garbage that make a snapshot due.
     fn garbage_max(&self) -> u64 {
         let live_bytes = self.state.live_bytes() / self.parts_of_value();
-        let index_bytes = self.state.key_count() * RECORD_BYTES;
-        self.config.cluster.limits.garbage_bytes.max(live_bytes + index_bytes)
+        let share = self.config.cluster.limits.garbage_bytes.max(live_bytes) / GARBAGE_PARTS;
+        let index_bytes = self.snapshots.begun_bytes.max(self.state.key_count() * KEY_BYTES);
+        share + GARBAGE_PER_INDEX_BYTE * index_bytes
     }
 
     fn is_snapshot_due(&self, now: Instant) -> bool {
@@ -212,8 +226,13 @@ impl Replica {
         let since = applied.0 - snapshots.begun.0;
         let keys = self.state.key_count();
         let index_bytes = keys * RECORD_BYTES;
+        let is_rested = || {
+            let pause = REST.max(Duration::from_micros(keys * REST_MICROS_PER_KEY));
+            self.is_resting(now) && snapshots.rested_at.is_none_or(|at| now.since(at) >= pause)
+        };
         let is_wanted = since >= limits.snapshot_slots.max(keys / 2)
             || self.paxos.wanted_index() > snapshots.begun
+            || (since > 0 && is_rested())
             || (since >= SLOTS_MIN && snapshots.garbage_bytes >= self.garbage_max())
             || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.is_empty())
             || (since > 0 && self.is_low && snapshots.garbage_bytes > index_bytes);
@@ -235,6 +254,7 @@ impl Replica {
         self.trace(|| format!("index snapshot of {slot}: {count} parts"));
         let snapshots = &mut self.snapshots;
         (snapshots.encoder, snapshots.begun, snapshots.garbage_bytes) = (Some(encoder), slot, 0);
+        snapshots.begun_bytes = bytes as u64;
         snapshots.encode_pace.rest(slot);
     }
 
@@ -329,6 +349,7 @@ impl Replica {
 impl Snapshots {
     /// Gives the garbage up to `floor` to the log.
     fn forget(&mut self, floor: Slot) {
+        self.floor = self.floor.max(floor);
         let gone = self.garbage.take_up_to(floor);
         // Without any garbage, too, the log must learn whether a slot is in doubt (rule 19).
         if floor > Slot::ZERO || self.durable > Slot::ZERO {
@@ -392,6 +413,16 @@ const fn disk_bytes(payload_bytes: u32, k: u64) -> u64 {
 
 /// Size of a record beside its shard.
 const RECORD_BYTES: u64 = 200;
+/// The log takes garbage for live data until the next snapshot, so it may reach only this part of
+/// the live values.
+const GARBAGE_PARTS: u64 = 16;
+/// Beside that, a snapshot must free so many times its own length, or small values would pay too
+/// much for it.
+const GARBAGE_PER_INDEX_BYTE: u64 = 16;
+/// The length of a short key with its entry in a snapshot.
+const KEY_BYTES: u64 = 32;
+/// The pause between snapshots at rest, which keeps them below about 100 kB a second.
+const REST_MICROS_PER_KEY: u64 = 500;
 /// Fewest slots between two snapshots.
 const SLOTS_MIN: u64 = 16;
 /// Smaller parts would cost more for their records than they hold.

@@ -230,7 +230,8 @@ impl Replica {
                 let wanted = admin.code().and_then(|code| {
                     EpochConfig { policy: *policy, code, hybrid_bytes, ..current }.checked().ok()
                 });
-                let Some(wanted) = wanted else {
+                let Some(wanted) = wanted.filter(|wanted| self.is_understood(now, wanted, None))
+                else {
                     return self.refuse(now, caller, Refusal::Unsafe);
                 };
                 match self.paxos.propose_epoch(now, wanted) {
@@ -251,6 +252,10 @@ impl Replica {
                     incarnation: 0,
                 };
                 let change = Change { joins: joins.map(seat), leaves: leaves.map(NodeId), code };
+                let after = EpochConfig { nodes: code.n(), code, ..self.paxos.epoch() };
+                if !self.is_understood(now, &after, *leaves) {
+                    return self.refuse(now, caller, Refusal::Unsafe);
+                }
                 let begun = self.paxos.begin_change(now, change);
                 self.answer_change(now, caller, begun);
             }
@@ -266,6 +271,13 @@ impl Replica {
                 }
             }
         }
+    }
+
+    /// True if all members, except one that `leaves`, can read the epoch `wanted`.
+    fn is_understood(&self, now: Instant, wanted: &EpochConfig, leaves: Option<u8>) -> bool {
+        let mut members = self.paxos.configuration().ids();
+        leaves.into_iter().for_each(|node| members.remove(node));
+        !wanted.is_wide() || self.paxos.epoch().is_wide() || self.all_know_wide_codes(now, members)
     }
 
     /// Answers the request for a change of members.

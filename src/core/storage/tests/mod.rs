@@ -6,6 +6,7 @@ mod doubts;
 pub(super) mod emptying;
 mod golden;
 mod reclaim;
+mod resting;
 mod reuse;
 mod values;
 

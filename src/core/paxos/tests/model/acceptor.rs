@@ -1,7 +1,7 @@
 //! An acceptor's steps, restated for one slot: `Paxos::accept`, `learn_commit`, `keep`, start-up
 //! after damage. Everything else about shards is asked of the real rules.
 
-use super::setup::{BYTES, Broken, K, SLOT, Setup, UNKNOWN};
+use super::setup::{BYTES, Broken, SLOT, Setup, UNKNOWN};
 use super::state::{APPLIED, BLIND, Column, FAULTY, HOME, KNOWN, Kept, REST};
 
 fn count(setup: &Setup, rank: usize, local: u8) -> u32 {
@@ -23,7 +23,7 @@ pub fn accept(setup: &Setup, rank: usize, kept: &mut Kept, ballot: u8, id: u8, s
     let is_covered = kept.at == ballot && is_same;
     let mut flags = kept.flags & if is_covered { u8::MAX } else { !KNOWN };
     // Rule 13. The records from before the damage are gone, so these shards were recorded since.
-    if count(setup, rank, held) >= u32::from(K) {
+    if count(setup, rank, held) >= u32::from(setup.k) {
         flags &= !FAULTY;
     }
     *kept = Kept { promised: ballot, at: ballot, id, held, intact, flags, ..*kept };
@@ -54,7 +54,7 @@ pub fn gather(setup: &Setup, kept: &mut Kept, sources: &[(usize, Column)]) -> Op
     let shards = sources.iter().fold(crate::types::ShardSet::EMPTY, |all, (rank, column)| {
         all.union(setup.shards(*rank, column.mem.intact))
     });
-    if shards.count() < u32::from(K) {
+    if shards.count() < u32::from(setup.k) {
         return None;
     }
     // A damaged slot is sound with k shards: its node may have answered for as many (rule 13).

@@ -64,6 +64,17 @@ fn growing_shards_agree() {
 }
 
 #[test]
+fn wide_codes_agree() {
+    assert!(explore("3+1, 3 ballots", Setup::wide(3, 1, 3), STATES_MAX));
+    assert!(explore(
+        "3+1, commits, damage 1, 2 ballots",
+        Setup::wide(3, 1, 2).committing().damaged(ANY, 1),
+        STATES_MAX
+    ));
+    assert!(explore("3+0, commits, 3 ballots", Setup::wide(3, 0, 3).committing(), STATES_MAX));
+}
+
+#[test]
 fn commits_and_gaps_agree() {
     let setup = three(3).growing().committing();
     assert!(explore("N 3, growing, commits, 3 ballots", setup, STATES_MAX));

@@ -25,4 +25,5 @@ mod protocol;
 mod rules;
 mod setup;
 mod state;
+mod surplus;
 mod walks;

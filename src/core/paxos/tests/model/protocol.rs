@@ -5,7 +5,7 @@
 
 use super::acceptor;
 use super::rules::{Oracle, Outcome, Said, counts_as_chosen};
-use super::setup::{BYTES, Broken, Growth, K, SLOT, Setup, UNKNOWN};
+use super::setup::{BYTES, Broken, Growth, SLOT, Setup, UNKNOWN};
 use super::state::{
     APPLIED, BALLOTS_MAX, BLIND, Column, FAULTY, HOME, IDS, KNOWN, Kept, NODES_MAX, NOTHING, OVER,
     REST, State, UNDECIDED,
@@ -189,7 +189,7 @@ impl Protocol {
         }
         let copies = state.columns.iter().enumerate().any(|(rank, column)| {
             let held = self.setup.shards(rank, column.acks[usize::from(ballot - 1)]);
-            held.count() >= u32::from(K)
+            held.count() >= u32::from(self.setup.k)
         });
         state.seen |= if copies { COPIED } else { 0 };
         state.seen |= if term.led == ballot { 0 } else { RE_CHOSEN };

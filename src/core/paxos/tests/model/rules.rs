@@ -4,7 +4,7 @@
 
 use super::super::super::choice::is_chosen;
 use super::super::super::message::{PromiseEntry, ShardedValue};
-use super::setup::{Broken, K, Setup};
+use super::setup::{Broken, Setup};
 use super::state::{APPLIED, BALLOTS_MAX, BLIND, FAULTY, IDS, Kept, NODES_MAX, State};
 use crate::config::{Configuration, EpochConfig, Policy};
 use crate::paxos::candidate::promises::{Collected, Decision, SlotDecision, decide};
@@ -143,7 +143,7 @@ fn meta(setup: &Setup, id: u8) -> ValueMeta {
     ValueMeta {
         id: ValueId { origin: Ballot { round: u64::from(round), node }, slot: Slot(1) },
         epoch: Epoch(0),
-        code: Code::new(K, setup.nodes - K).unwrap(),
+        code: Code::new(setup.k, setup.nodes - setup.k).unwrap(),
         payload_bytes: 4,
         digest: Digest(u128::from(id)),
         protection: Protection::default(),
@@ -167,7 +167,7 @@ fn is_mixed(setup: &Setup, id: u8, given: &[Option<Kept>]) -> bool {
             .fold(ShardSet::EMPTY, |all, (rank, kept)| all.union(setup.shards(rank, kept.intact)))
     };
     let ballots = u8::try_from(BALLOTS_MAX).unwrap();
-    (1..=ballots).all(|at| shards_at(at).count() < u32::from(K))
+    (1..=ballots).all(|at| shards_at(at).count() < u32::from(setup.k))
 }
 
 /// Breaks a rule of deciding by changing what `decide` is told.
@@ -233,11 +233,11 @@ pub fn counts_as_chosen(setup: &Setup, state: &State, ballot: u8) -> bool {
         acks[rank] = setup.shards(rank, state.columns[rank].acks[at]);
     }
     let acks = &mut acks[setup.ranks()];
-    let has_copy = acks.iter().any(|held| held.count() >= u32::from(K));
+    let has_copy = acks.iter().any(|held| held.count() >= u32::from(setup.k));
     if setup.breaks(Broken::CountsSinglesAsCopies) && has_copy {
         for held in acks.iter_mut().filter(|held| !held.is_empty()) {
-            *held = ShardSet::first(u32::from(K));
+            *held = ShardSet::first(u32::from(setup.k));
         }
     }
-    is_chosen(acks, prepare, u32::from(K))
+    is_chosen(acks, prepare, u32::from(setup.k))
 }

@@ -2,6 +2,7 @@
 
 use super::super::super::policy::wanted;
 use super::state::{HOME, NODES_MAX, REST};
+use crate::config::{Policy, Quorums};
 use crate::types::{Code, ShardSet};
 
 /// Which shards may be added to a node's home inside a ballot.
@@ -72,6 +73,8 @@ pub const BYTES: u8 = 4;
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
     pub nodes: u8,
+    /// The number of data shards.
+    pub k: u8,
     /// Q1.
     pub prepare: u8,
     pub ballots: u8,
@@ -95,14 +98,12 @@ pub struct Setup {
     pub broken: Broken,
 }
 
-/// The number of data shards of the code, in every run.
-pub const K: u8 = 2;
-
 impl Setup {
     /// `nodes` with prepare quorum `prepare`, up to `ballots`, single shards only.
     pub const fn new(nodes: u8, prepare: u8, ballots: u8) -> Self {
         Self {
             nodes,
+            k: 2,
             prepare,
             ballots,
             growth: Growth::Never,
@@ -116,6 +117,12 @@ impl Setup {
             has_history: false,
             broken: Broken::Nothing,
         }
+    }
+
+    /// The code (k, m) with the prepare quorum of the default policy, and growing shards.
+    pub fn wide(k: u8, m: u8, ballots: u8) -> Self {
+        let quorums = Quorums::of(Policy::DEFAULT, Code::new(k, m).unwrap(), (k + m).into());
+        Self { k, ..Self::new(k + m, quorums.prepare as u8, ballots).growing() }
     }
 
     pub const fn growing(mut self) -> Self {
@@ -187,8 +194,8 @@ impl Setup {
     /// The shards that a node names from its own view, as indexes of the code.
     pub fn shards(&self, rank: usize, local: u8) -> ShardSet {
         let home = ShardSet::one(u8::try_from(rank).unwrap());
-        let code = Code::new(K, self.nodes - K).unwrap();
-        let rest = wanted(code, u8::try_from(rank).unwrap(), K).without(home);
+        let code = Code::new(self.k, self.nodes - self.k).unwrap();
+        let rest = wanted(code, u8::try_from(rank).unwrap(), self.k).without(home);
         let mut shards = ShardSet::EMPTY;
         if local & HOME != 0 {
             shards = shards.union(home);
@@ -201,7 +208,7 @@ impl Setup {
 
     /// The ranks that may be swapped, because their homes play the same part.
     pub fn alike(&self) -> [std::ops::Range<usize>; 2] {
-        let (nodes, k) = (usize::from(self.nodes), usize::from(K));
+        let (nodes, k) = (usize::from(self.nodes), usize::from(self.k));
         let has_copies = self.growth != Growth::Never || self.has_commits && self.damages > 0;
         if has_copies { [0..k, k..nodes] } else { [0..nodes, nodes..nodes] }
     }

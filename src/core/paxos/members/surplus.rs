@@ -1,0 +1,32 @@
+//! Which shards a node may drop (rule 2).
+//!
+//! Shards beyond a node's home stand in for members that were away or slow. They are needed for
+//! agreement while a promise may name them, and for durability while a member lacks its own shard.
+//! The first ends at the node's floor, and the second when every member has reported the slot as
+//! held. Reports are facts about disks, so they depend on no leader and no ballot.
+
+use crate::config::Configuration;
+use crate::mutant::LaterMutant;
+use crate::paxos::Paxos;
+use crate::paxos::policy::wanted;
+use crate::storage::StoredValue;
+use crate::types::{ShardSet, Slot};
+
+/// The last slot up to which all members and the newcomer durably hold their home shards, given
+/// what each has `reported`.
+pub(crate) fn held_by_all(configuration: &Configuration, reported: impl Fn(u8) -> Slot) -> Slot {
+    let mut held: Vec<Slot> = configuration.seats().map(|seat| reported(seat.id.0)).collect();
+    held.sort_unstable();
+    let by_quorum = held[configuration.rules.quorums().tolerated as usize];
+    if by_quorum > held[0] && LaterMutant::DropsEarly.breaks() { by_quorum } else { held[0] }
+}
+
+impl Paxos {
+    /// The shards of `stored` that this node keeps once all members hold theirs; `None` if it does
+    /// not know its place.
+    pub(crate) fn kept_shards(&self, stored: &StoredValue) -> Option<ShardSet> {
+        let code = stored.meta.code;
+        let is_copy = self.config.leader_copy && stored.ballot.owner() == self.node;
+        Some(wanted(code, self.home(stored.meta.epoch)?, if is_copy { code.k() } else { 1 }))
+    }
+}

@@ -1,0 +1,121 @@
+//! What a node knows before it gives space back: up to which slot all members hold their shards,
+//! and whether the cluster rests.
+//!
+//! Every node reports that slot for itself, in its greetings. No member needs the superseded values
+//! up to the lowest report, nor the surplus shards of others (rule 2). A report expires, so that
+//! nothing more is dropped while a member is silent. Older programs send no reports, so a cluster
+//! with such a member keeps its surplus.
+
+use super::Replica;
+use crate::paxos::held_by_all;
+use crate::storage::StoredValue;
+use crate::time::{Duration, Instant};
+use crate::types::{NodeSet, ShardSet, Slot};
+use std::collections::BTreeMap;
+
+#[derive(Debug, Default)]
+pub(super) struct Healing {
+    /// The latest report of each peer, with the time at which it expires.
+    reports: BTreeMap<u8, (Slot, Instant)>,
+    /// The lowest report of all members and the newcomer.
+    pub(super) held_by_all: Slot,
+    report_at: Instant,
+    applied_at_report: Slot,
+    /// The weight of the values that were applied since `busy_at`.
+    applied_bytes: u64,
+    busy_at: Instant,
+}
+
+impl Healing {
+    pub(super) fn new(now: Instant) -> Self {
+        Self { report_at: now + REPORT_INTERVAL, busy_at: now, ..Self::default() }
+    }
+
+    pub(super) fn note_applied(&mut self, payload_bytes: u32) {
+        self.applied_bytes += SLOT_BYTES + u64::from(payload_bytes);
+    }
+
+    fn report(&self, now: Instant, node: u8) -> Option<Slot> {
+        self.reports.get(&node).filter(|(_, until)| now < *until).map(|(held, _)| *held)
+    }
+}
+
+impl Replica {
+    /// The last slot up to which this node durably holds its home shards.
+    pub(super) fn held(&self) -> Slot {
+        if self.snapshots.is_repair_outstanding() { Slot::ZERO } else { self.paxos.durable() }
+    }
+
+    /// Handles the report in a greeting, or its absence.
+    pub(super) fn hear_held(&mut self, now: Instant, node: u8, held: Option<Slot>) {
+        match held {
+            Some(held) => self.healing.reports.insert(node, (held, now + REPORT_LASTS)),
+            None => self.healing.reports.remove(&node),
+        };
+        self.count_reports(now);
+    }
+
+    /// Notices load, and sends this node's report when that is due.
+    pub(super) fn advance_healing(&mut self, now: Instant) {
+        let healing = &mut self.healing;
+        if healing.applied_bytes >= BUSY_BYTES {
+            (healing.applied_bytes, healing.busy_at) = (0, now);
+        }
+        let is_due = now >= healing.report_at && self.paxos.leader().is_some();
+        if is_due {
+            healing.report_at = now + REPORT_INTERVAL;
+            let applied = self.state.applied();
+            if std::mem::replace(&mut healing.applied_at_report, applied) == applied {
+                // No write follows with which the last slots would be marked as applied.
+                self.paxos.mark_applied();
+            }
+            self.count_reports(now);
+        }
+        self.tell_reach(now, is_due);
+    }
+
+    fn count_reports(&mut self, now: Instant) {
+        let reported = |node: u8| match node == self.config.node.0 {
+            true => self.held(),
+            false => self.healing.report(now, node).unwrap_or(Slot::ZERO),
+        };
+        self.healing.held_by_all = held_by_all(&self.paxos.applied_epochs().current, reported);
+    }
+
+    /// True if all these nodes send reports, and so run a program that knows wide codes.
+    pub(super) fn all_know_wide_codes(&self, now: Instant, nodes: NodeSet) -> bool {
+        nodes
+            .iter()
+            .all(|node| node == self.config.node.0 || self.healing.report(now, node).is_some())
+    }
+
+    /// True if the cluster works, and so little is written that cleaning delays hardly anybody.
+    pub(crate) fn is_resting(&self, now: Instant) -> bool {
+        now.since(self.healing.busy_at) >= REST && self.paxos.leader().is_some()
+    }
+
+    /// The last slot whose surplus shards may be dropped (rule 2).
+    pub(crate) fn surplus_until(&self) -> Slot {
+        self.paxos.leader().map_or(Slot::ZERO, |_| self.healing.held_by_all.min(self.paxos.floor()))
+    }
+
+    /// The shards to keep of a value up to [`Self::surplus_until`]; `None` to leave it as it is.
+    pub(crate) fn kept_shards(&self, stored: &StoredValue) -> Option<ShardSet> {
+        self.paxos.kept_shards(stored).filter(|_| self.state.is_current(&stored.meta))
+    }
+
+    /// The bytes that may be read in a second to drop surplus shards. Clients come first.
+    pub(crate) fn healing_bytes_per_second(&self, now: Instant) -> u64 {
+        let rate = self.config.cluster.limits.repair_bytes_per_second;
+        if self.is_resting(now) { rate } else { rate.div_ceil(4) }
+    }
+}
+
+/// The longest time between two reports. A node whose log grows sends more.
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+const REPORT_LASTS: Duration = Duration::from_secs(5);
+/// A cluster rests if it takes longer than this to apply [`BUSY_BYTES`].
+pub(super) const REST: Duration = Duration::from_secs(5);
+const BUSY_BYTES: u64 = 4 << 20;
+/// The weight of a slot beside its payload, so that many small writes count as load.
+const SLOT_BYTES: u64 = 32 << 10;

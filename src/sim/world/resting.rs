@@ -1,0 +1,80 @@
+//! The rest before the last reads of some runs, in which nodes drop their surplus shards and clean
+//! their logs.
+//!
+//! Machines lose power in the middle of that work. The phase ends when it is done, so a cluster
+//! that does not heal makes no progress. The reads and checks that follow show that nothing was
+//! lost.
+
+use super::World;
+use super::node::{ArmedTrip, Death, SEGMENT_BYTES};
+use distkv_core::storage::TripKind;
+use distkv_core::time::{Duration, Instant};
+use distkv_core::types::Durability;
+use std::collections::BTreeSet;
+
+#[derive(Debug, Default)]
+pub(crate) struct Resting {
+    /// The ranks whose disks were set to fail.
+    armed: BTreeSet<usize>,
+    look_at: Instant,
+}
+
+impl World {
+    /// Aims crashes at nodes that begin to clean, and returns true when the phase is over.
+    pub(super) fn has_rested(&mut self) -> bool {
+        if self.now < self.patience.began() + CRASHES_END {
+            (0..self.nodes.len()).for_each(|rank| self.aim_at_cleaning(rank));
+            return false;
+        }
+        let Some(resting) = self.resting.as_mut().filter(|of| of.look_at <= self.now) else {
+            return false;
+        };
+        resting.look_at = self.now + LOOK_INTERVAL;
+        for rank in std::mem::take(&mut resting.armed) {
+            self.nodes[rank].mend(self.now);
+            self.touch(rank);
+        }
+        let Some(members) = self.final_members().filter(|_| self.is_level()) else { return false };
+        // Surplus shards stay while a member is lost, and damaged records until they are found.
+        let is_whole =
+            self.leader().is_some_and(|of| of.configuration().members.len() == members.len());
+        !is_whole
+            || !self.damaged.is_untouched()
+            || members.into_iter().all(|rank| self.is_clean(rank))
+    }
+
+    fn aim_at_cleaning(&mut self, rank: usize) {
+        let (node, durability) = (&mut self.nodes[rank], self.scenario.cluster.durability_mode());
+        // A snapshot precedes the work, because only what it covers is moved.
+        let is_due = durability != Durability::Memory
+            && node.replica().is_some_and(|own| own.has_snapshot_work());
+        if is_due && self.resting.as_mut().is_some_and(|of| of.armed.insert(rank)) {
+            let death =
+                Death { kind: KIND, is_power_cut: durability == Durability::Sync, down: DOWN };
+            node.arm(ArmedTrip { after: self.rng.below(24), trip: TripKind::Death, death });
+            node.new_faults.insert(KIND);
+            *self.totals.faults.entry(KIND).or_default() += 1;
+        }
+    }
+
+    /// True if the node holds one shard of each live value, or a leader's copy, and little else.
+    fn is_clean(&mut self, rank: usize) -> bool {
+        let node = &mut self.nodes[rank];
+        let Some(usage) = node.log_usage() else { return false };
+        let (live, has_copies) = (self.executed.live(), self.scenario.cluster.leader_copy);
+        let allowed =
+            2 * (usage.record_bytes + usage.snapshot_bytes) + 3 * u64::from(SEGMENT_BYTES);
+        usage.allocated_bytes <= allowed
+            && live.iter().all(|meta| {
+                node.read_in_memory(meta.slot()).is_some_and(|stored| {
+                    stored.shards.len() == 1 || has_copies && stored.ballot.owner() == node.id
+                })
+            })
+    }
+}
+
+const KIND: &str = "crash while cleaning";
+/// By this time after the last write, nodes have noticed the rest.
+const CRASHES_END: Duration = Duration::from_secs(7);
+const DOWN: Duration = Duration::from_millis(60);
+const LOOK_INTERVAL: Duration = Duration::from_millis(250);
