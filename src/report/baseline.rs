@@ -1,10 +1,11 @@
 //! Finds the baseline of a point: the one that has the baseline's name, the same cluster size and
-//! the same conditions.
+//! the same conditions. With `baseline_by`, the size may differ.
 //!
 //! The two may differ only in what follows from the named parameter, as the code follows from the
 //! policy `replicate`. A label is different: it stands for a case that the user has put together. So
 //! it may differ in everything that the figure does not tell apart, but for the size of the cluster.
 
+use distkv_experiment::TrialConfig;
 use serde_json::{Map, Value};
 
 /// The parameters of a trial, by name.
@@ -40,7 +41,14 @@ pub(crate) fn find<'a, T>(
         let differing: Vec<&str> = differing.map(String::as_str).collect();
         let count = differing.len();
         let is_misfit = |other: &&str| !may_differ(key, other, shown, [own, base]);
-        let misfits: Vec<&str> = differing.into_iter().filter(is_misfit).collect();
+        let mut misfits: Vec<&str> = differing.into_iter().filter(is_misfit).collect();
+        if own.get("baseline_by").is_some_and(|by| by != "nodes") {
+            let class = |of: &Parameters| {
+                Some(TrialConfig::from_parameters(of.clone().into()).ok()?.size_class())
+            };
+            misfits.retain(|other| *other != "nodes" && (key, *other) != ("code", "policy"));
+            misfits.extend((class(own) != class(base)).then_some("baseline_by"));
+        }
         Some(((misfits.len(), count), misfits, candidate))
     };
     let mut judged: Vec<_> = candidates.filter_map(judge).collect();
@@ -49,7 +57,10 @@ pub(crate) fn find<'a, T>(
     match judged.into_iter().next() {
         None => Found::Unwanted,
         Some((_, misfits, _)) if !misfits.is_empty() => {
-            let wanted = misfits.iter().map(|key| format!("{key} = {}", own[*key]));
+            let wanted = misfits.iter().map(|key| match *key {
+                "baseline_by" => "the same tolerance of failures".to_owned(),
+                _ => format!("{key} = {}", own[*key]),
+            });
             let wanted = wanted.collect::<Vec<_>>().join(" and ");
             Found::Missing(format!(
                 "no valid trial of {name} has {wanted} and is otherwise the same"

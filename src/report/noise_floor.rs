@@ -28,10 +28,12 @@ pub(super) fn paragraph(results: &[TrialResult]) -> String {
 
 /// The log ratios of the throughputs under two names, for each point that has any.
 fn log_ratios(results: &[TrialResult]) -> Vec<Vec<f64>> {
-    let named = results.iter().filter(|r| r.is_valid() && !r.trial.config.label.is_empty());
+    let named =
+        results.iter().filter(|r| r.is_valid() && r.trial.config.parameters()["label"] != "");
     let mut points: BTreeMap<_, BTreeMap<u32, Vec<f64>>> = BTreeMap::new();
     for result @ TrialResult { trial, .. } in named {
         let point = seedless(&TrialConfig { label: String::new(), ..trial.config.clone() });
+        let point = format!("{point}{:?}", trial.config.later());
         let pair = points.entry((&trial.experiment, point)).or_default().entry(trial.repeat);
         pair.or_default().extend(Metric::Throughput.of(result).filter(|value| *value > 0.0));
     }

@@ -55,6 +55,8 @@ pub const STALENESS_MS: &str = "staleness_ms";
 /// it.
 pub const HEAL_MS: &str = "heal_ms";
 
+/// Number: allocated disk space over live user bytes, after `rest_ms` without load.
+pub const ALLOCATED_AT_REST: &str = "allocated_at_rest";
 /// Number: 99th percentile of the generator's lateness.
 pub const LAG_P99_US: &str = "lag_p99_us";
 /// Number: share of the run's turns in which the generator was late or out of CPU, 0 to 1.

@@ -79,6 +79,7 @@ impl TrialConfig {
                 self.kind == TrialKind::Capacity
             }
             quantity::STALE_SHARE => self.read_mode == ReadMode::Eventual,
+            quantity::ALLOCATED_AT_REST => self.later().rest_ms > 0,
             quantity::CLIENTS_COUNT => self.clients_max > 0,
             _ if NUMBERS.contains(&name) || quantity::STAGES.contains(&name) => true,
             _ => name.strip_suffix("_per_op").is_some_and(is_counter),

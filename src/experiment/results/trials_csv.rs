@@ -60,8 +60,8 @@ fn origin(result: &TrialResult) -> [String; ORIGIN.len()] {
     ]
 }
 
-/// Parameters without a column: two columns have the code, and the costs of virtual time are a
-/// table.
+/// Parameters that the first columns leave out: two columns have the code, and the costs of virtual
+/// time are a table.
 const LEFT_OUT: [&str; 2] = ["code", "costs"];
 /// Endings of parameters in another unit than the table's: the ending, that of the column, and the
 /// divisor.
@@ -74,25 +74,38 @@ fn parameters(config: &TrialConfig) -> Vec<(String, String)> {
         .zip(config.code.split('+').map(str::to_owned))
         .map(|(name, count)| (name.to_owned(), count))
         .collect();
+    let later = config.later().by_name();
     for (name, value) in config.parameters() {
-        if LEFT_OUT.contains(&name.as_str()) {
+        if LEFT_OUT.contains(&name.as_str()) || later.contains_key(&name) {
             continue;
         }
         let base = BASE_UNITS.iter().find_map(|(ending, unit, divisor)| {
             Some((format!("{}{unit}", name.strip_suffix(ending)?), *divisor))
         });
         let (name, divisor) = base.unwrap_or((name, 1.0));
-        let cell = match value {
-            Value::Number(number) if divisor == 1.0 && !number.is_f64() => number.to_string(),
-            Value::Number(number) => cell(number.as_f64().map(|number| number / divisor)),
-            Value::Bool(is_so) => u8::from(is_so).to_string(),
-            Value::String(text) => text,
-            Value::Array(steps) if steps.is_empty() => String::new(),
-            other @ (Value::Null | Value::Array(_) | Value::Object(_)) => other.to_string(),
-        };
-        all.push((name, cell));
+        all.push((name, parameter_cell(value, divisor)));
     }
     all
+}
+
+/// The parameters that no earlier column has under the name and in the unit of experiment files.
+/// They come last, so that released columns keep their places.
+fn written_parameters(config: &TrialConfig) -> Vec<(String, String)> {
+    let earlier = parameters(config);
+    let is_new = |name: &str| name != "costs" && earlier.iter().all(|(known, _)| known != name);
+    let new = config.parameters().into_iter().filter(|(name, _)| is_new(name));
+    new.map(|(name, value)| (name, parameter_cell(value, 1.0))).collect()
+}
+
+fn parameter_cell(value: Value, divisor: f64) -> String {
+    match value {
+        Value::Number(number) if divisor == 1.0 && !number.is_f64() => number.to_string(),
+        Value::Number(number) => cell(number.as_f64().map(|number| number / divisor)),
+        Value::Bool(is_so) => u8::from(is_so).to_string(),
+        Value::String(text) => text,
+        Value::Array(steps) if steps.is_empty() => String::new(),
+        other @ (Value::Null | Value::Array(_) | Value::Object(_)) => other.to_string(),
+    }
 }
 
 /// Columns for the measurements: the column, the metric, and the divisor of the metric's number.
@@ -144,6 +157,8 @@ fn names() -> Vec<String> {
         names.extend([format!("{kind}_count"), format!("{kind}_mean_s")]);
         names.extend(QUANTILES.map(|(ending, ..)| format!("{kind}{ending}_s")));
     }
+    names.push("allocated_at_rest_per_user_byte".to_owned());
+    names.extend(written_parameters(&TrialConfig::default()).into_iter().map(|(name, _)| name));
     names
 }
 
@@ -162,6 +177,9 @@ fn row(result: &TrialResult) -> Vec<String> {
         row.extend(whole.map(cell));
         row.extend(QUANTILES.map(|(_, quantile, _)| cell(latency.map(|of| quantile.of(of) / 1e3))));
     }
+    let at_rest = Metric::Quantity(quantity::ALLOCATED_AT_REST.to_owned());
+    row.push(cell(valid.and_then(|result| at_rest.of(result))));
+    row.extend(written_parameters(&result.trial.config).into_iter().map(|(_, value)| value));
     row
 }
 
@@ -237,7 +255,9 @@ mod tests {
         }
         assert_eq!((last["experiment"], last["delay_s"]), ("E2", "0.0001"));
         // An invalid trial has a row, too, but its measurements are left out.
-        assert!(lines[2].contains(",0,\"late, \"\"again\"\"\",") && lines[2].ends_with(",,,,"));
+        assert!(
+            lines[2].contains(",0,\"late, \"\"again\"\"\",") && lines[2].contains(&",".repeat(30))
+        );
         let distinct: std::collections::BTreeSet<&&str> = names.iter().collect();
         assert_eq!((distinct.len(), lines.len()), (names.len(), 4));
     }

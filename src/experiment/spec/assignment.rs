@@ -62,7 +62,7 @@ pub(super) fn type_fault(key: &str, value: &toml::Value) -> Option<String> {
         return (!is_count).then(|| "repeats must be a whole number above 0".to_owned());
     }
     let alone = serde_json::json!({ key: value });
-    let error = serde_json::from_value::<TrialConfig>(alone).err()?;
+    let error = TrialConfig::from_parameters(alone).err()?;
     let unit = UNITS.iter().find(|(ending, _)| key.ends_with(ending) && value.is_str());
     let remedy = unit
         .map(|(_, unit)| format!("; {key} is a number, or one with a unit of {}", unit.examples()));

@@ -354,7 +354,7 @@ impl Experiment {
             let value = |reason: String| SpecError::Value { file: self.id.clone(), reason };
             replace_data_bytes(&mut table).map_err(value)?;
             let json = serde_json::to_value(&table).map_err(|error| value(error.to_string()))?;
-            let mut config: TrialConfig = serde_json::from_value(json).map_err(|error| {
+            let mut config = TrialConfig::from_parameters(json).map_err(|error| {
                 let mut faults = table.iter().filter_map(|(key, found)| {
                     Some(format!("{key} = {found}: {}", type_fault(key, found)?))
                 });

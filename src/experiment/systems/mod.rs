@@ -57,6 +57,12 @@ pub(super) trait TestedStore {
     /// takes too long.
     fn settle(&mut self, rest: Rest) -> Result<Option<String>, TrialError>;
 
+    /// Leaves the store without load for a short time.
+    fn rest(&mut self, time: Duration) -> Result<(), TrialError> {
+        std::thread::sleep(time);
+        Ok(())
+    }
+
     /// Injects a fault. Returns its name for the time line, or the reason why it is impossible.
     fn inject(&mut self, action: FaultAction) -> Result<String, String>;
 

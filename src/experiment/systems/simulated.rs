@@ -140,6 +140,10 @@ impl TestedStore for SimulatedStore {
         }
     }
 
+    fn rest(&mut self, time: Duration) -> Result<(), TrialError> {
+        self.target.idle(time)
+    }
+
     fn inject(&mut self, action: FaultAction) -> Result<String, String> {
         let (fault, name) = action.on_cluster(&self.trial, || self.ranks())?;
         let cluster = &mut self.target.cluster;

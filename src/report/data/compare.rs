@@ -12,6 +12,7 @@ use distkv_experiment::remarks::is_overrun;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::trial::BaselineBy;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The trials of one series at one place.
@@ -106,8 +107,15 @@ impl<'g, 'a> Comparison<'g, 'a> {
     pub fn name(&self, plain: String) -> String {
         let bases = || self.pairs.iter().map(|[_, base]| base);
         let trials = bases().flat_map(|base| base.trials.values());
+        let is_by_tolerance =
+            trials.clone().any(|of| of.trial.config.later().baseline_by == BaselineBy::Tolerance);
         if trials.map(|of| of.trial.config.nodes).collect::<BTreeSet<_>>().len() > 1 {
-            return format!("{plain} on as many nodes");
+            let alike = if is_by_tolerance {
+                "with as many failures tolerated"
+            } else {
+                "on as many nodes"
+            };
+            return format!("{plain} {alike}");
         }
         let names: BTreeSet<&String> = bases().map(|base| &base.group.shown).collect();
         let is_a_series = self.pairs.iter().all(|[own, base]| own.group.key != base.group.key);

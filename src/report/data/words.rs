@@ -68,7 +68,8 @@ pub(crate) fn store_name(result: &TrialResult) -> Option<String> {
 /// Parameters that a caption names even if they have their default.
 const ALWAYS: [&str; 5] = ["nodes", "code", "value_bytes", "clients", "rate_mbit"];
 /// Parameters that say nothing about the set-up, or that the caption names in other words.
-const NEVER: [&str; 11] = [
+const NEVER: [&str; 12] = [
+    "baseline_by",
     "seed",
     "costs",
     "warmup_ms",

@@ -28,7 +28,6 @@ use distkv_bench::{
     BenchError, CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Target, Watched,
     Workload, counter, nearest_count, run_phase_after,
 };
-use distkv_core::config::{Policy, Quorums};
 use distkv_core::types::ReadMode;
 use std::path::Path;
 use std::time::Duration;
@@ -59,8 +58,7 @@ pub(super) fn measure(
 /// is possible without them.
 pub(super) fn cannot_return(trial: &TrialConfig) -> Option<String> {
     let count = trial.failed_nodes_return.then_some(trial.failed_nodes)?;
-    let (policy, code): (Policy, _) = (trial.policy.parse().ok()?, trial.parsed_code().ok()?);
-    let most = Quorums::of(policy, code, u32::from(trial.nodes)).tolerated;
+    let (policy, code, most) = (&trial.policy, &trial.code, trial.tolerated()?);
     (u32::from(count) > most).then(|| {
         format!("failed_nodes {count}: skipped, {policy} {code} serves without {most} at most")
     })
@@ -78,6 +76,7 @@ pub(crate) fn run(
     let (probes, invalid) = (Vec::new(), Vec::new());
     let mut plain = PlainTrial { tested, trial, cancel, workload, records, probes, invalid };
     let measured = plain.phases(seat)?;
+    let at_rest = plain.allocated_at_rest()?;
     // A cancelled phase ends without its last checks.
     if cancel.is_cancelled() {
         return Err(TrialError::Cancelled);
@@ -89,6 +88,8 @@ pub(crate) fn run(
     let mut phases: Vec<_> = measured.into_iter().map(result).collect();
     if let Some(run) = phases.last_mut() {
         run.probes = plain.probes;
+        let per_byte = at_rest.map(|bytes| bytes as f64 / run.live_user_bytes.max(1) as f64);
+        run.numbers.extend(per_byte.map(|ratio| (quantity::ALLOCATED_AT_REST.to_owned(), ratio)));
     }
     Ok(TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() })
 }
@@ -155,6 +156,20 @@ impl PlainTrial<'_> {
             seat.inspect(|seat| seat.end_turn());
         }
         Ok(phases)
+    }
+
+    /// Waits for `rest_ms`, and returns the disk space of all nodes then; None without a rest.
+    fn allocated_at_rest(&mut self) -> Result<Option<u64>, TrialError> {
+        let rest = Duration::from_millis(self.trial.later().rest_ms);
+        if rest.is_zero() {
+            return Ok(None);
+        }
+        let end = self.tested.now() + rest;
+        while self.tested.now() < end && !self.cancel.is_cancelled() {
+            self.tested.rest(rest.min(Duration::from_millis(100)))?;
+        }
+        let bytes = self.tested.used()?.iter().map(|process| process.allocated_bytes).sum();
+        Ok(Some(bytes).filter(|bytes| *bytes > 0))
     }
 
     /// Overwrites every record without the failed nodes, starts these again, and waits until they

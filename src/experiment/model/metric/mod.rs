@@ -117,7 +117,8 @@ pub(crate) const QUANTILES: [(&str, Quantile, &str); 4] = [
 ];
 
 /// Units of quantities, by the endings of their names.
-const UNITS: [(&str, Unit); 10] = [
+const UNITS: [(&str, Unit); 11] = [
+    ("_at_rest", Unit::PerByte),
     ("_us_per_op", Unit::MicrosecondsPerOperation),
     ("_per_op", Unit::PerOperation),
     ("_ops_per_s", Unit::OperationsPerSecond),
@@ -131,7 +132,8 @@ const UNITS: [(&str, Unit); 10] = [
 ];
 
 /// Descriptions of quantities whose names do not describe them.
-const WORDS: [(&str, &str); 12] = [
+const WORDS: [(&str, &str); 13] = [
+    (quantity::ALLOCATED_AT_REST, "disk space per user byte"),
     (quantity::SNAPSHOT_TIME_SHARE, "share of time in snapshots"),
     (quantity::SNAPSHOT_THROUGHPUT_SHARE, "share of throughput left in snapshots"),
     (quantity::SNAPSHOT_DELAY_US, "latency added in snapshots"),

@@ -75,13 +75,10 @@ pub(crate) fn cluster_config(
     config.limits.cache_bytes = usize::try_from(trial.cache_bytes).map_err(failed)?;
     if trial.garbage_bytes > 0 {
         config.limits.garbage_bytes = trial.garbage_bytes;
-        // With large values, what is kept for followers that are behind (256 MiB) would be all
-        // values of a trial, and no space would be given back.
-        let kept_slots = (KEPT_BYTES / trial.value_bytes.max(1)).max(KEPT_SLOTS_MIN);
-        config.limits.kept_slots = config.limits.kept_slots.min(kept_slots);
     }
     let segment_bytes = toml::Value::Integer(i64::from(trial.segment_bytes));
     let mut storage = toml::Table::from_iter([("segment_bytes".to_owned(), segment_bytes)]);
+    storage.insert("space_multiple".to_owned(), trial.later().space_multiple.into());
     if trial.has_slow_disks() {
         let slow = toml::Value::try_from(trial.slow_syncs()).map_err(failed)?;
         storage.insert(tables::SLOW_SYNCS.to_owned(), slow);
@@ -134,7 +131,8 @@ pub(crate) fn workload(trial: &TrialConfig) -> Result<Workload, TrialError> {
 
 /// Properties of a load of raw values. If every record is to be overwritten, keys are in order.
 fn raw_workload(trial: &TrialConfig, records: u64) -> String {
-    let choice = if trial.overwrite_rounds > 0 { "sequential" } else { &trial.distribution };
+    let is_in_order = trial.overwrite_rounds > 0 && !trial.later().random_overwrites;
+    let choice = if is_in_order { "sequential" } else { &trial.distribution };
     format!(
         "recordcount={records}\nfieldcount=1\nfieldlength={}\nreadproportion={}\n\
          updateproportion={}\nrequestdistribution={choice}\ndistkv.update=put\n\
@@ -144,11 +142,6 @@ fn raw_workload(trial: &TrialConfig, records: u64) -> String {
         1.0 - trial.read_share,
     )
 }
-
-/// Size of the values in the kept slots, for trials that set `garbage_bytes`.
-const KEPT_BYTES: u64 = 16 << 20;
-/// With fewer slots, a follower that is a few values behind would need an index snapshot.
-const KEPT_SLOTS_MIN: u64 = 64;
 
 #[cfg(test)]
 mod tests {
@@ -170,17 +163,5 @@ mod tests {
                 }
             }
         }
-    }
-
-    #[test]
-    fn space_of_large_values_is_given_back_within_a_trial() {
-        let kept_slots = |value_bytes: u64, garbage_bytes: u64| {
-            let trial = TrialConfig { value_bytes, garbage_bytes, ..TrialConfig::default() };
-            let members = loopback_members(trial.nodes, None).unwrap();
-            cluster_config(&trial, members, 7).unwrap().limits.kept_slots
-        };
-        let usual = kept_slots(262_144, 0);
-        assert_eq!([kept_slots(262_144, 1 << 20), kept_slots(16_384, 1 << 20)], [64, 1024]);
-        assert_eq!([kept_slots(1024, 1 << 20), usual], [usual, 4096]);
     }
 }

@@ -13,7 +13,7 @@ const NODES_MAX: usize = 48;
 const SAVED_START: Duration = Duration::from_millis(700);
 
 /// Parameters whose values are compared with each other.
-const COMPARED: [&str; 15] = [
+const COMPARED: [&str; 16] = [
     "backend",
     "balancers",
     "code",
@@ -26,6 +26,7 @@ const COMPARED: [&str; 15] = [
     "leader_copy",
     "policy",
     "read_mode",
+    "space_multiple",
     "store",
     "sync_thread",
     "transport",
@@ -77,6 +78,7 @@ impl TrialConfig {
         common.retain(|key, _| !COMPARED.contains(&key.as_str()) && key != "seed");
         // Other stores have no such cache, and are compared with ours whatever its size.
         common.remove("cache_bytes");
+        common.insert("nodes".to_owned(), self.size_class().into());
         Value::Object(common).to_string()
     }
 }

@@ -12,8 +12,8 @@ impl TrialConfig {
         self.disk_bytes() > 0 && !is_in_memory
     }
 
-    /// Roughly the space that the trial needs on disk: two segments of each node, and three times
-    /// the loaded data. Where more is free, logs keep overwritten values for longer.
+    /// Roughly the space that the trial needs on disk: a longest segment of each node, and three
+    /// times the loaded data. Where more is free, logs keep overwritten values for longer.
     pub fn disk_bytes(&self) -> u64 {
         if self.kind == TrialKind::Codec || self.target == TrialTarget::Sim {
             return 0;
@@ -24,7 +24,7 @@ impl TrialConfig {
         let code = self.parsed_code().ok();
         let overhead = code.map_or(1.0, |code| f64::from(code.n()) / f64::from(code.k()));
         let data = self.records as f64 * self.value_bytes as f64 * overhead * 3.0;
-        let segments = 2.0 * f64::from(self.segment_bytes) * f64::from(self.nodes);
+        let segments = f64::from(self.segment_bytes) * f64::from(self.nodes);
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
         let bytes = (data + segments) as u64;
         bytes
@@ -75,7 +75,9 @@ impl TrialConfig {
         let writing = |rounds: u32| self.writing_time() * rounds;
         // What is written without the failed nodes is sent to them when they return.
         let returning = if self.failed_nodes_return { 2 } else { 0 };
-        let loaded = START_TIME + writing(1 + returning + self.overwrite_rounds);
+        let loaded = START_TIME
+            + writing(1 + returning + self.overwrite_rounds)
+            + Duration::from_millis(self.later().rest_ms);
         let warm = loaded + Duration::from_millis(self.warmup_ms);
         match self.kind {
             TrialKind::Cluster if self.overwrite_rounds > 0 => loaded,
@@ -137,6 +139,7 @@ impl TrialConfig {
             ("offered_ops_per_s", self.offered_ops_per_s, 100_000_000),
             ("duration_ms", self.duration_ms as f64, WEEK_MS),
             ("warmup_ms", self.warmup_ms as f64, WEEK_MS),
+            ("rest_ms", self.later().rest_ms as f64, WEEK_MS),
         ];
         let (name, count, most) =
             sizes.into_iter().find(|(_, count, most)| *count > *most as f64)?;

@@ -9,12 +9,14 @@ pub(crate) mod estimates;
 pub mod faults;
 pub(crate) mod front;
 pub(crate) mod kinds;
+mod later;
 pub(crate) mod store;
 pub(super) mod unequal;
 
 pub use compared::has_values;
 pub use front::Front;
 pub use kinds::{ClientSide, PlacementKind, TransportKind, TrialKind, TrialTarget};
+pub use later::{BaselineBy, LaterParameters};
 pub use store::{CommandLine, StoreKind};
 
 use cluster::{YCSB_VALUE_BYTES, is_ycsb_workload, ycsb_distribution};
@@ -107,7 +109,8 @@ pub struct TrialConfig {
     pub generators: u32,
     /// Length of an interval of the time line, in milliseconds.
     pub interval_ms: u64,
-    /// Distinguishes trials that are equal otherwise.
+    /// Distinguishes trials that are equal otherwise. A last line of JSON may hold further
+    /// parameters, such as `space_multiple` and `rest_ms`.
     pub label: String,
     /// Faults and other changes during the run.
     pub faults: Vec<FaultStep>,
@@ -145,10 +148,10 @@ pub struct TrialConfig {
     /// Form of the datagrams: plain, or sealed with keys. Absent if `plain`.
     #[serde(skip_serializing_if = "TransportKind::is_plain")]
     pub transport: TransportKind,
-    /// Length of a log segment in bytes. Segments are preallocated.
+    /// Greatest length of a log segment in bytes.
     pub segment_bytes: u32,
-    /// Bytes of superseded values in a node's log that trigger an index snapshot, so that their space
-    /// is given back. Absent if 0, which means the store's default.
+    /// The setting `limits.garbage_bytes`, by which superseded values trigger an index snapshot.
+    /// Absent if 0, which means the store's default.
     #[serde(skip_serializing_if = "is_zero")]
     pub garbage_bytes: u64,
     /// The syncs that a node hands to its disk's thread.
@@ -263,7 +266,10 @@ impl TrialConfig {
         let serde_json::Value::Object(mut all) = serde_json::json!(self) else {
             return serde_json::Map::new();
         };
+        let (label, later) = self.split_label();
+        all.extend(later.by_name());
         let left_out = serde_json::json!({
+            "label": label,
             "command": self.command,
             "clients_max": self.clients_max,
             "nice": self.nice,

@@ -56,8 +56,9 @@ impl TrialConfig {
         if self.measured_store() == Some(MeasuredStore::Command) {
             // The command gets all parameters, so none is reset. In results, its label or `command`
             // takes the place of the policy.
-            let name = if self.label.is_empty() { &self.store } else { &self.label };
-            self.policy.clone_from(name);
+            let label = self.split_label().0;
+            let name = if label.is_empty() { &self.store } else { label };
+            self.policy = name.to_owned();
             return;
         }
         self.command = blank.command;

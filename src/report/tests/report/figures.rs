@@ -165,7 +165,7 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
     );
     assert_eq!(
         places("e3-disk").0,
-        ["3 copies", "2+1", "5 copies", "2+3", "3+2", "7 copies", "4+3"]
+        ["3 copies", "2+1", "5 copies", "3+2", "4+2", "7 copies", "9 copies", "6+3", "10+4"]
     );
     let (codes, bounds) = places("e4-gain");
     assert_eq!(codes, ["2+1", "2+3", "3+2", "2+5", "3+4", "4+3"]);

@@ -102,6 +102,7 @@ fn result(trial: Trial) -> TrialResult {
         extend(phase, &result.trial.config, noise);
         phase.timeline = timeline(phase.throughput_ops_per_s, us);
         phase.numbers = stages(us, wire_us, k);
+        phase.numbers.insert("allocated_at_rest".to_owned(), 1.1 * n / k);
     }
     result
 }
