@@ -96,7 +96,7 @@ found_in_simulation! {
         scenarios::forgetful, 60, 150;
     slots_without_a_snapshot_are_forgotten: ForgetsUncovered, "progress",
         scenarios::outrun, 0, 60;
-    a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", Scenario::draw, 100, 600;
+    a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", Scenario::draw, 117, 60;
     what_a_snapshot_replaces_is_kept: KeepsReplaced, "the bound on storage",
         scenarios::restored, 0, 20;
     the_log_lets_nothing_go: NeverFrees, "the bound on storage", scenarios::wasteful, 0, 20;

@@ -168,9 +168,9 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
         ["3 copies", "2+1", "5 copies", "3+2", "4+2", "7 copies", "9 copies", "6+3", "10+4"]
     );
     let (codes, bounds) = places("e4-gain");
-    assert_eq!(codes, ["2+1", "2+3", "3+2", "2+5", "3+4", "4+3"]);
-    let bounds = bounds[0].points.iter().map(|(x, y)| format!("{x} {y:.0}"));
-    assert!(bounds.eq(["0 2", "1 2", "2 3", "3 2", "4 3", "5 4"]));
+    assert_eq!(codes, ["2+1", "2+3", "3+2", "4+2", "4+3", "6+3", "10+4"]);
+    let bounds = bounds[0].points.iter().map(|(x, y)| format!("{x} {y:.1}"));
+    assert!(bounds.eq(["0 2.0", "1 2.0", "2 3.0", "3 3.2", "4 4.0", "5 4.5", "6 6.2"]));
     // These are single trials, which the sentence says, and no star.
     assert!(findings(&[&drawn("e1-gain")])[0].answer.contains("(one trial) times"));
     assert!(!distkv_report::draw::for_page(&drawn("e2-break-even")).unwrap().contains('*'));
