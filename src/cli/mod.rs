@@ -34,6 +34,7 @@ pub mod salvage;
 pub mod sim;
 pub mod status;
 mod supervise;
+mod sweep;
 
 use crate::config::Policy;
 use crate::experiment::atomic_file::remove_unfinished;
@@ -77,6 +78,7 @@ enum Command {
     Salvage(salvage::SalvageArgs),
     Sim(Box<sim::SimArgs>),
     Reproduce(reproduce::ReproduceArgs),
+    Sweep(Box<sweep::SweepArgs>),
     Agent(agent::AgentArgs),
     #[command(hide = true)]
     Supervise(supervise::SuperviseArgs),
@@ -140,6 +142,10 @@ fn run(command: Command) -> Result<(), CliError> {
         Command::Reproduce(args) => {
             let (cancel, mut launcher) = (cancel_on_signal()?, launcher(args.hosts.as_deref())?);
             reproduce::run(args, &mut *launcher, &cancel)?;
+        }
+        Command::Sweep(args) => {
+            let (cancel, mut launcher) = (cancel_on_signal()?, launcher(args.hosts.as_deref())?);
+            sweep::run(*args, &mut *launcher, &cancel)?;
         }
         Command::Agent(args) => agent::run(&args)?,
         Command::Supervise(args) => supervise::run(&args)?,
@@ -234,6 +240,8 @@ Examples:
     distkv kv put hello world
     distkv kv get hello
     distkv status
+  Compare codes under conditions of your own (five minutes):
+    distkv sweep --code 3+2,6+3 --loss 0,1% --rate 200mbit
   Run the experiments and draw their figures (twelve minutes):
     distkv reproduce --profile quick";
 

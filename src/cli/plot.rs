@@ -4,19 +4,25 @@ use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as PlotError;
 use super::output::notice;
+use crate::report::benchmarks;
 use crate::report::folder::{Drawn, RunFolder, Wanted};
 use std::path::PathBuf;
 
-/// Draw the figures of a results directory again, without running anything.
+/// Draw the figures of a results directory again, or those of results of 'distkv bench'.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv plot\n  distkv plot --results results/paper\n  \
     distkv plot --results results/paper --paper\n  \
     distkv plot --results results/paper --hlog\n  \
+    distkv plot coded.json copies.json --out figures\n  \
     distkv plot --results results/paper --only e1-throughput --out drafts\n\n\
     Reads DIR/trials/*.json[.gz]; writes DIR/figures/*.{svg,pdf,png,csv,tex}, DIR/summary.md\n\
     and DIR/report.html, a single file that works offline. The verdicts on the claims\n\
     stay as they are; 'distkv claims' updates them.")]
 pub struct PlotArgs {
+    /// JSON files of 'distkv bench' to draw side by side, into --out or ./figures
+    #[arg(value_name = "FILE")]
+    #[arg(conflicts_with_all = ["results", "experiments", "only", "paper", "hlog"])]
+    pub files: Vec<PathBuf>,
     /// Results directory of 'distkv reproduce'
     #[arg(long, value_name = "DIR", default_value = "results/quick")]
     pub results: PathBuf,
@@ -41,6 +47,11 @@ pub struct PlotArgs {
 
 /// Draws the figures and prints their answers.
 pub fn run(args: PlotArgs) -> Result<(), CliError> {
+    let files = if args.results.is_file() { vec![args.results.clone()] } else { args.files };
+    if !files.is_empty() {
+        print_drawn(&benchmarks::draw(&files, &args.out.unwrap_or("figures".into()))?);
+        return Ok(());
+    }
     let folder = RunFolder::read(&args.results, args.experiments.as_deref(), |_| true, &notice)?;
     let mut wanted = Wanted::default();
     (wanted.out, wanted.only, wanted.paper, wanted.hlog) =
@@ -85,7 +96,7 @@ mod tests {
     fn args(run: &Path, only: &[&str], out: Option<PathBuf>) -> PlotArgs {
         let only = only.iter().map(|name| (*name).to_owned()).collect();
         let (results, experiments) = (run.to_owned(), Some(PathBuf::from("no-such-folder")));
-        PlotArgs { results, experiments, out, only, paper: false, hlog: false }
+        PlotArgs { files: Vec::new(), results, experiments, out, only, paper: false, hlog: false }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! Options that were released with a unit of their own keep it for numbers without one. If such a
 //! number is easily misunderstood, [`Quantity::remark`] prints how it was read.
 
-use crate::bench::units::Unit;
+use crate::bench::units::{Unit, number};
 use crate::types::NODES_MAX;
 use std::time::Duration;
 
@@ -84,6 +84,20 @@ pub(super) fn precision(text: &str) -> Result<f64, String> {
     let forms = "write a precision with its sign, as 5%, from 0.1% to 100%";
     let share = within(text, Unit::Share, (0.001, 1.0), forms)?;
     share.has_unit.then_some(share.value).ok_or_else(|| format!("'{text}': {forms}"))
+}
+
+/// A share of all disks: `1%`, or `0.01`.
+pub(super) fn failure_rate(text: &str) -> Result<f64, String> {
+    let forms = "write the share of disks that fail in a year as 1% or 0.01";
+    Ok(within(text, Unit::Share, (0.0, 0.99), forms)?.value)
+}
+
+/// Days: `2d`, `12h`, or `2`; a year at most.
+pub(super) fn days(text: &str) -> Result<f64, String> {
+    let days = number(text, &[("", 1.0), ("d", 1.0), ("day", 1.0), ("days", 1.0)]);
+    let days = days.or_else(|| Some(Unit::Seconds.read(text)? / 86_400.0));
+    days.filter(|days| (1e-6..=365.0).contains(days))
+        .ok_or_else(|| format!("'{text}': write a time as 2d or 12h, up to a year"))
 }
 
 /// A node as `distkv status` names it, `n1`, or its number alone.

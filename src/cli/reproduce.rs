@@ -46,8 +46,8 @@ pub struct ReproduceArgs {
     /// these claims; an id such as E1 includes E1-storage and the like
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub only: Vec<String>,
-    /// Override a parameter of every experiment, such as value=64KiB, loss=1%, delay=5ms or repeats=3;
-    /// may be repeated
+    /// Override a parameter of every experiment, such as value=64KiB, delay=5ms or repeats=3, or
+    /// with a list, as loss=0,1%,5%; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
     /// Time for all trials, such as 30m; the same command with a larger budget goes on from there
@@ -116,22 +116,38 @@ pub fn run(
         print_catalogue(&defined);
         return Ok(());
     }
-    let plan = defined.plan(args.into(), &notice)?;
-    Definitions::check_figures(&plan, &notice)?;
-    let Plan { request, out, .. } = &plan;
-    println!("profile {}, seed {}", request.profile, request.seed);
-    print_plan(&plan);
-    print_done(&plan);
+    let plan = planned(&defined, args.into())?;
     if is_dry {
         return Ok(());
     }
     let _alone = guard::alone()?;
-    print_first(&plan);
+    carry_out(&plan, &defined, launcher, cancel)
+}
+
+/// Plans a request, checks its figures, and prints the plan.
+pub(super) fn planned(defined: &Definitions, request: Request) -> Result<Plan, CliError> {
+    let plan = defined.plan(request, &notice)?;
+    Definitions::check_figures(&plan, &notice)?;
+    println!("profile {}, seed {}", plan.request.profile, plan.request.seed);
+    print_plan(&plan);
+    print_done(&plan);
+    Ok(plan)
+}
+
+/// Runs a plan and draws its report. The caller must have the machine to itself.
+pub(super) fn carry_out(
+    plan: &Plan,
+    defined: &Definitions,
+    launcher: &mut dyn TrialLauncher,
+    cancel: &CancelFlag,
+) -> Result<(), CliError> {
+    let Plan { request, out, .. } = plan;
+    print_first(plan);
     if request.hosts.is_some() {
         launcher.prepare(plan.needed_bytes())?.iter().for_each(|line| println!("{line}"));
     }
     plan.claim_folder()?;
-    let mut report = LiveReport::begin(&plan, &defined)?;
+    let mut report = LiveReport::begin(plan, defined)?;
     plan.distortions().iter().for_each(|one| eprintln!("warning: {}", one.warning));
     let end = plan.run(launcher, cancel, &mut report);
     let noted =
@@ -141,7 +157,7 @@ pub fn run(
     if end.is_cut_short {
         notice("the budget ran out within the first round; a larger --budget goes on from here");
     }
-    print_tally(&plan, end.tally)?;
+    print_tally(plan, end.tally)?;
     if request.share.is_none() {
         let folder = RunFolder::read(out, None, plan.drawn(), &notice)?;
         folder.decide()?;

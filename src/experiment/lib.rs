@@ -24,9 +24,9 @@ mod systems;
 
 pub use distkv_bench::CancelFlag;
 pub use machine::{guard, provenance};
-#[doc(hidden)]
-pub use measure::supervisor;
 pub use measure::{TrialLauncher, codec, failover};
+#[doc(hidden)]
+pub use measure::{phase::phase_result, supervisor};
 pub use model::error::TrialError;
 pub use model::result::TrialOutcome;
 #[doc(hidden)]
@@ -39,6 +39,7 @@ pub use run::budget::{Guide, RunEnd, Wish};
 pub use run::plan::{Plan, PlanError};
 pub use run::request::{ClaimPoints, Request};
 pub use run::share;
+pub use spec::sweep::Sweep;
 pub use spec::{Experiment, SpecError, figure as figure_spec, folder};
 #[doc(hidden)]
 pub use systems::floor::raw_file::RawFile;

@@ -46,7 +46,9 @@ pub(crate) fn find<'a, T>(
             let class = |of: &Parameters| {
                 Some(TrialConfig::from_parameters(of.clone().into()).ok()?.size_class())
             };
-            misfits.retain(|other| *other != "nodes" && (key, *other) != ("code", "policy"));
+            let is_of_copies =
+                key == "code" && base.get("policy").is_some_and(|of| of == "replicate");
+            misfits.retain(|other| !(*other == "nodes" || is_of_copies && SYSTEM.contains(other)));
             misfits.extend((class(own) != class(base)).then_some("baseline_by"));
         }
         Some(((misfits.len(), count), misfits, candidate))

@@ -35,10 +35,16 @@ pub fn draw_all(
     results: &[TrialResult],
     dir: &Path,
 ) -> Result<Vec<FigureData>, FigureError> {
+    let drawn = data_of(experiments, results)?;
+    write_all(&drawn, dir)?;
+    Ok(drawn)
+}
+
+/// Writes the files of each figure into `dir`.
+pub(crate) fn write_all(figures: &[FigureData], dir: &Path) -> Result<(), FigureError> {
     std::fs::create_dir_all(dir)
         .map_err(|source| ResultError::Io { path: dir.to_owned(), source })?;
-    let drawn = data_of(experiments, results)?;
-    for data in &drawn {
+    for data in figures {
         let drawing = draw::draw(data)?;
         let file = |ending: &str| dir.join(format!("{}.{ending}", data.id));
         write_atomically(&file("svg"), drawing.svg.as_bytes())?;
@@ -48,7 +54,7 @@ pub fn draw_all(
         let title = format!("{} ({}); {}", data.title, data.id, caption::note(data));
         write_atomically(&file("tex"), Across::of(data).tex(&title).as_bytes())?;
     }
-    Ok(drawn)
+    Ok(())
 }
 
 /// The data of all figures of `experiments` for which `results` have points.

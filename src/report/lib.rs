@@ -8,8 +8,10 @@
 pub mod across;
 pub mod answer;
 mod baseline;
+pub mod benchmarks;
 pub mod bound;
 pub mod caption;
+mod choices;
 pub mod claims;
 mod claims_table;
 pub mod compare;

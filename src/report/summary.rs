@@ -70,13 +70,11 @@ pub(crate) fn listed(
         if drawn().next().is_none() {
             continue;
         }
-        let _ = write!(
-            text,
-            "\n## {}: {}\n\nExpected before the run: {}\n\n",
-            escaped(&experiment.id),
-            escaped(&experiment.title),
-            escaped(&experiment.claim)
-        );
+        let _ =
+            writeln!(text, "\n## {}: {}\n", escaped(&experiment.id), escaped(&experiment.title));
+        if !experiment.claim.is_empty() {
+            let _ = writeln!(text, "Expected before the run: {}\n", escaped(&experiment.claim));
+        }
         let ours = results.iter().filter(|result| result.trial.experiment == experiment.id);
         let invalid = ours.clone().filter(|result| !result.is_valid()).count();
         let _ = write!(text, "{} trials, {invalid} invalid and left out", ours.count());

@@ -34,5 +34,6 @@ mod shell;
 mod slurm;
 mod small_disk;
 mod start;
+mod sweep;
 mod targets;
 mod trials;

@@ -21,6 +21,7 @@ use choices::{
     Arrivals, InsertOrder, Interval, LengthDistribution, RecordFormat, RequestDistribution,
     ScanDistribution, UpdateMode,
 };
+use distkv_core::rng::Rng;
 use distkv_store::system::text;
 use distributions::ParetoLengths;
 use offered::OfferedLoad;
@@ -283,6 +284,16 @@ impl Workload {
         self.field_bytes_max().saturating_mul(self.field_count as u64)
     }
 
+    /// The mean length of a record, in bytes of its fields. Where lengths vary, it is that of a fixed
+    /// sample.
+    pub fn record_bytes_mean(&self) -> u64 {
+        let is_constant = self.field_length_distribution == LengthDistribution::Constant;
+        let draws = if is_constant { 1 } else { 100_000 };
+        let (length, mut rng) = (record::field_length(self), Rng::new(1));
+        let sum: u64 = (0..draws).map(|_| length.next(&mut rng)).sum();
+        (sum * self.field_count as u64 + draws / 2) / draws
+    }
+
     /// The length of the longest field in bytes.
     pub fn field_bytes_max(&self) -> u64 {
         match self.field_length_histogram.split_first() {
@@ -314,8 +325,8 @@ macro_rules! built_in {
 
 /// The files in `workloads/`: YCSB's core workloads, unchanged, and the project's own workloads.
 pub const WORKLOADS: &[(&str, &str)] = built_in!(
-    "etc" "mixed-1k" "mixed-64k" "put-16k" "put-1k" "put-1m" "put-256k" "put-4k" "put-64k"
-    "workloada" "workloadb" "workloadc" "workloadd" "workloade" "workloadf" "zippydb"
+    "cachelib" "etc" "mixed-1k" "mixed-64k" "put-16k" "put-1k" "put-1m" "put-256k" "put-4k"
+    "put-64k" "workloada" "workloadb" "workloadc" "workloadd" "workloade" "workloadf" "zippydb"
 );
 
 /// The text of a workload that comes with the program.

@@ -170,3 +170,15 @@ fn every_file_of_the_folder_is_built_in() {
     names.sort();
     assert_eq!(names, WORKLOADS.iter().map(|(name, _)| *name).collect::<Vec<_>>());
 }
+
+#[test]
+fn the_preset_of_large_values_has_the_published_figures() {
+    let (workload, _) = Workload::load(Path::new("cachelib"), &[]).unwrap();
+    let (length, mut rng) = (record::field_length(&workload), Rng::new(7));
+    let sizes = Vec::from_iter((0..100_000).map(|_| length.next(&mut rng)));
+    let large = || sizes.iter().filter(|size| **size >= 4096);
+    assert!((49_000..51_000).contains(&large().count()));
+    assert!((945..955).contains(&(1000 * large().sum::<u64>() / sizes.iter().sum::<u64>())));
+    assert_eq!(sizes.iter().max(), Some(&523_000));
+    assert!((32_000..34_000).contains(&workload.record_bytes_mean()));
+}

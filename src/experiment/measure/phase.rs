@@ -2,7 +2,7 @@
 //!
 //! This module measures nothing itself. In an open loop, latency counts from the time when an
 //! operation was due; the latency from its sending is stored separately. Kinds of operation have
-//! the names of figures. No trial has both inserts and updates, which results call by one name.
+//! the names of figures. Inserts and updates together are puts.
 
 use crate::model::quantity;
 use crate::model::result::{
@@ -19,7 +19,7 @@ use distkv_core::resources::{NANOS_IN_SNAPSHOTS, WRITES_IN_SNAPSHOTS};
 use std::collections::BTreeMap;
 
 /// The result of a phase. `records` is the number in the store after a run.
-pub(super) fn phase_result(
+pub fn phase_result(
     measured: Measurement,
     trial: &TrialConfig,
     workload: &Workload,
@@ -31,9 +31,11 @@ pub(super) fn phase_result(
     let written: u64 = writes.map(|(_, latencies)| latencies.len()).sum();
     // If the size of values changes during the run, the bytes written are unknown.
     let is_one_size = trial.sizes().next().is_none();
-    let live = match measured.phase {
-        Phase::Load => operations,
-        Phase::Run => records,
+    let is_constant = workload.field_length_distribution == bench::LengthDistribution::Constant;
+    let live_user_bytes = match measured.phase {
+        Phase::Load if is_constant => operations * trial.value_bytes,
+        Phase::Load => measured.count(counter::VALUE_BYTES),
+        Phase::Run => records * trial.value_bytes,
     };
     let (errors, timeouts) = measured.errors_and_timeouts();
     let is_open = measured.user_timing() == Timing::Due;
@@ -44,7 +46,7 @@ pub(super) fn phase_result(
         operations,
         throughput_ops_per_s: measured.throughput(),
         user_bytes_written: if is_one_size { written * trial.value_bytes } else { 0 },
-        live_user_bytes: live * trial.value_bytes,
+        live_user_bytes,
         errors,
         timeouts,
         not_started: measured.count(counter::NOT_STARTED),
@@ -69,7 +71,10 @@ pub(super) fn phase_result(
 fn stored<'a>(
     all: impl Iterator<Item = (OperationKind, &'a Latencies)>,
 ) -> BTreeMap<String, StoredLatency> {
-    all.map(|(kind, latencies)| (name_of(kind).to_owned(), latencies.into())).collect()
+    let mut named: BTreeMap<&str, Vec<&Latencies>> = BTreeMap::new();
+    all.for_each(|(kind, latencies)| named.entry(name_of(kind)).or_default().push(latencies));
+    let sum = |(name, parts): (&str, _)| Some((name.to_owned(), (&Latencies::sum(parts)?).into()));
+    named.into_iter().filter_map(sum).collect()
 }
 
 /// The numbers of the generator and of the trial itself.
@@ -174,9 +179,11 @@ fn timeline(measured: &Measurement) -> Vec<TimelinePoint> {
         for kind in &point.kinds {
             let name = name_of(kind.metric);
             let [p50_us, p99_us] = [kind.p50_us, kind.p99_us].map(nearest_count);
-            made.operations.insert(name.to_owned(), kind.operations);
-            made.kinds
-                .insert(name.to_owned(), TimelineKind { errors: kind.errors, p50_us, p99_us });
+            *made.operations.entry(name.to_owned()).or_default() += kind.operations;
+            // Where inserts and updates meet, the higher percentile bounds that of both.
+            let all: &mut TimelineKind = made.kinds.entry(name.to_owned()).or_default();
+            all.errors += kind.errors;
+            (all.p50_us, all.p99_us) = (all.p50_us.max(p50_us), all.p99_us.max(p99_us));
         }
         made
     };
@@ -186,7 +193,7 @@ fn timeline(measured: &Measurement) -> Vec<TimelinePoint> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::trial::cluster::workload;
+    use crate::model::trial::workload::workload;
 
     #[test]
     fn snapshots_are_held_against_the_rest_of_the_phase() {

@@ -11,6 +11,7 @@ pub mod remarks;
 pub mod result;
 #[doc(hidden)]
 pub mod sample;
+pub(crate) mod spelling;
 pub mod stats;
 pub mod steady;
 pub mod trial;

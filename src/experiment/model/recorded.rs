@@ -59,16 +59,18 @@ impl TrialConfig {
     }
 
     /// The kinds of operation in the run.
-    fn operations(&self) -> &'static [&'static str] {
-        match self.workload.as_str() {
-            _ if !self.command.is_empty() => &quantity::OPERATION_KINDS,
-            "" if self.read_share <= 0.0 => &[PUT],
-            "" if self.read_share >= 1.0 => &[GET],
-            "c" => &[GET],
-            "e" => &[PUT, SCAN],
-            "f" => &[GET, RMW],
-            _ => &[PUT, GET],
-        }
+    fn operations(&self) -> Vec<&'static str> {
+        let shares = match self.named_workload().map(|workload| workload.proportions) {
+            _ if !self.command.is_empty() => [1.0; 4],
+            Some(of) => [of.update + of.insert, of.read, of.scan, of.read_modify_write],
+            None => [1.0 - self.read_share, self.read_share, 0.0, 0.0],
+        };
+        [PUT, GET, SCAN, RMW]
+            .into_iter()
+            .zip(shares)
+            .filter(|one| one.1 > 0.0)
+            .map(|one| one.0)
+            .collect()
     }
 
     fn records_number(&self, name: &str) -> bool {

@@ -164,7 +164,7 @@ impl Plan {
         }
         Err(PlanError::Refused(format!(
             "--budget {} is too small for a first round of every point: give at least --budget {}, \
-             or ask for less with --only",
+             or ask for fewer experiments or values",
             budget_text(budget),
             budget_text(least)
         )))

@@ -1,11 +1,13 @@
-//! An assignment `KEY=VALUE` for `--set`: a parameter and its value, which may have a unit.
+//! An assignment `KEY=VALUE` for `--set`: a parameter and its value or list of values, with or
+//! without units.
 //!
 //! Only an unambiguous unit is accepted: `64KiB`, but not `64KB`. With a unit, the ending of the
 //! parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
 
-use super::{SpecError, parameter_names, unknown_key};
+use super::points::{DATA_BYTES, RECORDS_MAX, keys_of_files};
+use super::{SpecError, unknown_key};
 use crate::model::trial::TrialConfig;
-use distkv_bench::units::Unit;
+use distkv_bench::units::{self, Unit};
 use std::collections::BTreeSet;
 
 /// One assignment. Its value is valid by itself, not yet together with other parameters.
@@ -13,8 +15,8 @@ use std::collections::BTreeSet;
 pub(super) struct Assignment {
     /// Name of a parameter, or [`REPEATS`].
     pub(super) key: String,
-    /// The value in the parameter's type.
-    pub(super) value: toml::Value,
+    /// One value or more, in the parameter's type.
+    pub(super) values: Vec<toml::Value>,
     /// The assignment in its canonical form, `KEY=VALUE`.
     pub(super) text: String,
 }
@@ -22,7 +24,7 @@ pub(super) struct Assignment {
 impl Assignment {
     pub(super) fn parse(text: &str) -> Result<Self, SpecError> {
         let text = text.trim();
-        let known = parameter_names();
+        let known = keys_of_files();
         let (key, written) = text.split_once('=').unwrap_or((text, ""));
         let (key, written) = (key.trim(), written.trim());
         let fault = |reason| SpecError::Value { file: text.to_owned(), reason };
@@ -31,23 +33,61 @@ impl Assignment {
                 "the run gives each repeat its own seed; choose them by --seed".to_owned(),
             ));
         }
-        let (key, value) = match with_unit(key, written, &known) {
-            Some(pair) => pair,
-            None if known.contains(key) || key == REPEATS => (key.to_owned(), parse_value(written)),
+        let items = items(key, written);
+        let key = match items.iter().find_map(|item| name_by_unit(key, item, &known)) {
+            Some(whole) => whole,
+            None if known.contains(key) || key == REPEATS => key.to_owned(),
             None => return Err(unknown_key("--set", key, &known)),
         };
-        // A string may look like a number: `label=2`.
-        let name = toml::Value::String(written.to_owned());
-        let (value, reason) = match type_fault(&key, &value) {
-            Some(_) if type_fault(&key, &name).is_none() => (name, None),
-            reason => (value, reason),
-        };
-        if let Some(reason) = reason {
-            return Err(fault(reason));
+        let (mut values, mut texts) = (Vec::new(), Vec::new());
+        for item in items {
+            let value = typed(&key, &item).map_err(fault)?;
+            if !values.contains(&value) {
+                texts.push(if value.is_integer() || value.is_float() {
+                    value.to_string()
+                } else {
+                    item
+                });
+                values.push(value);
+            }
         }
-        let is_number = value.is_integer() || value.is_float();
-        let text = if is_number { value.to_string() } else { written.to_owned() };
-        Ok(Self { text: format!("{key}={text}"), key, value })
+        Ok(Self { text: format!("{key}={}", texts.join(",")), key, values })
+    }
+}
+
+/// The items of a list, at least one. Commas part them, and so do blanks between numbers.
+fn items(key: &str, written: &str) -> Vec<String> {
+    let is_array = TrialConfig::default().parameters().get(key).is_some_and(|of| of.is_array());
+    if is_array || ["label", "command", REPEATS].contains(&key) {
+        return vec![written.to_owned()];
+    }
+    let is_number = |word: &str| word.starts_with(|first: char| first.is_ascii_digit());
+    let mut items: Vec<String> = Vec::new();
+    for part in written.trim_matches(['[', ']']).split(',').map(str::trim) {
+        if key == "workload" || !is_number(part) {
+            items.extend((!part.is_empty()).then(|| part.to_owned()));
+            continue;
+        }
+        for word in part.split_whitespace() {
+            // A unit belongs to its number, and so do the parts of `3 + 2`.
+            match items.last_mut() {
+                Some(last) if !is_number(word) || last.ends_with('+') => last.push_str(word),
+                Some(_) | None => items.push(word.to_owned()),
+            }
+        }
+    }
+    if items.is_empty() { vec![written.to_owned()] } else { items }
+}
+
+/// The value that is `written`, in the type and the unit of the parameter `key`.
+fn typed(key: &str, written: &str) -> Result<toml::Value, String> {
+    let value = in_own_unit(key, written.trim_matches('"')).unwrap_or_else(|| parse_value(written));
+    // A string may look like a number: `label=2`.
+    let name = toml::Value::String(written.to_owned());
+    match type_fault(key, &value) {
+        Some(_) if type_fault(key, &name).is_none() => Ok(name),
+        Some(reason) => Err(reason),
+        None => Ok(value),
     }
 }
 
@@ -61,6 +101,10 @@ pub(super) fn type_fault(key: &str, value: &toml::Value) -> Option<String> {
         let is_count = count.is_some_and(|count| count > 0);
         return (!is_count).then(|| "repeats must be a whole number above 0".to_owned());
     }
+    if [DATA_BYTES, RECORDS_MAX].contains(&key) {
+        let is_count = value.as_integer().is_some_and(|count| count > 0);
+        return (!is_count).then(|| "it must be a whole number above 0".to_owned());
+    }
     let alone = serde_json::json!({ key: value });
     let error = TrialConfig::from_parameters(alone).err()?;
     let unit = UNITS.iter().find(|(ending, _)| key.ends_with(ending) && value.is_str());
@@ -69,19 +113,22 @@ pub(super) fn type_fault(key: &str, value: &toml::Value) -> Option<String> {
     Some(format!("{error}{}", remedy.unwrap_or_default()))
 }
 
-/// The parameter and its value, if `written` is a number with a unit that fits. The name of the
-/// parameter is `key`, or `key` with the ending for the unit.
-fn with_unit(key: &str, written: &str, known: &BTreeSet<String>) -> Option<(String, toml::Value)> {
+/// The name of the parameter, if `written` is a number with a unit that fits: `key`, or `key` with the
+/// ending for the unit.
+fn name_by_unit(key: &str, written: &str, known: &BTreeSet<String>) -> Option<String> {
     let written = written.trim_matches('"');
     UNITS.iter().find_map(|(ending, _)| {
         let whole = if key.ends_with(ending) { key.to_owned() } else { format!("{key}{ending}") };
-        let number = in_own_unit(&whole, written)?;
-        known.contains(&whole).then_some((whole, number))
+        in_own_unit(&whole, written)?;
+        known.contains(&whole).then_some(whole)
     })
 }
 
 /// The number in the unit of the parameter `key`, if `written` is one with a unit that fits.
 fn in_own_unit(key: &str, written: &str) -> Option<toml::Value> {
+    if ["clients", "records", RECORDS_MAX].contains(&key) {
+        return units::count(written).map(|count| shortest(count as f64));
+    }
     let (_, unit) = UNITS.iter().find(|(ending, _)| key.ends_with(ending))?;
     unit.read(&written.replace('_', "")).map(shortest)
 }

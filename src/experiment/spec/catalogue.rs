@@ -9,7 +9,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// What an experiment file says of its place among the others, and of how it is run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Deserialize)]
 #[non_exhaustive]
 pub struct Entry {
     /// The id of the experiment.
@@ -23,9 +23,33 @@ pub struct Entry {
     pub is_aside: bool,
     /// False if its trials must run whole, even those that could take turns.
     pub turns: Option<bool>,
+    /// The assumptions for its table of configurations; None if it has no such table.
+    pub disks: Option<DiskFailures>,
+    /// The claims that stand in its file, with their defaults.
+    #[serde(default)]
+    pub claims: Vec<toml::Table>,
+    pub(super) figures: Option<toml::Value>,
     repeats: Option<u32>,
     #[serde(default)]
     profile: BTreeMap<String, ProfileEntry>,
+}
+
+/// How often disks fail, each independently of the others, and how soon they are replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct DiskFailures {
+    /// The share of all disks that fail in a year.
+    pub failure_rate: f64,
+    /// The time until a failed disk is replaced and filled again.
+    pub replacement_days: f64,
+}
+
+impl Default for DiskFailures {
+    /// The figures of Backblaze's published calculation of durability.
+    fn default() -> Self {
+        Self { failure_rate: 0.00405, replacement_days: 6.5 }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -46,8 +70,14 @@ impl Entry {
         self.profile.get(profile)?.figures.as_deref()
     }
 
-    /// Refuses a profile that names a figure which the experiment does not have.
+    /// Refuses impossible disks, and a profile that names a figure which the experiment does not have.
     pub(super) fn check(&self, experiment: &Experiment) -> Result<(), SpecError> {
+        let DiskFailures { failure_rate, replacement_days } = self.disks.unwrap_or_default();
+        if !(0.0..=1.0).contains(&failure_rate) || !(1e-6..=365.0).contains(&replacement_days) {
+            let reason =
+                "disks: failure_rate is 0 to 1, and replacement_days above 0 up to 365".to_owned();
+            return Err(SpecError::Value { file: experiment.file.clone(), reason });
+        }
         let mut named = self.profile.values().flat_map(|profile| profile.figures.iter().flatten());
         let Some(id) = named.find(|id| !experiment.has_figure(id)) else { return Ok(()) };
         let reason = format!("figures of a profile: no [[figures]] block has the id '{id}'");
@@ -57,7 +87,9 @@ impl Entry {
 
 /// Removes the keys of a file that belong to its [`Entry`] alone.
 pub(super) fn remove_keys(file: &mut DeTable<'_>) {
-    ["question", "order", "turns"].iter().for_each(|key| drop(file.remove(*key)));
+    ["question", "order", "turns", "disks", "claims"]
+        .iter()
+        .for_each(|key| drop(file.remove(*key)));
     if let Some(DeValue::Table(profiles)) = file.get_mut("profile").map(Spanned::get_mut) {
         for (_, profile) in profiles.iter_mut() {
             if let DeValue::Table(profile) = profile.get_mut() {
@@ -68,7 +100,7 @@ pub(super) fn remove_keys(file: &mut DeTable<'_>) {
 }
 
 /// The entries of some experiments, in their order.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Catalogue {
     /// An entry for each experiment.

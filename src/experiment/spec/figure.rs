@@ -217,6 +217,18 @@ impl FigureSpec {
         self.series.iter().chain(x).chain(y_axis).chain(facet).chain(self.only.keys())
     }
 
+    /// Shows each value of `key` by itself: in a panel or, if there are panels already, in a series.
+    pub(super) fn tell_apart(&mut self, key: &str) {
+        self.only.remove(key);
+        if self.parameters().any(|shown| shown == key) {
+            return;
+        }
+        match self.adjusted.facet {
+            None => self.adjusted.facet = Some(key.to_owned()),
+            Some(_) => self.series.push(key.to_owned()),
+        }
+    }
+
     /// The metrics that the figure needs of a result: its parts, or `y`.
     pub fn metrics(&self) -> Vec<&Metric> {
         match &self.kind {

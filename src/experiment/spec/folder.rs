@@ -135,7 +135,7 @@ fn unreadable(file: &Path, error: &dyn std::fmt::Display) -> SpecError {
 }
 
 /// The costs in virtual time, in the folder of the experiments.
-const CALIBRATION_FILE: &str = "calibration.json";
+pub(super) const CALIBRATION_FILE: &str = "calibration.json";
 const CLAIMS_FILE: &str = "claims/claims.toml";
 /// The folder of the experiment files, relative to the root of a checkout.
 pub const USUAL: &str = "experiments";

@@ -1,19 +1,23 @@
 //! Experiment files: read, narrowed by a profile, changed by `--set`, and expanded to trials.
 //!
-//! Every key is a field of [`TrialConfig`] or `data_bytes`. An unknown key is an error that names
-//! the file and the key. Trials are the cross product of the axes and the cases, which are tables
-//! that set several keys at once.
+//! Every key is a parameter of [`TrialConfig`], `data_bytes` or `records_max`. An unknown key is an
+//! error that names the file and the key. Trials are the cross product of the axes and the cases,
+//! which are tables that set several keys at once.
 
 pub(super) mod assignment;
 pub mod catalogue;
+mod defaults;
 pub mod figure;
 pub mod folder;
 pub(super) mod limits;
 pub mod overrides;
+mod points;
+pub(crate) mod sweep;
 pub(super) mod values;
 
+use crate::model::spelling::suggestion;
 use crate::model::trial::{Trial, TrialConfig};
-use assignment::{Assignment, REPEATS, type_fault};
+use assignment::{Assignment, REPEATS};
 use catalogue::Entry;
 use distkv_core::rng::Rng;
 use distkv_sim::timed::Costs;
@@ -62,8 +66,10 @@ pub struct Experiment {
     /// Id, such as `E1`, or `E7-e2e` for a part of E7.
     pub id: String,
     /// Title of a few words.
+    #[serde(default)]
     pub title: String,
     /// The claim in one sentence, committed before the run that decides it.
+    #[serde(default)]
     pub claim: String,
     /// The series that ratios are taken against, if any.
     #[serde(default)]
@@ -81,6 +87,7 @@ pub struct Experiment {
     #[serde(default)]
     pub cases: Vec<Values>,
     /// The figures to draw.
+    #[serde(default)]
     pub figures: Vec<FigureSpec>,
     /// The profiles `quick` and `paper`.
     #[serde(default)]
@@ -134,8 +141,7 @@ impl Experiment {
                 file: file.to_owned(),
                 reason: error.to_string(),
             })?;
-        let mut known = parameter_names();
-        known.insert(DATA_BYTES.to_owned());
+        let known = points::keys_of_files();
         let profiles = experiment.profile.values();
         let profile_keys = profiles.flat_map(|profile| {
             profile
@@ -156,6 +162,7 @@ impl Experiment {
         (experiment.title, experiment.claim) =
             (one_line(&experiment.title), one_line(&experiment.claim));
         experiment.convert_units();
+        experiment.fill_in(&mut entry)?;
         experiment.check_baseline()?;
         entry.check(&experiment)?;
         entry.question = entry.question.as_deref().map(one_line);
@@ -222,11 +229,12 @@ impl Experiment {
         Ok(())
     }
 
-    /// Overrides one parameter with `key=value`, which ends its axis. The value may have a unit.
+    /// Overrides one parameter with `key=value`, which ends its axis, or with `key=one,two`, which
+    /// makes it one. Values may have units.
     pub fn set(&mut self, assignment: &str) -> Result<(), SpecError> {
-        let Assignment { key, value, .. } = Assignment::parse(assignment)?;
+        let Assignment { key, mut values, .. } = Assignment::parse(assignment)?;
         if key == REPEATS {
-            let repeats = value.as_integer().and_then(|count| u32::try_from(count).ok());
+            let repeats = values[0].as_integer().and_then(|count| u32::try_from(count).ok());
             self.repeats = repeats.unwrap_or(self.repeats);
             return Ok(());
         }
@@ -234,7 +242,12 @@ impl Experiment {
         for case in &mut self.cases {
             case.remove(&key);
         }
-        self.fixed.insert(key, value);
+        if values.len() > 1 {
+            self.fixed.remove(&key);
+            self.axes.insert(key, values);
+        } else {
+            self.fixed.insert(key, values.remove(0));
+        }
         Ok(())
     }
 
@@ -242,13 +255,13 @@ impl Experiment {
     /// value, as a YCSB workload decides the size of its values. Lists, tables and repeats always
     /// count as taken.
     pub fn has_taken(&self, assignment: &str) -> Result<bool, SpecError> {
-        let Assignment { key, value, .. } = Assignment::parse(assignment)?;
-        let set = serde_json::json!(value);
+        let Assignment { key, values, .. } = Assignment::parse(assignment)?;
+        let set = serde_json::json!(values[0]);
         let is_set = |config: &TrialConfig| {
             let has = config.parameters().remove(&key).unwrap_or_default();
             has == set || (has.is_number() && has.as_f64() == set.as_f64())
         };
-        let is_plain = !set.is_array() && !set.is_object() && key != REPEATS;
+        let is_plain = !set.is_array() && !set.is_object() && parameter_names().contains(&key);
         Ok(!is_plain || self.points()?.iter().any(is_set))
     }
 
@@ -264,16 +277,18 @@ impl Experiment {
     }
 
     /// Adapts the figures to `assignments`. A figure for one value of a parameter now shows the
-    /// value that was set, and the titles name the assignments. Of figures that have become equal,
-    /// one stays.
+    /// value that was set, a list gives panels or series, and the titles name the assignments. Of
+    /// figures that have become equal, one stays.
     pub fn follow(&mut self, assignments: &[String]) {
         let set = assignments.iter().filter_map(|text| Assignment::parse(text).ok());
         let set: Vec<Assignment> = set.collect();
         let mut kept: Vec<FigureSpec> = Vec::new();
         for mut figure in std::mem::take(&mut self.figures) {
-            for Assignment { key, value, .. } in &set {
-                if let Some(pinned) = figure.only.get_mut(key) {
-                    pinned.clone_from(value);
+            for Assignment { key, values, .. } in &set {
+                if values.len() > 1 {
+                    figure.tell_apart(key);
+                } else if let Some(pinned) = figure.only.get_mut(key) {
+                    pinned.clone_from(&values[0]);
                 }
             }
             if !kept.iter().any(|other| figure.is_like(other)) {
@@ -326,50 +341,6 @@ impl Experiment {
     pub fn all_points(&self) -> BTreeSet<String> {
         PROFILES.iter().flat_map(|name| self.points_under(name)).collect()
     }
-
-    /// The parameters of each case, without the axes.
-    pub(super) fn tables(&self) -> Vec<Values> {
-        if self.cases.is_empty() {
-            return vec![self.fixed.clone()];
-        }
-        self.cases.iter().map(|case| merged(&self.fixed, case)).collect()
-    }
-
-    pub(crate) fn points(&self) -> Result<Vec<TrialConfig>, SpecError> {
-        self.check_size()?;
-        let mut tables = self.tables();
-        for (key, values) in &self.axes {
-            let extended = tables.iter().flat_map(|table| {
-                values.iter().map(|value| {
-                    let mut table = table.clone();
-                    table.insert(key.clone(), value.clone());
-                    table
-                })
-            });
-            tables = extended.collect();
-        }
-        let mut seen = BTreeSet::new();
-        let mut points = Vec::new();
-        for mut table in tables {
-            let value = |reason: String| SpecError::Value { file: self.id.clone(), reason };
-            replace_data_bytes(&mut table).map_err(value)?;
-            let json = serde_json::to_value(&table).map_err(|error| value(error.to_string()))?;
-            let mut config = TrialConfig::from_parameters(json).map_err(|error| {
-                let mut faults = table.iter().filter_map(|(key, found)| {
-                    Some(format!("{key} = {found}: {}", type_fault(key, found)?))
-                });
-                value(faults.next().unwrap_or_else(|| error.to_string()))
-            })?;
-            config.normalise();
-            if let Some(fault) = config.fault() {
-                return Err(value(fault));
-            }
-            if seen.insert(serde_json::json!(config).to_string()) {
-                points.push(config);
-            }
-        }
-        Ok(points)
-    }
 }
 
 /// Reads a TOML text into two types, because a released one can gain no field. `Newer` reads its keys
@@ -411,41 +382,8 @@ pub fn seedless(config: &TrialConfig) -> String {
 }
 
 pub(super) fn unknown_key(file: &str, key: &str, known: &BTreeSet<String>) -> SpecError {
-    let known = known.iter().cloned().collect::<Vec<_>>().join(", ");
+    let known = known.iter().cloned().collect::<Vec<_>>().join(", ") + &suggestion(key, known);
     SpecError::UnknownKey { file: file.to_owned(), key: key.to_owned(), known }
-}
-
-/// The key of experiment files for the amount of data to load, for any size of values. With a fixed
-/// number of records, small values would all fit in a cache, and loading large ones would take up
-/// the time of the trial. Trials do not have this parameter.
-const DATA_BYTES: &str = "data_bytes";
-
-/// Replaces [`DATA_BYTES`] with the number of records of that total size, at least 1. If `table`
-/// has both, `records` counts.
-///
-/// # Errors
-/// If `data_bytes` is not a whole number above 0.
-fn replace_data_bytes(table: &mut Values) -> Result<(), String> {
-    let Some(data) = table.remove(DATA_BYTES) else { return Ok(()) };
-    let usual = i64::try_from(TrialConfig::default().value_bytes).ok();
-    let value = table.get("value_bytes").map_or(usual, toml::Value::as_integer);
-    let is_size = |bytes: &i64| *bytes > 0;
-    match (data.as_integer().filter(is_size), value.filter(is_size)) {
-        (Some(data), Some(value)) => {
-            let records = toml::Value::Integer((data / value).max(1));
-            table.entry("records".to_owned()).or_insert(records);
-            Ok(())
-        }
-        (None, _) => Err(format!("{DATA_BYTES} = {data}: it must be a whole number above 0")),
-        // An invalid `value_bytes` is reported when all parameters are read.
-        (Some(_), None) => Ok(()),
-    }
-}
-
-fn merged(fixed: &Values, case: &Values) -> Values {
-    let mut all = fixed.clone();
-    all.extend(case.clone());
-    all
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 
 use super::assignment::convert_units;
 use super::{Experiment, Profile, SpecError, Values};
+use crate::model::spelling::suggestion;
 use crate::model::trial::TrialConfig;
 use std::collections::BTreeSet;
 
@@ -38,7 +39,7 @@ impl Experiment {
             one.axes.values().flatten().chain(one.cases.iter().flat_map(Values::values))
         });
         let known: BTreeSet<&str> = values.filter_map(toml::Value::as_str).collect();
-        let known = known.into_iter().collect::<Vec<_>>().join(", ");
+        let known = Vec::from_iter(known.clone()).join(", ") + &suggestion(baseline, known);
         let reason = format!("baseline '{baseline}': no axis or case has it; there are: {known}");
         Err(SpecError::Value { file: self.file.clone(), reason })
     }
@@ -79,7 +80,8 @@ mod tests {
         };
         let policies = "[axes]\npolicy = [\"replicate\", \"hybrid\"]";
         let error = with("replica", policies).unwrap_err().to_string();
-        assert!(error.starts_with("x.toml: ") && error.ends_with("hybrid, replicate"), "{error}");
+        let end = "hybrid, replicate; did you mean 'replicate'?";
+        assert!(error.starts_with("x.toml: ") && error.ends_with(end), "{error}");
         assert!(with("craft", policies).is_err(), "the usual policy, which no trial has here");
         assert!(with("replicate", policies).is_ok());
         let cases = "cases = [{ store = \"etcd\" }, { clients = 9 }]";

@@ -44,7 +44,8 @@ impl<'g, 'a> Comparison<'g, 'a> {
         });
         let spots: Vec<(Spot<'g, 'a>, Parameters)> = spots.collect();
         let shown: Vec<&str> = spec.series.iter().chain([&spec.x]).map(String::as_str).collect();
-        let is_along_x = spec.x == "code" || grid.xs.iter().any(|x| x == name);
+        let is_along_x =
+            ["code", "nodes"].contains(&spec.x.as_str()) || grid.xs.iter().any(|x| x == name);
         for (own, parameters) in &spots {
             // Simulated series are compared with simulated ones, unless the figure compares targets.
             let near = spots.iter().filter(|(other, _)| {

@@ -20,7 +20,7 @@ pub use grid::{Mixed, Row, parameter_text};
 pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
 pub use surface::{Cell, Level, Surface};
 pub use timelines::{Distribution, Timeline, TimelineEstimate};
-pub(crate) use words::store_name;
+pub(crate) use words::{legend, store_name};
 
 pub use crate::old_names::data::*;
 

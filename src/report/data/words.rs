@@ -17,7 +17,7 @@ pub(super) fn place_text(key: &str, value: &Value) -> String {
         ("policy", "replicate") => "copies".to_owned(),
         ("policy", "craft") => "coded".to_owned(),
         ("policy", "rs-paxos") => "RS-Paxos".to_owned(),
-        ("workload", _) => text.to_uppercase(),
+        ("workload", _) if text.len() == 1 => text.to_uppercase(),
         ("code", _) => copies(&text).unwrap_or(text),
         _ => text,
     }
@@ -31,7 +31,7 @@ fn copies(code: &str) -> Option<String> {
 
 /// The name of a series in the legend, from the `keys` that name it and its `trials`. None if it is
 /// not named by its system or its code.
-pub(super) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult]) -> Option<String> {
+pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult]) -> Option<String> {
     let has = |key: &str| keys.iter().any(|known| known == key);
     let first = &trials.first()?.trial.config;
     let code = trials.iter().all(|of| of.trial.config.code == first.code).then_some(&first.code);
@@ -50,6 +50,12 @@ pub(super) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
         Some(_) | None => return None,
     };
     let rest = keys.iter().zip(values).filter(|(key, _)| !said.contains(&key.as_str()));
+    // Copies use no coding library.
+    let rest = rest.filter(|(key, value)| {
+        *key != "backend"
+            || first.policy != "replicate"
+            || **value != TrialConfig::default().backend
+    });
     let rest = rest.map(|(key, value)| parameter_text(key, value)).filter(|part| !part.is_empty());
     Some(rest.fold(system, |name, part| {
         format!("{name}{}{part}", if part.starts_with('+') { " " } else { ", " })

@@ -2,7 +2,7 @@
 
 use super::legend::{Entry, Sample};
 use super::lines::{
-    self, draw_bounds, draw_one, fill_of, legend, short_text, slot, theory, x_axis, x_label, y_axis,
+    self, draw_bounds, draw_one, fill_of, legend, short_text, theory, x_axis, x_label, y_axis,
 };
 use super::marks::{self, Fill};
 use super::panels::{Shared, heights};
@@ -11,7 +11,7 @@ use super::sheet::{LANE, Panel, SheetPart};
 use super::style::{Look, NOTE, has_look, looks, text_style, text_width};
 use super::{Area, Drawn, inline_svg};
 use crate::caption::number_text;
-use crate::data::{FigureData, Point, Points, Stack, StackedBars};
+use crate::data::{FigureData, Point, Points, Series, Stack, StackedBars};
 use crate::metric::Unit;
 use distkv_experiment::figure_spec::AxisSpec;
 use plotters::prelude::Text;
@@ -38,13 +38,22 @@ pub(super) fn part<'a>(
         None => legend(points, shared, Sample::Bar),
     };
     let body = move |area: &Area<'_>, panel: &Panel<'_>| {
+        // The bars at a place are centred on it, whichever series it lacks.
+        let count_at = |series: &[Series], at: &Point| {
+            series
+                .iter()
+                .flat_map(|line| &line.points)
+                .filter(|other| other.x_text == at.x_text)
+                .count() as f64
+        };
+        let all = points.series.iter().flat_map(|line| &line.points);
+        let width = FILLED / all.map(|at| count_at(&points.series, at)).fold(1.0, f64::max);
         for (index, line) in points.series.iter().enumerate() {
-            let (index, count) = slot(index, points);
-            let width = FILLED / count as f64;
             let look = shared.look(&line.name);
             inline_svg::series(area, Some(shared.index(&line.name)))?;
             for point in &line.points {
-                let left = point.x - FILLED / 2.0 + width * index as f64;
+                let before = count_at(&points.series[..index], point);
+                let left = point.x + width * (before - count_at(&points.series, point) / 2.0);
                 let one = panel.corner(left, panel.y.scale.floor());
                 let two = panel.corner(left + width, point.y.median);
                 let look =

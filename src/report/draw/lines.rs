@@ -181,7 +181,7 @@ pub(super) fn fill_of(point: &Point, look: Look) -> Fill {
 
 /// The place of a series among those at one x, and their number. If no two series share an x, each is
 /// alone there.
-pub(super) fn slot(index: usize, points: &Points) -> (usize, usize) {
+fn slot(index: usize, points: &Points) -> (usize, usize) {
     let xs = || points.series.iter().flat_map(|line| &line.points).map(|point| point.x.to_bits());
     let is_alone = xs().collect::<BTreeSet<_>>().len() == xs().count();
     if is_alone { (0, 1) } else { (index, points.series.len()) }

@@ -7,7 +7,7 @@ use crate::figure;
 use crate::page::RunState;
 use crate::result::TrialResult;
 use distkv_experiment::folder::{USUAL, folder_of, resolved};
-use distkv_experiment::spec::catalogue::Catalogue;
+use distkv_experiment::spec::catalogue::{Catalogue, Entry};
 use distkv_experiment::spec::{BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
 use distkv_experiment::{ClaimPoints, Plan, PlanError, Request};
 use distkv_store::system::quoting::file_name_part;
@@ -35,8 +35,20 @@ impl Definitions {
     /// The experiments at `path`, with the claims and prices beside them or the built-in ones.
     pub fn read(path: &Path) -> Result<Self, FolderError> {
         let (experiments, catalogue) = Catalogue::read(path)?;
-        let (claims, wordings) =
+        let (mut claims, mut wordings) =
             read_beside(path, "claims.toml", BUILT_IN_CLAIMS, Claims::parse_named)?;
+        let has_claims = |one: &(_, &Entry)| !one.1.claims.is_empty();
+        for (Experiment { file, .. }, entry) in
+            experiments.iter().zip(&catalogue.entries).filter(has_claims)
+        {
+            // Claims about other experiments would only widen the intervals of a user's own.
+            claims.claims.retain(|claim| catalogue.get(&claim.experiment).is_some());
+            let text = toml::Table::from_iter([("claims".to_owned(), entry.claims.clone().into())]);
+            let (own, words) =
+                Claims::parse_named(&format!("the claims of {file}"), &text.to_string())?;
+            claims.claims.extend(own.claims);
+            wordings.extend(words);
+        }
         Ok(Self { experiments, catalogue, claims, wordings, prices: Self::prices_at(path)? })
     }
 
@@ -110,7 +122,10 @@ impl Definitions {
             prices: Prices::built_in()?,
         };
         for (_, path) in paths {
-            let Some(mut own) = Self::readable(path, notice) else { continue };
+            // The file of a sweep moves with its folder.
+            let moved = dir.join(path.file_name().unwrap_or_default());
+            let found = if !path.exists() && moved.is_file() { &moved } else { path };
+            let Some(mut own) = Self::readable(found, notice) else { continue };
             let is_own = |id: &str| path_of(id) == path;
             all.experiments.extend(own.experiments.into_iter().filter(|one| is_own(&one.id)));
             let entries = own.catalogue.entries.into_iter();

@@ -12,6 +12,7 @@ mod wishes;
 pub use definitions::Definitions;
 pub use live::LiveReport;
 
+use crate::choices::Choices;
 use crate::claims::ClaimsFileError;
 use crate::data::FigureData;
 use crate::figure::{self, FigureError};
@@ -161,11 +162,20 @@ impl<'a> RunFolder<'a> {
         let answers =
             |lines| page::answers_text(self.dir, (experiments, catalogue), &figures, lines);
         let lead = answers(usize::MAX)?;
-        let all = summary::listed(chosen, &lead, &figures, results, &self.set_aside, Some(prices));
+        let mut all =
+            summary::listed(chosen, &lead, &figures, results, &self.set_aside, Some(prices));
+        let mut tables = String::new();
+        for choices in chosen.iter().filter_map(|one| Choices::of(one, catalogue, results, prices))
+        {
+            all += &choices.markdown();
+            tables += &choices.plain();
+            places.push(("table", choices.write(out)?));
+        }
         write_atomically(&out.join("summary.md"), all.as_bytes())?;
         places.push(("report", self.write_page(out, &figures)?));
         let warnings = summary::warnings(results).replace("\n\n", "\n").trim_start().to_owned();
-        let text = answers(LINES_MAX.saturating_sub(warnings.lines().count()))? + &warnings;
+        let text =
+            answers(LINES_MAX.saturating_sub(warnings.lines().count()))? + &tables + &warnings;
         Ok(Drawn { text, places })
     }
 

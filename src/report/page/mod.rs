@@ -14,6 +14,7 @@ mod story;
 pub use claims::ClaimsError;
 pub use state::{Given, RunState, Unfinished};
 
+use super::choices::Choices;
 use super::claims::{Claims, ClaimsFileError};
 use super::cost::Prices;
 use super::data::FigureData;
@@ -184,6 +185,11 @@ fn page_of(
         (answer, own.map_or(&[][..], |section| &section.above))
     });
     let (checks, claims) = verdicts.iter().partition(|one| one.is_check());
+    let choices = content.experiments.iter().filter_map(|one| {
+        let choices = Choices::of(one, catalogue, content.results, content.prices)?;
+        let (headings, rows) = choices.texts();
+        Some((one.id.as_str(), Grid::of(headings, rows), choices.notes.join(" ")))
+    });
     let html = Html {
         run: content.run_name(),
         unfinished: state.unfinished.as_ref(),
@@ -195,6 +201,7 @@ fn page_of(
         undecided: claims::undecided(verdicts).map(|text| (text, page.command_for_more())),
         numbers: claims::table(verdicts),
         answers: answers.collect(),
+        choices: choices.collect(),
         chapters: &chapters,
     };
     Ok(html.to_string() + "\n")
@@ -214,6 +221,8 @@ struct Html<'a> {
     /// What is undecided, and the command that adds trials for it.
     undecided: Option<(String, String)>,
     numbers: Grid,
+    /// The tables of configurations, each with its experiment and its notes.
+    choices: Vec<(&'a str, Grid, String)>,
     answers: Vec<(&'a Answered<'a>, &'a [Figure<'a>])>,
     chapters: &'a [(&'a Chapter<'a>, Vec<Section<'a>>)],
 }

@@ -194,7 +194,7 @@ fn make_compressible(pool: &mut [u8], share: f64) {
     }
 }
 
-fn field_length(workload: &Workload) -> Length {
+pub(super) fn field_length(workload: &Workload) -> Length {
     let (low, high) = (workload.min_field_length, workload.field_length);
     match workload.field_length_distribution {
         LengthDistribution::Constant => Length::Constant(high),

@@ -359,7 +359,8 @@ impl FromStr for Metric {
         let units = UNITS.iter().map(|unit| unit.0).collect::<Vec<_>>().join(", ");
         Err(format!(
             "unknown metric '{name}'; known: {names}; put_p50, get_p99.9, put_mean and the like; \
-             recorded quantities, which end in {units}"
+             recorded quantities, which end in {units}{}",
+            super::spelling::suggestion(name, NAMED.iter().map(|known| known.0))
         ))
     }
 }

@@ -1,11 +1,7 @@
-//! Makes the configuration of a trial's cluster, and its workload, from the trial's parameters.
-//!
-//! The workload is either puts and reads of raw values of the trial's size, or one of YCSB's core
-//! workloads with the trial's number of records. The generator interprets YCSB's properties.
+//! Makes the configuration of a trial's cluster from the trial's parameters.
 
 use super::{TrialConfig, TrialKind, unequal};
 use crate::model::error::{TrialError, failed};
-use distkv_bench::{Arrivals, Properties, Workload, built_in_workload};
 use distkv_core::config::{ClusterConfig, Member, SyncThread};
 use distkv_core::types::NodeId;
 use distkv_store::system::keys;
@@ -13,11 +9,6 @@ use distkv_store::system::tables::{self, EmulatedNetwork};
 use std::net::SocketAddr;
 
 impl TrialConfig {
-    /// True if the trial's workload has scans.
-    pub(crate) fn has_scans(&self) -> bool {
-        workload(self).is_ok_and(|workload| workload.proportions.scan > 0.0)
-    }
-
     /// The reason why the trial's cluster is impossible, if so. For a trial without a DistKV
     /// cluster, only names such as that of the backend are checked.
     pub(super) fn cluster_fault(&self) -> Option<String> {
@@ -40,9 +31,10 @@ impl TrialConfig {
             Err(error) => return Some(error.to_string().replace("cluster file: ", "")),
         };
         let most = config.limits.value_bytes as u64;
-        (wanted.value_bytes > most).then(|| {
-            format!("value_bytes {} is above {most}, the store's limit", wanted.value_bytes)
-        })
+        let longest =
+            wanted.named_workload().map_or(wanted.value_bytes, |of| of.record_bytes_max());
+        (longest > most)
+            .then(|| format!("value_bytes {longest} is above {most}, the store's limit"))
     }
 }
 
@@ -95,57 +87,10 @@ pub(crate) fn cluster_config(
     Ok(config)
 }
 
-/// The text of a YCSB core workload, by its letter.
-fn ycsb_text(letter: &str) -> Option<&'static str> {
-    built_in_workload(&format!("workload{letter}"))
-}
-
-/// Size of a value in every core workload: ten fields of a hundred bytes.
-pub(super) const YCSB_VALUE_BYTES: u64 = 1000;
-
-/// True if `name` is the letter of a core workload.
-pub(super) fn is_ycsb_workload(name: &str) -> bool {
-    ycsb_text(name).is_some()
-}
-
-/// The distribution of keys in the core workload `name`.
-pub(super) fn ycsb_distribution(name: &str) -> Option<String> {
-    let properties = Properties::parse(name, ycsb_text(name)?).ok()?;
-    let (workload, _) = Workload::from_properties(&properties).ok()?;
-    Some(workload.request_distribution.to_string())
-}
-
-pub(crate) fn workload(trial: &TrialConfig) -> Result<Workload, TrialError> {
-    let records = trial.records.max(1);
-    let text = match ycsb_text(&trial.workload) {
-        Some(text) => format!("{text}\nrecordcount={records}\n"),
-        None => raw_workload(trial, records),
-    };
-    let name = if trial.workload.is_empty() { "trial" } else { &trial.workload };
-    let properties = Properties::parse(name, &text).map_err(failed)?;
-    let (mut workload, _) = Workload::from_properties(&properties).map_err(failed)?;
-    // YCSB's files do not define arrival times, and evenly spaced operations would not queue.
-    workload.arrivals = Arrivals::Poisson;
-    Ok(workload)
-}
-
-/// Properties of a load of raw values. If every record is to be overwritten, keys are in order.
-fn raw_workload(trial: &TrialConfig, records: u64) -> String {
-    let is_in_order = trial.overwrite_rounds > 0 && !trial.later().random_overwrites;
-    let choice = if is_in_order { "sequential" } else { &trial.distribution };
-    format!(
-        "recordcount={records}\nfieldcount=1\nfieldlength={}\nreadproportion={}\n\
-         updateproportion={}\nrequestdistribution={choice}\ndistkv.update=put\n\
-         distkv.record=raw\n",
-        trial.value_bytes,
-        trial.read_share,
-        1.0 - trial.read_share,
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::trial::workload::workload;
     use distkv_store::node::launcher::loopback_members;
 
     #[test]

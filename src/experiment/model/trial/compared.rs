@@ -72,6 +72,11 @@ impl TrialConfig {
         whole.saturating_sub(SAVED_START * (u32::try_from(points.len()).unwrap_or(1) - 1))
     }
 
+    /// True for a parameter that tells compared systems apart, false for one of their conditions.
+    pub fn is_compared(parameter: &str) -> bool {
+        parameter == "nodes" || COMPARED.contains(&parameter)
+    }
+
     /// A text that is equal for points that are compared with each other.
     pub(crate) fn conditions(&self) -> String {
         let mut common = self.parameters();

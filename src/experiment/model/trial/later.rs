@@ -5,10 +5,14 @@
 //! [`TrialConfig::parameters`] treat them like all others.
 
 use super::TrialConfig;
+use distkv_bench::Workload;
 use distkv_core::config::Quorums;
 use distkv_core::storage::LogOptions;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
+
+/// The key under which [`TrialConfig::from_parameters`] takes the contents of a workload's file.
+pub(crate) const WORKLOAD_FILE: &str = "workload_file";
 
 /// Further parameters of a trial.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -23,6 +27,9 @@ pub struct LaterParameters {
     pub rest_ms: u64,
     /// What the trial has in common with its baseline.
     pub baseline_by: BaselineBy,
+    /// The contents of the user's file that `workload` names. It is no parameter by itself.
+    #[serde(skip_serializing)]
+    pub(crate) workload_file: Option<Workload>,
 }
 
 /// What a cluster has in common with its baseline, beside the conditions.
@@ -46,6 +53,7 @@ impl Default for LaterParameters {
             random_overwrites: false,
             rest_ms: 0,
             baseline_by: BaselineBy::Nodes,
+            workload_file: None,
         }
     }
 }
@@ -64,9 +72,10 @@ impl TrialConfig {
             (LaterParameters::deserialize(&all)?.by_name(), LaterParameters::default().by_name());
         if let Some(all) = all.as_object_mut() {
             all.retain(|key, _| !usual.contains_key(key));
+            later.extend(all.remove_entry(WORKLOAD_FILE));
         }
         let mut config: Self = serde_json::from_value(all)?;
-        later.retain(|key, value| usual[key] != *value);
+        later.retain(|key, value| usual.get(key) != Some(value));
         if !later.is_empty() {
             config.label = format!("{}\n{}", config.label, Value::Object(later));
         }

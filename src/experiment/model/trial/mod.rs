@@ -9,9 +9,10 @@ pub(crate) mod estimates;
 pub mod faults;
 pub(crate) mod front;
 pub(crate) mod kinds;
-mod later;
+pub(crate) mod later;
 pub(crate) mod store;
 pub(super) mod unequal;
+pub(crate) mod workload;
 
 pub use compared::has_values;
 pub use front::Front;
@@ -19,9 +20,10 @@ pub use kinds::{ClientSide, PlacementKind, TransportKind, TrialKind, TrialTarget
 pub use later::{BaselineBy, LaterParameters};
 pub use store::{CommandLine, StoreKind};
 
-use cluster::{YCSB_VALUE_BYTES, is_ycsb_workload, ycsb_distribution};
-use distkv_core::config::SyncThread;
-use distkv_core::types::{Code, CodeError, NODES_MAX, ReadMode};
+use super::spelling::suggestion;
+use distkv_core::coding::Backend;
+use distkv_core::config::{Policy, SyncThread};
+use distkv_core::types::{Code, CodeError, Durability, NODES_MAX, ReadMode};
 use distkv_sim::timed::Costs;
 use faults::{FaultAction, FaultStep};
 use serde::{Deserialize, Serialize};
@@ -64,7 +66,8 @@ pub struct TrialConfig {
     /// Distribution of the keys of raw loads: `uniform`, `zipfian` (YCSB's) or `zipfian-true`. A
     /// YCSB workload has the distribution of its file.
     pub distribution: String,
-    /// A YCSB core workload by its letter, `a` to `f`; empty for raw values of `value_bytes`.
+    /// A YCSB core workload by its letter, `a` to `f`, a built-in workload by its name, or the path of
+    /// a YCSB file; empty for raw values of `value_bytes`.
     pub workload: String,
     /// Operations per second of an open loop with Poisson arrivals; 0 means a closed loop. In a
     /// trial of kind `capacity`, the load from which the search begins.
@@ -201,7 +204,7 @@ impl Default for TrialConfig {
             nodes: 5,
             code: "3+2".to_owned(),
             policy: "craft".to_owned(),
-            backend: distkv_core::coding::Backend::default().to_string(),
+            backend: Backend::default().to_string(),
             durability: "sync".to_owned(),
             value_bytes: 4096,
             records: 100,
@@ -326,11 +329,9 @@ impl TrialConfig {
             self.nice = 0;
             self.costs = self.costs.take().or_else(built_in_costs);
         }
-        if !self.workload.is_empty() {
-            (self.value_bytes, self.read_share) = (YCSB_VALUE_BYTES, 0.0);
-            // The workload's file says how keys are chosen.
-            let known = ycsb_distribution(&self.workload);
-            self.distribution = known.unwrap_or_else(|| self.distribution.clone());
+        if let Some(workload) = self.named_workload() {
+            (self.value_bytes, self.read_share) = (workload.record_bytes_mean(), 0.0);
+            self.distribution = workload.request_distribution.to_string();
         }
         self.generators = self.generators.min(self.clients).max(1);
         self.normalise_front();
@@ -341,9 +342,36 @@ impl TrialConfig {
         }
     }
 
+    /// Names a value that is none of the names which its parameter takes, and the nearest of these.
+    pub(crate) fn name_fault(&self) -> Option<String> {
+        let policy = self.policy.parse::<Policy>().err().filter(|_| self.measures_distkv());
+        if let Some(error) = policy {
+            return Some(format!(
+                "{error}{}",
+                suggestion(&self.policy, Policy::ALL.map(Policy::name))
+            ));
+        }
+        if let Err(error) = self.backend.parse::<Backend>() {
+            let known = Backend::ALL.map(|backend| backend.to_string());
+            return Some(format!("backend: {error}{}", suggestion(&self.backend, known)));
+        }
+        let lists: [(&str, &str, &[&str]); 3] = [
+            ("durability", &self.durability, &Durability::ALL.map(Durability::name)),
+            ("store", &self.store, &store::NAMES),
+            ("distribution", &self.distribution, &["uniform", "zipfian", "zipfian-true"]),
+        ];
+        // A workload has its own distribution.
+        let mut lists =
+            lists.into_iter().filter(|list| list.0 != "distribution" || self.workload.is_empty());
+        let Some((key, name, known)) = lists.find(|(_, name, known)| !known.contains(name)) else {
+            return self.workload_fault();
+        };
+        Some(format!("{key} '{name}' is none of {}{}", known.join(", "), suggestion(name, known)))
+    }
+
     /// What is wrong with the parameters, if anything.
     pub fn fault(&self) -> Option<String> {
-        if let Some(fault) = self.limit_fault() {
+        if let Some(fault) = self.name_fault().or_else(|| self.limit_fault()) {
             return Some(fault);
         }
         let code = match self.parsed_code() {
@@ -362,15 +390,7 @@ impl TrialConfig {
         if self.nice > 19 {
             return Some(format!("nice {} is not in 0..=19", self.nice));
         }
-        if !self.workload.is_empty() && !is_ycsb_workload(&self.workload) {
-            return Some(format!("workload '{}' is none of a, b, c, d, e, f", self.workload));
-        }
-        let is_raw = self.workload.is_empty();
-        let known = ["uniform", "zipfian", "zipfian-true"];
-        if is_raw && !known.contains(&self.distribution.as_str()) {
-            let known = "uniform, zipfian, zipfian-true";
-            return Some(format!("distribution '{}' is none of {known}", self.distribution));
-        }
+
         if let Some(Err(error)) =
             self.faults.iter().map(|step| step.action.parse::<FaultAction>()).find(Result::is_err)
         {

@@ -6,6 +6,10 @@ use distkv_core::types::Durability;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
+/// The names of all stores.
+pub(super) const NAMES: [&str; 8] =
+    [DISTKV, "etcd", "redis", "command", "bare", "disk", "bare-new", "disk-new"];
+
 /// The store that a trial measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MeasuredStore {
@@ -92,10 +96,7 @@ impl TrialConfig {
             }
             Some(MeasuredStore::External(_) | MeasuredStore::Floor(..)) => false,
             Some(MeasuredStore::Command) => true,
-            None => {
-                let known = "distkv, etcd, redis, command, bare, disk, bare-new, disk-new";
-                return Some(format!("store '{}' is none of {known}", self.store));
-            }
+            None => return self.name_fault(),
         };
         if is_command && (self.command.is_empty() || self.kind != TrialKind::Cluster) {
             return Some(

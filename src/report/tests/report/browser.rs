@@ -135,7 +135,8 @@ fn trials_are_added_to_the_experiments_of_one_file_and_to_no_parts_of_them() {
     let claims = r#"[{"id": "T1", "experiment": "G-size", "verdict": "undecided"}]"#;
     std::fs::write(run.path().join("claims.json"), claims).unwrap();
     page::write(run.path(), &experiments, &[], &results).unwrap();
-    let command = "distkv reproduce --only g-size-throughput --claim-repeats 8 --out ";
+    let command =
+        "distkv reproduce --profile quick --only g-size-throughput --claim-repeats 8 --out ";
     assert!(text_of(run.path()).contains(command), "no {command}");
 }
 

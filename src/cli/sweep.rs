@@ -1,0 +1,153 @@
+//! `distkv sweep`: writes the experiment for some lists of values, and runs it as `reproduce` does.
+
+use super::output::notice;
+use super::reproduce::{carry_out, planned};
+use super::{CliError, quantity};
+use crate::experiment::{CancelFlag, Request, Sweep, TrialLauncher, guard};
+use crate::report::folder::Definitions;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Compare codes and full copies under conditions of your own, in figures and a table.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = "Examples:\n  \
+    distkv sweep --code 2+1,3+2,6+3 --loss 0,1%,5% --value 64KiB --rate 200mbit --out mine\n  \
+    distkv sweep --backend reed-solomon-erasure,reed-solomon-simd,rusty-erasure\n  \
+    distkv sweep --tolerate 2 --workload cachelib\n  \
+    distkv sweep --nodes 3,5,9 --set target=sim --set placement=apart\n\n\
+    All combinations of the lists are measured. Run the same command again to resume.")]
+pub struct SweepArgs {
+    /// Codes as K+M, each on K+M nodes [default: 3+2]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    code: Vec<String>,
+    /// Numbers of nodes; each gets the widest code that tolerates as much as copies on them
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    nodes: Vec<String>,
+    /// Datagrams lost on every link, in percent: 0,1%,5%
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    loss: Vec<String>,
+    /// Coding libraries: rusty-erasure (the default), reed-solomon-simd, reed-solomon-erasure
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    backend: Vec<String>,
+    /// Policies: craft (the default; codes all values), hybrid, crossword, rs-paxos, replicate
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    policy: Vec<String>,
+    /// Sizes of the values that are put, in bytes: 512,4KiB,1MiB [default: 64KiB]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    value: Vec<String>,
+    /// Rates of each node's link, in Mbit/s: 200mbit,1gbit [default: 0, no limit]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    rate: Vec<String>,
+    /// One-way delays of every link, in milliseconds: 0,500us,5ms
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    delay: Vec<String>,
+    /// Numbers of clients [default: 8]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    clients: Vec<String>,
+    /// Workloads in place of puts: YCSB files, the letters a to f, or built-in ones such as cachelib
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    workload: Vec<String>,
+    /// Any other parameter of experiments, such as read_share=0,50% or target=sim; may be repeated
+    #[arg(long, value_name = "KEY=LIST")]
+    set: Vec<String>,
+    /// Compare codes that tolerate so many failures; without --code they are chosen for you
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(0..32))]
+    tolerate: Option<u8>,
+    /// The code, policy or backend to compare with; 1+2 means three copies [default: copies that
+    /// tolerate as many failures]
+    #[arg(long, value_name = "NAME")]
+    baseline: Option<String>,
+    /// Share of the disks that fail in a year, for the probability of losing data [default: 0.405%]
+    #[arg(long, value_name = "SHARE", value_parser = quantity::failure_rate)]
+    failure_rate: Option<f64>,
+    /// Time until a failed disk is replaced and filled again, such as 12h [default: 6.5d]
+    #[arg(long, value_name = "DAYS", value_parser = quantity::days)]
+    replacement_time: Option<f64>,
+    /// Directory for results and figures [default: one in results/ for each question]
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
+    /// Time for all trials; a larger budget goes on where a smaller one ended
+    #[arg(long, value_name = "TIME", value_parser = quantity::budget, default_value = "5m")]
+    budget: Duration,
+    /// Repeats are added until every throughput is known so closely [default: 10%]
+    #[arg(long, value_name = "PERCENT", value_parser = quantity::precision)]
+    precision: Option<f64>,
+    /// Seed of the workloads and of the order of the trials
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Run trials again that another build or another machine has measured
+    #[arg(long)]
+    fresh: bool,
+    /// Run on the machines of this file instead of this one (see docs/machines.md)
+    #[arg(long, value_name = "FILE")]
+    pub hosts: Option<PathBuf>,
+    /// Print the experiment file and the expected time, and run nothing
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl SweepArgs {
+    fn question(&self) -> Sweep {
+        // The shell parts a list at its blanks. A number may have lost its unit that way, a name
+        // nothing.
+        let lists = [
+            ("code", self.code.join(" ")),
+            ("nodes", self.nodes.join(" ")),
+            ("loss_percent", self.loss.join(" ")),
+            ("backend", self.backend.join(",")),
+            ("policy", self.policy.join(",")),
+            ("value_bytes", self.value.join(" ")),
+            ("rate_mbit", self.rate.join(" ")),
+            ("delay_ms", self.delay.join(" ")),
+            ("clients", self.clients.join(" ")),
+            ("workload", self.workload.join(",")),
+        ];
+        let given = lists
+            .iter()
+            .filter(|(_, list)| !list.is_empty())
+            .map(|(key, list)| format!("{key}={list}"));
+        let mut sweep = Sweep::default();
+        sweep.set = given.chain(self.set.clone()).collect();
+        (sweep.baseline, sweep.tolerate) = (self.baseline.clone(), self.tolerate);
+        sweep.disks.failure_rate = self.failure_rate.unwrap_or(sweep.disks.failure_rate);
+        sweep.disks.replacement_days =
+            self.replacement_time.unwrap_or(sweep.disks.replacement_days);
+        sweep
+    }
+}
+
+/// Runs the sweep through `launcher` until it is done or `cancel` is set.
+pub fn run(
+    args: SweepArgs,
+    launcher: &mut dyn TrialLauncher,
+    cancel: &CancelFlag,
+) -> Result<(), CliError> {
+    for loss in args.loss.join(" ").split(',').flat_map(quantity::percent) {
+        loss.remark("--loss", "percent", |percent| percent > 0.0 && percent < 1.0);
+    }
+    let text = args.question().experiment(&notice)?;
+    if args.dry_run {
+        println!("{text}");
+    }
+    let out = args.out.unwrap_or_else(|| Sweep::usual_folder(&text, args.hosts.as_deref()));
+    let mut request = Request::new("quick");
+    (request.out, request.hosts) = (Some(out.clone()), args.hosts);
+    (request.budget, request.precision) = (Some(args.budget), args.precision);
+    (request.seed, request.fresh) = (args.seed, args.fresh);
+    request.set = args.set.into_iter().filter(|set| set.trim().starts_with("repeats")).collect();
+    // A sweep that is refused, or only tried, leaves its folder as it is.
+    let draft = tempfile::tempdir()?;
+    request.experiments = Sweep::write(&text, draft.path())?;
+    planned(&Definitions::read(&request.experiments)?, request.clone())?;
+    drop(draft);
+    if args.dry_run {
+        return Ok(());
+    }
+    let _alone = guard::alone()?;
+    request.experiments = Sweep::write(&text, &out)?;
+    let defined = Definitions::read(&request.experiments)?;
+    let plan = defined.plan(request, &|_| ())?;
+    carry_out(&plan, &defined, launcher, cancel)?;
+    println!("experiment: {}", plan.request.experiments.display());
+    Ok(())
+}

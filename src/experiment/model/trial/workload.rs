@@ -1,0 +1,76 @@
+//! The workload of a trial: puts and reads of raw values of one size, a built-in workload, or that of a
+//! user's YCSB file.
+//!
+//! A trial carries the contents of a user's file. So it runs on hosts that lack the file, and runs anew
+//! when the file changes.
+
+use super::TrialConfig;
+use crate::model::error::{TrialError, failed};
+use crate::model::spelling::suggestion;
+use distkv_bench::{Arrivals, Properties, WORKLOADS, Workload, built_in_workload};
+
+impl TrialConfig {
+    /// True if the trial's workload has scans.
+    pub(crate) fn has_scans(&self) -> bool {
+        self.named_workload().is_some_and(|workload| workload.proportions.scan > 0.0)
+    }
+
+    /// The workload that the parameter `workload` names, as its file has it.
+    pub(crate) fn named_workload(&self) -> Option<Workload> {
+        self.later().workload_file.or_else(|| built_in(&self.workload))
+    }
+
+    pub(super) fn workload_fault(&self) -> Option<String> {
+        let name = &self.workload;
+        (!name.is_empty() && self.named_workload().is_none()).then(|| {
+            let known = Vec::from_iter(WORKLOADS.iter().map(|known| known.0));
+            let (near, known) = (suggestion(name, &known), known.join(", "));
+            format!("workload '{name}' is no file, and none of a to f, {known}{near}")
+        })
+    }
+}
+
+/// The built-in workload with this name, or the core workload with this letter.
+pub(crate) fn built_in(name: &str) -> Option<Workload> {
+    let of_letter = || built_in_workload(&format!("workload{}", name.to_lowercase()));
+    parsed(name, built_in_workload(name).or_else(of_letter)?).ok()
+}
+
+fn parsed(name: &str, text: &str) -> Result<Workload, TrialError> {
+    let properties = Properties::parse(name, text).map_err(failed)?;
+    Ok(Workload::from_properties(&properties).map_err(failed)?.0)
+}
+
+/// The workload as the trial runs it.
+pub(crate) fn workload(trial: &TrialConfig) -> Result<Workload, TrialError> {
+    let records = trial.records.max(1);
+    let given = trial
+        .named_workload()
+        .map_or_else(|| parsed("trial", &raw_workload(trial, records)), Ok)?;
+    Ok(Workload {
+        record_count: records,
+        insert_start: 0,
+        insert_count: records,
+        // The trial has its own time and offered load.
+        max_execution_seconds: 0,
+        target: 0.0,
+        offered: None,
+        // YCSB's files do not define arrival times, and evenly spaced operations would not queue.
+        arrivals: Arrivals::Poisson,
+        ..given
+    })
+}
+
+/// Properties of a load of raw values. If every record is to be overwritten, keys are in order.
+fn raw_workload(trial: &TrialConfig, records: u64) -> String {
+    let is_in_order = trial.overwrite_rounds > 0 && !trial.later().random_overwrites;
+    let choice = if is_in_order { "sequential" } else { &trial.distribution };
+    format!(
+        "recordcount={records}\nfieldcount=1\nfieldlength={}\nreadproportion={}\n\
+         updateproportion={}\nrequestdistribution={choice}\ndistkv.update=put\n\
+         distkv.record=raw\n",
+        trial.value_bytes,
+        trial.read_share,
+        1.0 - trial.read_share,
+    )
+}

@@ -1,0 +1,158 @@
+//! The points of an experiment: all combinations of its cases and axes, each completed by what follows
+//! from its parameters.
+
+use super::assignment::type_fault;
+use super::{Experiment, SpecError, Values, parameter_names};
+use crate::model::trial::later::WORKLOAD_FILE;
+use crate::model::trial::{TrialConfig, workload};
+use distkv_bench::{OfferedLoad, Workload};
+use distkv_core::types::Code;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use toml::Value;
+
+/// The amount of data to load, for any size of values. With a fixed number of records, small values
+/// would all fit in a cache, and loading large ones would take up the time of the trial.
+pub(super) const DATA_BYTES: &str = "data_bytes";
+/// The most records that follow from [`DATA_BYTES`] or from a workload's file.
+pub(super) const RECORDS_MAX: &str = "records_max";
+
+/// The parameters of trials, and the keys from which `records` follows.
+pub(super) fn keys_of_files() -> BTreeSet<String> {
+    parameter_names().into_iter().chain([DATA_BYTES, RECORDS_MAX].map(str::to_owned)).collect()
+}
+
+impl Experiment {
+    /// The parameters of each case, without the axes.
+    pub(super) fn tables(&self) -> Vec<Values> {
+        if self.cases.is_empty() {
+            return vec![self.fixed.clone()];
+        }
+        self.cases
+            .iter()
+            .map(|case| self.fixed.clone().into_iter().chain(case.clone()).collect())
+            .collect()
+    }
+
+    /// The parameters of each point, as they are written.
+    pub(super) fn combinations(&self) -> Result<Vec<Values>, SpecError> {
+        self.check_size()?;
+        let mut tables = self.tables();
+        for (key, values) in &self.axes {
+            let extended = tables
+                .iter()
+                .flat_map(|table| values.iter().map(|value| with(table, key, value.clone())));
+            tables = extended.collect();
+        }
+        Ok(tables)
+    }
+
+    pub(crate) fn points(&self) -> Result<Vec<TrialConfig>, SpecError> {
+        let (mut seen, mut points) = (BTreeSet::new(), Vec::new());
+        let wrong = |reason: String| SpecError::Value { file: self.id.clone(), reason };
+        for table in self.combinations()? {
+            let config = self.point(table).map_err(wrong)?;
+            if let Some(fault) = config.fault() {
+                return Err(wrong(fault));
+            }
+            if seen.insert(serde_json::json!(config).to_string()) {
+                points.push(config);
+            }
+        }
+        Ok(points)
+    }
+
+    /// The trial of one combination, which may still be impossible.
+    pub(super) fn point(&self, mut table: Values) -> Result<TrialConfig, String> {
+        complete_cluster(&mut table);
+        let name = table.get("workload").and_then(Value::as_str).unwrap_or_default().to_owned();
+        let own = self.workload_path(&name).map(|path| Workload::load(&path, &[]));
+        let own = own.transpose().map_err(|error| error.to_string())?;
+        let own = own.map(|(read, _)| Workload { file: name.clone(), ..read });
+        // Released files with a letter have the number of records of raw values.
+        let named = own.clone().or_else(|| workload::built_in(&name).filter(|_| name.len() > 1));
+        complete_records(&mut table, named.as_ref())?;
+        named.iter().try_for_each(|named| complete_clients(&mut table, named))?;
+        let mut json = serde_json::json!(table);
+        if let Some(own) = own {
+            json[WORKLOAD_FILE] = serde_json::json!(own);
+        }
+        let mut config = TrialConfig::from_parameters(json).map_err(|error| {
+            let mut faults = table.iter().filter_map(|(key, found)| {
+                Some(format!("{key} = {found}: {}", type_fault(key, found)?))
+            });
+            faults.next().unwrap_or_else(|| error.to_string())
+        })?;
+        config.normalise();
+        Ok(config)
+    }
+
+    /// The file of the workload `name`, beside the experiment's file or in the working directory. As in
+    /// `distkv bench`, it comes before a built-in workload, but a letter always means a core workload.
+    pub(super) fn workload_path(&self, name: &str) -> Option<PathBuf> {
+        if name.is_empty() || name.len() == 1 && workload::built_in(name).is_some() {
+            return None;
+        }
+        [Path::new(&self.file).with_file_name(name), name.into()]
+            .into_iter()
+            .find(|path| path.is_file())
+    }
+}
+
+/// A copy of `table` in which `key` has this value.
+pub(super) fn with(table: &Values, key: &str, value: impl Into<Value>) -> Values {
+    table.clone().into_iter().chain([(key.to_owned(), value.into())]).collect()
+}
+
+/// Lets the nodes follow from the code, or the code with k = F + 1 from the nodes.
+fn complete_cluster(table: &mut Values) {
+    if table.get("kind").and_then(Value::as_str) == Some("codec") {
+        return;
+    }
+    if let Some(code) = table.get("code").and_then(|code| code.as_str()?.parse::<Code>().ok()) {
+        table.entry("nodes".to_owned()).or_insert(code.n().into());
+    } else if let Some(nodes) = table.get("nodes").and_then(Value::as_integer) {
+        table
+            .entry("code".to_owned())
+            .or_insert(format!("{}+{}", nodes - nodes / 2, nodes / 2).into());
+    }
+}
+
+/// Unless `table` has `records`, gives it the most that the workload, [`DATA_BYTES`] and
+/// [`RECORDS_MAX`] allow, at least 1.
+fn complete_records(table: &mut Values, workload: Option<&Workload>) -> Result<(), String> {
+    let count = |value: &Value| u64::try_from(value.as_integer()?).ok();
+    let mut take = |key: &str| {
+        let Some(value) = table.remove(key) else { return Ok(None) };
+        type_fault(key, &value)
+            .map_or(Ok(count(&value)), |why| Err(format!("{key} = {value}: {why}")))
+    };
+    let (data_bytes, most) = (take(DATA_BYTES)?, take(RECORDS_MAX)?);
+    // An invalid `value_bytes` is reported when all parameters are read.
+    let value_bytes =
+        workload.map(Workload::record_bytes_mean).or_else(|| count(table.get("value_bytes")?));
+    let value_bytes = value_bytes.unwrap_or(TrialConfig::default().value_bytes).max(1);
+    let bounds =
+        [data_bytes.map(|all| all / value_bytes), most, workload.map(|of| of.record_count)];
+    if let Some(records) = bounds.into_iter().flatten().min() {
+        table.entry("records".to_owned()).or_insert(records.max(1).cast_signed().into());
+    }
+    Ok(())
+}
+
+/// Takes YCSB's `threadcount` and `target` for the clients and their load, unless `table` has these.
+fn complete_clients(table: &mut Values, workload: &Workload) -> Result<(), String> {
+    const OFFERED: &str = "offered_ops_per_s";
+    if let Ok(clients @ 2..) = u32::try_from(workload.thread_count) {
+        table.entry("clients".to_owned()).or_insert(clients.into());
+    }
+    match workload.offered.as_ref().filter(|_| !table.contains_key(OFFERED)) {
+        Some(OfferedLoad::Constant(rate)) => drop(table.insert(OFFERED.to_owned(), (*rate).into())),
+        Some(load) => {
+            let file = &workload.file;
+            return Err(format!("{file}: a trial offers one rate, not {load}: set {OFFERED}"));
+        }
+        None => {}
+    }
+    Ok(())
+}

@@ -1,0 +1,91 @@
+//! The experiment file of a sweep: its text, and its place among the results.
+
+use super::{CLUSTER, Sweep};
+use crate::model::result::REPLACED;
+use crate::results::atomic_file::{ResultError, write_atomically};
+use crate::spec::catalogue::DiskFailures;
+use crate::spec::folder::{CALIBRATION_FILE, USUAL};
+use crate::spec::{Experiment, Values};
+use std::fs;
+use std::path::{Path, PathBuf};
+use toml::Value;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// The file with exactly these `combinations` of what was `asked`.
+pub(super) fn text(asked: &Experiment, combinations: &[Values], disks: DiskFailures) -> String {
+    let mut cases = combinations.to_vec();
+    cases.iter_mut().for_each(|case| case.retain(|key, _| !asked.fixed.contains_key(key)));
+    // A condition is an axis if each of its values occurs with all the rest.
+    let mut axes = Values::new();
+    for key in asked.axes.keys().filter(|key| !CLUSTER.contains(&key.as_str())) {
+        let mut rest = cases.clone();
+        let values = distinct(rest.iter_mut().filter_map(|case| case.remove(key)));
+        let rest = distinct(rest);
+        if values.len() * rest.len() == cases.len() {
+            axes.insert(key.clone(), values.into());
+            cases = rest;
+        }
+    }
+    let lines = |table: &Values| {
+        String::from_iter(table.iter().map(|(key, value)| format!("{key} = {value}\n")))
+    };
+    let mut head = Values::new();
+    head.extend(asked.baseline.clone().map(|name| ("baseline".to_owned(), name.into())));
+    head.extend((asked.repeats > 0).then(|| ("repeats".to_owned(), asked.repeats.into())));
+    let cases =
+        String::from_iter(cases.into_iter().map(|case| format!("  {},\n", Value::from(case))));
+    let [head, axes, fixed] = [&head, &axes, &asked.fixed].map(lines);
+    let DiskFailures { failure_rate, replacement_days } = disks;
+    format!(
+        "# To make this sweep an experiment of your own, change a copy of this file and run:\n\
+         #   distkv reproduce --experiments FILE --out DIR\n\
+         id = \"sweep\"\nquestion = \"How do the configurations compare?\"\n\
+         {head}cases = [\n{cases}]\n\n[axes]\n{axes}\n[fixed]\n{fixed}\n\
+         [disks]\nfailure_rate = {failure_rate}\nreplacement_days = {replacement_days}\n"
+    )
+}
+
+fn distinct<T: PartialEq>(all: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut kept = Vec::new();
+    for one in all {
+        if !kept.contains(&one) {
+            kept.push(one);
+        }
+    }
+    kept
+}
+
+impl Sweep {
+    /// The folder for the results of an [experiment](Self::experiment) if the user names none. It is
+    /// the same for the same trials.
+    pub fn usual_folder(text: &str, hosts: Option<&Path>) -> PathBuf {
+        let trials = text.split("[disks]").next().unwrap_or_default();
+        format!("results/sweep-{:06x}", xxh3_64(format!("{trials}{hosts:?}").as_bytes()) >> 40)
+            .into()
+    }
+
+    /// Writes an [experiment](Self::experiment) into the folder `out`, with the user's calibration and
+    /// prices, and returns its path. A file with other contents is kept in `out/replaced`.
+    pub fn write(text: &str, out: &Path) -> Result<PathBuf, ResultError> {
+        let write = |name: &str, bytes: &[u8]| {
+            let path = out.join(name);
+            let folder = path.parent().unwrap_or(out);
+            fs::create_dir_all(folder)
+                .map_err(|source| ResultError::Io { path: folder.to_owned(), source })?;
+            write_atomically(&path, bytes).map(|()| path)
+        };
+        for name in [CALIBRATION_FILE, "claims/prices.toml"] {
+            if !out.join(name).exists()
+                && let Ok(bytes) = fs::read(Path::new(USUAL).join(name))
+            {
+                write(name, &bytes)?;
+            }
+        }
+        if let Some(old) = fs::read(out.join(FILE)).ok().filter(|old| old != text.as_bytes()) {
+            write(&format!("{REPLACED}/{:08x}-{FILE}", xxh3_64(&old) >> 32), &old)?;
+        }
+        write(FILE, text.as_bytes())
+    }
+}
+
+const FILE: &str = "sweep.toml";

@@ -1,0 +1,237 @@
+//! A sweep: lists of values for some parameters, turned into the experiment file that they stand for.
+//!
+//! The clusters that are compared become its cases, and their conditions its axes. Each cluster gets a
+//! baseline, and impossible combinations are left out.
+
+mod file;
+#[cfg(test)]
+mod tests;
+
+use super::catalogue::DiskFailures;
+use super::points::with;
+use super::{Experiment, SpecError, Values, seedless};
+use crate::model::spelling::suggestion;
+use crate::model::trial::{TrialConfig, TrialKind};
+use distkv_bench::Workload;
+use distkv_core::coding::Backend;
+use distkv_core::config::Policy;
+use distkv_core::types::Code;
+use std::collections::{BTreeMap, BTreeSet};
+use toml::Value;
+
+/// The question of `distkv sweep`.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Sweep {
+    /// The parameters as `--set` takes them: `loss=0,1%`.
+    pub set: Vec<String>,
+    /// A code, a policy, a backend or another listed name to compare with. By default, each cluster
+    /// is compared with the full copies that tolerate as many failures.
+    pub baseline: Option<String>,
+    /// The failures that every cluster must tolerate. If no code is given, it chooses them.
+    pub tolerate: Option<u8>,
+    /// The assumptions for the probability of losing data.
+    pub disks: DiskFailures,
+}
+
+/// What a sweep begins with: short trials, and more data than the cache holds.
+const USUAL: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\n\
+    data_bytes = 8388608\nrecords_max = 4000\ncache_bytes = 1048576\n\
+    warmup_ms = 200\nduration_ms = 1000\ninterval_ms = 250";
+/// The parameters of a case.
+const CLUSTER: [&str; 4] = ["policy", "nodes", "code", "backend"];
+const COPIES: &str = "replicate";
+
+impl Sweep {
+    /// The text of the experiment file. `notice` gets a line for all that is left out.
+    ///
+    /// # Errors
+    /// If a name or a number cannot be read, or no combination is possible.
+    pub fn experiment(&self, notice: &dyn Fn(&str)) -> Result<String, SpecError> {
+        let mut asked: Experiment = toml::from_str(USUAL).map_err(refused)?;
+        self.set.iter().try_for_each(|assignment| asked.set(assignment))?;
+        self.note_workloads(&mut asked, notice)?;
+        for key in CLUSTER {
+            asked.axes.extend(asked.fixed.remove_entry(key).map(|(key, one)| (key, vec![one])));
+        }
+        self.choose_codes(&mut asked);
+        let is_by_tolerance = self.add_baseline(&mut asked)?;
+        if let Some(policies) =
+            asked.axes.get_mut("policy").filter(|all| is_by_tolerance && all.len() > 1)
+        {
+            // The copies come with the baselines, and on their numbers of nodes.
+            policies.retain(|policy| policy.as_str() != Some(COPIES));
+        }
+        let mut possible = self.possible(&asked, notice)?;
+        if is_by_tolerance {
+            let baselines = possible.iter().filter_map(|(table, point)| {
+                let is_coded = point.policy != COPIES && point.kind != TrialKind::Codec;
+                let nodes = 2 * point.tolerated().filter(|_| is_coded)? + 1;
+                let table = as_copies(table, nodes);
+                let point =
+                    asked.point(table.clone()).ok().filter(|point| point.fault().is_none())?;
+                Some((table, point))
+            });
+            let baselines = Vec::from_iter(baselines);
+            asked.baseline = (!baselines.is_empty()).then(|| COPIES.to_owned());
+            possible.extend(baselines);
+        } else if let Some(name) = &asked.baseline {
+            let with_it = possible
+                .iter()
+                .filter(|one| one.0.values().any(|value| value.as_str() == Some(name)));
+            if !(1..possible.len()).contains(&with_it.count()) {
+                return Err(refused(format!("--baseline {name}: no comparison with it is left")));
+            }
+        }
+        let mut seen = BTreeSet::new();
+        possible.retain(|(_, point)| seen.insert(seedless(point)));
+        note_records(&possible, notice);
+        Ok(file::text(&asked, &Vec::from_iter(possible.into_iter().map(|one| one.0)), self.disks))
+    }
+
+    /// Passes on the warnings about workload files. Workloads have their own sizes of values.
+    fn note_workloads(
+        &self,
+        asked: &mut Experiment,
+        notice: &dyn Fn(&str),
+    ) -> Result<(), SpecError> {
+        let names =
+            asked.axes.get("workload").into_iter().flatten().chain(asked.fixed.get("workload"));
+        let names = Vec::from_iter(names.filter_map(Value::as_str));
+        if names.is_empty() {
+            return Ok(());
+        }
+        for path in names.iter().filter_map(|name| asked.workload_path(name)) {
+            let (_, warnings) = Workload::load(&path, &[]).map_err(refused)?;
+            warnings.iter().for_each(|warning| notice(&warning.to_string()));
+        }
+        if self.set.iter().any(|assignment| assignment.starts_with("value")) {
+            notice("left out: --value, because a workload has its own sizes");
+        }
+        asked.axes.remove("value_bytes");
+        asked.fixed.remove("value_bytes");
+        Ok(())
+    }
+
+    /// Chooses codes if none is given. For f failures these are the two on the fewest nodes, of which
+    /// one need not wait for all, and two wider ones.
+    fn choose_codes(&self, asked: &mut Experiment) {
+        if asked.axes.contains_key("code") {
+            return;
+        }
+        let shapes = match (self.tolerate.map(i64::from), asked.axes.get("nodes")) {
+            (None, Some(_)) => return,
+            (None, None) => vec![(3, 2)],
+            (Some(f), Some(nodes)) => {
+                nodes.iter().filter_map(|n| Some(((n.as_integer()? - f).max(0), f))).collect()
+            }
+            (Some(f), None) => {
+                let all = [(f, f + 1), (f + 1, f), (f + f.max(2), f), (f + (2 * f).max(3), f)];
+                all.into_iter().filter(|(k, _)| *k > 1).collect()
+            }
+        };
+        asked.axes.remove("nodes");
+        asked.axes.insert(
+            "code".to_owned(),
+            shapes.iter().map(|(k, m)| format!("{k}+{m}").into()).collect(),
+        );
+    }
+
+    /// Adds the baseline to the list that it belongs to. Returns true if each cluster needs its own.
+    fn add_baseline(&self, asked: &mut Experiment) -> Result<bool, SpecError> {
+        let name = self.baseline.as_deref().map_or("copies", str::trim);
+        let policies = Policy::ALL.map(Policy::name);
+        let backends = Backend::ALL.map(|backend| backend.to_string());
+        let (key, by) = match name {
+            "copies" => (None, "tolerance"),
+            _ if name.parse::<Code>().is_ok() => (Some("code"), "name"),
+            _ if policies.contains(&name) => (Some("policy"), "nodes"),
+            _ if backends.iter().any(|known| known == name) => (Some("backend"), "nodes"),
+            _ if asked.axes.values().flatten().any(|value| value.as_str() == Some(name)) => {
+                (None, "nodes")
+            }
+            _ => {
+                let known = backends.iter().map(String::as_str).chain(policies).chain(["copies"]);
+                let (kinds, near) =
+                    ("code, policy, backend or name in a list", suggestion(name, known));
+                return Err(refused(format!("--baseline {name}: it is no {kinds}{near}")));
+            }
+        };
+        if key == Some("code") && !asked.axes.contains_key("code") {
+            return Err(refused(format!("--baseline {name}: give --code in place of --nodes")));
+        }
+        if let Some(key) = key {
+            let usual = TrialConfig::default().parameters()[key].as_str().map(Value::from);
+            asked.axes.entry(key.to_owned()).or_insert(Vec::from_iter(usual)).push(name.into());
+        }
+        asked.fixed.insert("baseline_by".to_owned(), by.into());
+        asked.baseline = Some(name.to_owned());
+        Ok(name == "copies")
+    }
+
+    /// The combinations that can run, each with its trial.
+    fn possible(
+        &self,
+        asked: &Experiment,
+        notice: &dyn Fn(&str),
+    ) -> Result<Vec<(Values, TrialConfig)>, SpecError> {
+        let (mut possible, mut faults) = (Vec::new(), BTreeMap::<String, Values>::new());
+        for mut table in asked.combinations()? {
+            let point = asked.point(table.clone()).map_err(refused)?;
+            if let Some(fault) = point.name_fault() {
+                return Err(refused(fault));
+            }
+            let is_baseline = asked.baseline.as_ref() == Some(&point.code);
+            let weak = point
+                .tolerated()
+                .filter(|most| *most < self.tolerate.unwrap_or(0).into() && !is_baseline);
+            let weak = weak.map(|most| format!("it tolerates only {most}"));
+            let idle = (point.clients == 0).then(|| "a load needs a client".to_owned());
+            if let Some(fault) = point.fault().or(weak).or(idle) {
+                // What all combinations with this fault have in common names them.
+                let common = faults.entry(fault).or_insert(table.clone());
+                common.retain(|key, value| {
+                    asked.axes.contains_key(key) && table.get(key) == Some(value)
+                });
+                continue;
+            }
+            if point.measures_distkv() && point.parsed_code().is_ok_and(|code| code.k() == 1) {
+                let code = table.contains_key("code").then_some(point.code);
+                table = as_copies(&table, point.nodes.into());
+                table.extend(code.map(|code| ("code".to_owned(), code.into())));
+            }
+            possible.push((table.clone(), asked.point(table).map_err(refused)?));
+        }
+        for (fault, common) in faults {
+            notice(&format!("left out: {}: {fault}", Value::from(common)).replace("{}: ", ""));
+        }
+        if possible.is_empty() {
+            return Err(refused("no combination is possible, for the reasons above"));
+        }
+        Ok(possible)
+    }
+}
+
+/// Full copies on so many nodes, under the conditions of `table`.
+fn as_copies(table: &Values, nodes: u32) -> Values {
+    let mut conditions = table.clone();
+    conditions.retain(|key, _| !CLUSTER.contains(&key.as_str()));
+    with(&with(&conditions, "policy", COPIES), "nodes", nodes)
+}
+
+/// Tells of workloads that are run with fewer records than they ask for.
+fn note_records(possible: &[(Values, TrialConfig)], notice: &dyn Fn(&str)) {
+    let cut =
+        possible.iter().filter(|one| !one.0.contains_key("records")).filter_map(|(_, point)| {
+            let (name, own, all) =
+                (&point.workload, point.records, point.named_workload()?.record_count);
+            (own < all).then(|| {
+                format!("{name}: trials load {own} records; --set records={all} loads all")
+            })
+        });
+    BTreeSet::from_iter(cut).iter().for_each(|line| notice(line));
+}
+
+fn refused(reason: impl ToString) -> SpecError {
+    SpecError::Value { file: "sweep".to_owned(), reason: reason.to_string() }
+}

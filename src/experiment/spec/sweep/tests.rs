@@ -1,0 +1,109 @@
+//! Tests of the experiments that sweeps stand for.
+
+use super::*;
+use std::cell::RefCell;
+
+fn sweep(set: &[&str]) -> Sweep {
+    Sweep { set: set.iter().map(ToString::to_string).collect(), ..Sweep::default() }
+}
+
+/// The experiment of a sweep, and its notices.
+fn planned(sweep: &Sweep) -> (Experiment, Vec<String>) {
+    let said = RefCell::new(Vec::new());
+    let text = sweep.experiment(&|line| said.borrow_mut().push(line.to_owned())).unwrap();
+    (Experiment::parse("sweep.toml", &text).unwrap(), said.into_inner())
+}
+
+fn codes(sweep: &Sweep) -> String {
+    Vec::from_iter(planned(sweep).0.points().unwrap().into_iter().map(|one| one.code)).join(" ")
+}
+
+#[test]
+fn each_code_meets_the_copies_that_tolerate_as_much_or_the_given_baseline() {
+    assert_eq!(codes(&sweep(&["code=2+1, 3 + 2 4+2,6+3,"])), "2+1 3+2 4+2 6+3 1+2 1+4 1+6");
+    assert_eq!(codes(&sweep(&["nodes=3,7"])), "2+1 4+3 1+2 1+6");
+    assert_eq!(codes(&sweep(&["policy=rs-paxos"])), "3+2 1+2");
+    assert_eq!(codes(&sweep(&["code=5+2", "policy=craft,replicate", "clients=0,1k"])), "5+2 1+4");
+    assert_eq!(codes(&sweep(&["backend=rusty-erasure,reed-solomon-simd"])), "3+2 3+2 1+4");
+    for (baseline, expected) in
+        [("1+2", "6+3 1+2"), ("replicate", "6+3 1+8"), ("hybrid", "6+3 6+3")]
+    {
+        assert_eq!(
+            codes(&Sweep { baseline: Some(baseline.into()), ..sweep(&["code=6+3"]) }),
+            expected
+        );
+    }
+}
+
+#[test]
+fn a_tolerance_chooses_codes_or_selects_among_them() {
+    let tolerating = |set: &[&str]| codes(&Sweep { tolerate: Some(2), ..sweep(set) });
+    assert_eq!(tolerating(&[]), "2+3 3+2 4+2 6+2 1+4");
+    assert_eq!(tolerating(&["nodes=4,7"]), "5+2 1+4");
+    assert_eq!(tolerating(&["code=2+1,6+3"]), "6+3 1+6");
+}
+
+#[test]
+fn impossible_combinations_are_named_once_and_the_rest_goes_on() {
+    let (experiment, said) =
+        planned(&sweep(&["code=3+2,6+3", "policy=craft,crossword", "loss=0,1 %,200"]));
+    assert_eq!((experiment.cases.len(), experiment.points().unwrap().len()), (5, 10));
+    assert!(
+        said.len() == 2 && said.concat().contains(r#"code = "6+3", policy = "crossword""#),
+        "{said:?}"
+    );
+    assert!(sweep(&["code=3+2", "nodes=4"]).experiment(&|_| ()).is_err());
+}
+
+#[test]
+fn a_misspelt_name_gets_the_nearest_right_one() {
+    for (set, right) in [
+        ("policy=craft,hybird", "hybrid"),
+        ("backend=simd", "reed-solomon-simd"),
+        ("workload=zipydb", "zippydb"),
+        ("read_shar=1", "read_share"),
+        ("durability=snyc", "sync"),
+    ] {
+        let error = sweep(&[set]).experiment(&|_| ()).unwrap_err().to_string();
+        assert!(error.ends_with(&format!("did you mean '{right}'?")), "{error}");
+    }
+}
+
+#[test]
+fn what_varies_goes_on_the_axis_and_further_lists_into_panels_and_series() {
+    let layout = |set: &[&str]| {
+        let figure = planned(&sweep(set)).0.figures.remove(0);
+        format!(
+            "{} / {} / {}",
+            figure.x,
+            figure.series.join(" "),
+            figure.adjusted.facet.unwrap_or_default()
+        )
+    };
+    assert_eq!(layout(&["code=2+1,3+2"]), "code / policy / ");
+    assert_eq!(layout(&["nodes=3,5"]), "nodes / policy / ");
+    assert_eq!(layout(&["workload=a,cachelib"]), "workload / policy code / ");
+    assert_eq!(
+        layout(&["value=1KiB,4KiB,1MiB", "clients=1,8", "delay=0,1ms"]),
+        "value_bytes / policy code delay_ms / clients"
+    );
+}
+
+#[test]
+fn a_trial_carries_its_workload_file_and_changes_with_it() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let point = |text: &str| {
+        std::fs::write(&file, format!("recordcount=30\nthreadcount=3\nfieldlength=7\n{text}"))
+            .unwrap();
+        planned(&sweep(&[&format!("workload={}", file.path().display())]))
+            .0
+            .points()
+            .unwrap()
+            .remove(0)
+    };
+    let (first, commented) = (point(""), point("# a remark"));
+    let changed = point("readproportion=0\nscanproportion=0.95");
+    drop(file);
+    assert_eq!((first.records, first.clients, first.value_bytes), (30, 3, 70));
+    assert!(first == commented && first != changed && changed.has_scans());
+}

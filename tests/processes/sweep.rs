@@ -1,0 +1,104 @@
+//! A user's own question, from an empty folder: sweeps, short experiment files, and plots of
+//! benchmarks.
+
+use super::start::{PROGRAM, told};
+use std::fs;
+use std::process::Command;
+use tempfile::TempDir;
+
+struct Folder(TempDir);
+
+impl Folder {
+    fn with(name: &str, text: &str) -> Self {
+        let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        fs::write(dir.path().join(name), text).unwrap();
+        Self(dir)
+    }
+
+    fn run(&self, line: &str, code: i32) -> String {
+        let mut command = Command::new(PROGRAM);
+        let (found, said) =
+            told(command.args(line.split(' ')).current_dir(&self.0).env("TMPDIR", self.0.path()));
+        assert_eq!(found, Some(code), "{line}: {said}");
+        said
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.0.path().join(name)).unwrap()
+    }
+
+    fn column(&self, file: &str, name: &str) -> Vec<String> {
+        let text = self.read(file);
+        let at = text.lines().next().unwrap().split(',').position(|one| one == name).unwrap();
+        text.lines().skip(1).map(|row| row.split(',').nth(at).unwrap().to_owned()).collect()
+    }
+}
+
+const MIXED: &str = "recordcount=20\nfieldcount=1\nfieldlength=100000\n\
+    fieldlengthdistribution=uniform\nreadproportion=0\nupdateproportion=0.5\ninsertproportion=0.5";
+
+#[test]
+fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experiment() {
+    let folder = Folder::with("mixed", MIXED);
+    let line = "sweep --code 2+1, 4+2 --workload mixed --rate 200 mbit --set target=sim \
+        --set placement=apart --set repeats=1 --failure-rate 2% --out r";
+    folder.run(&format!("{line} --dry-run"), 0);
+    assert!(folder.run(&format!("{line} --budget 1s"), 1).contains("give at least --budget"));
+    assert!(!folder.0.path().join("r").exists());
+    let said = folder.run(line, 0);
+    assert!(said.contains("\ncoded 4+2 ") && said.contains("2.00 % of them a year"), "{said}");
+    let column = |name| folder.column("r/sweep-table.csv", name);
+    assert_eq!(column("configuration"), ["3 copies", "coded 2+1", "5 copies", "coded 4+2"]);
+    assert_eq!([column("absent_nodes").concat(), column("lost_disks").concat()], ["1122", "2142"]);
+    for (found, least) in column("disk_per_user_byte").iter().zip([3.0, 1.5, 5.0, 1.5]) {
+        assert!((least..1.05 * least).contains(&found.parse::<f64>().unwrap()), "{said}");
+    }
+    assert_eq!(folder.column("r/figures/sweep-gain.csv", "code"), ["2+1", "4+2"]);
+    // Inserts and updates are both puts, of which a second was measured.
+    let [puts, rate] = ["put_count", "throughput_ops_per_s"]
+        .map(|name| folder.column("r/trials.csv", name)[0].parse::<f64>().unwrap());
+    assert!(puts > 0.8 * rate, "{puts} of {rate}");
+    for again in [line, "reproduce --experiments r/sweep.toml --out r"] {
+        assert!(folder.run(again, 0).contains("\n0 run, 0 shared between experiments, 4 there"));
+    }
+    fs::remove_file(folder.0.path().join("mixed")).unwrap();
+    fs::rename(folder.0.path().join("r"), folder.0.path().join("moved")).unwrap();
+    assert!(folder.run("plot --results moved", 0).contains("\ncoded 4+2 "));
+    assert!(folder.read("moved/report.html").contains("<td>coded 4+2"));
+}
+
+#[test]
+fn an_id_and_an_axis_are_an_experiment_and_set_adds_another_axis() {
+    let folder = Folder::with("x.toml", "id = 'X'\naxes.code = ['2+1', '3+2']");
+    folder.run(
+        "reproduce --experiments x.toml --out r --set target=sim --set repeats=1 \
+         --set duration=100ms --set loss=0,1%",
+        0,
+    );
+    let column = |name| folder.column("r/figures/x-p99.csv", name);
+    assert_eq!(column("code"), ["2+1", "3+2", "2+1", "3+2"]);
+    assert_eq!(column("loss_percent"), ["0", "0", "1", "1"]);
+}
+
+#[test]
+fn a_claim_in_its_experiments_file_is_judged() {
+    let text = "id = 'X'\nrepeats = 3\naxes.rate_mbit = [10, 40]\n\
+        fixed = { target = 'sim', duration_ms = 300 }\n[[claims]]\n\
+        above = { rate_mbit = '40mbit' }\nbelow = { rate_mbit = 10 }\nthreshold = 2";
+    let (folder, line) = (Folder::with("x.toml", text), "reproduce --experiments x.toml --out r");
+    folder.run(line, 0);
+    assert!(folder.read("r/claims.json").contains(r#""verdict": "holds""#));
+    let wrong = Folder::with("x.toml", &text.replace("40mbit", "50mbit"));
+    assert!(wrong.run(line, 1).contains("claim 1: no trial has { rate_mbit = 50 }"));
+}
+
+#[test]
+fn results_of_benchmarks_are_drawn_side_by_side() {
+    let folder = Folder::with("old.json", include_str!("../released/bench.json"));
+    folder.run("bench --workload workloada --dry-run -o new.json", 0);
+    folder.run("plot old.json new.json", 0);
+    let labels = folder.column("figures/bench-throughput.csv", "label");
+    assert!(labels[0].starts_with("old") && labels[1].starts_with("new (dry run)"), "{labels:?}");
+    assert!(!folder.read("figures/bench-get.tex").contains("nodes"));
+    assert!(folder.run("plot figures/bench-get.csv", 1).contains("no result of 'distkv bench"));
+}
