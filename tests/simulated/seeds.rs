@@ -116,6 +116,12 @@ fn the_operator_does_not_believe_a_deposed_leader() {
     pass_scenario(include_str!("scenarios/paused_leader_during_a_change.toml"));
 }
 
+#[test]
+fn the_shortest_segments_give_back_their_unused_ends() {
+    // Seed 7311220. Segments of 64 KiB that were sealed early kept their whole length at rest.
+    pass_scenario(include_str!("scenarios/short_segments_at_rest.toml"));
+}
+
 fn pass_scenario(text: &str) {
     let file = ScenarioFile::from_toml(text).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run_scenario(file.scenario, file.seed, Plant::None, None);

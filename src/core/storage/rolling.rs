@@ -112,7 +112,7 @@ impl<D: Disk> SegmentLog<D> {
         self.sync_file()?;
         let (current, end) = (self.current, self.cursor);
         self.segments.change(current, |segment| segment.end = end);
-        if u64::from(self.capacity) > u64::from(end) + GIVEN_BACK_BYTES_MIN {
+        if u64::from(self.capacity) > u64::from(end) + GIVEN_BACK_BYTES_MIN.min(end.into()) {
             self.segments.change(current, |segment| segment.allocated_bytes = end.into());
             self.disk.truncate(&file_name(current), end.into())?;
         }
@@ -156,7 +156,7 @@ impl<D: Disk> SegmentLog<D> {
     }
 }
 
-/// Freeing less than this is not worth a system call.
+/// Freeing less than this is not worth a system call, unless it is most of the segment.
 const GIVEN_BACK_BYTES_MIN: u64 = 64 << 10;
 /// The length of the segments of a small log.
 pub(super) const SMALL_BYTES: u64 = 1 << 20;

@@ -96,7 +96,9 @@ impl World {
         if is_full || is_busy || !self.may_leave(leaves, joins) {
             return;
         }
-        if is_lost && let Some(rank) = leaves.filter(|_| self.can_lose()) {
+        // This operator would wait for a lost newcomer for ever, where a real one cancels the change.
+        let is_newcomer = self.plans.waiting.iter().any(|plan| plan.joins == leaves);
+        if is_lost && let Some(rank) = leaves.filter(|_| self.can_lose() && !is_newcomer) {
             self.book_loss();
             let id = self.nodes[rank].id;
             self.say(|| format!("{id} is gone for good"));
