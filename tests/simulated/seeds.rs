@@ -118,7 +118,7 @@ fn the_operator_does_not_believe_a_deposed_leader() {
 
 #[test]
 fn the_shortest_segments_give_back_their_unused_ends() {
-    // Seed 7311220. Segments of 64 KiB that were sealed early kept their whole length at rest.
+    // It fails if segments of 64 KiB that are sealed early keep their whole length at rest.
     pass_scenario(include_str!("scenarios/short_segments_at_rest.toml"));
 }
 
