@@ -255,9 +255,13 @@ mod tests {
         }
         assert_eq!((last["experiment"], last["delay_s"]), ("E2", "0.0001"));
         // An invalid trial has a row, too, but its measurements are left out.
-        assert!(
-            lines[2].contains(",0,\"late, \"\"again\"\"\",") && lines[2].contains(&",".repeat(30))
-        );
+        assert!(lines[2].contains(",0,\"late, \"\"again\"\"\","));
+        let from_the_end = names.iter().rev().zip(lines[2].rsplit(','));
+        let measured = from_the_end
+            .take_while(|(name, _)| **name != "workload")
+            .skip(written_parameters(&TrialConfig::default()).len());
+        let measured = Vec::from_iter(measured.map(|(_, cell)| cell));
+        assert!(measured.len() > METRICS.len() && measured.concat().is_empty(), "{measured:?}");
         let distinct: std::collections::BTreeSet<&&str> = names.iter().collect();
         assert_eq!((distinct.len(), lines.len()), (names.len(), 4));
     }

@@ -9,30 +9,21 @@ use distkv_store::system::tables::{self, EmulatedNetwork};
 use std::net::SocketAddr;
 
 impl TrialConfig {
-    /// The reason why the trial's cluster is impossible, if so. For a trial without a DistKV
-    /// cluster, only names such as that of the backend are checked.
+    /// The reason why the trial's cluster is impossible, if so.
     pub(super) fn cluster_fault(&self) -> Option<String> {
-        let is_ours = self.measures_distkv() && self.kind != TrialKind::Codec;
-        let mut wanted = self.clone();
-        if !is_ours {
-            let Self { backend, durability, .. } = self.clone();
-            wanted = Self { backend, durability, ..Self::default() };
-            if self.measures_distkv() {
-                wanted.policy.clone_from(&self.policy);
-                wanted.normalise();
-            }
+        if !self.measures_distkv() || self.kind == TrialKind::Codec {
+            return None;
         }
         let address = |id: u8| SocketAddr::from(([127, 0, 0, 1], 1 + u16::from(id)));
         let member = |id: u8| Member { id: NodeId(id), address: address(id) };
-        let members = (0..wanted.nodes).map(member).collect();
-        let config = match cluster_config(&wanted, members, 1) {
+        let members = (0..self.nodes).map(member).collect();
+        let config = match cluster_config(self, members, 1) {
             Ok(config) => config,
             // The user has no cluster file here, so the message must not name one.
             Err(error) => return Some(error.to_string().replace("cluster file: ", "")),
         };
         let most = config.limits.value_bytes as u64;
-        let longest =
-            wanted.named_workload().map_or(wanted.value_bytes, |of| of.record_bytes_max());
+        let longest = self.named_workload().map_or(self.value_bytes, |of| of.record_bytes_max());
         (longest > most)
             .then(|| format!("value_bytes {longest} is above {most}, the store's limit"))
     }
