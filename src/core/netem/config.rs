@@ -42,7 +42,7 @@ pub struct LinkConfig {
     pub down: bool,
 }
 
-/// The network card of a node. Everything that the node sends shares it.
+/// The network card of a node. [`super::LinkModel`] says which traffic shares it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CardConfig {

@@ -4,27 +4,36 @@
 //! The simulator runs a whole cluster through one network; a real node passes its own datagrams
 //! through one. The network does not know what datagrams mean, and draws for each one separately,
 //! after segmentation. A datagram first passes its sender's card (bandwidth, drop-tail queue), then
-//! the link: partition, loss, bandwidth, delay. Links and cards may change at run time; datagrams
-//! in flight still arrive. Invariant: the bytes in flight stay within `max_queued_bytes`. Source:
-//! tc-netem(8); burst loss is Gilbert-Elliott.
+//! the link (partition, loss, bandwidth, delay), and then its receiver's card; [`LinkModel`] says which
+//! cards there are. Links and cards may change at run time; datagrams in flight still arrive.
+//!
+//! Invariant: the bytes in flight stay within `max_queued_bytes`. Source: tc-netem(8); burst loss is
+//! Gilbert-Elliott.
 
+mod cards;
 mod config;
+mod shaper;
+mod topology;
 
 pub use crate::old_names::netem::*;
+pub use cards::DEFAULT_CARD_QUEUE_BYTES;
 pub use config::{
     CardConfig, CardOverride, LinkConfig, LinkOverride, NetemConfig, NetemConfigError,
 };
+pub use shaper::bucket_bytes;
+pub use topology::{LinkModel, Topology};
 
 use crate::rng::Rng;
 use crate::time::Instant;
+use cards::Card;
 use config::millis;
+use shaper::Shaper;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 const DEFAULT_LINK_QUEUE_BYTES: u64 = 256 << 10;
-const DEFAULT_CARD_QUEUE_BYTES: u64 = 1 << 20;
 
 /// A datagram that has arrived.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,6 +88,9 @@ impl NetemStats {
 #[derive(Debug)]
 pub struct Netem {
     config: NetemConfig,
+    topology: Topology,
+    local: Option<SocketAddr>,
+    nodes: Vec<SocketAddr>,
     rng: Rng,
     links: BTreeMap<(AddressKey, AddressKey), Link>,
     cards: BTreeMap<AddressKey, Card>,
@@ -104,12 +116,6 @@ struct Link {
     shaper: Shaper,
 }
 
-#[derive(Debug)]
-struct Card {
-    is_explicit: bool,
-    shaper: Shaper,
-}
-
 /// The room in a card's queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CardRoom {
@@ -119,27 +125,14 @@ pub struct CardRoom {
     pub ready_at: Instant,
 }
 
-/// A bandwidth with a drop-tail queue, stored as the time at which the queue will be empty.
-#[derive(Clone, Debug)]
-struct Shaper {
-    nanos_per_byte: f64,
-    queue_bytes: u64,
-    free_at: Instant,
-}
-
 #[derive(Debug)]
 struct UnderWay {
     at: Instant,
     sequence: u64,
+    /// True once the datagram is in the queue of its receiver's card.
+    is_received: bool,
     delivery: Delivery,
 }
-
-/// A sender fills a card's queue this far ahead, so that the card stays busy while the node syncs.
-const CARD_AHEAD: Duration = Duration::from_millis(20);
-/// A sender may always fill the queue with this many bytes.
-const CARD_AHEAD_BYTES: f64 = 8192.0;
-/// Room that senders leave below the queue's bound, so that the longest datagram still fits.
-const LONGEST_DATAGRAM_BYTES: f64 = 65_536.0;
 
 impl Netem {
     /// A network whose random draws all follow from `seed`.
@@ -152,6 +145,9 @@ impl Netem {
         }
         Self {
             config,
+            topology: Topology::default(),
+            local: None,
+            nodes: Vec::new(),
             rng: Rng::new(seed),
             links: BTreeMap::new(),
             cards: BTreeMap::new(),
@@ -194,12 +190,6 @@ impl Netem {
         self.config.link = link;
     }
 
-    /// Changes the card of one node.
-    pub fn set_card(&mut self, node: SocketAddr, card: &CardConfig) {
-        let shaper = Shaper::new(card.rate_mbit, card.queue_bytes, DEFAULT_CARD_QUEUE_BYTES);
-        self.cards.insert(address_key(node), Card { is_explicit: true, shaper });
-    }
-
     /// The present settings of the link from `from` to `to`.
     pub fn link(&self, from: SocketAddr, to: SocketAddr) -> &LinkConfig {
         match self.links.get(&(address_key(from), address_key(to))) {
@@ -210,13 +200,9 @@ impl Netem {
 
     /// True if datagrams from `from` to `to` pass unchanged and without delay.
     pub fn is_clear(&mut self, from: SocketAddr, to: SocketAddr) -> bool {
-        self.card_mut(from).nanos_per_byte == 0.0 && self.link_mut(from, to).is_clear
-    }
-
-    /// The bytes that the card of `node` accepts without a queue of more than about 20 ms. A sender
-    /// should hold back the rest, because the card drops whatever exceeds its queue.
-    pub fn card_room(&mut self, now: Instant, node: SocketAddr) -> CardRoom {
-        self.card_mut(node).room(now)
+        self.sending_queue(from).is_none()
+            && self.receiving_queue(to).is_none()
+            && self.link_mut(from, to).is_clear
     }
 
     /// Accepts one datagram from its sender.
@@ -231,11 +217,10 @@ impl Netem {
         self.stats.bytes_sent += bytes.len() as u64;
         let delivery = Delivery { from, to, bytes };
         let has_room = self.queued_bytes + delivery.bytes.len() <= self.config.max_queued_bytes;
-        let card = self.card_mut(from);
-        if card.nanos_per_byte == 0.0 {
-            self.pass_link(now, true, has_room, delivery);
-            return;
-        }
+        let Some(card) = self.sending_queue(from) else {
+            let is_free = self.receiving_queue(to).is_none();
+            return self.pass_link(now, is_free, has_room, delivery);
+        };
         let passed = if has_room { card.pass(now, delivery.bytes.len()) } else { None };
         match passed {
             Some(leaves_card) => self.pass_link(leaves_card, false, has_room, delivery),
@@ -245,17 +230,7 @@ impl Netem {
 
     /// The next datagram that is due, in order of arrival.
     pub fn poll_deliver(&mut self, now: Instant) -> Option<Delivery> {
-        let delivery = match self.passing.pop_front() {
-            Some(delivery) => delivery,
-            None => {
-                if self.under_way.peek()?.at > now {
-                    return None;
-                }
-                let delivery = self.under_way.pop()?.delivery;
-                self.queued_bytes -= delivery.bytes.len();
-                delivery
-            }
-        };
+        let delivery = self.passing.pop_front().or_else(|| self.pop_arrived(now))?;
         self.stats.delivered += 1;
         self.stats.bytes_delivered += delivery.bytes.len() as u64;
         Some(delivery)
@@ -289,7 +264,22 @@ impl Netem {
         assert!(bytes <= self.config.max_queued_bytes, "bytes under way over their bound");
     }
 
-    /// Looks each link and card up only once: the lookups are most of a datagram's cost.
+    /// Moves datagrams from their links to their receivers' queues, until one has left its queue.
+    fn pop_arrived(&mut self, now: Instant) -> Option<Delivery> {
+        while self.under_way.peek()?.at <= now {
+            let UnderWay { at, is_received, delivery, .. } = self.under_way.pop()?;
+            self.queued_bytes -= delivery.bytes.len();
+            let queue = if is_received { None } else { self.receiving_queue(delivery.to) };
+            let Some(queue) = queue else { return Some(delivery) };
+            match queue.pass(at, delivery.bytes.len()) {
+                Some(passed) => self.enqueue(passed, true, delivery),
+                None => self.stats.overflowed += 1,
+            }
+        }
+        None
+    }
+
+    /// Takes a datagram over its link. `is_card_free`: neither end limits it.
     fn pass_link(
         &mut self,
         now: Instant,
@@ -324,14 +314,14 @@ impl Netem {
                 if rng.chance(config.duplicate) {
                     self.stats.duplicated += 1;
                     let at = leaves_link + self.draw_delay(&config, &mut rng);
-                    self.enqueue(at, delivery.clone());
+                    self.enqueue(at, false, delivery.clone());
                 }
                 if rng.chance(config.corrupt) && !delivery.bytes.is_empty() {
                     self.stats.corrupted += 1;
                     corrupt(&mut delivery.bytes, &mut rng);
                 }
                 let at = leaves_link + self.draw_delay(&config, &mut rng);
-                self.enqueue(at, delivery);
+                self.enqueue(at, false, delivery);
             }
         }
         self.rng = rng;
@@ -346,39 +336,25 @@ impl Netem {
         delay
     }
 
-    fn enqueue(&mut self, at: Instant, delivery: Delivery) {
+    fn enqueue(&mut self, at: Instant, is_received: bool, delivery: Delivery) {
         self.sequence += 1;
         if self.queued_bytes + delivery.bytes.len() > self.config.max_queued_bytes {
             self.stats.overflowed += 1;
             return;
         }
         self.queued_bytes += delivery.bytes.len();
-        self.under_way.push(UnderWay { at, sequence: self.sequence, delivery });
+        self.under_way.push(UnderWay { at, sequence: self.sequence, is_received, delivery });
     }
 
     fn link_mut(&mut self, from: SocketAddr, to: SocketAddr) -> &mut Link {
         let between = (address_key(from), address_key(to));
-        if self.links.len() >= self.config.max_links && !self.links.contains_key(&between) {
-            self.links.retain(|_, link| link.is_explicit);
+        if !self.links.contains_key(&between) {
+            if self.links.len() >= self.config.max_links {
+                self.links.retain(|_, link| link.is_explicit);
+            }
+            self.links.insert(between, Link::new(self.configured_link(from, to), false));
         }
-        let config = &self.config;
-        self.links
-            .entry(between)
-            .or_insert_with(|| Link::new(config.link_between(from, to).clone(), false))
-    }
-
-    fn card_mut(&mut self, node: SocketAddr) -> &mut Shaper {
-        let at = address_key(node);
-        if self.cards.len() >= self.config.max_links && !self.cards.contains_key(&at) {
-            self.cards.retain(|_, card| card.is_explicit);
-        }
-        let config = &self.config;
-        let card = self.cards.entry(at).or_insert_with(|| {
-            let card = config.card_of(node);
-            let shaper = Shaper::new(card.rate_mbit, card.queue_bytes, DEFAULT_CARD_QUEUE_BYTES);
-            Card { is_explicit: false, shaper }
-        });
-        &mut card.shaper
+        self.links.get_mut(&between).expect("inserted above")
     }
 
     /// Breaks an invariant, to test that it is checked.
@@ -400,7 +376,12 @@ fn address_key(address: SocketAddr) -> AddressKey {
 
 impl Link {
     fn new(config: LinkConfig, is_explicit: bool) -> Self {
-        let shaper = Shaper::new(config.rate_mbit, config.queue_bytes, DEFAULT_LINK_QUEUE_BYTES);
+        let shaper = Shaper::new(
+            LinkModel::Egress,
+            config.rate_mbit,
+            config.queue_bytes,
+            DEFAULT_LINK_QUEUE_BYTES,
+        );
         Self { is_clear: config.is_clear(), config, is_explicit, in_burst: false, shaper }
     }
 
@@ -418,43 +399,6 @@ impl Link {
             self.in_burst ^= rng.chance(turns);
         }
         rng.chance(if self.in_burst { config.burst_loss } else { config.loss })
-    }
-}
-
-impl Shaper {
-    fn new(rate_mbit: f64, queue_bytes: u64, default_queue_bytes: u64) -> Self {
-        let nanos_per_byte = if rate_mbit > 0.0 { 8000.0 / rate_mbit } else { 0.0 };
-        let queue_bytes = if queue_bytes == 0 { default_queue_bytes } else { queue_bytes };
-        Self { nanos_per_byte, queue_bytes, free_at: Instant::ZERO }
-    }
-
-    #[expect(clippy::cast_possible_truncation, reason = "what a card sends in milliseconds")]
-    fn room(&self, now: Instant) -> CardRoom {
-        if self.nanos_per_byte == 0.0 {
-            return CardRoom { bytes: usize::MAX, ready_at: now };
-        }
-        let time = |bytes: f64| Duration::from_secs_f64(bytes * self.nanos_per_byte / 1e9);
-        let most = time((self.queue_bytes as f64 - LONGEST_DATAGRAM_BYTES).max(CARD_AHEAD_BYTES));
-        let ahead = time(CARD_AHEAD_BYTES).max(CARD_AHEAD).min(most);
-        let waiting = self.free_at.since(now);
-        let room = ahead.saturating_sub(waiting).as_nanos() as f64 / self.nanos_per_byte;
-        // The sender resumes when half the queue is empty, so that not every datagram wakes it.
-        CardRoom { bytes: room as usize, ready_at: now + waiting.saturating_sub(ahead / 2) }
-    }
-
-    /// When `bytes` that arrive at `now` have passed; `None` if the queue is full.
-    fn pass(&mut self, now: Instant, bytes: usize) -> Option<Instant> {
-        if self.nanos_per_byte == 0.0 {
-            return Some(now);
-        }
-        let waiting = self.free_at.since(now);
-        let queued_bytes = waiting.as_nanos() as f64 / self.nanos_per_byte;
-        if queued_bytes > 0.0 && queued_bytes + bytes as f64 > self.queue_bytes as f64 {
-            return None;
-        }
-        let busy = Duration::from_secs_f64(bytes as f64 * self.nanos_per_byte / 1e9);
-        self.free_at = self.free_at.max(now) + busy;
-        Some(self.free_at)
     }
 }
 

@@ -22,7 +22,7 @@ use crate::system::FileDisk;
 use distkv_core::config::ClusterConfig;
 use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
 use distkv_core::events::{Event, Level};
-use distkv_core::netem::{CardRoom, Netem};
+use distkv_core::netem::{CardRoom, LinkModel, Netem, Topology};
 use distkv_core::replica::{Counter, Replica, ReplicaConfig, ReplicaError};
 use distkv_core::resources::NodeResources;
 use distkv_core::storage::LogError;
@@ -200,13 +200,12 @@ impl Server {
         let reserve_bytes = tables::reserve_bytes(cluster)?;
         let driver = NodeDriverConfig { reserve_bytes, space_interval: SPACE_CHECK_INTERVAL };
         let sync_thread = tables::sync_thread(cluster, address)?;
-        let netem = tables::netem_config(cluster)?
-            .map(|(config, seed)| Netem::new(config, seed ^ (u64::from(node.0) << 32)));
+
         let is_allowed = tables::is_netem_control_allowed(cluster)?;
         let control = NetemControl::new(Arc::clone(cluster), node, address, is_allowed);
         // The socket is bound first: a second process for this node must not touch its data.
-        let socket = NodeSocket::bind(address, SocketConfig::default(), netem)
-            .map_err(|source| NodeError::Socket { node, source })?;
+        let clock = Clock::new();
+        let socket = bind(cluster, node, address, clock)?;
         let http = options.http.map(|address| {
             let questions = health::listen(address);
             questions.map_err(|source| NodeError::Http { node, address, source })
@@ -218,7 +217,6 @@ impl Server {
             .map_err(|reason| data_error(&options, reason))?;
         settings::check_met(&options.data_dir, cluster, node, &recovered)
             .map_err(|reason| data_error(&options, reason))?;
-        let clock = Clock::new();
         let seal = seal_config(cluster, Some(address))
             .map_err(|source| NodeError::Keys { node, source })?;
         let config = ReplicaConfig {
@@ -317,6 +315,9 @@ impl Server {
         if self.driver.replica.has_crowd() {
             self.socket.separate(self.driver.replica.member_addresses());
             self.socket.spread();
+        }
+        if let Some(netem) = self.socket.netem_mut() {
+            netem.set_nodes(self.driver.replica.member_addresses());
         }
         // The clock is read after each datagram is received, so that none is judged by a time from
         // before a pause. Input behind a full batch waits for the next turn.
@@ -500,6 +501,38 @@ impl Network for Wire<'_> {
         let millis = self.clock.now().as_nanos() as f64 / 1e6;
         say(std::io::stderr(), format_args!("{millis:.3} {} {line}", self.node));
     }
+}
+
+/// Opens the node's socket, with its part of the emulated network if there is one.
+fn bind(
+    cluster: &ClusterConfig,
+    node: NodeId,
+    address: SocketAddr,
+    clock: Clock,
+) -> Result<NodeSocket, NodeError> {
+    let topology = tables::topology(cluster)?;
+    let mut ips = cluster.members.iter().map(|member| member.address.ip());
+    if topology.model == LinkModel::Shared && ips.any(|ip| ip != address.ip() && !ip.is_loopback())
+    {
+        let problem = "model 'shared' needs all nodes on one machine: use 'duplex'".to_owned();
+        return Err(TableError { table: "netem", problem }.into());
+    }
+    let has_input = topology != Topology::default();
+    let netem = tables::netem_config(cluster)?.map(|(config, seed)| {
+        let netem = Netem::new(config, seed ^ (u64::from(node.0) << 32));
+        netem.with_topology(topology.clone(), has_input.then_some(address))
+    });
+    let mut socket = NodeSocket::bind(address, SocketConfig::default(), netem)
+        .map_err(|source| NodeError::Socket { node, source })?;
+    if has_input {
+        // The port tells clusters apart that run side by side.
+        let name = cluster.cluster << 16 | u64::from(cluster.members[0].address.port());
+        let shared_link = (topology.model == LinkModel::Shared).then_some(name);
+        socket
+            .emulate_input(clock, shared_link)
+            .map_err(|source| NodeError::System { node, source })?;
+    }
+    Ok(socket)
 }
 
 /// The time for the emulated network. Without an emulated network, the time is not used, and no

@@ -11,7 +11,7 @@ use rustix::time::{ClockId, clock_gettime};
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     /// The system's clock at the creation, in nanoseconds.
-    origin: u64,
+    pub(super) origin: u64,
 }
 
 impl Clock {

@@ -45,7 +45,7 @@ pub struct NetemCommand {
     pub delay_ms: Option<f64>,
     /// Spread of that delay, to either side.
     pub jitter_ms: Option<f64>,
-    /// Maximum rate of everything that the node sends, in Mbit/s; 0 is no limit.
+    /// The rate of the node's link, in Mbit/s; 0 is no limit.
     pub rate_mbit: Option<f64>,
 }
 
@@ -155,7 +155,7 @@ impl NetemControl {
         }
         // Everything is valid from here on.
         if let Some(card) = &card {
-            netem.set_card(local, card);
+            netem.set_rate(local, card.rate_mbit);
         }
         for (address, link) in shaped {
             netem.set_link(local, address, link);

@@ -7,14 +7,19 @@
 //! If it refuses their size, the transport makes shorter ones. Both are counted, and neither is an
 //! error.
 
+mod emulated;
 mod inputs;
+mod shared_link;
 
+use super::clock::Clock;
 use super::timer::watch;
 use distkv_core::netem::{CardRoom, Netem};
 use distkv_core::time::Instant;
 use distkv_core::transport::Transmit;
+use emulated::Emulated;
 use inputs::Inputs;
 use quinn_udp::{RecvMeta, UdpSocketState};
+use shared_link::SharedLink;
 use std::collections::VecDeque;
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
@@ -95,7 +100,7 @@ pub struct NodeSocket {
     unread: Range<usize>,
     queue: VecDeque<Transmit>,
     queued_bytes: usize,
-    netem: Option<Netem>,
+    emulated: Option<Emulated>,
     offload: bool,
     /// Address and length of datagrams that the network did not take, until the transport is told.
     refused: VecDeque<(SocketAddr, usize)>,
@@ -142,11 +147,25 @@ impl NodeSocket {
             unread: 0..0,
             queue: VecDeque::new(),
             queued_bytes: 0,
-            netem,
+            emulated: netem.map(|netem| Emulated::new(netem, local)),
             offload,
             refused: VecDeque::new(),
             stats: SocketStats::default(),
         })
+    }
+
+    /// Lets the emulated network handle what is received, too. `shared_link` is the number of the link
+    /// that this socket shares with others, if it does.
+    pub(crate) fn emulate_input(
+        &mut self,
+        clock: Clock,
+        shared_link: Option<u64>,
+    ) -> io::Result<()> {
+        if let Some(emulated) = &mut self.emulated {
+            emulated.clock = Some(clock);
+            emulated.shared = shared_link.map(|name| SharedLink::open(name, clock)).transpose()?;
+        }
+        Ok(())
     }
 
     /// The bound address.
@@ -209,15 +228,34 @@ impl NodeSocket {
     /// Like [`Self::recv_batch`], but ends with the train of datagrams in which `f` returned false.
     /// The others stay for the next call.
     pub fn recv_while(&mut self, mut f: impl FnMut(SocketAddr, &[u8]) -> bool) -> usize {
+        let mut count = self.recv_from_kernel(&mut f);
+        if let Some(clock) = self.emulated.as_ref().and_then(|emulated| emulated.clock) {
+            self.deliver_due(clock.now());
+        }
+        while let Some(arrived) = self.emulated.as_mut().and_then(|of| of.arrived.pop_front()) {
+            count += 1;
+            if !f(arrived.from, &arrived.bytes) {
+                break;
+            }
+        }
+        count
+    }
+
+    fn recv_from_kernel(&mut self, mut f: impl FnMut(SocketAddr, &[u8]) -> bool) -> usize {
         // Calls on empty sockets must not use up the bound, or every turn would repeat them.
         let (mut count, mut rounds_left) =
             (0, self.config.max_recv_rounds + self.inputs.added_count());
         'rounds: loop {
             for at in &mut self.unread {
-                let RecvMeta { addr, len, stride, .. } = self.received[at];
-                let mut goes_on = true;
-                for datagram in self.buffers[at * RECV_BUFFER_BYTES..][..len].chunks(stride.max(1))
+                let RecvMeta { addr, len, stride, timestamp, .. } = self.received[at];
+                let datagrams = self.buffers[at * RECV_BUFFER_BYTES..][..len].chunks(stride.max(1));
+                if let Some(emulated) = &mut self.emulated
+                    && emulated.hold_received(addr, timestamp, datagrams.clone())
                 {
+                    continue;
+                }
+                let mut goes_on = true;
+                for datagram in datagrams {
                     goes_on &= f(addr, datagram);
                     count += 1;
                 }
@@ -262,65 +300,38 @@ impl NodeSocket {
 
     /// The bytes that may be sent now. Only a backlog of the emulated network card limits them.
     pub fn room(&mut self, now: Instant) -> CardRoom {
-        match &mut self.netem {
-            Some(netem) => netem.card_room(now, self.local),
+        match &mut self.emulated {
+            Some(emulated) => emulated.netem.card_room(now, self.local),
             None => CardRoom { bytes: usize::MAX, ready_at: now },
         }
     }
 
     /// Sends a batch, through the emulated network if there is one. `now` is the driver's clock.
     pub fn send(&mut self, now: Instant, transmit: Transmit) {
-        let local = self.local;
-        let Some(netem) = &mut self.netem else { return self.send_now(transmit) };
-        if netem.is_clear(local, transmit.to) {
-            return self.send_now(transmit);
+        if self.emulated.as_mut().is_some_and(|emulated| emulated.hold_sent(now, &transmit)) {
+            self.deliver_due(now);
+        } else {
+            self.send_now(transmit);
         }
-        for datagram in transmit.datagrams() {
-            netem.handle_datagram(now, local, transmit.to, datagram.to_vec());
-        }
-        self.deliver_due(now);
     }
 
     /// Sends the datagrams whose time in the emulated network is over.
     pub fn deliver_due(&mut self, now: Instant) {
-        let Some(netem) = &mut self.netem else { return };
-        let mut due = Vec::new();
-        while let Some(delivery) = netem.poll_deliver(now) {
-            due.push(delivery);
-        }
-        // Successive datagrams of one size to one address share a system call again.
-        let mut batch: Option<(Transmit, usize)> = None;
-        for delivery in due {
-            let bytes = delivery.bytes.len();
-            if let Some((transmit, segments)) = &mut batch
-                && transmit.to == delivery.to
-                && transmit.segment_bytes == bytes
-                && *segments < 32
-                && transmit.contents.len() + bytes <= 60_000
-            {
-                transmit.contents.extend_from_slice(&delivery.bytes);
-                *segments += 1;
-                continue;
-            }
-            let next = Transmit { to: delivery.to, segment_bytes: bytes, contents: delivery.bytes };
-            if let Some((done, _)) = batch.replace((next, 1)) {
-                self.send_now(done);
-            }
-        }
-        if let Some((done, _)) = batch {
-            self.send_now(done);
+        let Some(emulated) = &mut self.emulated else { return };
+        for transmit in emulated.release(now) {
+            self.send_now(transmit);
         }
     }
 
     /// When to call [`Self::deliver_due`].
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
-        self.netem.as_ref()?.poll_timeout()
+        self.emulated.as_ref()?.poll_timeout()
     }
 
     /// The emulated network, to change it at run time or to read its counters.
     pub fn netem_mut(&mut self) -> Option<&mut Netem> {
-        self.netem.as_mut()
+        self.emulated.as_mut().map(|emulated| &mut emulated.netem)
     }
 
     /// Sends the queued datagrams, as far as the kernel accepts them.

@@ -1,9 +1,9 @@
 //! Converts the free-form tables of a cluster file to the settings of the layers they belong to.
 //!
 //! `[transport]` is a [`TransportConfig`], whose `cluster_id` is the cluster's. `[netem]` is a
-//! [`NetemConfig`] with the additional keys `seed` and `allow_control`. `[storage]` has
-//! [`LogOptions`], the node's `reserve_bytes`, `direct_writes` and `sync_thread`, and `slow_syncs`
-//! for emulated slow disks.
+//! [`NetemConfig`] with the additional keys `model`, `client_link`, `seed` and `allow_control`.
+//! `[storage]` has [`LogOptions`], the node's `reserve_bytes`, `direct_writes` and `sync_thread`, and
+//! `slow_syncs` for emulated slow disks.
 
 use super::keys::{KeyFileError, key_path, read_key_file};
 use super::names::look_up_member;
@@ -11,7 +11,7 @@ use super::text;
 use distkv_core::coding::NamedBackend;
 pub use distkv_core::config::SLOW_SYNCS;
 use distkv_core::config::{ClusterConfig, Member, SyncThread};
-use distkv_core::netem::{CardConfig, LinkConfig, LinkOverride, NetemConfig};
+use distkv_core::netem::{CardConfig, LinkConfig, LinkModel, LinkOverride, NetemConfig, Topology};
 use distkv_core::storage::{Durability, LogOptions, SlowSyncs};
 use distkv_core::transport::TransportConfig;
 use distkv_core::types::NodeId;
@@ -84,6 +84,7 @@ pub fn read_cluster_file(path: &Path) -> Result<ClusterConfig, ClusterFileError>
 pub fn check(cluster: &ClusterConfig) -> Result<(), TableError> {
     transport_config(cluster)?;
     netem_config(cluster)?;
+    topology(cluster)?;
     is_netem_control_allowed(cluster)?;
     reserve_bytes(cluster)?;
     has_direct_writes(cluster)?;
@@ -248,7 +249,8 @@ pub fn transport_config(cluster: &ClusterConfig) -> Result<TransportConfig, Tabl
     let is_given =
         cluster.tables.get("transport").and_then(toml::Value::as_table).is_some_and(is_given);
     // Datagrams that are too large for a path are lost each time. Loopback takes all sizes.
-    if !is_given && !cluster.members.iter().all(|member| member.address.ip().is_loopback()) {
+    let is_loopback = cluster.members.iter().all(|member| member.address.ip().is_loopback());
+    if !is_given && (!is_loopback || topology(cluster)?.model != LinkModel::Egress) {
         let is_v6 = cluster.members.iter().any(|member| member.address.is_ipv6());
         let ethernet = TransportConfig::for_ethernet().datagram_bytes;
         config.datagram_bytes = ethernet - if is_v6 { IPV6_MORE_BYTES } else { 0 };
@@ -277,11 +279,17 @@ pub fn netem_config(cluster: &ClusterConfig) -> Result<Option<(NetemConfig, u64)
     let Some(table) = cluster.tables.get("netem").and_then(toml::Value::as_table) else {
         return Ok(None);
     };
-    let config: NetemConfig = parse(cluster, "netem", &["seed", ALLOW_CONTROL])?;
+    let others = [["seed", ALLOW_CONTROL], Topology::KEYS];
+    let config: NetemConfig = parse(cluster, "netem", others.as_flattened())?;
     let problem = |problem: String| TableError { table: "netem", problem };
     config.validate().map_err(|error| problem(error.to_string()))?;
     let seed = natural(table, "netem", "seed", 1)?;
     Ok(Some((config, seed)))
+}
+
+/// The model of the emulated links, and the links of clients.
+pub(crate) fn topology(cluster: &ClusterConfig) -> Result<Topology, TableError> {
+    Topology::of(cluster).map_err(|problem| TableError { table: "netem", problem })
 }
 
 /// True if clients may change the emulated network at run time.
