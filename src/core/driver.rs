@@ -197,6 +197,10 @@ impl<D: Disk> NodeDriver<D> {
         if self.replica.is_leader() && (is_large || self.replica.is_receiving()) {
             return false;
         }
+        // Peers would take the silence of a long wait for a queue on the link.
+        if self.sync_took >= LONG_SYNC {
+            return false;
+        }
         let is_quick = self.sync_took < QUICK_SYNC && bytes < QUICK_BYTES_MIN;
         bytes < BYTES_MIN && (values < VALUES_MIN || may_wait && is_quick)
     }
@@ -395,6 +399,8 @@ const BYTES_MIN: usize = 1 << 20;
 const QUICK_BYTES_MIN: usize = 256 << 10;
 /// A disk is slow if its last sync took so long.
 const QUICK_SYNC: Duration = Duration::from_millis(2);
+/// Beside a sync of this length, waking a thread costs nothing.
+const LONG_SYNC: Duration = Duration::from_millis(5);
 /// The free space is checked after so many shard bytes, too.
 const SPACE_CHECK_BYTES: usize = 8 << 20;
 

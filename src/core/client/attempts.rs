@@ -3,6 +3,7 @@
 
 use super::ClientMachine;
 use super::backlog::SMALL_BYTES_MAX;
+use super::long_waits::Prospect;
 use super::operation::{ClientOutcome, OperationState, PendingOperation, Token};
 use crate::kv::{Op, Read, Refusal, Request};
 use crate::time::{Duration, Instant};
@@ -102,12 +103,21 @@ impl ClientMachine {
             return self.end(now, token, Slot::ZERO, outcome);
         }
         let state = operation.state;
+        let is_on_its_way = self.is_on_its_way(now, state);
+        let prospect = self.watch(now, token);
+        let Some(operation) = self.operations.get_mut(&token) else { return };
         match state {
             OperationState::Held | OperationState::Queued => {}
-            // The time of an attempt begins with its turn.
-            OperationState::Sent { member, message, .. }
-                if self.transport.is_in_line(self.members[member].address, message) =>
-            {
+            OperationState::Sent { .. } if prospect == Prospect::InProgress => {
+                self.set_timer(token, now + self.config.attempt_timeout / 4);
+            }
+            OperationState::Sent { .. } if prospect == Prospect::Dropped => {
+                self.lose_attempt(now, token);
+                self.try_again(now, token);
+            }
+            // The time of an attempt begins when its request has arrived. A long one would never
+            // arrive over a slow link if it were sent again from its beginning.
+            OperationState::Sent { member, message, .. } if is_on_its_way => {
                 operation.state = OperationState::Sent { member, message, at: now };
                 self.await_answer(now, token);
             }
@@ -125,12 +135,11 @@ impl ClientMachine {
                 }
                 self.set_timer(token, next.min(at + self.config.attempt_timeout));
             }
-            // A request that takes longer than the timeout on a slow link would never arrive if it
-            // were sent again from its beginning.
+
             OperationState::Sent { member, message, .. }
                 if self.is_moving(now, member, message) =>
             {
-                self.set_timer(token, now + self.config.attempt_timeout);
+                self.set_timer(token, now + self.config.attempt_timeout / 4);
             }
             OperationState::Sent { .. } => {
                 self.lose_attempt(now, token);
@@ -148,6 +157,15 @@ impl ClientMachine {
             self.refresh(now, self.next_after(now, member));
             self.refresh_at = self.refresh_at.min(next);
         }
+    }
+
+    /// True if the request waits for its turn, or its node is taking it in over a full link.
+    fn is_on_its_way(&self, now: Instant, state: OperationState) -> bool {
+        let OperationState::Sent { member, message, .. } = state else { return false };
+        let peer = self.members[member].address;
+        let lag = self.transport.lag(now, peer);
+        self.transport.is_in_line(peer, message)
+            || !lag.is_zero() && self.transport.is_sending(now, peer, message, lag * 4)
     }
 
     /// True if the request is still being sent, or a large reply is still arriving. The transport

@@ -7,6 +7,7 @@
 //! machine itself asks it until it answers.
 
 use super::ClientMachine;
+use super::long_waits::Watch;
 use super::operation::{PendingOperation, Token};
 use crate::kv::Op;
 use crate::time::{Duration, Instant};
@@ -36,6 +37,7 @@ pub(super) struct NodeHealth {
     pub(super) suspected: Instant,
     /// The machine's own question to the node, as long as the node is suspected.
     pub(super) trial: Option<Token>,
+    pub(super) watch: Watch,
     /// Number of attempts without a reply.
     outstanding: usize,
     /// Since when there has always been at least one such attempt.

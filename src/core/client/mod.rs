@@ -19,6 +19,7 @@ mod attempts;
 mod backlog;
 mod first_contact;
 mod health;
+mod long_waits;
 mod members;
 mod operation;
 mod replies;
@@ -401,7 +402,10 @@ impl ClientMachine {
                 named += 1;
             }
             assert!(operation.session < self.sessions.len(), "{token:?} is of no session");
-            let is_trial = self.health.iter().any(|health| health.trial == Some(*token));
+            let is_trial = self
+                .health
+                .iter()
+                .any(|health| [health.trial, health.watch.question].contains(&Some(*token)));
             let is_own = is_trial || [self.refresh, self.scout].contains(&Some(*token));
             let is_callers = !operation.is_open() && !is_own;
             outstanding[operation.session] += usize::from(is_callers);
@@ -432,7 +436,8 @@ impl ClientMachine {
 
     fn end(&mut self, now: Instant, token: Token, served_at: Slot, outcome: ClientOutcome) {
         let Some(operation) = self.forget(token) else { return };
-        for own in [&mut self.refresh, &mut self.scout] {
+        let question = operation.fixed_member.map(|member| &mut self.health[member].watch.question);
+        for own in [&mut self.refresh, &mut self.scout].into_iter().chain(question) {
             if own.take_if(|own| *own == token).is_some() {
                 return;
             }

@@ -89,6 +89,7 @@ impl ClientMachine {
             self.note_read_bytes(&outcome);
         }
         if let Outcome::Status(status) = &outcome {
+            self.health[member].watch.note(now, status);
             self.learn_members(now, status);
             self.correct_addresses(now, token, member, status);
             if self.is_new() && self.refresh == Some(token) {

@@ -16,7 +16,7 @@ pub enum SyncThread {
     Auto,
     /// Those of `SharedCores`, and a leader's syncs of several values.
     OwnCores,
-    /// Large syncs, and those of several values on a slow disk.
+    /// Large or long syncs, and those of several values on a slow disk.
     SharedCores,
     /// All syncs.
     Always,

@@ -15,6 +15,7 @@ mod catch_up;
 mod choice;
 mod coders;
 mod leader;
+mod links;
 mod members;
 mod message;
 
@@ -27,6 +28,7 @@ pub use acceptor::effects::Ticket;
 pub use candidate::Reach;
 pub use catch_up::gather::Gathered;
 pub use choice::is_chosen;
+pub(crate) use links::Links;
 pub(crate) use members::surplus::held_by_all;
 pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
@@ -136,6 +138,7 @@ pub struct Paxos {
     pub(crate) census: members::redundancy::Census,
     /// The peers whose programs keep inherited shards (rule M2).
     pub(crate) heirs: NodeSet,
+    pub(crate) links: Links,
     /// The highest slot up to which each peer has reported its shards as held.
     once_held: BTreeMap<u8, Slot>,
     repairing: members::Repairing,
@@ -203,6 +206,7 @@ impl Paxos {
             is_exhausted: false,
             census: Default::default(),
             heirs: NodeSet::EMPTY,
+            links: Links::default(),
             once_held: BTreeMap::new(),
             repairing: members::Repairing::No,
             acceptor,

@@ -214,6 +214,9 @@ impl Replica {
         }
         if !self.greetings.different.contains(node.0) {
             self.hear_of_admission(now, node, &message);
+            if matches!(message, Message::PreVote { .. }) {
+                self.tell_links(now);
+            }
             self.paxos.handle_message(now, node.0, message);
         }
         true

@@ -64,7 +64,8 @@ pub(super) fn member_of(cluster: ClusterConfig, id: u8) -> Replica {
     let config = ReplicaConfig {
         cluster: Arc::new(cluster),
         node: NodeId(id),
-        transport: TransportConfig::default(),
+        // Tests look at what one turn sends, without acknowledgements.
+        transport: TransportConfig { initial_window_datagrams: 400, ..TransportConfig::default() },
         seal: None,
         is_traced: false,
         is_observed: false,

@@ -4,7 +4,9 @@
 //! it again, or fetching it from other nodes, would make a slow link slower.
 
 use super::Replica;
+use crate::paxos::Links;
 use crate::time::Instant;
+use crate::types::NodeSet;
 
 impl Replica {
     /// Informs the protocol before one of its timers is handled.
@@ -19,12 +21,28 @@ impl Replica {
                 self.paxos.handle_under_way(peer.node, since);
             }
         }
-        let lately = self.config.cluster.timing.resend();
-        let is_sender = |node: &u8| {
-            let address = self.paxos.address(*node);
-            address.is_some_and(|from| self.transport.is_receiving(now, from, lately))
-        };
-        let senders = self.paxos.contacts().iter().filter(is_sender).collect();
+        self.tell_links(now);
+    }
+
+    /// Tells the protocol how long the queues are, and which long messages are moving.
+    pub(super) fn tell_links(&mut self, now: Instant) {
+        let (mut senders, mut receivers, mut lags) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
+        for node in self.paxos.contacts().iter() {
+            let Some(address) = self.paxos.address(node) else { continue };
+            let lag = self.transport.lag(now, address);
+            let lately = self.config.cluster.timing.resend() + lag.max(self.paxos.links.lag) * 4;
+            if self.transport.is_receiving(now, address, lately) {
+                senders.insert(node);
+            }
+            if self.transport.is_streaming(now, address, lately) {
+                receivers.insert(node);
+            }
+            lags.push(lag);
+        }
+        lags.sort_unstable();
+        let [lag, common_lag] =
+            [lags.last(), lags.get(lags.len() / 2)].map(|lag| lag.copied().unwrap_or_default());
+        self.paxos.links = Links { lag, common_lag, receivers };
         self.paxos.handle_receiving(senders);
     }
 }

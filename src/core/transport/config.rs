@@ -6,6 +6,9 @@
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
+/// The UDP payload of a full Ethernet frame.
+pub(super) const ETHERNET_BYTES: usize = 1472;
+
 /// The transport's settings. The defaults suit loopback and a local network.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -39,9 +42,9 @@ pub struct TransportConfig {
     pub max_tracked_ranges: usize,
     /// Most challenges, responses and hellos that wait to be sent.
     pub max_control_datagrams: usize,
-    /// Initial congestion window, in datagrams.
+    /// Initial congestion window, in datagrams of at most Ethernet's size.
     pub initial_window_datagrams: usize,
-    /// Smallest congestion window that random loss can cause, in datagrams.
+    /// Smallest congestion window that random loss can cause, in such datagrams.
     pub min_window_datagrams: usize,
     /// Largest congestion window.
     pub max_window_bytes: usize,
@@ -85,7 +88,7 @@ impl Default for TransportConfig {
             max_ack_ranges: 64,
             max_tracked_ranges: 4096,
             max_control_datagrams: 64,
-            initial_window_datagrams: 64,
+            initial_window_datagrams: 4,
             min_window_datagrams: 32,
             max_window_bytes: 4 << 20,
             ack_delay_us: 1_000,
@@ -123,7 +126,7 @@ impl TransportConfig {
     /// The defaults with the datagram size of an Ethernet path, for loss experiments.
     #[must_use]
     pub fn for_ethernet() -> Self {
-        Self { datagram_bytes: 1472, ..Self::default() }
+        Self { datagram_bytes: ETHERNET_BYTES, ..Self::default() }
     }
 
     /// Checks every relation that the machine relies on.
@@ -170,12 +173,8 @@ impl TransportConfig {
         Ok(())
     }
 
-    pub(super) fn min_window_bytes(&self) -> usize {
-        (self.min_window_datagrams * self.datagram_bytes).min(self.max_window_bytes)
-    }
-
-    pub(super) fn initial_window_bytes(&self) -> usize {
-        (self.initial_window_datagrams * self.datagram_bytes).min(self.max_window_bytes)
+    pub(super) fn window_of(&self, datagrams: usize) -> usize {
+        (datagrams * self.datagram_bytes.min(ETHERNET_BYTES)).min(self.max_window_bytes)
     }
 
     pub(super) fn ack_delay(&self) -> Duration {

@@ -1,148 +1,147 @@
-//! Estimates of one peer's round trip, its congestion window, and pacing.
+//! The congestion window of one peer. All arithmetic uses integers, so that a run is the same on every
+//! machine.
 //!
-//! Round trip: RFC 6298, without the acknowledgement delay (RFC 9002 section 5). The timeout also
-//! allows for the longest recent delay of the peer's acknowledgements, because it sends none while
-//! it syncs.
+//! - **The longer a queue is, the less a sender may keep in it** ([`allowance`]). Heartbeats wait in
+//!   the same queue, so it must stay far below an election timeout however much it could hold. All
+//!   senders see the same delay, and so get equal shares.
+//! - **Loss is congestion if a queue stands, or if it comes in a long run.** The window then shrinks by
+//!   up to three tenths in a round trip, as TCP's does.
+//! - **Other loss is random, unless it is heavy.** Heavy loss may come from a queue that is too short
+//!   to measure. It shrinks the window down to `min_window_datagrams`.
 //!
-//! Window: NewReno with a decrease to 0.7 at most once per round trip, and a floor. The floor is a
-//! design choice: a cluster's network loses packets at random (in experiments up to 30 %), and a
-//! window that shrinks with every loss would then stall on an idle path. At the floor, losses only
-//! cause retransmissions. Repeated timeouts reduce the window to the floor at once. All arithmetic
-//! uses integers, so that a run is the same on every machine.
+//! Source: TCP Vegas and Swift for the first rule, TCP Westwood for the second.
 
 use crate::time::{Duration, Instant};
-use crate::transport::config::TransportConfig;
+use crate::transport::config::{ETHERNET_BYTES, TransportConfig};
+use crate::transport::queueing::Queueing;
 
-/// Timers are not reliable below this.
-const GRANULARITY: Duration = Duration::from_millis(1);
-/// After shorter pauses of pacing, each datagram would cost a timer and a system call of its own.
-const PAUSE_MIN: Duration = Duration::from_micros(250);
-
-/// An estimate of the round trip.
-#[derive(Clone, Debug)]
-pub(super) struct Rtt {
-    pub smoothed: Duration,
-    pub variance: Duration,
-    pub latest: Duration,
-    /// How long the peer recently delayed acknowledgements: a maximum that decays.
-    held: Duration,
-    sampled: bool,
-}
-
-impl Rtt {
-    pub fn new(initial: Duration) -> Self {
-        let (variance, held) = (initial / 2, Duration::ZERO);
-        Self { smoothed: initial, variance, latest: initial, held, sampled: false }
-    }
-
-    /// Adds a sample. `ack_delay` is how long the peer delayed the acknowledgement.
-    pub fn sample(&mut self, sample: Duration, ack_delay: Duration) {
-        self.held = ack_delay.min(sample).max(self.held * 7 / 8);
-        let sample = sample.saturating_sub(ack_delay).max(Duration::from_nanos(1));
-        self.latest = sample;
-        if !self.sampled {
-            self.sampled = true;
-            self.smoothed = sample;
-            self.variance = sample / 2;
-            return;
-        }
-        let deviation = self.smoothed.abs_diff(sample);
-        self.variance = (self.variance * 3 + deviation) / 4;
-        self.smoothed = (self.smoothed * 7 + sample) / 8;
-    }
-
-    /// Starts again from the latest sample if that is far shorter: the queue in which the earlier
-    /// ones waited is gone.
-    pub fn forget_queue(&mut self) {
-        if self.latest * 4 < self.smoothed {
-            (self.smoothed, self.variance) = (self.latest, self.latest / 2);
-        }
-    }
-
-    /// The measured round trip; `None` before the first sample.
-    pub fn measured(&self) -> Option<Duration> {
-        self.sampled.then_some(self.smoothed)
-    }
-
-    /// The retransmission timeout after `backoff` timeouts in a row.
-    pub fn pto(&self, backoff: u32, config: &TransportConfig) -> Duration {
-        self.timeout(config.ack_delay(), backoff, config)
-    }
-
-    /// The first retransmission timeout on a lossless path.
-    pub fn lossless_pto(&self, config: &TransportConfig) -> Duration {
-        self.timeout(config.lossless_ack_delay(), 0, config)
-    }
-
-    fn timeout(&self, ack_delay: Duration, backoff: u32, config: &TransportConfig) -> Duration {
-        let held = self.held.max(ack_delay);
-        let base = self.smoothed + (self.variance * 4).max(GRANULARITY) + held;
-        let base = base.max(Duration::from_micros(config.min_pto_us));
-        let longest = Duration::from_micros(config.max_pto_us).max(self.smoothed * 2);
-        base.saturating_mul(1 << backoff.min(16)).min(longest)
-    }
-
-    /// Time after which a packet below the largest acknowledged one counts as lost: `eighths` of a
-    /// round trip.
-    pub fn loss_delay(&self, eighths: u32) -> Duration {
-        (self.smoothed.max(self.latest) * eighths / 8).max(GRANULARITY)
-    }
-}
-
-/// The congestion window.
 #[derive(Clone, Debug)]
 pub(super) struct Congestion {
     window_bytes: usize,
+    /// Below this, the window may double in a round trip.
     threshold_bytes: usize,
     /// Losses of packets sent before this time have already reduced the window.
     recovery_start: Option<Instant>,
     before_loss_bytes: usize,
+    /// The bytes lost in the present round.
+    lost_bytes: usize,
+    /// True if the window or its pace has held data back in the present round, and in the last one.
+    is_limiting: [bool; 2],
+    pub queueing: Queueing,
+    /// True between two members. A path to a client may queue [`CLIENT_SHARES`] times as much.
+    pub is_between_members: bool,
 }
 
 impl Congestion {
     pub fn new(config: &TransportConfig) -> Self {
         Self {
-            window_bytes: config.initial_window_bytes(),
+            window_bytes: config.window_of(config.initial_window_datagrams),
             threshold_bytes: usize::MAX,
             recovery_start: None,
             before_loss_bytes: 0,
+            lost_bytes: 0,
+            is_limiting: [false; 2],
+            queueing: Queueing::new(),
+            is_between_members: false,
         }
     }
 
-    pub fn window_bytes(&self) -> usize {
+    pub const fn window_bytes(&self) -> usize {
         self.window_bytes
     }
 
-    /// Handles the arrival of a packet of `bytes` sent at `sent_at`. `limiting`: at least half of
-    /// the window was in use.
+    /// Forgets the path, because the peer has restarted.
+    pub fn restart(&mut self, config: &TransportConfig) {
+        *self = Self { is_between_members: self.is_between_members, ..Self::new(config) };
+    }
+
+    /// A datagram may be sent while fewer bytes than this are in flight.
+    pub fn usable_bytes(&self, now: Instant) -> usize {
+        if self.queueing.is_draining(now) { ETHERNET_BYTES / 2 } else { self.window_bytes }
+    }
+
+    /// The longest datagram that suits the window. On a slow link, a long one is a queue by itself.
+    pub fn datagram_bytes(&self) -> usize {
+        (1 << (self.window_bytes / 2).ilog2()).max(ETHERNET_BYTES)
+    }
+
+    /// Notes that a larger window would be used. Only then does it grow.
+    pub const fn note_limiting(&mut self) {
+        self.is_limiting[0] = true;
+    }
+
+    /// Handles the round trip of a packet sent at `sent_at`.
+    pub fn on_sample(
+        &mut self,
+        now: Instant,
+        sent_at: Instant,
+        rtt: Duration,
+        config: &TransportConfig,
+    ) {
+        if !self.queueing.sample(now, sent_at, rtt) {
+            return;
+        }
+        (self.lost_bytes, self.is_limiting) = (0, [false, self.is_limiting[0]]);
+        let (queued, allowed) = self.queued_and_allowed(self.queueing.mean_rtt());
+        let smaller = self.window_bytes - queued.saturating_sub(allowed) / 3;
+        self.window_bytes = smaller.max(config.window_of(LEAST_DATAGRAMS));
+    }
+
+    /// Handles the arrival of `bytes`. The last of them were sent at `sent_at`, and took `rtt`.
     pub fn on_ack(
         &mut self,
         bytes: usize,
         sent_at: Instant,
-        limiting: bool,
+        rtt: Duration,
         config: &TransportConfig,
     ) {
-        if !limiting || self.recovery_start.is_some_and(|start| sent_at <= start) {
+        if self.is_limiting == [false; 2] || self.is_recovering(sent_at) {
             return;
         }
-        let growth = if self.window_bytes < self.threshold_bytes {
-            bytes
-        } else {
-            (config.datagram_bytes * bytes / self.window_bytes).max(1)
+        let (queued, allowed) = self.queued_and_allowed(rtt.max(self.queueing.mean_rtt()));
+        let (window, is_free) = (self.window_bytes, !self.queueing.is_standing());
+        let steady = config.window_of(1) * bytes.min(window) / window;
+        // A queue too short to measure overflows again where it last did, so that is neared slowly.
+        let is_near_loss = window.abs_diff(self.before_loss_bytes) < self.before_loss_bytes / 5;
+        let growth = match () {
+            () if queued >= allowed => 0,
+            () if queued >= allowed / 8 => steady,
+            () if window < self.threshold_bytes => bytes,
+            () if is_free && !is_near_loss => steady.max(bytes / 8),
+            () => steady,
         };
-        self.window_bytes = (self.window_bytes + growth).min(config.max_window_bytes);
+        self.window_bytes = (window + growth).min(config.max_window_bytes);
     }
 
-    /// Handles the loss of a packet sent at `sent_at`. The window shrinks at most once per round
-    /// trip.
-    pub fn on_loss(&mut self, now: Instant, sent_at: Instant, config: &TransportConfig) {
-        if self.recovery_start.is_some_and(|start| sent_at <= start) {
+    /// Handles the loss of `bytes`, with up to `run` packets in a row. The last were sent at `sent_at`.
+    pub fn on_loss(
+        &mut self,
+        now: Instant,
+        (bytes, run): (usize, usize),
+        sent_at: Instant,
+        config: &TransportConfig,
+    ) {
+        if self.is_recovering(sent_at) {
             return;
         }
-        self.recovery_start = Some(now);
-        self.before_loss_bytes = self.window_bytes;
-        self.window_bytes = (self.window_bytes / 10 * 7).max(config.min_window_bytes());
-        self.threshold_bytes = self.window_bytes;
+        self.lost_bytes += bytes;
+        let window = self.window_bytes;
+        let floor = config.window_of(AFTER_LOSS_DATAGRAMS.min(config.min_window_datagrams));
+        let kept = if run >= OVERFLOW_RUN {
+            floor
+        } else if self.queueing.is_standing() {
+            let (queued, _) = self.queued_and_allowed(self.queueing.standing_rtt());
+            (window - queued).max(floor)
+        } else if self.lost_bytes > 4 * config.datagram_bytes + window / HEAVY_LOSS_IN {
+            config.window_of(config.min_window_datagrams)
+        } else {
+            window
+        };
+        if kept < window {
+            (self.recovery_start, self.before_loss_bytes) = (Some(now), window);
+            self.window_bytes = kept.max(window / 10 * 7);
+            self.threshold_bytes = self.window_bytes;
+        }
     }
 
     /// Undoes the last decrease, because the packet was only late.
@@ -152,137 +151,53 @@ impl Congestion {
         self.before_loss_bytes = 0;
     }
 
-    /// Reduces the window to the floor after repeated timeouts, because the path may have changed.
+    /// Begins again with a small window after repeated timeouts, because the path may have changed.
     pub fn on_persistent_timeout(&mut self, config: &TransportConfig) {
-        self.threshold_bytes = (self.window_bytes / 2).max(config.min_window_bytes());
-        self.window_bytes = config.min_window_bytes();
-        self.before_loss_bytes = 0;
+        self.window_bytes =
+            self.window_bytes.min(config.window_of(config.initial_window_datagrams));
+        (self.threshold_bytes, self.before_loss_bytes) = (usize::MAX, 0);
     }
 
     pub fn check_invariants(&self, config: &TransportConfig) {
-        let (low, high) =
-            (config.min_window_bytes().min(config.initial_window_bytes()), config.max_window_bytes);
-        let window = self.window_bytes;
-        assert!(window >= low && window <= high, "window {window} outside {low}..={high}");
+        let range = config.window_of(LEAST_DATAGRAMS)..=config.max_window_bytes;
+        assert!(
+            range.contains(&self.window_bytes),
+            "window {} outside {range:?}",
+            self.window_bytes
+        );
+    }
+
+    fn is_recovering(&self, sent_at: Instant) -> bool {
+        self.recovery_start.is_some_and(|start| sent_at <= start)
+    }
+
+    /// The bytes that a full window keeps in queues at this round trip, and those that it may.
+    fn queued_and_allowed(&self, rtt: Duration) -> (usize, usize) {
+        let micros =
+            |time: Duration| u64::from(u32::try_from(time.as_micros()).unwrap_or(u32::MAX));
+        let delay_us = micros(self.queueing.delay_in(rtt));
+        let queued = self.window_bytes as u64 * delay_us / micros(rtt).max(1);
+        let shares = if self.is_between_members { 1 } else { CLIENT_SHARES };
+        [queued, allowance(delay_us).saturating_mul(shares)]
+            .map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))
+            .into()
     }
 }
 
-/// A token bucket, stored as the time at which it will be full again.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Pacer {
-    full_at: Instant,
-    resume_at: Instant,
+/// The bytes that a sender may keep in a queue: two datagrams at 128 ms, and eight times as much at
+/// half the delay. Four senders then cause about 120 ms at 1 Mbit/s, and 30 ms at 200 Mbit/s.
+fn allowance(delay_us: u64) -> u64 {
+    (LEAST_DATAGRAMS * ETHERNET_BYTES) as u64 * 128_000_u64.pow(3)
+        / delay_us.saturating_pow(3).max(1)
 }
 
-impl Pacer {
-    /// When the next datagram may be sent; `None` for now.
-    pub fn blocked_until(&self, now: Instant) -> Option<Instant> {
-        (now < self.resume_at).then_some(self.resume_at)
-    }
-
-    pub fn on_sent(
-        &mut self,
-        now: Instant,
-        bytes: usize,
-        rtt: &Rtt,
-        window_bytes: usize,
-        config: &TransportConfig,
-    ) {
-        if !is_paced(rtt, config) {
-            return;
-        }
-        self.full_at = self.full_at.max(now) + span(rtt, bytes, window_bytes);
-        let burst = span(rtt, 16 * config.datagram_bytes, window_bytes).max(GRANULARITY);
-        let debt = self.full_at.since(now);
-        if debt > burst {
-            self.resume_at = now + (debt - burst).max(PAUSE_MIN);
-        }
-    }
-}
-
-fn is_paced(rtt: &Rtt, config: &TransportConfig) -> bool {
-    rtt.measured().is_some_and(|rtt| rtt >= Duration::from_micros(config.pacing_min_rtt_us))
-}
-
-/// Time to send `bytes` at a rate of 5/4 windows per round trip.
-fn span(rtt: &Rtt, bytes: usize, window_bytes: usize) -> Duration {
-    let nanos = rtt.smoothed.as_nanos() * bytes as u128 * 4 / (window_bytes as u128 * 5);
-    Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_fast_pace_is_kept_with_batches_of_datagrams() {
-        let (config, mut rtt) = (TransportConfig::default(), Rtt::new(Duration::ZERO));
-        rtt.sample(Duration::from_millis(5), Duration::ZERO);
-        let (mut pacer, mut now, mut pauses) = (Pacer::default(), Instant::ZERO, 0);
-        for _ in 0..10_000 {
-            if let Some(until) = pacer.blocked_until(now) {
-                (now, pauses) = (until, pauses + 1);
-            }
-            pacer.on_sent(now, 8000, &rtt, 4_000_000, &config);
-        }
-        // 80 MB at 1 GB/s, of which the first millisecond is a burst.
-        assert!((78..80).contains(&now.since(Instant::ZERO).as_millis()), "{now:?}");
-        assert!(pauses < 10_000 / 16, "{pauses} pauses");
-    }
-
-    #[test]
-    fn window_stays_between_floor_and_maximum_and_falls_once_per_round_trip() {
-        let config = TransportConfig::for_ethernet();
-        let mut window = Congestion::new(&config);
-        let start = window.window_bytes();
-        window.on_loss(Instant::from_nanos(100), Instant::from_nanos(50), &config);
-        let once = window.window_bytes();
-        assert!(once < start);
-        window.on_loss(Instant::from_nanos(120), Instant::from_nanos(60), &config);
-        assert_eq!(window.window_bytes(), once);
-        window.on_spurious_loss();
-        assert_eq!(window.window_bytes(), start);
-        for step in 1..100 {
-            window.on_loss(
-                Instant::from_nanos(step * 1000),
-                Instant::from_nanos(step * 1000 - 1),
-                &config,
-            );
-            window.check_invariants(&config);
-        }
-        assert_eq!(window.window_bytes(), config.min_window_bytes());
-        for step in 0..100_000 {
-            window.on_ack(1472, Instant::from_nanos(1_000_000 + step), true, &config);
-        }
-        window.check_invariants(&config);
-    }
-
-    #[test]
-    fn only_a_far_shorter_sample_replaces_the_round_trip() {
-        for (latest_ms, smoothed_ms) in [(8, 8), (240, 380)] {
-            let mut rtt = Rtt::new(Duration::ZERO);
-            rtt.sample(Duration::from_millis(400), Duration::ZERO);
-            rtt.sample(Duration::from_millis(latest_ms), Duration::ZERO);
-            rtt.forget_queue();
-            assert_eq!(rtt.smoothed, Duration::from_millis(smoothed_ms));
-        }
-    }
-
-    #[test]
-    fn rtt_follows_its_samples_and_timeout_backs_off_to_its_cap() {
-        let config = TransportConfig::default();
-        let mut rtt = Rtt::new(Duration::from_millis(30));
-        assert_eq!(rtt.measured(), None);
-        for _ in 0..100 {
-            rtt.sample(Duration::from_micros(400), Duration::from_micros(100));
-        }
-        let smoothed = rtt.measured().unwrap();
-        assert!(smoothed.abs_diff(Duration::from_micros(300)) < Duration::from_micros(2));
-        // 0.3 ms, the granularity of timers, and the acknowledgement delay.
-        assert_eq!(rtt.pto(0, &config), Duration::from_micros(2300));
-        assert_eq!(rtt.pto(1, &config), Duration::from_micros(4600));
-        let floor = TransportConfig { min_pto_us: 10_000, ..config.clone() };
-        assert_eq!(rtt.pto(0, &floor), Duration::from_millis(10));
-        assert_eq!(rtt.pto(30, &config), Duration::from_millis(500));
-    }
-}
+const LEAST_DATAGRAMS: usize = 2;
+/// Loss leaves so many datagrams, so that later ones show the next loss before a timeout does.
+const AFTER_LOSS_DATAGRAMS: usize = 8;
+/// A client's acknowledgements wait in the leader's queue. With the share of one follower, its values
+/// would come in more slowly than the leader can pass them on.
+const CLIENT_SHARES: u64 = 4;
+/// So many losses in a row are no chance: a queue has overflowed.
+const OVERFLOW_RUN: usize = 6;
+/// Loss is heavy if a round loses a few datagrams more than one in so many.
+const HEAVY_LOSS_IN: usize = 32;

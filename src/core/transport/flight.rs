@@ -9,11 +9,12 @@
 
 use crate::time::{Duration, Instant};
 use crate::transport::config::TransportConfig;
-use crate::transport::congestion::{Congestion, Rtt};
+use crate::transport::congestion::Congestion;
 use crate::transport::delivery_rate::{DeliveryRate, Mark};
 use crate::transport::lossless::Run;
 use crate::transport::mtu::Mtu;
 use crate::transport::outbox::{Item, Outbox};
+use crate::transport::rtt::Rtt;
 use crate::transport::stats::TransportStats;
 use crate::transport::wire::AckFrame;
 use std::collections::VecDeque;
@@ -29,6 +30,10 @@ const PERSISTENT_PTOS: u32 = 5;
 /// Lost packets are remembered for some round trips, in case they still arrive, but only while at
 /// most this many packets are tracked.
 const MAX_REMEMBERED_PACKETS: usize = 4096;
+/// A path counts as lossy for so many packets after a loss.
+const LOSSY_PACKETS: u64 = 256;
+/// A datagram up to this length costs little more than a ping.
+pub(super) const SHORT_BYTES: usize = 400;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PacketState {
@@ -83,6 +88,8 @@ pub(super) struct PacketsInFlight {
     time_eighths: u32,
     /// Losses since the last packet that arrived late.
     losses_since_late: u32,
+    /// The path counts as lossy until this packet is sent.
+    lossy_until: u64,
     pub pto_count: u32,
     pub delivery_rate: DeliveryRate,
 }
@@ -103,6 +110,7 @@ impl PacketsInFlight {
             packet_threshold: MIN_PACKET_THRESHOLD,
             time_eighths: MIN_TIME_EIGHTHS,
             losses_since_late: 0,
+            lossy_until: 0,
             pto_count: 0,
             delivery_rate: DeliveryRate::default(),
         }
@@ -118,6 +126,11 @@ impl PacketsInFlight {
 
     pub fn is_empty(&self) -> bool {
         self.packets_in_flight == 0
+    }
+
+    /// True if a packet was lost lately.
+    pub fn is_lossy(&self) -> bool {
+        self.next_packet_number() < self.lossy_until
     }
 
     /// The queue to which the items of the next packet are appended, before [`Self::on_sent`].
@@ -176,17 +189,21 @@ impl PacketsInFlight {
         if ack.largest >= self.next_packet_number() {
             return AckOutcome { is_invalid: true, ..AckOutcome::default() };
         }
-        let limiting = self.bytes_in_flight * 2 >= path.congestion.window_bytes();
+        let (before_bytes, newest_sent_at) = (self.bytes_in_flight, self.sample(now, ack, path));
         let (mut is_progress, mut told) = (false, None);
         for (start, end) in ack.ranges() {
             if end <= self.base {
                 break;
             }
             for number in start.max(self.base)..end {
-                let news = self.on_packet_acked(now, number, ack, limiting, path, outbox);
+                let news = self.on_packet_acked(now, number, path, outbox);
                 is_progress |= news.is_some();
                 told = told.max(news.filter(|below| *below > 0).map(|below| (number, below)));
             }
+        }
+        if let Some(sent_at) = newest_sent_at {
+            let bytes = before_bytes - self.bytes_in_flight;
+            path.congestion.on_ack(bytes, sent_at, path.rtt.latest, path.config);
         }
         if is_progress {
             self.pto_count = 0;
@@ -213,19 +230,18 @@ impl PacketsInFlight {
         Some(self.loss_time.unwrap_or(self.pto_from + timeout))
     }
 
-    /// Handles a due loss timer or probe timeout. Returns true for a probe timeout.
+    /// Handles a due loss timer or probe timeout. After a probe timeout, returns the number of packets
+    /// whose items are sent again.
     pub fn handle_timeout(
         &mut self,
         now: Instant,
         path: &mut PathState<'_>,
         outbox: &mut Outbox,
-    ) -> bool {
-        if self.deadline(path.rtt, path.config).is_none_or(|deadline| deadline > now) {
-            return false;
-        }
+    ) -> Option<u8> {
+        self.deadline(path.rtt, path.config).filter(|deadline| *deadline <= now)?;
         if self.loss_time.is_some() {
             self.detect_losses(now, path, outbox);
-            return false;
+            return None;
         }
         self.pto_count = self.pto_count.saturating_add(1);
         self.pto_from = now;
@@ -233,20 +249,23 @@ impl PacketsInFlight {
         if self.pto_count == PERSISTENT_PTOS {
             path.congestion.on_persistent_timeout(path.config);
         }
-        // The items of the two oldest packets serve as probes, because they must be sent again
-        // anyway.
-        let mut probes = 2;
+        // The two oldest packets serve as probes if they are short or probably lost. Otherwise they may
+        // wait in a queue, which copies would lengthen.
+        let is_lost = self.is_lossy() && !path.congestion.queueing.is_standing();
+        let mut probes = 0;
         for at in 0..self.packets.len() {
-            if self.packets[at].state == PacketState::InFlight {
-                path.mtu.on_lost(self.base + at as u64, self.packets[at].bytes as usize);
-                self.lose(at, PacketState::TimedOut, outbox);
-                probes -= 1;
-                if probes == 0 {
-                    break;
-                }
+            let bytes = self.packets[at].bytes as usize;
+            if self.packets[at].state != PacketState::InFlight {
+                continue;
             }
+            if probes == 2 || bytes > SHORT_BYTES && !is_lost {
+                break;
+            }
+            path.mtu.on_lost(self.base + at as u64, bytes);
+            self.lose(at, PacketState::TimedOut, outbox);
+            probes += 1;
         }
-        true
+        Some(probes)
     }
 
     /// Treats every packet as lost, because the peer refused them unread.
@@ -278,13 +297,37 @@ impl PacketsInFlight {
         assert_eq!(items, self.items.len(), "items of tracked packets");
     }
 
+    /// Measures the round trip of the acknowledgement's largest packet, if that is news, and returns
+    /// when it was sent. Each packet has its own number, so even one that was declared lost counts.
+    fn sample(
+        &self,
+        now: Instant,
+        ack: &AckFrame<'_>,
+        path: &mut PathState<'_>,
+    ) -> Option<Instant> {
+        let at = usize::try_from(ack.largest.checked_sub(self.base)?).ok()?;
+        let sent_at = self.packets.get(at)?.sent_at;
+        let took = now.since(sent_at);
+        // Above `give_up`, the machine was suspended while its clock went on.
+        if Some(ack.largest) <= self.largest_acked || took >= path.config.give_up() {
+            return None;
+        }
+        // A delay that a lossless path permits must not lengthen the timeouts after a loss.
+        if self.run.lets_sender_wait() && ack.delay < path.config.lossless_ack_delay() * 2 {
+            path.rtt.sample(took.saturating_sub(ack.delay), Duration::ZERO);
+        } else {
+            path.rtt.sample(took, ack.delay);
+        }
+        path.congestion.on_sample(now, sent_at, path.rtt.latest, path.config);
+        path.rtt.allow_for(path.congestion.queueing.ack_delay(now));
+        Some(sent_at)
+    }
+
     /// Returns `None` if the packet was already resolved, and otherwise what it told the peer.
     fn on_packet_acked(
         &mut self,
         now: Instant,
         number: u64,
-        ack: &AckFrame<'_>,
-        limiting: bool,
         path: &mut PathState<'_>,
         outbox: &mut Outbox,
     ) -> Option<u64> {
@@ -297,7 +340,6 @@ impl PacketsInFlight {
             PacketState::InFlight => {
                 self.bytes_in_flight -= bytes;
                 self.packets_in_flight -= 1;
-                path.congestion.on_ack(bytes, sent_at, limiting, path.config);
             }
             PacketState::TimedOut => path.stats.spurious_losses += 1,
             PacketState::Lost => {
@@ -312,18 +354,7 @@ impl PacketsInFlight {
         }
         self.delivery_rate.on_acked(now, bytes, sent_at, mark);
         path.mtu.on_arrived(number, bytes);
-        // Each packet has its own number, so the round trip is exact even for a packet that was
-        // declared lost. If round trips are longer than the timeout, there are no other samples. A
-        // sample above `give_up` is ignored: the machine was suspended while its clock went on.
-        let took = now.since(sent_at);
-        if number == ack.largest && took < path.config.give_up() {
-            // A delay that a lossless path permits must not lengthen the timeouts after a loss.
-            if self.run.lets_sender_wait() && ack.delay < path.config.lossless_ack_delay() * 2 {
-                path.rtt.sample(took.saturating_sub(ack.delay), Duration::ZERO);
-            } else {
-                path.rtt.sample(took, ack.delay);
-            }
-        }
+
         let packet = &self.packets[at];
         let first = usize::try_from(packet.items_start - self.items_base).unwrap_or(usize::MAX);
         for item in self.items.range(first..first + packet.item_count as usize) {
@@ -337,25 +368,34 @@ impl PacketsInFlight {
         let Some(largest_acked) = self.largest_acked else { return };
         let delay = path.rtt.loss_delay(self.time_eighths);
         let below = usize::try_from(largest_acked.saturating_sub(self.base)).unwrap_or(usize::MAX);
-        let mut last_lost_sent_at = None;
+        let (mut last_lost_sent_at, before_bytes) = (None, self.bytes_in_flight);
+        let (mut run, mut longest_run) = (0, 0);
+        // On a path that loses packets and has reordered none, any gap is a loss.
+        let is_hasty = self.is_lossy() && self.time_eighths == MIN_TIME_EIGHTHS;
+        let threshold = if is_hasty { 1 } else { self.packet_threshold };
         for at in 0..below.min(self.packets.len()) {
             let packet = &self.packets[at];
             if packet.state != PacketState::InFlight {
+                run = 0;
                 continue;
             }
             let sent_at = packet.sent_at;
             let due = sent_at + delay;
-            if self.base + at as u64 + self.packet_threshold <= largest_acked || due <= now {
+            if self.base + at as u64 + threshold <= largest_acked || due <= now {
                 path.mtu.on_lost(self.base + at as u64, packet.bytes as usize);
                 self.lose(at, PacketState::Lost, outbox);
                 path.stats.packets_lost += 1;
+                run += 1;
+                longest_run = run.max(longest_run);
                 last_lost_sent_at = last_lost_sent_at.max(Some(sent_at));
             } else {
                 self.loss_time = Some(self.loss_time.map_or(due, |earlier| earlier.min(due)));
             }
         }
         if let Some(sent_at) = last_lost_sent_at {
-            path.congestion.on_loss(now, sent_at, path.config);
+            let lost = (before_bytes - self.bytes_in_flight, longest_run);
+            path.congestion.on_loss(now, lost, sent_at, path.config);
+            self.lossy_until = self.next_packet_number() + LOSSY_PACKETS;
             // The path may have stopped reordering.
             self.losses_since_late += 1;
             if self.losses_since_late >= LOSSES_IN_ORDER {

@@ -5,7 +5,7 @@
 //! bound is not acknowledged, so its sender tries again. Its other frames are accepted, and
 //! recognized when they come again.
 
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::transport::config::TransportConfig;
 use crate::transport::line::HEAD_BYTES;
 use crate::transport::lossless::Run;
@@ -18,6 +18,8 @@ use std::collections::btree_map::{BTreeMap, Entry};
 
 /// A packet missing among this many recent ones shows that the path is losing packets.
 const RECENT_PACKETS: u64 = 128;
+/// So many packets are acknowledged at once, and half as many within a long message.
+pub(super) const UNACKED_MAX: usize = 16;
 
 /// Whether a packet number is new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +46,11 @@ pub(super) enum Urgency {
     Never,
     /// It has only new, whole messages, whose answers can carry the acknowledgement.
     WithAnswer,
+    /// It has a part of a long message, of which more will follow.
+    WithNext,
     Soon,
+    /// Its sender has asked by a ping.
+    Now,
 }
 
 /// Packets that arrived after later ones, so that earlier acknowledgements do not name them.
@@ -74,6 +80,8 @@ pub(super) struct Inbox {
     has_told_pause: bool,
     unacked_count: usize,
     ack_now: bool,
+    /// A ping waits for the next acknowledgement.
+    is_asked: bool,
     /// The last acknowledgement must be sent a second time.
     is_repeating: bool,
     ack_deadline: Option<Instant>,
@@ -107,10 +115,10 @@ impl Inbox {
         now: Instant,
         number: u64,
         next_own: u64,
-        urgency: Urgency,
+        (urgency, least_delay): (Urgency, Duration),
         config: &TransportConfig,
     ) {
-        let end = self.packets.end();
+        let (end, gap) = (self.packets.end(), now.since(self.largest_received_at));
         let in_order = end.is_none_or(|end| end == number);
         if end.is_none_or(|end| end <= number) {
             self.largest_received_at = now;
@@ -130,11 +138,17 @@ impl Inbox {
         }
         if urgency != Urgency::Never {
             self.unacked_count += 1;
-            // Half of the smallest window is left to the sender while it waits.
-            let most = config.min_window_datagrams.min(config.initial_window_datagrams) / 2;
-            self.ack_now |= !in_order || self.unacked_count >= most.max(2);
-            let may_wait = urgency == Urgency::WithAnswer && self.run.lets_receiver_wait();
-            let due = now + if may_wait { config.lossless_ack_delay() } else { config.ack_delay() };
+            self.is_asked |= urgency == Urgency::Now;
+            self.ack_now |= !in_order || self.is_asked || self.unacked_count >= UNACKED_MAX;
+            let [short, long] = [config.ack_delay(), config.lossless_ack_delay()]
+                .map(|delay| delay.max(least_delay));
+            let due = now
+                + match urgency {
+                    Urgency::WithAnswer if self.run.lets_receiver_wait() => long,
+                    // On a slow link, an acknowledgement for each packet would take 6 % of the rate.
+                    Urgency::WithNext => (gap * 4).clamp(short, long),
+                    Urgency::Never | Urgency::WithAnswer | Urgency::Soon | Urgency::Now => short,
+                };
             self.ack_deadline = Some(self.ack_deadline.map_or(due, |earlier| earlier.min(due)));
         }
     }
@@ -287,7 +301,11 @@ impl Inbox {
     /// losses, whole messages are acknowledged with their answer: a separate datagram would cost
     /// both sides a system call, and the peer a wake-up.
     pub fn is_ack_due(&self, now: Instant) -> bool {
-        let is_awaited = self.unacked_count >= 2 && (self.has_partials() || self.has_recent_gap());
+        let is_awaited = if self.has_partials() {
+            self.unacked_count >= UNACKED_MAX / 2
+        } else {
+            self.unacked_count >= 2 && self.has_recent_gap()
+        };
         self.ack_now || is_awaited || self.ack_deadline.is_some_and(|deadline| deadline <= now)
     }
 
@@ -323,7 +341,8 @@ impl Inbox {
         (self.ack_deadline, self.unacked_count) = (None, 0);
         // One acknowledgement answers a whole burst. On a path with losses it is sent twice,
         // because losing it would cost the sender a timeout.
-        self.is_repeating = !self.is_repeating && self.has_recent_gap();
+        let may_be_last = std::mem::take(&mut self.is_asked) || !self.has_partials();
+        self.is_repeating = !self.is_repeating && may_be_last && self.has_recent_gap();
         self.ack_now = self.is_repeating;
         if is_whole { self.packets.end() } else { Some(0) }
     }
@@ -348,7 +367,7 @@ impl Inbox {
         }
     }
 
-    fn has_recent_gap(&self) -> bool {
+    pub fn has_recent_gap(&self) -> bool {
         let mut ranges = self.packets.descending();
         match (ranges.next(), ranges.next()) {
             (Some((_, end)), Some((_, below))) => end - below <= RECENT_PACKETS,
@@ -398,7 +417,13 @@ mod tests {
         let config = TransportConfig::for_ethernet();
         let mut inbox = Inbox::default();
         let take = |inbox: &mut Inbox, number: u64, next_own: u64| {
-            inbox.on_packet(Instant::ZERO, number, next_own, Urgency::Soon, &config);
+            inbox.on_packet(
+                Instant::ZERO,
+                number,
+                next_own,
+                (Urgency::Soon, Duration::ZERO),
+                &config,
+            );
             inbox.check_invariants(&config);
         };
         for number in [0, 2, 4, 6] {
@@ -427,17 +452,19 @@ mod tests {
     fn an_acknowledgement_waits_for_an_answer_unless_the_sender_may_be_waiting_for_it() {
         let (config, now) = (TransportConfig::for_ethernet(), Instant::ZERO);
         let after = |packets: std::ops::Range<u64>, mut inbox: Inbox| {
-            packets.for_each(|number| inbox.on_packet(now, number, 0, Urgency::Soon, &config));
+            packets.for_each(|number| {
+                inbox.on_packet(now, number, 0, (Urgency::Soon, Duration::ZERO), &config)
+            });
             inbox
         };
-        let half_window = config.min_window_datagrams as u64 / 2;
-        let whole = after(0..half_window - 1, Inbox::default());
+        let most = UNACKED_MAX as u64;
+        let whole = after(0..most - 1, Inbox::default());
         assert!(!whole.is_ack_due(now) && whole.is_ack_due(now + config.ack_delay()));
-        assert!(after(0..half_window, Inbox::default()).is_ack_due(now));
+        assert!(after(0..most, Inbox::default()).is_ack_due(now));
 
         let mut incomplete = Inbox::default();
         assert_eq!(incomplete.take_fragment((0, 9, 0), &[1], &mut 0, &config), Taken::Partly);
-        assert!(after(0..2, incomplete).is_ack_due(now));
+        assert!(after(0..most / 2, incomplete).is_ack_due(now));
 
         let mut lossy = after(2..3, after(0..1, Inbox::default()));
         while lossy.put_ack(now, &mut Vec::new(), 1400, 0, &config).is_some() {}
@@ -450,14 +477,20 @@ mod tests {
         let config = TransportConfig::for_ethernet();
         let mut inbox = Inbox::default();
         for number in 0..config.max_ack_ranges as u64 {
-            inbox.on_packet(Instant::ZERO, 2 * number, 0, Urgency::Soon, &config);
+            inbox.on_packet(Instant::ZERO, 2 * number, 0, (Urgency::Soon, Duration::ZERO), &config);
         }
         let tells_below = |inbox: &mut Inbox| {
             inbox.ack_now = true;
             inbox.put_ack(Instant::ZERO, &mut Vec::new(), 1400, 0, &config)
         };
         assert_eq!(tells_below(&mut inbox), inbox.packets.end());
-        inbox.on_packet(Instant::ZERO, 2 * config.max_ack_ranges as u64, 0, Urgency::Soon, &config);
+        inbox.on_packet(
+            Instant::ZERO,
+            2 * config.max_ack_ranges as u64,
+            0,
+            (Urgency::Soon, Duration::ZERO),
+            &config,
+        );
         assert_eq!(tells_below(&mut inbox), Some(0));
         inbox.on_told(0, 2);
         assert_eq!(tells_below(&mut inbox), inbox.packets.end());

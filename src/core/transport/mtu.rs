@@ -5,7 +5,7 @@
 //! probe (a ping with padding) tests the longest length allowed, and a binary search follows. Any
 //! peer acknowledges a probe like any datagram, and a lost probe loses no data. If the system
 //! refuses a datagram, or only long ones are lost, datagrams become short again. Lengths that
-//! failed are retried from time to time. Over loopback, the longest datagrams are used at once.
+//! failed are retried from time to time. Over loopback, no probe is needed.
 //!
 //! Source: RFC 8899 (datagram path MTU discovery), with the search of `quinn-proto`.
 
@@ -24,6 +24,8 @@ pub(super) struct Mtu {
     /// There was more to send than fits a datagram.
     is_wanted: bool,
     probe: Option<Probe>,
+    /// The last probe that timed out. It may only have waited in a queue.
+    late: Option<Probe>,
     /// Number of lost probes of the present length.
     lost_probes: u32,
     /// When lengths that failed are tried again.
@@ -52,6 +54,7 @@ impl Mtu {
             ceiling_bytes,
             is_wanted: false,
             probe: None,
+            late: None,
             lost_probes: 0,
             again_at: None,
             arrived: 0,
@@ -96,7 +99,15 @@ impl Mtu {
         Some(self.bytes.midpoint(self.too_long))
     }
 
-    pub const fn on_probe_sent(&mut self, bytes: usize, packet_number: u64, due: Instant) {
+    /// Records a probe. It may take `timeout`, and longer after lost ones.
+    pub fn on_probe_sent(
+        &mut self,
+        now: Instant,
+        bytes: usize,
+        packet_number: u64,
+        timeout: Duration,
+    ) {
+        let due = now + timeout * (1 << self.lost_probes);
         self.probe = Some(Probe { bytes, packet_number, due });
     }
 
@@ -108,24 +119,23 @@ impl Mtu {
     /// Handles a probe that is due. Its length fails only after several losses.
     pub fn handle_timeout(&mut self, now: Instant) {
         let Some(probe) = self.probe.take_if(|probe| probe.due <= now) else { return };
+        self.late = Some(probe);
         self.lost_probes += 1;
         if self.lost_probes >= PROBES_MAX {
             self.refuse(probe.bytes);
         }
     }
 
-    /// Handles acknowledged packet `ranges`. Returns true if datagrams become longer.
-    pub fn on_ack(&mut self, mut ranges: impl Iterator<Item = (u64, u64)>) -> bool {
-        let Some(Probe { bytes, packet_number, .. }) = self.probe else { return false };
-        if !ranges.any(|(start, end)| (start..end).contains(&packet_number)) {
-            return false;
+    /// Handles acknowledged packet `ranges`.
+    pub fn on_ack(&mut self, mut ranges: impl Iterator<Item = (u64, u64)>) {
+        let probes = [self.probe, self.late].into_iter().flatten();
+        let among =
+            |(start, end)| probes.clone().find(|of| (start..end).contains(&of.packet_number));
+        let Some(Probe { bytes, .. }) = ranges.find_map(among) else { return };
+        (self.probe, self.late, self.lost_probes, self.lost_count) = (None, None, 0, 0);
+        if bytes < self.too_long {
+            self.bytes = self.bytes.max(bytes);
         }
-        (self.probe, self.lost_probes, self.lost_count) = (None, 0, 0);
-        let is_longer = bytes > self.bytes && bytes < self.too_long;
-        if is_longer {
-            self.bytes = bytes;
-        }
-        is_longer
     }
 
     /// Records that a packet with contents has arrived.
@@ -142,17 +152,13 @@ impl Mtu {
         }
     }
 
-    /// Returns true if so many long datagrams in a row were lost that the path no longer carries
-    /// them. Datagrams are then short again. If the losses were chance, the first probe will show
-    /// it.
-    pub fn give_way(&mut self) -> bool {
-        let is_held = self.lost_count < LOST_MAX || self.bytes <= BASE_BYTES;
-        if is_held || breaks(Mutant::TrustsPaths) {
-            return false;
+    /// Makes datagrams short again if so many long ones in a row were lost that the path no longer
+    /// carries them. If the losses were chance, the first probe will show it.
+    pub fn give_way(&mut self) {
+        if self.lost_count >= LOST_MAX && self.bytes > BASE_BYTES && !breaks(Mutant::TrustsPaths) {
+            (self.bytes, self.is_wanted) = (BASE_BYTES, true);
+            self.look_again();
         }
-        (self.bytes, self.is_wanted) = (BASE_BYTES, true);
-        self.look_again();
-        true
     }
 
     /// Handles the system's refusal to send a datagram of `bytes`. Returns true if it was more than

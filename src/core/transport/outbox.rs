@@ -102,6 +102,9 @@ impl Outbox {
     /// Changes the length of datagrams. Whole messages that no longer fit are split; fragments are
     /// cut when they are sent.
     pub fn set_datagram_bytes(&mut self, bytes: usize) {
+        if self.whole_bytes_max == whole_limit(bytes) {
+            return;
+        }
         self.whole_bytes_max = whole_limit(bytes);
         let mut small = std::mem::take(&mut self.small);
         small.retain(|id| match self.cut(Item::Whole { id: *id }) {
@@ -227,6 +230,21 @@ impl Outbox {
         !self.retransmit.is_empty() || !self.small.is_empty() || self.next_large().is_some()
     }
 
+    /// True if a message of several datagrams is partly sent or unacknowledged.
+    pub const fn has_started(&self) -> bool {
+        self.started_bytes > 0
+    }
+
+    /// True if bytes wait that were never sent.
+    pub fn has_unsent(&self) -> bool {
+        !self.small.is_empty() || !self.large.is_empty()
+    }
+
+    /// The lowest message that may still be mentioned.
+    pub const fn floor(&self) -> u64 {
+        self.base_id
+    }
+
     /// True if a message that fits a datagram waits to be sent.
     pub fn has_small(&self) -> bool {
         !self.small.is_empty()
@@ -254,8 +272,15 @@ impl Outbox {
     /// Returns the number of retransmitted payload bytes.
     pub fn fill(&mut self, out: &mut Vec<u8>, limit: usize, items: &mut VecDeque<Item>) -> usize {
         let has_retransmission = !self.retransmit.is_empty();
+        // The floor must not push a lost fragment out of one datagram. Pings carry it instead.
+        let kept_bytes = match self.retransmit.front() {
+            Some(Item::Range { length, .. }) if self.fits_alone(*length) => {
+                *length as usize + wire::FRAGMENT_OVERHEAD_BYTES
+            }
+            Some(_) | None => 0,
+        };
         if (has_retransmission || self.announced_floor != self.base_id)
-            && out.len() + wire::ID_FRAME_BYTES <= limit
+            && out.len() + wire::ID_FRAME_BYTES + kept_bytes <= limit
         {
             self.announced_floor = self.base_id;
             wire::put_floor(out, self.base_id);
@@ -379,6 +404,12 @@ impl Outbox {
         (admitted && message.next_offset < end).then_some((id, end))
     }
 
+    /// True if a fragment of `length` fits a datagram without other frames.
+    const fn fits_alone(&self, length: u32) -> bool {
+        length as usize + wire::FRAGMENT_OVERHEAD_BYTES
+            <= self.whole_bytes_max + wire::WHOLE_OVERHEAD_BYTES + wire::ID_FRAME_BYTES
+    }
+
     fn fill_retransmissions(
         &mut self,
         out: &mut Vec<u8>,
@@ -402,6 +433,13 @@ impl Outbox {
                     }
                     retransmitted += message.total as usize;
                     item
+                }
+                // Two pieces would be lost twice as often.
+                Item::Range { length, .. }
+                    if self.fits_alone(length)
+                        && length as usize + wire::FRAGMENT_OVERHEAD_BYTES > room =>
+                {
+                    return retransmitted;
                 }
                 Item::Range { id, offset, length } => {
                     let Some(message) = self.message(id) else { continue };
@@ -463,9 +501,13 @@ impl Outbox {
     }
 }
 
-/// Longest message that is sent in one frame: it fills a datagram, with room for a floor frame.
+/// Longest message that is sent in one frame: it fills a datagram, with room for a floor and a ping.
 const fn whole_limit(datagram_bytes: usize) -> usize {
-    datagram_bytes - wire::HEADER_BYTES - wire::WHOLE_OVERHEAD_BYTES - wire::ID_FRAME_BYTES
+    datagram_bytes
+        - wire::HEADER_BYTES
+        - wire::WHOLE_OVERHEAD_BYTES
+        - wire::ID_FRAME_BYTES
+        - wire::PING_BYTES
 }
 
 fn checked_total(parts: &[Bytes], config: &TransportConfig) -> Result<usize, SendError> {

@@ -6,12 +6,15 @@
 mod datagrams;
 
 use crate::time::{Duration, Instant};
-use crate::transport::congestion::{Congestion, Pacer, Rtt};
+use crate::transport::congestion::Congestion;
 use crate::transport::flight::{PacketsInFlight, PathState};
 use crate::transport::inbox::{Arrival, Inbox, Taken, Urgency};
 use crate::transport::line::{ASK_INTERVAL, Standing};
 use crate::transport::mtu::Mtu;
 use crate::transport::outbox::Outbox;
+use crate::transport::pacer::Pacer;
+use crate::transport::pings::Pings;
+use crate::transport::rtt::Rtt;
 use crate::transport::seal::Party;
 use crate::transport::stats::PeerStats;
 use crate::transport::wire::{self, Datagram, Frame, Header};
@@ -47,9 +50,10 @@ pub(super) struct Peer {
     /// The packet that told the present receive window.
     window_packet: u64,
     rtt: Rtt,
-    congestion: Congestion,
+    pub congestion: Congestion,
     mtu: Mtu,
     pacer: Pacer,
+    pings: Pings,
     pub challenge: Option<Challenge>,
     last_heard: Instant,
     last_active: Instant,
@@ -63,6 +67,8 @@ pub(super) struct Peer {
     paced_until: Option<Instant>,
     /// A datagram that did not fit the segment size of the last batch.
     carry: Option<Vec<u8>>,
+    /// A datagram that is to be sent a second time.
+    copy: Option<Vec<u8>>,
     /// True while the peer is in the transport's queue of peers that may have something to send.
     pub is_ready: bool,
     /// True if the peer may have changed since its invariants were checked.
@@ -75,20 +81,26 @@ impl Peer {
     pub fn new(now: Instant, address: SocketAddr, first: (u64, u64), shared: &LocalEnd) -> Self {
         let (first_id, first_packet_number) = first;
         let mtu = Mtu::new(address, shared.config.datagram_bytes);
+        let congestion = Congestion::new(&shared.config);
         Self {
             address,
             moved_from: None,
             party: None,
             remote_epoch: None,
-            outbox: Outbox::new(first_id, mtu.bytes(), &shared.config),
+            outbox: Outbox::new(
+                first_id,
+                mtu.bytes().min(congestion.datagram_bytes()),
+                &shared.config,
+            ),
             in_flight: PacketsInFlight::new(first_packet_number),
             inbox: Inbox::default(),
             standing: Standing::New,
             window_packet: 0,
             rtt: Rtt::new(Duration::from_micros(shared.config.initial_rtt_us)),
-            congestion: Congestion::new(&shared.config),
+            congestion,
             mtu,
             pacer: Pacer::default(),
+            pings: Pings::default(),
             challenge: None,
             last_heard: now,
             last_active: now,
@@ -98,6 +110,7 @@ impl Peer {
             probes: 0,
             paced_until: None,
             carry: None,
+            copy: None,
             is_ready: false,
             is_unchecked: Cell::new(true),
             timer: None,
@@ -130,6 +143,7 @@ impl Peer {
             return;
         }
         let next_own = self.in_flight.next_packet_number();
+        let urgency = (urgency, self.congestion.queueing.ack_delay(now));
         self.inbox.on_packet(now, number, next_own, urgency, &shared.config);
     }
 
@@ -152,10 +166,10 @@ impl Peer {
         shared.push_event(TransportEvent::PeerRestarted { peer: self.address });
         self.in_flight.clear();
         self.inbox.clear(&mut shared.held_bytes);
-        self.congestion = Congestion::new(&shared.config);
+        self.congestion.restart(&shared.config);
         self.window_packet = 0;
         self.mtu.look_again();
-        self.carry = None;
+        (self.carry, self.copy) = (None, None);
         self.challenge = None;
         self.is_unreachable = false;
         self.remote_epoch = Some(epoch);
@@ -185,14 +199,14 @@ impl Peer {
     pub fn follow(&mut self, to: SocketAddr, shared: &LocalEnd) {
         self.moved_from = Some(std::mem::replace(&mut self.address, to));
         self.mtu = Mtu::new(to, shared.config.datagram_bytes);
-        self.outbox.set_datagram_bytes(self.mtu.bytes());
+
         self.resend_all();
     }
 
     /// Sends everything again, because the peer did not know us and dropped it.
     pub fn resend_all(&mut self) {
         self.in_flight.lose_all(&mut self.outbox);
-        self.carry = None;
+        (self.carry, self.copy) = (None, None);
     }
 
     /// True if the peer has something to send that should not wait behind other peers' large
@@ -210,6 +224,7 @@ impl Peer {
             self.in_flight.deadline(&self.rtt, config),
             self.paced_until,
             self.ask_at(),
+            self.pings.due,
             self.mtu.deadline(),
             silence,
             idle,
@@ -233,11 +248,12 @@ impl Peer {
             config: &shared.config,
             stats: &mut shared.stats,
         };
-        if self.in_flight.handle_timeout(now, &mut path, &mut self.outbox) {
-            self.probes = 2;
+        if let Some(probes) = self.in_flight.handle_timeout(now, &mut path, &mut self.outbox) {
+            self.probes = probes;
+            self.pings.due = (probes == 0).then_some(now);
             self.on_probe_timeout(now, shared);
         }
-        self.shorten();
+        self.mtu.give_way();
         if self.inbox.has_partials() && self.last_heard + shared.config.give_up() * 2 <= now {
             // The sender has given these messages up, or is gone.
             self.inbox.drop_partials(&mut shared.held_bytes);
@@ -265,6 +281,10 @@ impl Peer {
 
     pub fn delivery_rate(&self, now: Instant) -> Option<u64> {
         self.in_flight.delivery_rate.bytes_per_s(now)
+    }
+
+    pub fn lag(&self, now: Instant) -> Duration {
+        self.congestion.queueing.lag(now)
     }
 
     pub fn held_bytes(&self) -> u64 {
@@ -341,9 +361,15 @@ impl Peer {
                 let is_taken = self.inbox.on_reset(id, &mut shared.held_bytes, &shared.config);
                 return is_taken.then_some(Urgency::Soon);
             }
-            Frame::Ping => return Some(Urgency::Soon),
+            Frame::Ping => return Some(Urgency::Now),
         };
-        let may_wait = is_whole && matches!(taken, Taken::Complete(_));
+        let urgency = match taken {
+            Taken::Complete(_) if is_whole => Urgency::WithAnswer,
+            Taken::Partly => Urgency::WithNext,
+            Taken::Complete(_) | Taken::Duplicate | Taken::Invalid | Taken::Refused => {
+                Urgency::Soon
+            }
+        };
         match taken {
             Taken::Complete(bytes) => {
                 shared.stats.messages_received += 1;
@@ -356,7 +382,7 @@ impl Peer {
             Taken::Invalid => shared.stats.invalid_frames += 1,
             Taken::Refused => return None,
         }
-        Some(if may_wait { Urgency::WithAnswer } else { Urgency::Soon })
+        Some(urgency)
     }
 
     fn handle_ack(
@@ -391,10 +417,8 @@ impl Peer {
             }
             self.outbox.set_peer_window(ack.window_bytes);
         }
-        if self.mtu.on_ack(ack.ranges()) {
-            self.outbox.set_datagram_bytes(self.mtu.bytes());
-        }
-        self.shorten();
+        self.mtu.on_ack(ack.ranges());
+        self.mtu.give_way();
         if outcome.is_progress {
             self.last_progress = now;
             self.is_unreachable = false;
@@ -405,7 +429,10 @@ impl Peer {
     fn on_probe_timeout(&mut self, now: Instant, shared: &mut LocalEnd) {
         let config = &shared.config;
         let is_silent = self.in_flight.pto_count >= config.unreachable_after_ptos
-            && self.last_progress + Duration::from_millis(config.unreachable_ms) <= now;
+            && self.last_progress
+                + Duration::from_millis(config.unreachable_ms)
+                + self.lag(now) * 4
+                <= now;
         if is_silent && !self.is_unreachable {
             self.is_unreachable = true;
             shared.push_event(TransportEvent::Unreachable { peer: self.address });
@@ -413,7 +440,7 @@ impl Peer {
         if self.last_progress + shared.config.give_up() <= now {
             shared.stats.messages_dropped += self.outbox.clear() as u64;
             self.in_flight.clear();
-            self.carry = None;
+            (self.carry, self.copy) = (None, None);
         }
     }
 
@@ -421,15 +448,7 @@ impl Peer {
     /// again.
     pub fn handle_refused(&mut self, bytes: usize) {
         if self.mtu.on_refused(bytes) {
-            self.outbox.set_datagram_bytes(self.mtu.bytes());
             self.resend_all();
-        }
-    }
-
-    /// Shortens datagrams if the path no longer carries long ones.
-    fn shorten(&mut self) {
-        if self.mtu.give_way() {
-            self.outbox.set_datagram_bytes(self.mtu.bytes());
         }
     }
 }

@@ -57,6 +57,18 @@ impl Transport {
         self.peers.iter().flatten().map(|peer| peer.outbox.live_bytes()).sum()
     }
 
+    /// The longest time that packets to `peer` and back have lately spent in a standing queue.
+    pub(crate) fn lag(&self, now: Instant, peer: SocketAddr) -> Duration {
+        self.peer(peer).map_or(Duration::ZERO, |peer| peer.lag(now))
+    }
+
+    /// True if long messages to `to` are under way, and it has acknowledged something within `lately`.
+    pub(crate) fn is_streaming(&self, now: Instant, to: SocketAddr, lately: Duration) -> bool {
+        self.peer(to).is_some_and(|peer| {
+            peer.outbox.has_started() && now.since(peer.last_progress) <= lately
+        })
+    }
+
     /// When the oldest unacknowledged message to `to` was queued.
     #[must_use]
     pub fn oldest_sent_at(&self, to: SocketAddr) -> Option<Instant> {

@@ -33,6 +33,11 @@ impl Transport {
     /// Finds the members' places after a change of the table, because every batch asks for them.
     fn find_members(&mut self) {
         self.members = self.member_places().collect();
+        for at in &self.members {
+            if let Some(peer) = &mut self.peers[*at] {
+                peer.congestion.is_between_members = true;
+            }
+        }
     }
 
     pub(super) fn member_places(&self) -> impl Iterator<Item = usize> {

@@ -24,6 +24,7 @@ pub(super) const WHOLE_OVERHEAD_BYTES: usize = 11;
 pub(super) const FRAGMENT_OVERHEAD_BYTES: usize = 19;
 /// Bytes of a floor or reset frame.
 pub(super) const ID_FRAME_BYTES: usize = 9;
+pub(super) const PING_BYTES: usize = 1;
 /// Bytes of an ack frame with a single range.
 pub(super) const ACK_BASE_BYTES: usize = 22;
 /// Bytes of each further range of an ack frame.
@@ -253,6 +254,11 @@ pub(super) fn put_fragment_head(out: &mut Vec<u8>, id: u64, total: u32, offset: 
 pub(super) fn put_floor(out: &mut Vec<u8>, id: u64) {
     out.push(FLOOR);
     out.extend_from_slice(&id.to_le_bytes());
+}
+
+/// Appends a ping, which asks for an acknowledgement at once.
+pub(super) fn put_ping(out: &mut Vec<u8>) {
+    out.push(PING);
 }
 
 /// Appends a ping and zeros up to `end`, to test whether a datagram of this length arrives.

@@ -42,7 +42,8 @@ pub struct Scenario {
     pub cluster: ClusterConfig,
     /// The settings of every link, those of clients included.
     pub link: LinkConfig,
-    /// Bandwidth of every node's network card in Mbit/s; 0 for no limit. Senders respect it.
+    /// Bandwidth of every node's network card in Mbit/s; 0 for no limit. The `[netem]` table of the
+    /// cluster may set the `model` of the links and the queue of the `card`.
     pub card_mbit: f64,
     /// Largest UDP payload.
     pub datagram_bytes: usize,
@@ -194,13 +195,20 @@ impl Scenario {
     pub(super) fn transport_of_nodes(&self) -> TransportConfig {
         let usual = self.transport();
         let max_peers = self.max_peers().unwrap_or(usual.max_peers);
-        TransportConfig { max_peers, ..usual }
+        let initial_window_datagrams = self
+            .transport_setting("initial_window_datagrams")
+            .unwrap_or(usual.initial_window_datagrams);
+        TransportConfig { max_peers, initial_window_datagrams, ..usual }
     }
 
     /// The most peers of a node, if the cluster file bounds them.
     pub(super) fn max_peers(&self) -> Option<usize> {
+        self.transport_setting("max_peers")
+    }
+
+    fn transport_setting(&self, key: &str) -> Option<usize> {
         let transport = self.cluster.tables.get("transport")?;
-        usize::try_from(transport.get("max_peers")?.as_integer()?).ok()
+        usize::try_from(transport.get(key)?.as_integer()?).ok()
     }
 
     /// True if values are as long as the cluster allows, and messages no longer than one such value
@@ -252,7 +260,8 @@ impl ScenarioFile {
         let cluster = toml::to_string(&raw.cluster).map_err(|error| syntax(&error))?;
         let cluster = ClusterConfig::from_toml(&cluster)?;
         raw.link.validate()?;
-        card(raw.card_mbit).validate()?;
+        card(&cluster, raw.card_mbit).validate()?;
+        netem::Topology::of(&cluster).map_err(ScenarioError::Syntax)?;
         // Machines that do not exist yet are allowed; a rank without a machine means another one.
         let is_rank = |node: Option<usize>| node.is_none_or(|node| node < NODES_MAX);
         let missing = raw.missing.iter().map(|missing| Some(missing.node));
@@ -369,9 +378,11 @@ impl fmt::Display for Scenario {
     }
 }
 
-/// A network card with this bandwidth.
-pub(super) fn card(rate_mbit: f64) -> netem::CardConfig {
-    netem::CardConfig { rate_mbit, queue_bytes: 0 }
+/// A network card with this bandwidth, and with the queue that the cluster's file gives it.
+pub(super) fn card(cluster: &ClusterConfig, rate_mbit: f64) -> netem::CardConfig {
+    let netem = cluster.tables.get("netem");
+    let card = netem.and_then(|netem| netem.get("card")?.clone().try_into().ok());
+    netem::CardConfig { rate_mbit, ..card.unwrap_or_default() }
 }
 
 pub(super) fn address_of(rank: usize) -> SocketAddr {

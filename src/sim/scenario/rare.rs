@@ -9,6 +9,7 @@ use super::{Scenario, address_of};
 use crate::world::phase::Absence;
 use distkv_core::config::{ClusterConfig, Member, Policy, Timing};
 use distkv_core::kv::Admin;
+use distkv_core::netem::{LinkModel, Topology};
 use distkv_core::rng::Rng;
 use distkv_core::time::Duration;
 use distkv_core::types::{Code, Durability, NODES_MAX, NodeId};
@@ -114,7 +115,27 @@ pub(super) fn scenario(seed: u64, scenario: &mut Scenario) {
     usurpers(&mut Rng::new(seed ^ 0x05_192E), scenario);
     stops(&mut Rng::new(seed ^ 0x57_0B5), scenario);
     maintenance(&mut Rng::new(seed ^ 0x3A_1278), scenario);
+    slow_links(&mut Rng::new(seed ^ 0x51_0411), scenario);
     scenario.faults.sort_by_key(|(at, _)| *at);
+}
+
+/// Limited cards whose queues the nodes do not see, and which may hold seconds of traffic.
+fn slow_links(rng: &mut Rng, scenario: &mut Scenario) {
+    if scenario.card_mbit == 0.0 || rng.chance(0.2) {
+        return;
+    }
+    // All traffic together needs more than that of one node.
+    let is_shared = scenario.card_mbit >= 20.0 && rng.chance(0.4);
+    let model = if is_shared { LinkModel::Shared } else { LinkModel::Duplex };
+    if !is_shared && scenario.cluster.members.len() <= 5 && rng.chance(0.5) {
+        let sessions = scenario.client_count * scenario.sessions_per_client;
+        scenario.card_mbit = 2.0;
+        scenario.value_bytes_max = scenario.value_bytes_max.min(40_000 / sessions);
+    }
+    let queue_bytes = [64_000, 1_500_000, 1_500_000][pick(rng, 3)];
+    let netem = toml::toml! { card = { queue_bytes = queue_bytes } };
+    scenario.cluster.tables.insert("netem".to_owned(), netem.into());
+    Topology { model, client_link: None }.write_to(&mut scenario.cluster);
 }
 
 /// An operator who changes to a wide code, and so raises the prepare quorum.

@@ -23,7 +23,7 @@ use costs::{Work, micros_of};
 use distkv_core::client::{ClientConfig, ClientMachine, Completion, SubmitError};
 use distkv_core::config::{ClusterConfig, SyncThread};
 use distkv_core::kv::{NodeStatus, Op};
-use distkv_core::netem::{LinkConfig, Netem};
+use distkv_core::netem::{LinkConfig, Netem, Topology};
 use distkv_core::resources::NodeResources;
 use distkv_core::rng::Rng;
 use distkv_core::storage::{LogOptions, LogUsage, SlowSyncs, SyncDelays};
@@ -110,6 +110,7 @@ struct TimedNode {
 struct TimedClient {
     machine: ClientMachine,
     address: SocketAddr,
+    link: LinkConfig,
     due: Instant,
     busy_until: Instant,
     cpu: Duration,
@@ -181,9 +182,11 @@ impl TimedCluster {
         );
         client.operation_timeout = config.operation_timeout;
         client.attempt_timeout = client.attempt_timeout.min(config.operation_timeout);
+        let mut topology = Topology::of(&config.cluster)?;
         let client = TimedClient {
             machine: ClientMachine::new(client, 1, rng.next_u64()),
             address,
+            link: topology.client_link.take().unwrap_or_default(),
             due: Instant::ZERO,
             busy_until: Instant::ZERO,
             cpu: Duration::ZERO,
@@ -191,7 +194,9 @@ impl TimedCluster {
         };
         let machines = vec![Machine::new(cores, &config.costs); machine_count];
         let partition = PartitionSides::default();
-        let netem = Netem::new(network(&config, &partition, address), rng.next_u64());
+        let links = network(&config, &partition, (address, &client.link));
+        let mut netem = Netem::new(links, rng.next_u64()).with_topology(topology, None);
+        netem.set_nodes(&by_address.keys().copied().collect::<Vec<_>>());
         Ok(Self {
             config,
             now: Instant::ZERO,
@@ -340,7 +345,8 @@ impl TimedCluster {
     /// node.
     pub fn set_network(&mut self, link: LinkConfig, rate_mbit: f64) {
         (self.config.link, self.config.rate_mbit) = (link, rate_mbit);
-        let wanted = network(&self.config, &self.partition, self.client.address);
+        let wanted =
+            network(&self.config, &self.partition, (self.client.address, &self.client.link));
         for link in &wanted.links {
             if let (Some(from), Some(to)) = (link.from, link.to) {
                 self.netem.set_link(from, to, link.link.clone());

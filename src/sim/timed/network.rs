@@ -14,12 +14,12 @@ pub(super) struct PartitionSides {
     pub(super) from_client: Vec<NodeId>,
 }
 
-/// The links between nodes are as configured, those of the client have only the delay of the wire.
-/// Cut links are down.
+/// The links of nodes and of the client are as configured, with the delay of the wire. Cut links are
+/// down.
 pub(super) fn network(
     config: &TimedConfig,
     partition: &PartitionSides,
-    client: SocketAddr,
+    (client, client_link): (SocketAddr, &LinkConfig),
 ) -> NetemConfig {
     let wire = LinkConfig { delay_ms: config.costs.wire_us / 1e3, ..LinkConfig::default() };
     let between =
@@ -36,17 +36,22 @@ pub(super) fn network(
     });
     let ends = members.iter().flat_map(|node| {
         let down = partition.from_client.contains(&node.id);
-        let link = LinkConfig { down, ..wire.clone() };
+        let link = LinkConfig {
+            down,
+            delay_ms: client_link.delay_ms + wire.delay_ms,
+            ..client_link.clone()
+        };
         [(client, node.address), (node.address, client)].map(|(from, to)| LinkOverride {
             from: Some(from),
             to: Some(to),
             link: link.clone(),
         })
     });
+
     NetemConfig {
         links: links.chain(ends).collect(),
         link: wire.clone(),
-        card: CardConfig { rate_mbit: config.rate_mbit, queue_bytes: 0 },
+        card: crate::scenario::card(&config.cluster, config.rate_mbit),
         cards: vec![CardOverride { node: client, card: CardConfig::default() }],
         max_queued_bytes: 4 << 30,
         ..NetemConfig::default()

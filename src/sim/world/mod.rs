@@ -27,7 +27,7 @@ use crate::scenario::fault::Fault;
 use distkv_core::client::{ClientConfig, ClientMachine};
 use distkv_core::config::ClusterConfig;
 use distkv_core::history::{History, RecordedOperation};
-use distkv_core::netem::{CardOverride, Netem, NetemConfig};
+use distkv_core::netem::{Netem, NetemConfig, Topology};
 use distkv_core::replica::Replica;
 use distkv_core::rng::Rng;
 use distkv_core::time::{Duration, Instant};
@@ -173,11 +173,7 @@ impl World {
         let clients = Self::new_clients(&scenario, &cluster, &mut by_address, &mut rng);
         let operator = Operator::new(&scenario, transport, rng.next_u64());
         by_address.insert(operator.address, Endpoint::Operator);
-        let slow = card(scenario.card_mbit);
-        let cards =
-            nodes.iter().map(|node| CardOverride { node: node.address, card: slow.clone() });
-        let cards = cards.collect();
-        let config = NetemConfig { link: scenario.link.clone(), cards, ..NetemConfig::default() };
+        let netem = network(&scenario, &nodes, rng.next_u64());
         let faults = scenario.faults.iter();
         let keys = scenario.cluster.keys.as_ref();
         Self {
@@ -193,7 +189,7 @@ impl World {
             plans: Plans::new(scenario.nodes_to_spare()),
             lost: Vec::new(),
             by_address,
-            netem: Netem::new(config, rng.next_u64()),
+            netem,
             faults: faults.rev().map(|(at, f)| (Instant::ZERO + *at, f.clone())).collect(),
             fault_ends: Vec::new(),
             aimed_faults: Vec::new(),
@@ -559,3 +555,15 @@ impl World {
 }
 
 pub(super) const NEVER: Instant = Instant::from_nanos(u64::MAX);
+
+/// The network of a scenario. Nodes that join later have no rate of their own.
+fn network(scenario: &Scenario, nodes: &[SimNode], seed: u64) -> Netem {
+    let topology = Topology::of(&scenario.cluster).unwrap_or_default();
+    let slow = card(&scenario.cluster, scenario.card_mbit);
+    let config = NetemConfig { link: scenario.link.clone(), ..NetemConfig::default() };
+    let mut netem = Netem::new(config, seed).with_topology(topology, None);
+    let addresses = Vec::from_iter(nodes.iter().map(|node| node.address));
+    netem.set_nodes(&addresses);
+    addresses.into_iter().for_each(|address| netem.set_card(address, &slow));
+    netem
+}

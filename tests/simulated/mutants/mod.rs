@@ -123,7 +123,7 @@ found_in_simulation! {
     a_leader_leads_after_its_transfer: LeadsAfterTransfer, "order", scenarios::handovers, 0, 100;
     reads_are_not_confirmed: ReadsUnconfirmed, "order", scenarios::stale, 0, 100;
     an_older_heartbeat_confirms: ConfirmsWithOlder, "order", scenarios::stale, 0, 200;
-    reads_come_before_what_is_recovered: ReadsBeforeRecovered, "order", scenarios::churn, 0, 60;
+    reads_come_before_what_is_recovered: ReadsBeforeRecovered, "order", scenarios::churn, 0, 300;
     eventual_reads_go_back: ReadsGoBack, "order", scenarios::churn, 0, 10;
     a_compare_and_set_mistakes_the_version: MistakesVersion, "order", scenarios::churn, 0, 10;
     a_stop_drops_answers: DropsAnswers, "connections", Scenario::draw, 0, 100;
@@ -289,7 +289,12 @@ type Later = (LaterMutant, &'static str, fn(u64) -> Scenario, &'static str);
 
 const LATER: [Later; 4] = [
     (LaterMutant::DropsEarly, "outage", scenarios::outage, "enough shards"),
-    (LaterMutant::PreparesWithMajority, "wide", scenarios::wide, "enough shards"),
+    (
+        LaterMutant::PreparesWithMajority,
+        "wide",
+        scenarios::wide,
+        "enough shards or one value per slot",
+    ),
     (LaterMutant::StandsInForNobody, "replacement", scenarios::replacement, "enough shards"),
     (LaterMutant::CountsUnrepaired, "slow_return", scenarios::slow_return, "enough shards"),
 ];

@@ -374,7 +374,11 @@ pub fn deaf_follower(seed: u64) -> Scenario {
 
 /// The leader hears no other node for most of the run.
 pub fn deaf_leader(seed: u64) -> Scenario {
-    deaf(seed, 0)
+    let mut scenario = deaf(seed, 0);
+    // A small window without acknowledgements would stop the heartbeats by itself.
+    let transport = toml::toml! { initial_window_datagrams = 64 };
+    scenario.cluster.tables.insert("transport".to_owned(), transport.into());
+    scenario
 }
 
 fn deaf(seed: u64, node: u32) -> Scenario {

@@ -284,7 +284,7 @@ impl Paxos {
                 continue;
             }
             if let Some(ack) = self.accept(ballot, value) {
-                self.catching_up.note_accepted(ack.slot());
+                self.catching_up.note_accepted(now, ack.slot());
                 self.effects.hold(Effect::Ack { to: from, ballot, ack });
             }
         }

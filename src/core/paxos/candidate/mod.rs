@@ -85,7 +85,7 @@ impl Paxos {
 
     /// When [`Self::tick_election`] is due.
     pub(super) fn election_timeout(&self) -> Instant {
-        self.elections.at
+        self.elections.at + self.grace()
     }
 
     /// A ballot of this node above all that it has promised or seen in refusals.
@@ -134,8 +134,11 @@ impl Paxos {
     }
 
     pub(super) fn tick_election(&mut self, now: Instant) {
-        if now < self.elections.at || matches!(self.role, Role::Leader(_)) {
+        if now < self.election_timeout() || matches!(self.role, Role::Leader(_)) {
             return;
+        }
+        if self.is_electing() {
+            return self.reset_election(now);
         }
         self.leader = None;
         self.note_vain_campaign();
@@ -180,14 +183,16 @@ impl Paxos {
         }
         let hears_leader = match &self.role {
             Role::Leader(_) => true,
-            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => self
-                .elections
-                .leader_heard
-                .is_some_and(|heard| now.since(heard) < self.config.timing.election()),
+            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => {
+                self.elections.leader_heard.is_some_and(|heard| {
+                    now.since(heard) < self.config.timing.election() + self.grace()
+                })
+            }
         };
         let is_bound = self.granted.binds(now, Ballot::ZERO);
         let is_stateless = self.acceptor.is_stateless();
-        let is_granted = ballot > promised && !hears_leader && !is_bound && !is_stateless;
+        let is_granted =
+            ballot > promised && !hears_leader && !is_bound && !is_stateless && !self.is_electing();
         self.send(from, Message::PreVoteReply { ballot, number, is_granted, promised });
         if is_stateless && !hears_leader {
             // Perhaps no node can lead without this vote, so this node restores its state at once.

@@ -35,6 +35,8 @@ pub(super) struct CatchingUp {
     pub(super) is_new: bool,
     /// Nodes whose large messages have come in part.
     senders: NodeSet,
+    /// When the last value came from a leader.
+    accepted_at: Instant,
 }
 
 impl CatchingUp {
@@ -49,6 +51,7 @@ impl CatchingUp {
             k: None,
             is_new: true,
             senders: NodeSet::EMPTY,
+            accepted_at: Instant::ZERO,
         }
     }
 
@@ -58,7 +61,8 @@ impl CatchingUp {
     }
 
     /// Notes that a leader has sent the value of `slot`.
-    pub(super) fn note_accepted(&mut self, slot: Slot) {
+    pub(super) fn note_accepted(&mut self, now: Instant, slot: Slot) {
+        self.accepted_at = now;
         if std::mem::take(&mut self.is_left_out) {
             self.until = self.until.max(Slot(slot.0.saturating_sub(1)));
         }
@@ -84,10 +88,12 @@ impl Paxos {
         !self.catching_up.senders.is_empty()
     }
 
-    /// True while a large answer of `peer` is coming in. A leader's messages may be proposals.
-    pub(super) fn is_receiving_answer(&self, peer: u8) -> bool {
+    /// True while a large answer of `peer` may be coming in. A leader's messages count as proposals
+    /// if one has come since `asked_at`.
+    pub(super) fn is_receiving_answer(&self, peer: u8, asked_at: Instant) -> bool {
+        let is_leader = self.leader.is_some_and(|ballot| ballot.owner().0 == peer);
         self.catching_up.senders.contains(peer)
-            && self.leader.is_none_or(|ballot| ballot.owner().0 != peer)
+            && !(is_leader && self.catching_up.accepted_at >= asked_at)
     }
 
     /// True if values were chosen since catching up began.

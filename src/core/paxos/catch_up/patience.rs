@@ -15,6 +15,8 @@ use crate::types::{NodeSet, Slot};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Patience {
+    /// The times of the first request and of the last one.
+    began_at: Instant,
     asked_at: Instant,
     /// The time that an answer may take from then on; zero before the first answer.
     lasts: Duration,
@@ -31,7 +33,7 @@ pub(in crate::paxos) struct LastAnswer {
 
 impl Patience {
     pub(super) const fn new(now: Instant) -> Self {
-        Self { asked_at: now, lasts: Duration::ZERO, until: None }
+        Self { began_at: now, asked_at: now, lasts: Duration::ZERO, until: None }
     }
 
     /// Notes that peers were asked just now.
@@ -48,9 +50,9 @@ impl Patience {
         self.until = Some(self.asked_at + self.lasts);
     }
 
-    /// An answer that has come just now.
+    /// An answer that has come just now, perhaps to the first request.
     pub(super) const fn answer(&self, now: Instant) -> LastAnswer {
-        LastAnswer { came_at: now, asked_at: self.asked_at }
+        LastAnswer { came_at: now, asked_at: self.began_at }
     }
 }
 
@@ -58,12 +60,20 @@ impl Paxos {
     /// True if all peers that owe `gather` an answer are sending answers to requests that are no
     /// later. Peers answer in order, so the answer to a later one shows that the request was lost.
     pub(super) fn is_queued_at_peers(&self, now: Instant, gather: &Gather) -> bool {
+        // On a full link, a short answer overtakes a long one.
+        let is_in_order =
+            !self.is_link_full() || now.since(gather.patience.asked_at) > OVERTAKEN_MAX;
         let is_queued = |peer: u8| match self.last_answers.get(&peer) {
-            Some(last) if last.asked_at > gather.patience.asked_at => false,
+            Some(last) if is_in_order && last.asked_at > gather.patience.asked_at => false,
             Some(last) if now.since(last.came_at) < self.config.timing.resend() => true,
-            Some(_) | None => self.is_receiving_answer(peer),
+            Some(_) | None => self.is_receiving_answer(peer, gather.patience.asked_at),
         };
         !gather.unanswered().is_empty() && gather.unanswered().iter().all(is_queued)
+    }
+
+    /// True while the shards of `slot` are on their way, however slowly.
+    pub(crate) fn are_shards_coming(&self, now: Instant, slot: Slot) -> bool {
+        self.gathers.get(slot).is_some_and(|gather| self.is_queued_at_peers(now, gather))
     }
 
     /// The least time allowed for an answer, since disks sync and processors are busy.
@@ -86,8 +96,13 @@ impl Paxos {
         let late: Vec<(Slot, NodeSet)> =
             late.map(|(slot, gather)| (slot, gather.unanswered())).collect();
         for (slot, unanswered) in late {
+            // If this node's own link is full, other peers would answer no sooner.
+            let is_queued = self.is_link_full() && self.are_shards_coming(now, slot);
             let Some(gather) = self.gathers.get_mut(slot) else { continue };
             gather.patience.until = None;
+            if is_queued {
+                continue;
+            }
             // A slot that was applied in the usual way meanwhile needs no request.
             if slot > applied || gather.is_for_applied() {
                 self.silent = self.silent.union(unanswered);
@@ -101,3 +116,4 @@ impl Paxos {
 const ANSWER_TIMES: u32 = 3;
 /// The part of a resend time that is always allowed.
 const RESEND_PART: u32 = 8;
+const OVERTAKEN_MAX: Duration = Duration::from_secs(5);

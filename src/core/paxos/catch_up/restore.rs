@@ -205,13 +205,15 @@ impl Paxos {
     /// Asks a peer again that has not answered, and gives it up after some tries.
     pub(super) fn tick_restore(&mut self, now: Instant) {
         let (resend, applied) = (self.config.timing.resend(), self.acceptor.applied);
+        let is_coming = |of: &IncomingSnapshot| self.is_receiving_answer(of.from, of.try_again_at);
+        let is_coming = self.restoring.incoming.as_ref().is_some_and(is_coming);
         let incoming = self.restoring.incoming.as_mut().filter(|incoming| incoming.slot > applied);
         let Some(incoming) = incoming else {
             // The slots came otherwise.
             self.restoring.incoming = None;
             return;
         };
-        if incoming.try_again_at > now {
+        if incoming.try_again_at > now || is_coming {
             return;
         }
         incoming.tries += 1;

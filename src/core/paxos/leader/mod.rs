@@ -407,6 +407,7 @@ impl Paxos {
     /// A leader's periodic work: heartbeat, who is alive, step-down, what must be sent again.
     pub(super) fn tick_leader(&mut self, now: Instant) {
         let timing = self.config.timing.clone();
+        let (interval, silence) = (self.heartbeat_interval(), timing.election() + self.grace());
         let Role::Leader(leader) = &mut self.role else { return };
         if now < leader.heartbeat_at {
             return;
@@ -416,13 +417,12 @@ impl Paxos {
         for peer in leader.peers.values_mut() {
             peer.heard = now.min(peer.heard + late);
         }
-        leader.heartbeat_at = now + timing.heartbeat();
+        leader.heartbeat_at = now + interval;
         leader.is_heartbeat_due = true;
         let mut back = NodeSet::EMPTY;
         let own = self.own;
         let ahead_slots = self.config.limits.accept_ahead_slots;
-        let is_heard =
-            |node: u8, peer: &PeerState| node == own || now.since(peer.heard) < timing.election();
+        let is_heard = |node: u8, peer: &PeerState| node == own || now.since(peer.heard) < silence;
         let commit = leader.commit;
         leader.commit_history.note(now, commit, timing.election() / PAST_PARTS);
         let can_spare = leader.can_spare_full_disks();

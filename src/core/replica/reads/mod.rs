@@ -349,6 +349,10 @@ impl Replica {
         let due: Vec<u64> = due.map(|(id, _)| *id).collect();
         for id in due {
             let Some(open) = self.reads.open.get_mut(&id) else { continue };
+            if open.rows.iter().any(|row| self.paxos.are_shards_coming(now, row.version)) {
+                open.give_up_at =
+                    open.give_up_at.max(now + self.config.cluster.timing.resend() * 2);
+            }
             let is_over = open.give_up_at <= now;
             open.retry_at = (now + self.config.cluster.timing.resend()).min(open.give_up_at);
             let state = &self.state;

@@ -3,6 +3,7 @@
 use super::Peer;
 use crate::time::Instant;
 use crate::transport::LocalEnd;
+use crate::transport::flight::SHORT_BYTES;
 use crate::transport::wire::{self, Header, Purpose};
 
 /// Most segments in a batch, which is sent by one system call.
@@ -21,11 +22,12 @@ impl Peer {
         shared: &mut LocalEnd,
     ) -> Option<(Vec<u8>, usize)> {
         let most_bytes = most_bytes.min(MAX_BATCH_BYTES);
-        let mut out = self.carry.take().unwrap_or_default();
+        self.outbox.set_datagram_bytes(self.datagram_bytes());
+        let mut out = self.carry.take().or_else(|| self.copy.take()).unwrap_or_default();
         let mut segment_bytes = out.len();
         let mut segments = usize::from(!out.is_empty());
         // Size of the sealed batch with one more full datagram.
-        let (datagram_bytes, seal_bytes) = (self.mtu.bytes(), shared.seal_bytes);
+        let (datagram_bytes, seal_bytes) = (self.datagram_bytes(), shared.seal_bytes);
         let next_bytes =
             |bytes: usize, segments: usize| bytes + datagram_bytes + (segments + 1) * seal_bytes;
         while segments < MAX_BATCH_SEGMENTS
@@ -69,22 +71,38 @@ impl Peer {
         wire::seal(out, shared.binding);
         // The probe carries no data, so its loss does not indicate congestion.
         self.in_flight.on_sent(now, bytes, None, &self.rtt, &shared.config);
-        self.mtu.on_probe_sent(bytes, packet_number, now + self.rtt.pto(0, &shared.config));
+        self.mtu.on_probe_sent(now, bytes, packet_number, self.rtt.pto(0, &shared.config));
         Some(bytes)
+    }
+
+    fn datagram_bytes(&self) -> usize {
+        self.mtu.bytes().min(self.congestion.datagram_bytes())
+    }
+
+    /// True if data waits, and the window and the pace let it go.
+    fn may_send_data(&mut self, now: Instant) -> bool {
+        let fits = self.in_flight.bytes_in_flight() < self.congestion.usable_bytes(now);
+        let has_data = (fits || self.probes > 0) && self.outbox.has_sendable();
+        self.paced_until = self.pacer.blocked_until(now).filter(|_| has_data && self.probes == 0);
+        if self.paced_until.is_some() {
+            self.congestion.note_limiting();
+        }
+        has_data && self.paced_until.is_none()
     }
 
     /// Appends one datagram with its checksum. Returns false if there is nothing to send now.
     fn build(&mut self, now: Instant, out: &mut Vec<u8>, shared: &mut LocalEnd) -> bool {
-        let config = &shared.config;
-        let (window_bytes, datagram_bytes) = (self.congestion.window_bytes(), self.mtu.bytes());
-        let fits = self.in_flight.bytes_in_flight() + datagram_bytes <= window_bytes;
-        let has_data = (fits || self.probes > 0) && self.outbox.has_sendable();
-        self.paced_until = None;
-        if has_data && self.probes == 0 {
-            self.paced_until = self.pacer.blocked_until(now);
+        if let Some(copy) = self.copy.take() {
+            out.extend(copy);
+            return true;
         }
-        let has_data = has_data && self.paced_until.is_none();
-        if !has_data && !self.inbox.is_ack_due(now) {
+        let (config, datagram_bytes) = (&shared.config, self.datagram_bytes());
+        let has_data = self.may_send_data(now);
+        if self.in_flight.is_empty() {
+            self.pings.due = None;
+        }
+        let is_ping = !has_data && self.pings.due.is_some_and(|due| due <= now);
+        if !has_data && !is_ping && !self.inbox.is_ack_due(now) {
             return false;
         }
         if out.is_empty() {
@@ -94,8 +112,9 @@ impl Peer {
             let waiting = (self.outbox.live_bytes() + frames) / 8 * 9 + datagram_bytes;
             out.reserve(if has_data { waiting.min(MAX_BATCH_BYTES) } else { ACK_BYTES });
         }
+
         let start = out.len();
-        let limit = start + datagram_bytes;
+        let limit = start + datagram_bytes - wire::PING_BYTES;
         let header = Header {
             purpose: Purpose::Data,
             sender_epoch: shared.local_epoch,
@@ -104,34 +123,71 @@ impl Peer {
         };
         wire::put_header(out, &header);
         let tells_below = self.inbox.put_ack(now, out, limit, shared.held_bytes, config);
-        let items_before = self.in_flight.items_mut().len();
-        if has_data {
-            let items = self.in_flight.items_mut();
-            let retransmitted = self.outbox.fill(out, limit, items);
-            shared.stats.bytes_retransmitted += retransmitted as u64;
-        }
-        let has_items = self.in_flight.items_mut().len() > items_before;
-        if !has_items && tells_below.is_none() {
+        let items = self.in_flight.items_mut();
+        let items_before = items.len();
+        let resent_bytes = if has_data { self.outbox.fill(out, limit, items) } else { 0 };
+        let mut is_doubled = false;
+        if items.len() > items_before {
+            is_doubled = self.finish_data(now, (out, start), resent_bytes > 0, shared);
+        } else if is_ping {
+            wire::put_floor(out, self.outbox.floor());
+            wire::put_ping(out);
+            self.pings.on_sent(now, self.rtt.smoothed);
+        } else if tells_below.is_some() {
+            shared.stats.acks_sent += 1;
+        } else {
             out.truncate(start);
             return false;
         }
+        shared.stats.bytes_retransmitted += resent_bytes as u64 * (1 + u64::from(is_doubled));
+        self.in_flight.on_sent(now, out.len() - start, tells_below, &self.rtt, &shared.config);
+        wire::seal(&mut out[start..], shared.binding);
+        self.copy = is_doubled.then(|| out[start..].to_vec());
+        true
+    }
+
+    /// Ends the datagram with data that begins at `start`. Returns true if it is to be sent twice: the
+    /// path has room and loses packets at random, and the receiver waits for just this datagram.
+    fn finish_data(
+        &mut self,
+        now: Instant,
+        (out, start): (&mut Vec<u8>, usize),
+        is_resent: bool,
+        shared: &LocalEnd,
+    ) -> bool {
+        let (full_bytes, usable_bytes) = (self.datagram_bytes(), self.congestion.usable_bytes(now));
+        let has_more = self.outbox.has_sendable();
         // Segments of equal length make long batches: small gaps are padded, but little bandwidth
         // is wasted.
-        let gap = limit - out.len();
-        if has_items && gap <= datagram_bytes / 16 && self.outbox.has_sendable() {
-            out.resize(limit, 0);
+        let is_full = has_more && out.len() - start >= full_bytes - full_bytes / 16;
+        let bytes = if is_full { full_bytes } else { out.len() - start };
+        let in_flight = self.in_flight.bytes_in_flight() + bytes;
+        let is_lossy = self.in_flight.is_lossy() || self.inbox.has_recent_gap();
+        let is_tail = is_lossy && (!has_more || in_flight >= usable_bytes);
+        let is_doubled = is_lossy
+            && (is_resent || bytes <= SHORT_BYTES)
+            && !self.outbox.has_unsent()
+            && !self.congestion.queueing.is_standing();
+        if self.pings.asks(bytes, in_flight, usable_bytes, full_bytes) || is_tail {
+            wire::put_ping(out);
+        }
+        if is_tail {
+            self.pings.follow_tail(now);
+            if is_doubled || has_more {
+                self.pings.on_sent(now, self.rtt.smoothed);
+            }
+        }
+        if is_full {
+            out.resize(start + full_bytes, 0);
             self.mtu.want();
         }
-        let bytes = out.len() - start;
-        if has_items {
-            self.note_wait(now);
-            self.pacer.on_sent(now, bytes, &self.rtt, window_bytes, config);
-            self.probes = self.probes.saturating_sub(1);
-        } else {
-            shared.stats.acks_sent += 1;
+        let window_bytes = self.congestion.window_bytes();
+        if in_flight * 4 >= window_bytes {
+            self.congestion.note_limiting();
         }
-        self.in_flight.on_sent(now, bytes, tells_below, &self.rtt, &shared.config);
-        wire::seal(&mut out[start..], shared.binding);
-        true
+        self.note_wait(now);
+        self.pacer.on_sent(now, bytes, &self.rtt, window_bytes, &shared.config);
+        self.probes = self.probes.saturating_sub(1);
+        is_doubled
     }
 }

@@ -50,6 +50,7 @@ fn clients_wait_with_little_traffic_and_memory_and_are_served_in_order() {
     let config = TransportConfig {
         max_message_bytes: LONG,
         max_reassembly_bytes: 11 * LONG,
+        initial_window_datagrams: 64,
         ..TransportConfig::for_ethernet()
     };
     let mut network = crowd(30, lan(), &config, 1);
@@ -57,7 +58,9 @@ fn clients_wait_with_little_traffic_and_memory_and_are_served_in_order() {
     network.run_for(2 * config.give_up());
     let stats = network.node(A).stats();
     // The first 16 clients were met before there was a crowd, and send a whole window.
-    let most_bytes = 16 * config.initial_window_bytes() + 30 * HEAD_BYTES as usize + LONG / 2;
+    let most_bytes = 16 * config.window_of(config.initial_window_datagrams)
+        + 30 * HEAD_BYTES as usize
+        + LONG / 2;
     assert!(stats.bytes_received < most_bytes as u64, "{stats:?}");
     assert_eq!(stats.refused_datagrams, 0);
     assert!(network.events.values().all(Vec::is_empty), "nothing arrives, nobody is unreachable");

@@ -2,6 +2,7 @@
 //! line, seals and timeouts have their own.
 
 mod bounds;
+mod congestion;
 mod line;
 mod lives;
 mod paths;
@@ -388,7 +389,9 @@ fn a_lost_fragment_delays_no_other_message() {
 #[test]
 fn what_is_on_its_way_is_known_at_both_ends() {
     let far = LinkConfig { delay_ms: 5.0, ..LinkConfig::default() };
-    let mut network = TestNetwork::new(far, &TransportConfig::for_ethernet(), 2);
+    let config =
+        TransportConfig { initial_window_datagrams: 16, ..TransportConfig::for_ethernet() };
+    let mut network = TestNetwork::new(far, &config, 2);
     let (sent, lately) = (network.now, Duration::from_millis(5));
     network.send(A, B, message(0, 5000));
     network.run_for(Duration::from_micros(1));

@@ -115,9 +115,12 @@ fn a_datagram_that_the_system_refuses_shortens_the_next_at_once() {
 }
 
 #[test]
-fn over_loopback_the_longest_go_from_the_start() {
-    let mut node = Transport::new(TransportConfig::default(), 1, 1);
-    let to = SocketAddr::from(([127, 0, 0, 1], 9));
-    node.send(Instant::ZERO, to, &[Bytes::from(vec![7; 50_000])]).unwrap();
-    assert_eq!(node.poll_transmit(Instant::ZERO).unwrap().segment_bytes, 8160);
+fn over_loopback_the_longest_go_as_soon_as_the_window_has_room() {
+    for (initial_window_datagrams, bytes) in [(4, 2048), (12, 8160)] {
+        let config = TransportConfig { initial_window_datagrams, ..TransportConfig::default() };
+        let mut node = Transport::new(config, 1, 1);
+        let to = SocketAddr::from(([127, 0, 0, 1], 9));
+        node.send(Instant::ZERO, to, &[Bytes::from(vec![7; 50_000])]).unwrap();
+        assert_eq!(node.poll_transmit(Instant::ZERO).unwrap().segment_bytes, bytes);
+    }
 }

@@ -3,6 +3,7 @@
 use super::super::NodeUsage;
 use super::*;
 use distkv_core::client::Completion;
+use distkv_core::netem::{LinkModel, Topology};
 use distkv_core::rng::Rng;
 
 /// A load of equal puts over a slow network card.
@@ -18,6 +19,17 @@ impl PutLoad {
         Self { config, value_bytes: 256 << 10, rounds: 1 }
     }
 
+    /// The same load on links with an ordinary queue, and the datagrams of an Ethernet.
+    fn on(mut self, model: LinkModel, queue_bytes: u32) -> Self {
+        let cluster = Arc::make_mut(&mut self.config.cluster);
+        let netem = toml::toml! { card = { queue_bytes = queue_bytes } };
+        cluster.tables.insert("netem".to_owned(), netem.into());
+        Topology { model, client_link: None }.write_to(cluster);
+        self.config.transport.datagram_bytes = 1472;
+        self.config.operation_timeout = Duration::from_secs(120);
+        self
+    }
+
     /// The length of all values together.
     fn user_bytes(&self) -> f64 {
         (self.config.sessions * self.rounds * self.value_bytes) as f64
@@ -31,7 +43,12 @@ impl PutLoad {
 
     /// The time that the leader's card needs to send all values.
     fn theory(&self) -> Duration {
-        let bytes = self.user_bytes() * self.leader_share();
+        let model = Topology::of(&self.config.cluster).unwrap().model;
+        // The values must also reach the leader, which overlaps only with those of other sessions.
+        let is_added =
+            model == LinkModel::Shared || model == LinkModel::Duplex && self.config.sessions == 1;
+        let share = self.leader_share() + f64::from(u8::from(is_added));
+        let bytes = self.user_bytes() * share * (1.0 + model.header_bytes() as f64 / 1472.0);
         Duration::from_secs_f64(bytes * 8.0 / (self.config.rate_mbit * 1e6))
     }
 }
@@ -202,4 +219,68 @@ fn a_leader_that_dies_with_its_card_full_is_replaced_and_what_it_proposed_is_put
             assert!(rounds <= 3, "{name}: {rounds} elections for one death");
         }
     }
+}
+
+#[test]
+fn ordinary_queues_depose_no_leader_and_nothing_arrives_twice() {
+    for model in [LinkModel::Duplex, LinkModel::Shared] {
+        for (rate_mbit, queue_bytes) in
+            [(1.0, 64_000), (1.0, 1_500_000), (10.0, 64_000), (10.0, 1_500_000)]
+        {
+            for (policy, k) in [(Policy::Replicate, 1), (Policy::Craft, 3)] {
+                let name = format!("{model:?}, {rate_mbit} Mbit/s, queue {queue_bytes}, k={k}");
+                let mut load = PutLoad::new(policy, k, 5, rate_mbit).on(model, queue_bytes);
+                (load.config.sessions, load.value_bytes, load.rounds) = (1, 1_000_000, 2);
+                let mut run = PutRun::start(load);
+                let share = run.load.theory().div_duration_f64(run.finish(&name));
+                assert!(share > 0.85, "{name}: {share} of what the links allow");
+                run.cluster.run_until(run.cluster.now() + Duration::from_secs(10)).unwrap();
+                assert_eq!(leading(&run.cluster).ballot, run.elected.ballot, "{name}");
+                let arrived: u64 =
+                    used(&run.cluster).iter().map(|of| of.transport.message_bytes_received).sum();
+                let needed = run.load.user_bytes() * (1.0 + run.load.leader_share());
+                assert!((arrived as f64) < needed * 1.06, "{name}: {arrived} bytes for {needed}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_read_waits_for_shards_that_take_longer_than_any_timeout() {
+    let mut load = PutLoad::new(Policy::Craft, 3, 5, 1.0).on(LinkModel::Duplex, 1_500_000);
+    (load.config.sessions, load.value_bytes) = (1, 1_000_000);
+    Arc::make_mut(&mut load.config.cluster).limits.cache_bytes = 0;
+    let mut run = PutRun::start(load);
+    run.finish("put");
+    run.cluster.submit(0, Op::Get { key: "key-0".into() }, ReadMode::Linearizable).unwrap();
+    // Two shards and the value need 13.3 s.
+    let ended = run.cluster.run_until(run.cluster.now() + Duration::from_secs(16)).unwrap();
+    assert_done(&ended.unwrap(), "get");
+}
+
+#[test]
+fn one_election_is_enough_although_promises_take_many_timeouts() {
+    let mut load = PutLoad::new(Policy::Craft, 3, 5, 2.0).on(LinkModel::Duplex, 1_500_000);
+    (load.config.sessions, load.value_bytes) = (1, 1_000_000);
+    let mut run = PutRun::start(load);
+    let has_value = |status: &&NodeStatus| status.last > status.applied;
+    while run.cluster.statuses().iter().filter(has_value).count() < 4 {
+        assert!(
+            run.cluster.run_until(run.cluster.now() + Duration::from_millis(1)).unwrap().is_none()
+        );
+    }
+    run.cluster.kill(NodeId(run.elected.node));
+    let ended = run.cluster.run_until(run.cluster.now() + Duration::from_secs(60)).unwrap();
+    assert_done(&ended.unwrap(), "put");
+    assert_eq!(leading(&run.cluster).ballot.round, run.elected.ballot.round + 1);
+}
+
+#[test]
+fn random_loss_on_long_links_leaves_most_of_the_puts() {
+    let [none, slight, some] = [0.0, 0.001, 0.01].map(|loss| {
+        let load = PutLoad::new(Policy::Replicate, 1, 5, 1000.0).on(LinkModel::Duplex, 0);
+        let link = LinkConfig { loss, delay_ms: 10.0, ..LinkConfig::default() };
+        f64::from(puts(TimedConfig { link, ..load.config }, 64 << 10).0)
+    });
+    assert!(slight > 0.7 * none && some > 0.5 * none, "{none} {slight} {some}");
 }

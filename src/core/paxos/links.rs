@@ -1,0 +1,58 @@
+//! How slow links stretch the protocol's times (rule 23). No decision about a value depends on them.
+
+use super::{Paxos, Role};
+use crate::time::Duration;
+use crate::types::NodeSet;
+
+/// What the transport knows of the links to the other nodes.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Links {
+    /// The longest queue that has lately stood on the path to any node, and to half of them.
+    pub lag: Duration,
+    pub common_lag: Duration,
+    /// The nodes that a long message is reaching piece by piece.
+    pub receivers: NodeSet,
+}
+
+impl Paxos {
+    /// The time by which silence may exceed the election timeout. It is zero on fast links.
+    pub(super) fn grace(&self) -> Duration {
+        let election = self.config.timing.election();
+        (self.links.lag * LAGS_PER_ELECTION)
+            .saturating_sub(election)
+            .min(election * GRACE_ELECTIONS)
+    }
+
+    /// The time until the next heartbeat. At 1 Mbit/s, the usual ones would take a quarter of a shared
+    /// link. Followers of older versions have no grace, and still get two in an election timeout.
+    pub(super) fn heartbeat_interval(&self) -> Duration {
+        let timing = &self.config.timing;
+        let is_slow = self.links.common_lag * LAGS_PER_ELECTION > timing.election();
+        if is_slow {
+            self.links.common_lag.clamp(timing.election() / 2, timing.election() * 2)
+        } else {
+            timing.heartbeat()
+        }
+    }
+
+    /// True if queues stand on most paths, and so probably on this node's own link.
+    pub(super) fn is_link_full(&self) -> bool {
+        self.links.common_lag >= Duration::from_millis(10)
+    }
+
+    /// True while a long promise may be under way to or from this node. Another campaign would only
+    /// have it sent again.
+    pub(super) fn is_electing(&self) -> bool {
+        match self.role {
+            Role::Candidate(_) => self.is_receiving(),
+            Role::Follower if self.leader.is_none() => {
+                self.links.receivers.contains(self.promised().owner().0)
+            }
+            Role::Follower | Role::PreCandidate { .. } | Role::Leader(_) => false,
+        }
+    }
+}
+
+/// Silence means a failure only if it is so many times as long as the queues.
+const LAGS_PER_ELECTION: u32 = 10;
+const GRACE_ELECTIONS: u32 = 10;

@@ -1,0 +1,133 @@
+//! How long packets wait in queues on the path to one peer: the round trip beyond the shortest one.
+//!
+//! A queue *stands* if no packet of a whole round trip got past it. Bursts and a peer's syncs therefore
+//! do not count. A path that has become longer looks like a queue that never ends. To tell them apart,
+//! the sender drains its own packets from such a queue, and takes a delay that stays for the path's.
+//! Drains begin by the clock, so that the peers behind one link drain together.
+//!
+//! Source: the base delay of TCP Vegas, and the probe for the round trip in BBR.
+
+use crate::time::{Duration, Instant};
+
+#[derive(Clone, Debug)]
+pub(super) struct Queueing {
+    /// The round trip without queues, and the shortest one ever.
+    base: Duration,
+    least: Duration,
+    /// The start of the present round, and its shortest round trip.
+    round: (Instant, Duration),
+    /// The shortest round trip of the last round.
+    standing: Duration,
+    /// The sum and number of the present round's round trips, and the mean of the last round's.
+    sum: (Duration, u32),
+    mean: Duration,
+    /// The number of the present period, and its shortest round trip.
+    period: (u64, Duration),
+    /// The end of a drain that is not judged yet, and the queue before it.
+    drain: Option<(Instant, Duration)>,
+    /// True if the last drain found a real queue, so that the next one can wait longer.
+    has_drained: bool,
+    /// The longest recent queue that stood for two rounds, and the time at which it is forgotten.
+    lag: (Duration, Instant),
+}
+
+impl Queueing {
+    pub const fn new() -> Self {
+        Self {
+            base: Duration::MAX,
+            least: Duration::MAX,
+            round: (Instant::ZERO, Duration::MAX),
+            standing: Duration::ZERO,
+            sum: (Duration::ZERO, 0),
+            mean: Duration::ZERO,
+            has_drained: false,
+            period: (0, Duration::ZERO),
+            drain: None,
+            lag: (Duration::ZERO, Instant::ZERO),
+        }
+    }
+
+    /// Adds the round trip of a packet. Returns true if it ends a round.
+    pub fn sample(&mut self, now: Instant, sent_at: Instant, rtt: Duration) -> bool {
+        (self.base, self.least) = (self.base.min(rtt), self.least.min(rtt));
+        self.follow_path(now, sent_at, rtt);
+        self.round.1 = self.round.1.min(rtt);
+        self.sum = (self.sum.0 + rtt, self.sum.1 + 1);
+        if sent_at < self.round.0 {
+            return false;
+        }
+        let lag = self.standing.min(self.round.1).saturating_sub(self.least);
+        if lag >= self.lag(now) * 3 / 4 {
+            self.lag = (lag.max(self.lag(now)), now + MEMORY);
+        }
+        (self.standing, self.round) = (self.round.1, (now, Duration::MAX));
+        (self.mean, self.sum) = (self.sum.0 / self.sum.1, (Duration::ZERO, 0));
+        true
+    }
+
+    /// The part of a round trip that was spent in queues.
+    pub const fn delay_in(&self, rtt: Duration) -> Duration {
+        rtt.saturating_sub(self.base)
+    }
+
+    /// The shortest round trip of the last round.
+    pub const fn standing_rtt(&self) -> Duration {
+        self.standing
+    }
+
+    /// The mean round trip of the last round. Unlike the shortest, it shows the queue of a burst.
+    pub const fn mean_rtt(&self) -> Duration {
+        self.mean
+    }
+
+    /// True if a queue stood in the last round, so that a link on the path is full.
+    pub fn is_standing(&self) -> bool {
+        self.shows_queue(self.standing)
+    }
+
+    pub fn is_draining(&self, now: Instant) -> bool {
+        self.drain.is_some_and(|(until, _)| now < until)
+    }
+
+    /// The longest queue that stood in the last seconds. A single stall of a process does not count.
+    pub fn lag(&self, now: Instant) -> Duration {
+        if now < self.lag.1 { self.lag.0 } else { Duration::ZERO }
+    }
+
+    /// The time for which an acknowledgement may wait for others, because the link is so slow that
+    /// they would take a noticeable part of it.
+    pub fn ack_delay(&self, now: Instant) -> Duration {
+        let lag = self.lag(now);
+        if lag > SLOW { lag.min(SLOW * 3) } else { Duration::ZERO }
+    }
+
+    fn shows_queue(&self, rtt: Duration) -> bool {
+        self.delay_in(rtt) > NOISE.max(self.base / 4)
+    }
+
+    fn follow_path(&mut self, now: Instant, sent_at: Instant, rtt: Duration) {
+        self.period.1 = self.period.1.min(rtt);
+        let (number, shortest) = (now.as_nanos() / PERIOD_NANOS, self.period.1);
+        if let Some((_, before)) = self.drain.take_if(|(until, _)| sent_at >= *until) {
+            self.has_drained = self.delay_in(shortest) <= before * 3 / 4;
+            if !self.has_drained {
+                self.base = shortest;
+            }
+        }
+        if number != self.period.0 && self.drain.is_none() {
+            let until =
+                Instant::from_nanos(number * PERIOD_NANOS) + shortest.max(self.standing) * 2;
+            self.has_drained &= !number.is_multiple_of(RESTING_PERIODS);
+            let is_due = self.shows_queue(shortest) && !self.has_drained;
+            self.drain = is_due.then(|| (until, self.delay_in(shortest)));
+            self.period = (number, rtt);
+        }
+    }
+}
+
+/// Busy processors cause delays up to this without any full link.
+const NOISE: Duration = Duration::from_millis(2);
+const PERIOD_NANOS: u64 = 2_000_000_000;
+const RESTING_PERIODS: u64 = 8;
+const SLOW: Duration = Duration::from_millis(75);
+const MEMORY: Duration = Duration::from_secs(10);
