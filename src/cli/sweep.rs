@@ -24,7 +24,7 @@ pub struct SweepArgs {
     /// Numbers of nodes; each gets the widest code that tolerates as much as copies on them
     #[arg(long, value_name = "LIST", num_args = 1..)]
     nodes: Vec<String>,
-    /// Datagrams lost on every link, in percent: 0,1%,5%
+    /// Datagrams lost between nodes, in percent: 0,1%,5%
     #[arg(long, value_name = "LIST", num_args = 1..)]
     loss: Vec<String>,
     #[arg(long, value_name = "LIST", num_args = 1.., help = super::cluster::backend_help())]
@@ -38,7 +38,11 @@ pub struct SweepArgs {
     /// Rates of each node's link, in Mbit/s: 200mbit,1gbit [default: 0, no limit]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     rate: Vec<String>,
-    /// One-way delays of every link, in milliseconds: 0,500us,5ms
+    /// What the rate limits: duplex (each direction of each node), shared (all traffic together) or
+    /// egress (only what each node sends) [default: duplex]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    links: Vec<String>,
+    /// One-way delays between nodes, in milliseconds: 0,500us,5ms
     #[arg(long, value_name = "LIST", num_args = 1..)]
     delay: Vec<String>,
     /// Numbers of clients [default: 8]
@@ -98,6 +102,7 @@ impl SweepArgs {
             ("policy", self.policy.join(",")),
             ("value_bytes", self.value.join(" ")),
             ("rate_mbit", self.rate.join(" ")),
+            ("links", self.links.join(",")),
             ("delay_ms", self.delay.join(" ")),
             ("clients", self.clients.join(" ")),
             ("workload", self.workload.join(",")),

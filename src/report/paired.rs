@@ -10,8 +10,14 @@ use super::stats::{TRIALS_MIN, mean_and_error};
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
 
 /// True if two trials may form a pair. False if the run was resumed between them with another
-/// program or on another machine, whose difference would count for one of them.
+/// program or on another machine, whose difference would count for one of them, and false for
+/// different models of links.
 pub fn stand_together(one: &TrialResult, other: &TrialResult) -> bool {
+    if let [Some(one), Some(other)] = [one, other].map(|of| of.trial.config.typed().link_model())
+        && one != other
+    {
+        return false;
+    }
     let [one, other] = [one, other].map(|result| &result.provenance);
     let machine = |of: &'_ Provenance| (of.cpu_model.clone(), of.cores, of.file_system.clone());
     (&one.source, &one.rustc) == (&other.source, &other.rustc) && machine(one) == machine(other)

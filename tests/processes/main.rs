@@ -18,6 +18,7 @@ mod crowd;
 mod disturbed;
 mod faults;
 mod hosts;
+mod links;
 mod load;
 mod manual;
 mod membership;

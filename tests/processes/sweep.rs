@@ -158,7 +158,7 @@ fn a_sweep_of_policies_shows_what_their_leaders_send() {
 #[test]
 fn a_fault_changes_to_any_named_policy() {
     let text = "id = 'X'\nrepeats = 1\n[fixed]\ntarget = 'sim'\nvalue_bytes = 65536\n\
-        rate_mbit = 200\nfailed_nodes = 1\nwarmup_ms = 2000\n\
+        rate_mbit = 200\nfailed_nodes = 1\ndatagram_bytes = 8160\nwarmup_ms = 2000\n\
         faults = [{ at_ms = 0, do = 'policy flexraft 3+2' }]";
     let folder = Folder::with("x.toml", text);
     folder.run("reproduce --experiments x.toml --out r", 0);

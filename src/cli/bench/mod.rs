@@ -70,6 +70,9 @@ pub struct BenchArgs {
     /// Open loop: start operations at fixed or at random (Poisson) intervals [default: the workload's]
     #[arg(long, value_name = "fixed|poisson")]
     pub arrivals: Option<Arrivals>,
+    /// Time after which an operation fails; raise it for large values on slow links
+    #[arg(long, value_name = "SECONDS", default_value = "30", value_parser = timeout)]
+    pub timeout: Duration,
     /// Seed of the random keys, operations and values
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
@@ -306,7 +309,7 @@ fn open_target(
     let store = store(args);
     if store != StoreAddress::Distkv {
         let has_scans = workload.proportions.scan > 0.0;
-        let options = StoreOptions { clients, timeout: OPERATION_TIMEOUT, has_scans, cancel: None };
+        let options = StoreOptions { clients, timeout: args.timeout, has_scans, cancel: None };
         return Ok(store.open(&options)?);
     }
     let file = super::cluster_file(args.cluster.as_ref());
@@ -319,7 +322,7 @@ fn open_target(
     if statuses.iter().all(|(_, status)| status.is_none()) {
         bail!("{name}: no node answers; start them with 'distkv cluster'");
     }
-    let target = ClusterTarget::new(&cluster, clients, OPERATION_TIMEOUT)
+    let target = ClusterTarget::new(&cluster, clients, args.timeout)
         .map_err(CliError::in_file(name.as_ref()))?;
     Ok(Box::new(target))
 }
@@ -413,13 +416,17 @@ fn seconds(text: &str) -> Result<Duration, String> {
         .ok_or_else(|| format!("'{text}': write a time as 30, 2.5, 500ms, 30s or 2m"))
 }
 
+fn timeout(text: &str) -> Result<Duration, String> {
+    Some(seconds(text)?).filter(|time| !time.is_zero()).ok_or("it must be above 0".to_owned())
+}
+
 fn count(text: &str) -> Result<u64, String> {
     units::count(text).ok_or_else(|| format!("'{text}': write a whole number, as 5000, 5k or 2M"))
 }
 
 const LOAD_ATTEMPTS: u32 = 3;
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
-const OPERATION_TIMEOUT: Duration = Duration::from_secs(30);
+
 const EXAMPLES: &str = "\
 Examples:
   Load and run YCSB A with 64 sessions for 30 s after 5 s of warm-up:

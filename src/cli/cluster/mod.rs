@@ -9,7 +9,7 @@ use super::quantity::{self, Quantity};
 use crate::coding::NamedBackend;
 use crate::config::{ClusterConfig, EpochConfig, Member, NamedPolicy, Policy};
 use crate::experiment::CancelFlag;
-use crate::netem::NetemConfig;
+use crate::netem::{LinkModel, NetemConfig, Topology};
 use crate::node::launcher::{CLUSTER_FILE, LaunchError, LocalCluster, bind, loopback_members};
 use crate::node::tables::{self, EmulatedNetwork, read_cluster_file};
 use crate::node::{LocalProxy, keys};
@@ -55,9 +55,13 @@ pub struct ClusterArgs {
     /// Delay the datagrams between nodes, such as by 5ms; plain numbers are milliseconds
     #[arg(long, value_name = "TIME", value_parser = quantity::delay)]
     pub delay: Option<Quantity>,
-    /// Limit the sending rate of each node, such as to 200mbit; plain numbers are Mbit/s
+    /// Limit the rate of the links, such as to 200mbit; plain numbers are Mbit/s
     #[arg(long, value_name = "RATE", value_parser = quantity::rate)]
     pub rate: Option<Quantity>,
+    /// What the rate limits: duplex (each direction of each node), shared (all traffic together) or
+    /// egress (only what each node sends) [default: as before, and duplex for a new limit]
+    #[arg(long, value_name = "MODEL", value_parser = link_model)]
+    pub links: Option<LinkModel>,
     /// Allow 'distkv admin netem' to cut and slow down links while the cluster runs
     #[arg(long)]
     pub netem_control: bool,
@@ -68,6 +72,9 @@ pub struct ClusterArgs {
     /// Also start a 'distkv proxy', which serves Redis clients of this machine at this address
     #[arg(long, value_name = "IP:PORT")]
     pub proxy: Option<SocketAddr>,
+    /// Time that the proxy waits for the cluster before a command fails [default: 10s]
+    #[arg(long, value_name = "TIME", value_parser = quantity::patience, requires = "proxy")]
+    pub proxy_timeout: Option<Quantity>,
 }
 
 pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
@@ -105,7 +112,8 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let leader = cluster.wait_for_leader(START_TIMEOUT + recovery_time(&args.data))?;
     let start = |listen| {
         let log = args.data.join("proxy.log");
-        LocalProxy::start(&executable, 0, &cluster.cluster_file(), listen, log)
+        let timeout = args.proxy_timeout.map(|timeout| timeout.seconds());
+        LocalProxy::start_patient(&executable, 0, &cluster.cluster_file(), listen, log, timeout)
     };
     let mut proxy = args.proxy.map(start).transpose()?;
     // Write errors are ignored: clients need the cluster even if nobody reads this output.
@@ -195,7 +203,17 @@ pub(super) fn configuration(
 /// Gives the cluster the requested network. Settings without an option stay as they are.
 fn emulate(args: &ClusterArgs, config: &mut ClusterConfig, file: &Path) -> Result<(), CliError> {
     let is_controlled = args.netem_control || tables::is_netem_control_allowed(config)?;
-    if args.loss.is_some() || args.delay.is_some() || args.rate.is_some() {
+    let mut topology = Topology::of(config).map_err(CliError::new)?;
+    // A file that has a rate keeps its model.
+    let netem = tables::netem_config(config)?;
+    let gets_rate =
+        args.rate.is_some_and(|rate| rate.value > 0.0) || args.netem_control && netem.is_none();
+    let had_rate = netem.is_some_and(|(netem, _)| netem.card.rate_mbit > 0.0);
+    if gets_rate && !had_rate && topology.model == LinkModel::Egress {
+        topology.model = LinkModel::Duplex;
+    }
+    topology.model = args.links.unwrap_or(topology.model);
+    if args.links.is_some() || args.loss.is_some() || args.delay.is_some() || args.rate.is_some() {
         let found = network_of(config)?;
         let Some(mut network) = found else {
             bail!(
@@ -213,10 +231,15 @@ fn emulate(args: &ClusterArgs, config: &mut ClusterConfig, file: &Path) -> Resul
         config.tables.remove("netem");
         network.write_to(config);
     }
+    topology.write_to(config);
     if is_controlled {
         tables::allow_netem_control(config);
     }
     Ok(())
+}
+
+fn link_model(name: &str) -> Result<LinkModel, &'static str> {
+    serde_json::from_value(name.into()).map_err(|_| "write duplex, shared or egress")
 }
 
 /// The network in a cluster file; `None` if [`EmulatedNetwork`] cannot express it.
@@ -329,5 +352,5 @@ Examples:
   Emulate a slow network between the nodes that loses datagrams:
     distkv cluster --loss 1% --delay 5ms --rate 200mbit --data /tmp/lossy
 To continue an existing cluster, run the command with the same --data. Only --loss, --delay, --rate,
---netem-control and --proxy may then differ.
+--links, --netem-control and --proxy may then differ.
 With nohup, the cluster keeps running when its terminal is closed.";

@@ -5,10 +5,12 @@
 
 use super::generators::Generators;
 use super::host_pipe::{Pipes, held};
+use super::kernel::KernelLinks;
 use super::load::Sessions;
 use super::place::Place;
 use super::wire::{Answer, Ask, HostPlace, NodesAsk, Refusal};
-use crate::model::trial::Parameters;
+use crate::model::error::{TrialError, failed};
+use crate::model::trial::{Parameters, Shaper};
 use distkv_core::config::{ClusterConfig, Keys, Member};
 use distkv_core::types::NodeId;
 use distkv_store::client::Client;
@@ -31,6 +33,7 @@ pub struct Site {
     kind: Kind,
     /// The addresses of the clusters that start side by side, which may not have bound them yet.
     given: Option<Arc<Mutex<BTreeSet<SocketAddr>>>>,
+    kernel: Option<Arc<KernelLinks>>,
 }
 
 #[derive(Clone, Debug)]
@@ -43,13 +46,13 @@ enum Kind {
 impl Site {
     /// This machine. Its nodes run `executable`, a `distkv` program.
     pub const fn here(executable: PathBuf) -> Self {
-        Self { kind: Kind::Here(executable), given: None }
+        Self { kind: Kind::Here(executable), given: None, kernel: None }
     }
 
     /// Other machines, reached through `pipes`. The hosts of `loads` load the cluster together with
     /// this process.
     pub(crate) const fn hosts(pipes: Pipes, places: Vec<HostPlace>, loads: Vec<HostPlace>) -> Self {
-        Self { kind: Kind::Hosts(pipes, places, loads), given: None }
+        Self { kind: Kind::Hosts(pipes, places, loads), given: None, kernel: None }
     }
 
     /// This site once for each of `count` clusters that run side by side.
@@ -60,9 +63,22 @@ impl Site {
             if let Kind::Hosts(_, places, loads) = &mut kind {
                 places.iter_mut().chain(loads).for_each(|place| place.cluster = cluster);
             }
-            Self { kind, given: given.clone() }
+            Self { kind, given: given.clone(), kernel: None }
         };
         (0..count).map(of).collect()
+    }
+
+    /// Calls `measure` with this site, on links of the kernel if `trial` asks for them.
+    pub(crate) fn with_links<T>(
+        &self,
+        trial: &Parameters,
+        measure: impl FnOnce(&Self) -> Result<T, TrialError>,
+    ) -> Result<T, TrialError> {
+        if trial.shaper != Shaper::Kernel || !trial.measures_distkv() {
+            return measure(self);
+        }
+        let (links, _visit) = KernelLinks::enter(trial).map_err(failed)?;
+        measure(&Self { kernel: Some(Arc::new(links)), ..self.clone() })
     }
 
     /// The generators that load this cluster together with the calling thread, if there are any:
@@ -90,6 +106,12 @@ impl Site {
 
     /// Members of a new cluster at free ports. The machines get them in turn.
     pub fn members(&self, count: u8) -> Result<Vec<Member>, LaunchError> {
+        if let Some(links) = &self.kernel {
+            return Ok((0..count)
+                .map(NodeId)
+                .map(|id| Member { id, address: links.address(id) })
+                .collect());
+        }
         let alone = Arc::default();
         let mut given = held(self.given.as_ref().unwrap_or(&alone));
         let machines = match &self.kind {
@@ -134,8 +156,13 @@ impl Site {
         let ids = config.members.iter().map(|member| member.id);
         let places = ids.enumerate().map(|(index, id)| (id, index % machines.len())).collect();
         let (text, keys) = as_text(&config);
-        let mut cluster =
-            Cluster { config: Arc::new(config), machines, places, running: BTreeSet::new() };
+        let mut cluster = Cluster {
+            config: Arc::new(config),
+            machines,
+            places,
+            running: BTreeSet::new(),
+            kernel: self.kernel.clone(),
+        };
         for machine in &mut cluster.machines {
             machine.ask(NodesAsk::Open(text.clone(), keys.clone(), nice))?;
         }
@@ -168,6 +195,7 @@ pub struct Cluster {
     /// The machine of each node.
     places: BTreeMap<NodeId, usize>,
     running: BTreeSet<NodeId>,
+    kernel: Option<Arc<KernelLinks>>,
 }
 
 impl Cluster {
@@ -188,7 +216,16 @@ impl Cluster {
 
     /// Starts a node that does not run, on the data it has.
     pub fn start_node(&mut self, node: NodeId) -> Result<(), LaunchError> {
-        self.ask(node, NodesAsk::Start(node, None))?;
+        self.start(node, None)
+    }
+
+    fn start(&mut self, node: NodeId, address: Option<SocketAddr>) -> Result<(), LaunchError> {
+        let visit = self.kernel.as_ref().map(|links| links.visit(node)).transpose();
+        let _visit = visit.map_err(|source| LaunchError::Io {
+            path: format!("the namespace of {node}"),
+            source,
+        })?;
+        self.ask(node, NodesAsk::Start(node, address))?;
         self.running.insert(node);
         Ok(())
     }
@@ -201,11 +238,12 @@ impl Cluster {
             self.running.iter().filter(|node| places.get(node) == Some(place)).count()
         };
         let place = (0..self.machines.len()).min_by_key(count).unwrap_or(0);
-        let address = self.machines[place].port()?;
-        self.machines[place].ask(NodesAsk::Start(node, Some(address)))?;
+        let address = match &self.kernel {
+            Some(links) => links.address(node),
+            None => self.machines[place].port()?,
+        };
         self.places.insert(node, place);
-        self.running.insert(node);
-        Ok(address)
+        self.start(node, Some(address)).map(|()| address)
     }
 
     /// Kills a node without warning and waits until it is gone.

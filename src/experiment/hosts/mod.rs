@@ -18,6 +18,7 @@ pub(super) mod cluster;
 pub(super) mod file;
 pub(super) mod generators;
 pub(super) mod host_pipe;
+pub(super) mod kernel;
 pub(super) mod load;
 pub(super) mod place;
 pub(super) mod preflight;

@@ -17,15 +17,16 @@ pub mod supervisor;
 mod tests;
 mod turns;
 
-use crate::hosts::Site;
+use crate::hosts::{Site, kernel};
 use crate::machine::costs::machine_costs;
 use crate::model::calibration::CalibrationError;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
 use crate::model::result::{PhaseResult, Provenance, TrialOutcome};
-use crate::model::trial::{Front, Parameters, TrialConfig, TrialKind};
+use crate::model::trial::{Front, Parameters, Shaper, TrialConfig, TrialKind};
 use crate::systems::processes::config_at;
 use distkv_bench::{CancelFlag, Phase};
+use distkv_core::netem::LinkModel;
 use distkv_sim::timed::Costs;
 use distkv_store::system::process::own_program;
 use failover::{FailoverError, FailoverPlan, Kill, run_failover};
@@ -87,8 +88,7 @@ impl TrialLauncher for ProcessLauncher {
         if let Some(note) = skipped {
             return Err(TrialError::Skipped(note));
         }
-        let site = &self.site;
-        match trial.kind {
+        self.site.with_links(trial, |site| match trial.kind {
             TrialKind::Codec => codec::CodecPlan::of(trial)?.run(cancel),
             TrialKind::Failover => measure_failover(site, trial, dir, cancel),
             TrialKind::Rejoin | TrialKind::Replace => {
@@ -103,7 +103,7 @@ impl TrialLauncher for ProcessLauncher {
             TrialKind::Cluster | TrialKind::Capacity => {
                 load::measure(site, trial, dir, None, cancel)
             }
-        }
+        })
     }
 
     fn skips(&self, trial: &TrialConfig) -> Option<String> {
@@ -125,15 +125,20 @@ impl TrialLauncher for ProcessLauncher {
         let sites = self.site.for_clusters(trials.len());
         turns::side_by_side(trials.len(), trials[0].0.seed, |index, seat| {
             let (trial, dir) = trials[index];
-            load::measure(&sites[index], &trial.typed(), dir, Some(&seat), cancel)
+            let trial = &trial.typed();
+            sites[index]
+                .with_links(trial, |site| load::measure(site, trial, dir, Some(&seat), cancel))
         })
     }
 }
 
 /// The reason why a trial is skipped on this machine or on several hosts, if it is.
 pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
+    let is_kernel = trial.shaper == Shaper::Kernel && trial.measures_distkv();
     let of_hosts = || match trial.front {
         _ if !trial.measures_distkv() => Some("no store but distkv is started on several machines"),
+        _ if is_kernel => Some("shaper kernel: skipped on several hosts"),
+        _ if trial.links == LinkModel::Shared => Some("a shared link: skipped on several hosts"),
         Front::Balancer => Some("load balancers: skipped on several hosts"),
         Front::Direct => None,
     };
@@ -141,6 +146,7 @@ pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
     note.or_else(|| of_hosts().filter(|_| is_on_hosts).map(str::to_owned))
         .or_else(|| trial.external_store()?.missing())
         .or_else(|| load::cannot_return(trial))
+        .or_else(|| is_kernel.then(|| kernel::UNAVAILABLE.clone())?)
 }
 
 fn measure_failover(

@@ -42,8 +42,10 @@ pub(super) fn measure(
     let mut cluster = site.start(config, plan.nice, dir)?;
     cluster.wait_for_leader(LIMIT)?;
     let client = Client::new(cluster.cluster(), plan.timeout).map_err(failed)?;
-    let operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
-    let watcher = Client::new(cluster.cluster(), WATCH_TIMEOUT).map_err(failed)?;
+    // On a slow link, answers wait in its queue, and frequent questions would take much of its rate.
+    let queue = trial.link_time(trial.queue_bytes as f64).min(Duration::from_secs(1));
+    let operator = Client::new(cluster.cluster(), STATUS_TIMEOUT + queue).map_err(failed)?;
+    let watcher = Client::new(cluster.cluster(), WATCH_TIMEOUT + queue).map_err(failed)?;
     let value_bytes = usize::try_from(plan.value_bytes).map_err(failed)?;
     let rng = Rng::new(plan.seed);
     let mut repaired = RepairedCluster {
@@ -55,6 +57,8 @@ pub(super) fn measure(
         records: plan.records,
         value_bytes,
         rng,
+        pause: ASK_EVERY.max(trial.link_time(ASKED_APART_BYTES)),
+        limit: LIMIT + trial.link_time(3.0 * plan.records as f64 * plan.value_bytes as f64),
     };
     repaired.write_all()?;
     let mut repairs = Vec::new();
@@ -116,6 +120,9 @@ struct RepairedCluster<'a> {
     records: u64,
     value_bytes: usize,
     rng: Rng,
+    /// The pause between two questions, and the longest wait for any event.
+    pause: Duration,
+    limit: Duration,
 }
 
 impl RepairedCluster<'_> {
@@ -203,7 +210,7 @@ impl RepairedCluster<'_> {
 
     /// The status of the leader. Waits until there is one.
     fn leader(&mut self) -> Result<NodeStatus, TrialError> {
-        let deadline = Instant::now() + LIMIT;
+        let deadline = Instant::now() + self.limit;
         loop {
             self.check_cancelled()?;
             let statuses = self.operator.statuses().map_err(failed)?;
@@ -211,7 +218,7 @@ impl RepairedCluster<'_> {
             if let Some(leader) = NodeStatus::of_leader(known) {
                 return Ok(leader);
             }
-            wait(deadline, "that a node leads")?;
+            self.wait(deadline, "that a node leads")?;
         }
     }
 
@@ -234,21 +241,21 @@ impl RepairedCluster<'_> {
                 None if unanswered < UNANSWERED_MAX => unanswered += 1,
                 None => leader = NodeId(self.leader()?.node),
             }
-            wait(began + LIMIT, "that the node holds all it should")?;
+            self.wait(began + self.limit, "that the node holds all it should")?;
         }
     }
-}
 
-fn wait(deadline: Instant, what: &str) -> Result<(), TrialError> {
-    if Instant::now() >= deadline {
-        let seconds = LIMIT.as_secs();
-        return Err(failed(format!("{what} did not happen within {seconds} s")));
+    fn wait(&self, deadline: Instant, what: &str) -> Result<(), TrialError> {
+        if Instant::now() >= deadline {
+            let seconds = self.limit.as_secs();
+            return Err(failed(format!("{what} did not happen within {seconds} s")));
+        }
+        std::thread::sleep(self.pause);
+        Ok(())
     }
-    std::thread::sleep(ASK_EVERY);
-    Ok(())
 }
 
-/// The longest wait for any event.
+/// The longest wait for any event on unlimited links.
 const LIMIT: Duration = Duration::from_secs(60);
 /// The wait for one answer; after it the question is repeated.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(250);
@@ -259,3 +266,5 @@ const WATCH_TIMEOUT: Duration = Duration::from_millis(15);
 const UNANSWERED_MAX: u32 = 20;
 /// The pause between two questions. With [`WATCH_TIMEOUT`] it is the resolution of the times.
 const ASK_EVERY: Duration = Duration::from_millis(5);
+/// A limited link carries so much between two questions, which then take about 1 % of it.
+const ASKED_APART_BYTES: f64 = 50_000.0;

@@ -3,8 +3,10 @@
 
 use super::assignment::type_problem;
 use super::{Experiment, SpecError, Values, parameter_names};
-use crate::model::trial::{Parameters, TrialConfig, workload};
+use crate::model::trial::faults::FaultAction;
+use crate::model::trial::{Parameters, TrialConfig, TrialKind, workload};
 use distkv_bench::{OfferedLoad, Workload};
+use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -22,6 +24,17 @@ pub(super) fn keys_of_files() -> BTreeSet<String> {
 }
 
 impl Experiment {
+    /// The experiment as versions without the parameter `links` read its file.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_former_links(mut self) -> Self {
+        self.fixed.entry("links".to_owned()).or_insert("egress".into());
+        self.fixed
+            .entry("datagram_bytes".to_owned())
+            .or_insert(Parameters::default().datagram_bytes.into());
+        self
+    }
+
     /// The parameters of each case, without the axes.
     pub(super) fn tables(&self) -> Vec<Values> {
         if self.cases.is_empty() {
@@ -80,6 +93,7 @@ impl Experiment {
             problems.next().unwrap_or_else(|| error.to_string())
         })?;
         config.workload_file = own;
+        complete_links(&mut config, &table);
         config.normalise();
         Ok(config)
     }
@@ -99,6 +113,33 @@ impl Experiment {
 /// A copy of `table` in which `key` has this value.
 pub(super) fn with(table: &Values, key: &str, value: impl Into<Value>) -> Values {
     table.clone().into_iter().chain([(key.to_owned(), value.into())]).collect()
+}
+
+/// Gives emulated links the model and the datagrams of an Ethernet, unless `table` has others. A loss
+/// or delay of 0 counts too, so that all points of such an axis have the same datagrams.
+fn complete_links(config: &mut Parameters, table: &Values) {
+    if config.kind == TrialKind::Codec {
+        return;
+    }
+    let keys = [
+        "loss_percent",
+        "delay_ms",
+        "jitter_ms",
+        "client_loss_percent",
+        "client_delay_ms",
+        "node_delays_ms",
+    ];
+    let mut actions = config.faults.iter().flat_map(|step| step.action.parse());
+    let is_emulated = config.link_model().is_some()
+        || keys.iter().any(|key| table.contains_key(*key))
+        || config.has_load()
+            && actions.any(|action| matches!(action, FaultAction::Loss(_) | FaultAction::Delay(_)));
+    if is_emulated && !table.contains_key("datagram_bytes") {
+        config.datagram_bytes = 1472;
+    }
+    if !table.contains_key("links") {
+        config.links = LinkModel::Duplex;
+    }
 }
 
 /// Lets the nodes follow from the code, or the code with k = F + 1 from the nodes.

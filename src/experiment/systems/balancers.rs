@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct Balancers {
     executable: PathBuf,
     nice: u8,
+    timeout: Option<std::time::Duration>,
     cluster_file: PathBuf,
     /// Address and process of each balancer; the process is None after a kill.
     all: Vec<(SocketAddr, Option<LocalProxy>)>,
@@ -34,6 +35,7 @@ impl Balancers {
         let mut balancers = Self {
             executable: executable.to_owned(),
             nice: plan.nice,
+            timeout: plan.is_limited.then_some(plan.sessions.timeout),
             cluster_file,
             all: ports.into_iter().map(address).collect(),
         };
@@ -85,7 +87,14 @@ impl Balancers {
             if proxy.is_none() {
                 let log = self.cluster_file.with_file_name(format!("balancer-{at}.log"));
                 let (program, file) = (&self.executable, &self.cluster_file);
-                *proxy = Some(LocalProxy::start(program, self.nice, file, *address, log)?);
+                *proxy = Some(LocalProxy::start_patient(
+                    program,
+                    self.nice,
+                    file,
+                    *address,
+                    log,
+                    self.timeout,
+                )?);
                 names.push(format!("balancer {at}"));
             }
         }

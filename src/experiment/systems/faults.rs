@@ -58,7 +58,7 @@ impl Fault {
             FaultAction::PartitionFollowers => Ok(partition(trial, ranks()?, 1)),
             FaultAction::Heal => {
                 // Partitions, loss and delay end, and the bandwidth stays.
-                let (loss, delay_ms) = (Some(trial.loss_percent / 100.0), Some(trial.delay_ms));
+                let (loss, delay_ms) = (Some(trial.node_link().loss), Some(trial.delay_ms));
                 let heal = Some(Vec::new());
                 let command = NetemCommand { heal, loss, delay_ms, ..NetemCommand::default() };
                 Ok((ClusterFault::Network(command), "heal".to_owned()))

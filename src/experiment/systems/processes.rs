@@ -49,12 +49,22 @@ pub(crate) struct ProcessPlan {
     pub connections: u32,
     pub generators: u32,
     pub sessions: Sessions,
+    /// True if the links have a rate, so that balancers may need the timeout of the sessions.
+    pub is_limited: bool,
 }
 
 impl ProcessPlan {
     pub(crate) fn of(trial: &Parameters) -> Self {
         let Parameters { nice, front, balancers, connections, generators, .. } = *trial;
-        Self { nice, front, balancers, connections, generators, sessions: Sessions::of(trial) }
+        Self {
+            nice,
+            front,
+            balancers,
+            connections,
+            generators,
+            sessions: Sessions::of(trial),
+            is_limited: trial.link_model().is_some(),
+        }
     }
 }
 
@@ -170,7 +180,10 @@ impl TestedStore for ProcessStore {
         let limit = match rest {
             Rest::Level => SETTLE_TIMEOUT,
             Rest::Whole => REPAIR_TIMEOUT,
-        };
+        } + self
+            .trial
+            .link_time(self.trial.disk_bytes() as f64)
+            .min(self.trial.operation_timeout());
         let deadline = Instant::now() + limit;
         while !self.cancel.is_cancelled() {
             if rest.is_reached(&self.statuses().map_err(failed)?) {
@@ -179,7 +192,10 @@ impl TestedStore for ProcessStore {
             if Instant::now() >= deadline {
                 return Ok(Some(rest.missed(limit)));
             }
-            std::thread::sleep(Duration::from_millis(5));
+            // Frequent questions would take much of a slow link.
+            std::thread::sleep(
+                self.trial.link_time(20_000.0).clamp(Duration::from_millis(5), STATUS_TIMEOUT),
+            );
         }
         Ok(None)
     }

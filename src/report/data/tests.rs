@@ -175,7 +175,7 @@ fn the_break_even_line_is_not_denied_where_it_runs_along_an_axis() {
         result.phases[1].throughput_ops_per_s /= 4.0;
     }
     let said = sentence(&figure(&experiment, &all));
-    assert!(said.contains("passes 1 only along the egress per node"), "{said}");
+    assert!(said.contains("passes 1 only along the link rate"), "{said}");
 }
 
 #[test]

@@ -4,6 +4,7 @@
 
 use super::AxisValues;
 use super::grid::{parameter_text, same};
+use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::trial::TrialKind;
@@ -72,7 +73,7 @@ pub(crate) fn store_name(result: &TrialResult) -> Option<String> {
 }
 
 /// Parameters that a caption names even if they have their default.
-const ALWAYS: [&str; 5] = ["nodes", "code", "value_bytes", "clients", "rate_mbit"];
+const ALWAYS: [&str; 6] = ["nodes", "code", "value_bytes", "clients", "rate_mbit", "links"];
 
 /// The set-up that all `trials` have in common, each parameter as an axis with one value.
 pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
@@ -85,6 +86,9 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
     let changed = first.keys().filter(|key| first.get(*key) != usual.get(*key)).map(String::as_str);
     let changed = changed.filter(|key| !always.contains(key));
     let common = |key: &str| {
+        if key == "links" {
+            return links(trials);
+        }
         let value = first.get(key)?;
         let is_common = all.iter().all(|other| other.get(key).is_some_and(|own| same(own, value)));
         let phrase = match key {
@@ -94,4 +98,21 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
         is_common.then(|| AxisValues { key: key.to_owned(), values: vec![(phrase, value.clone())] })
     };
     always.iter().copied().chain(changed).filter_map(common).collect()
+}
+
+/// What the rate limits, if that is the same in all `trials` that have one.
+fn links(trials: &[&TrialResult]) -> Option<AxisValues> {
+    let mut models = trials.iter().filter_map(|result| result.trial.config.typed().link_model());
+    let model = models.next().filter(|first| models.all(|other| other == *first))?;
+    let phrase = if model == LinkModel::Duplex {
+        "each node's link limited in both directions"
+    } else if model == LinkModel::Shared {
+        "one limited link for all nodes and clients"
+    } else {
+        "only each node's sending limited"
+    };
+    Some(AxisValues {
+        key: "links".to_owned(),
+        values: vec![(phrase.to_owned(), serde_json::json!(model))],
+    })
 }

@@ -119,6 +119,7 @@ impl<'a> RunFolder<'a> {
         overrides.let_follow(&mut defined.experiments);
         let efforts = Efforts::read(dir)?;
         let mut folder = Self { dir, defined, overrides, efforts, results, set_aside, notice };
+        folder.keep_former_links();
         folder.remove_stale();
         folder.check_known(given.is_some())?;
         Ok(folder)
@@ -207,6 +208,22 @@ impl<'a> RunFolder<'a> {
             stated_claims: claims,
         };
         page::appendix::write(out, &content, catalogue)
+    }
+
+    /// Reads an experiment with the links that were the default when its trials ran.
+    fn keep_former_links(&mut self) {
+        for experiment in &mut self.defined.experiments {
+            let own = self.results.iter().filter(|result| result.trial.experiment == experiment.id);
+            let own = BTreeSet::from_iter(own.map(|result| seedless(&result.trial.config)));
+            if own.is_empty() {
+                continue;
+            }
+            let former = experiment.clone().with_former_links();
+            let [new, old] = [&*experiment, &former].map(|one| &one.all_points() & &own);
+            if new.len() < old.len() && new.is_subset(&old) {
+                *experiment = former;
+            }
+        }
     }
 
     /// Removes trials whose parameters are no longer in the file of their experiment, if other trials

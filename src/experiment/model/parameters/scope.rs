@@ -20,6 +20,11 @@ pub(super) const POLICIES: Scope =
 pub(super) const REAL_CODING: Scope =
     ("real trials of DistKV", |of| of.measures_distkv() && is_real(of));
 pub(super) const NODES: Scope = ("DistKV's nodes", has_nodes);
+pub(super) const LIMITED: Scope =
+    ("DistKV's nodes on links with a rate", |of| has_nodes(of) && of.link_model().is_some());
+pub(super) const LOSSY: Scope = ("DistKV's nodes on links with loss", |of| {
+    has_nodes(of) && of.loss_percent + of.client_loss_percent > 0.0
+});
 pub(super) const REAL_NODES: Scope = ("DistKV's real nodes", |of| has_nodes(of) && is_real(of));
 pub(super) const LOADED_NODES: Scope =
     ("DistKV's nodes under load", |of| has_nodes(of) && of.has_load());

@@ -7,12 +7,13 @@
 use super::{Parameter, of, scope};
 use crate::model::trial::faults::FaultStep;
 use crate::model::trial::{
-    BaselineBy, ClientSide, CommandLine, DISTKV, Front, PlacementKind, TransportKind, TrialKind,
-    TrialTarget,
+    BaselineBy, ClientSide, CommandLine, DISTKV, Front, PlacementKind, Shaper, TransportKind,
+    TrialKind, TrialTarget,
 };
 use distkv_bench::{CLIENTS_MAX, VALUE_BYTES_MAX, Workload};
 use distkv_core::coding::NamedBackend;
 use distkv_core::config::{Limits, SyncThread};
+use distkv_core::netem::{DEFAULT_CARD_QUEUE_BYTES, LinkModel};
 use distkv_core::types::ReadMode;
 use distkv_sim::timed::Costs;
 use serde::{Deserialize, Serialize};
@@ -128,19 +129,45 @@ parameters! {
     /// Times that every record is overwritten in order, instead of a timed run; 0 means a timed
     /// run.
     overwrite_rounds: u32 = 0, of(scope::LOAD).most(1_000_000);
-    /// Datagrams lost, in percent, on every link.
+    /// Datagrams lost, in percent, on every link between two nodes.
     loss_percent: f64 = 0.0,
-        of(scope::NODES).least(0).most(100).axis("datagrams lost (%)").text("{} %");
-    /// One-way delay added to every link, in milliseconds.
-    delay_ms: f64 = 0.0, of(scope::NODES).least(0).axis("added one-way delay (ms)").text("{} ms");
+        of(scope::NODES).least(0).most(100).axis("datagrams lost (%)").text("{} %")
+            .caption("{} loss between nodes");
+    /// Mean number of datagrams that are lost in a row; 1 means that losses are independent.
+    loss_burst: f64 = 1.0,
+        of(scope::LOSSY).least(1).most(1_000_000).axis("mean burst of loss (datagrams)")
+            .text("bursts of {}").caption("loss in {} datagrams").column_group(3);
+    /// Datagrams lost, in percent, in each direction between a client and a node.
+    client_loss_percent: f64 = 0.0,
+        of(scope::NODES).least(0).most(100).axis("clients' datagrams lost (%)").text("{} %")
+            .caption("{} loss on the clients' links").column_group(4);
+    /// One-way delay added between a client and a node, in milliseconds.
+    client_delay_ms: f64 = 0.0,
+        of(scope::NODES).least(0).axis("clients' one-way delay (ms)").text("{} ms")
+            .caption("{} one-way delay on the clients' links").column_group(5);
+    /// One-way delay added to every link between two nodes, in milliseconds.
+    delay_ms: f64 = 0.0, of(scope::NODES).least(0).axis("added one-way delay (ms)").text("{} ms")
+            .caption("{} one-way delay between nodes");
     /// Largest deviation of a datagram's delay from `delay_ms`, in milliseconds. Delays are uniform
     /// within it but never negative, and datagrams may overtake each other.
     jitter_ms: f64 = 0.0,
-        of(scope::NODES).least(0).axis("jitter (ms)").text("{} ms").column_group(2);
-    /// Egress of each node, in Mbit/s; 0 means no limit.
+        of(scope::NODES).least(0).axis("jitter (ms)").text("{} ms")
+            .caption("{} jitter between nodes").column_group(2);
+    /// The rate of the links, in Mbit/s; 0 means no limit.
     rate_mbit: f64 = 0.0,
-        of(scope::NODES).least(0).axis("egress per node (Mbit/s)").text("{} Mbit/s")
-            .caption("{} per node").zero("no limit", "no emulated limit on links");
+        of(scope::NODES).least(0).axis("link rate (Mbit/s)").text("{} Mbit/s")
+            .caption("{}").zero("no limit", "no emulated limit on links");
+    /// What the rate limits: each direction of each node (`duplex`), all traffic together (`shared`),
+    /// or the payload that each node sends (`egress`). Experiments have `duplex` unless they set it;
+    /// the default here is that of stored results.
+    links: LinkModel = LinkModel::Egress, of(scope::LIMITED).unsaid().column_group(6);
+    /// The bytes that can wait for a limited link. Further datagrams are dropped.
+    queue_bytes: u64 = DEFAULT_CARD_QUEUE_BYTES,
+        of(scope::LIMITED).least(1600).most(1 << 27).axis("queue (bytes)").caption("queues of {}")
+            .column_group(7);
+    /// What enforces the rate: the `emulator`, or the `kernel`, which needs root.
+    shaper: Shaper = Shaper::Emulator,
+        of(scope::LIMITED).compared().caption("limited by the {}").column_group(8);
     /// The share of `rate_mbit` that each node has in both directions, by id; empty means all of
     /// it.
     node_rate_shares: Vec<f64> = Vec::new(), of(scope::REAL_NODES);
@@ -154,8 +181,10 @@ parameters! {
     disk_tail_percent: f64 = 0.0, of(scope::NODES);
     /// Additional time of the syncs that `disk_tail_percent` selects, in milliseconds.
     disk_tail_ms: f64 = 0.0, of(scope::NODES);
-    /// Largest datagram in bytes.
-    datagram_bytes: u32 = 8160, of(scope::NODES).axis("largest datagram (bytes)");
+    /// Largest datagram in bytes. Experiments with a rate, loss or delay have Ethernet's 1472 unless
+    /// they set it.
+    datagram_bytes: u32 = 8160,
+        of(scope::NODES).axis("largest datagram (bytes)").caption("datagrams of {}");
     /// Form of the datagrams: `plain`, or `sealed` with keys.
     transport: TransportKind = TransportKind::Plain, of(scope::REAL_NODES).compared().own();
     /// Greatest length of a log segment in bytes.

@@ -1,12 +1,12 @@
 //! Makes the configuration of a trial's cluster from the trial's parameters.
 
-use super::{Parameters, TrialKind, unequal};
+use super::{Parameters, TrialKind};
 use crate::model::error::{TrialError, failed};
 use distkv_core::config::{ClusterConfig, Member, NamedPolicy, SyncThread};
-use distkv_core::netem::LinkConfig;
+
 use distkv_core::types::NodeId;
 use distkv_store::system::keys;
-use distkv_store::system::tables::{self, EmulatedNetwork};
+use distkv_store::system::tables;
 use std::net::SocketAddr;
 
 impl Parameters {
@@ -43,17 +43,7 @@ pub(crate) fn cluster_config(
     config.backend.clone_from(&trial.backend);
     config.durability.clone_from(&trial.durability);
     config.leader_copy = trial.leader_copy;
-    EmulatedNetwork { datagram_bytes: trial.datagram_bytes, ..EmulatedNetwork::default() }
-        .write_to(&mut config);
-    let link = LinkConfig {
-        loss: trial.loss_percent / 100.0,
-        delay_ms: trial.delay_ms,
-        jitter_ms: trial.jitter_ms,
-        ..LinkConfig::default()
-    };
-    let mut network = tables::even_network(&config.members, &link, trial.rate_mbit);
-    unequal::add_to(&mut network, trial, &config.members);
-    tables::set_netem(&mut config, &network, trial.seed);
+    trial.write_links(&mut config);
     if !trial.transport.is_plain() {
         keys::seal(&mut config).map_err(failed)?;
     }

@@ -42,7 +42,7 @@ pub enum FaultAction {
     Loss(f64),
     /// `delay 10`: delays datagrams between nodes by this many milliseconds.
     Delay(f64),
-    /// `rate 50`: limits what each node sends, in Mbit/s; 0 is no limit.
+    /// `rate 50`: sets the rate of the links, in Mbit/s; 0 is no limit.
     Rate(f64),
     /// `partition leader`: separates the largest minority of nodes that includes the leader.
     PartitionLeader,

@@ -104,3 +104,15 @@ pub enum BaselineBy {
     /// Nothing: clusters of all sizes have the same baseline.
     Name,
 }
+
+/// What limits the rate of a trial's links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub enum Shaper {
+    /// The nodes themselves.
+    Emulator,
+    /// Linux's traffic control, in network namespaces of the trial's own. It needs root.
+    Kernel,
+}

@@ -9,6 +9,7 @@ pub(crate) mod estimates;
 pub mod faults;
 pub(crate) mod front;
 pub(crate) mod kinds;
+mod links;
 pub(crate) mod store;
 pub(super) mod unequal;
 pub(crate) mod workload;
@@ -17,7 +18,9 @@ pub use super::parameters::Parameters;
 pub use crate::old_names::record::{LaterParameters, TrialConfig};
 pub use compared::has_values;
 pub use front::Front;
-pub use kinds::{BaselineBy, ClientSide, PlacementKind, TransportKind, TrialKind, TrialTarget};
+pub use kinds::{
+    BaselineBy, ClientSide, PlacementKind, Shaper, TransportKind, TrialKind, TrialTarget,
+};
 pub use store::{CommandLine, StoreKind};
 
 use super::spelling::suggestion;
@@ -78,6 +81,7 @@ impl Parameters {
         self.generators = self.generators.min(self.clients).max(1);
         self.normalise_front();
         self.normalise_store();
+        self.normalise_links();
         self.failed_nodes_return &= self.failed_nodes > 0;
         let family = self.policy.parse().map(NamedPolicy::family);
         if family == Ok(Policy::Replicate) && self.kind != TrialKind::Codec {
@@ -133,7 +137,9 @@ impl Parameters {
         if self.sizes().any(|bytes| u64::from(bytes) > self.value_bytes) {
             return Some("faults: size above value_bytes, from which values are cut".to_owned());
         }
-        if let Some(problem) = self.unequal_problem().or_else(|| self.disk_problem()) {
+        if let Some(problem) =
+            self.unequal_problem().or_else(|| self.disk_problem()).or_else(|| self.links_problem())
+        {
             return Some(problem);
         }
         if let Some(problem) = self.store_problem().or_else(|| self.cluster_problem()) {
@@ -214,6 +220,7 @@ impl Parameters {
                 format!("kind {:?}", self.kind).to_lowercase()
             }
             _ if !self.transport.is_plain() => "sealed datagrams".to_owned(),
+            _ if self.shaper == Shaper::Kernel => "links of the kernel".to_owned(),
             _ if self.has_unequal_nodes() => "unequal nodes".to_owned(),
             _ if self.generators > 1 => "several generators".to_owned(),
             _ if self.front == Front::Balancer => "load balancers".to_owned(),
@@ -223,9 +230,13 @@ impl Parameters {
     }
 
     /// The time after which an operation fails. It is short if clients reach only one side of a
-    /// partition, so that operations without an answer show as errors.
-    pub(crate) const fn operation_timeout(&self) -> Duration {
+    /// partition, so that operations without an answer show as errors. Slow links add twice the time of
+    /// a full copy for each node and client.
+    pub(crate) fn operation_timeout(&self) -> Duration {
+        let clients = if self.has_load() { self.sessions() } else { 1 };
+        let copies = clients as f64 * f64::from(self.nodes);
         self.client_side.operation_timeout()
+            + self.link_time(2.0 * copies * self.value_bytes as f64)
     }
 }
 

@@ -1,12 +1,12 @@
 //! Unequal nodes: each has its own share of the rate, its own delay and its own disk.
 //!
-//! A slow node is slow in both directions: its network card limits what it sends, and the links to
-//! it limit what others send. One of the fastest nodes leads, so that slow nodes are followers in
-//! every trial. Slow disks are emulated where the sync blocks, as `slow_syncs` in the cluster file.
+//! A slow node is slow in both directions; in the model `egress`, the links to it have its rate.
+//! One of the fastest nodes leads, so that slow nodes are followers in every trial. Slow disks are
+//! emulated where the sync blocks, as `slow_syncs` in the cluster file.
 
 use super::Parameters;
 use distkv_core::config::Member;
-use distkv_core::netem::{CardConfig, CardOverride, LinkOverride, NetemConfig};
+use distkv_core::netem::{CardConfig, CardOverride, LinkModel, LinkOverride, NetemConfig};
 use distkv_core::storage::SlowSyncs;
 use distkv_core::types::Durability;
 
@@ -72,7 +72,7 @@ impl Parameters {
         self.slow_syncs().problem().map(|problem| format!("emulated disks: {problem}"))
     }
 
-    fn rate_share(&self, node: usize) -> f64 {
+    pub(crate) fn rate_share(&self, node: usize) -> f64 {
         self.node_rate_shares.get(node).copied().unwrap_or(1.0)
     }
 
@@ -94,17 +94,18 @@ pub(super) fn add_to(netem: &mut NetemConfig, trial: &Parameters, members: &[Mem
         return;
     }
     let delay_ms = |node: usize| trial.node_delays_ms.get(node).copied().unwrap_or(0.0);
-    let rate_mbit = |node: usize| trial.rate_mbit * trial.rate_share(node);
+    let usual = netem.card.clone();
+    let rate_mbit = |node: usize| usual.rate_mbit * trial.rate_share(node);
     let members = || members.iter().map(|member: &Member| member.address).enumerate();
     for (to, receiver) in members() {
         for (from, sender) in members().filter(|(from, _)| *from != to) {
-            let is_slow = trial.rate_share(to) < 1.0;
+            let is_slow = trial.rate_share(to) < 1.0 && trial.links == LinkModel::Egress;
             let mut link = netem.link_between(sender, receiver).clone();
             link.delay_ms += delay_ms(from) + delay_ms(to);
             link.rate_mbit = if is_slow { rate_mbit(to) } else { 0.0 };
             netem.links.push(LinkOverride { from: Some(sender), to: Some(receiver), link });
         }
-        let card = CardConfig { rate_mbit: rate_mbit(to), ..CardConfig::default() };
+        let card = CardConfig { rate_mbit: rate_mbit(to), ..usual };
         netem.cards.push(CardOverride { node: receiver, card });
     }
 }

@@ -127,7 +127,8 @@ fn a_sentence_says_what_the_data_show() {
 #[test]
 fn a_note_says_how_the_numbers_were_made() {
     let text = note(&figure("g-size-throughput"));
-    assert!(text.starts_with("5 nodes, 8 clients, 200 Mbit/s per node; "), "{text}");
+    let links = "200 Mbit/s, each node's link limited in both directions, datagrams of 1472 B";
+    assert!(text.starts_with(&format!("5 nodes, 8 clients, {links}; ")), "{text}");
     assert!(text.contains("share one machine") && text.contains("durability sync"), "{text}");
     assert!(
         text.contains("geometric mean of 5 trials, 95 % CI") && text.contains("simulated"),
