@@ -1,7 +1,7 @@
 //! Reads numbers with units, if their meaning is clear, for options, workloads and experiments.
 //!
-//! `10k` records are 10,000, but `10k` bytes may be 10,240, so they are refused, and `10KiB` is
-//! accepted.
+//! `10k` records are 10,000. `10kB` and `10KB` are 10,000 bytes, but `10k` bytes are 10,240, as in
+//! dd, fio and the names of our workloads.
 
 use std::time::Duration;
 
@@ -42,7 +42,7 @@ impl Unit {
     /// The usual units that fit, for messages.
     pub const fn examples(self) -> &'static str {
         match self {
-            Self::Bytes => "B, KiB, MiB, GiB",
+            Self::Bytes => "B, KiB, MiB, GiB, kB, MB, GB",
             Self::Seconds | Self::Millis => "us, ms, s, min, h",
             Self::Percent | Self::Share => "%",
             Self::MbitPerSecond => "kbit/s, Mbit/s, Gbit/s",
@@ -115,9 +115,11 @@ fn whole(number: f64) -> Option<u64> {
 }
 
 #[rustfmt::skip]
-const BYTES: [(&str, f64); 6] = [
+const BYTES: [(&str, f64); 14] = [
     ("B", 1.0), ("byte", 1.0), ("bytes", 1.0),
     ("KiB", 1024.0), ("MiB", 1_048_576.0), ("GiB", 1_073_741_824.0),
+    ("k", 1024.0), ("K", 1024.0), ("M", 1_048_576.0), ("G", 1_073_741_824.0),
+    ("kB", 1e3), ("KB", 1e3), ("MB", 1e6), ("GB", 1e9),
 ];
 #[rustfmt::skip]
 const MICROSECONDS: [(&str, f64); 14] = [

@@ -33,7 +33,7 @@ pub struct CompareArgs {
     /// Compare only the claims, whose ratios carry over to other machines and profiles
     #[arg(long, conflicts_with_all = ["again", "metric", "threshold", "prices"])]
     pub claims: bool,
-    /// A claim is reproduced if its ratios differ by no more, and its verdicts are not opposite
+    /// A claim is not reproduced if its intervals show that the ratios differ by more
     #[arg(long, value_name = "PERCENT", default_value = "15%", value_parser = percent)]
     pub tolerance: f64,
     /// A second run of the first build, to measure the machine's noise

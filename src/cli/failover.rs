@@ -119,9 +119,8 @@ fn print(report: &FailoverReport) {
     ];
     for (name, spread) in spreads {
         let Spread { median_ms, p99_ms, min_ms, max_ms, histogram } = spread;
-        println!(
-            "{name}: median {median_ms:.0} ms, p99 {p99_ms:.0} ms, {min_ms:.0} to {max_ms:.0} ms"
-        );
+        let p99 = if kills.len() < 100 { String::new() } else { format!(" p99 {p99_ms:.0} ms,") };
+        println!("{name}: median {median_ms:.0} ms,{p99} {min_ms:.0} to {max_ms:.0} ms");
         for (from, count) in histogram {
             let bar = "#".repeat(usize::try_from(*count).unwrap_or(0).min(100));
             println!("  {from:>5} to {:>5} ms {count:>4} {bar}", from + BUCKET_MS);

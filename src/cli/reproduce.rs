@@ -9,7 +9,7 @@ use super::quantity;
 use crate::experiment::effort::budget_text;
 use crate::experiment::runner::{self, RunTally};
 use crate::experiment::share::Share;
-use crate::experiment::{CancelFlag, Experiment, Plan, Request, Trial, TrialLauncher, guard};
+use crate::experiment::{CancelFlag, Experiment, Plan, Request, Trial, TrialLauncher};
 use crate::report::folder::{Definitions, LiveReport, RunFolder, Wanted};
 use clap::ValueEnum;
 use distkv_store::system::quoting::shell_word;
@@ -88,6 +88,8 @@ pub enum ProfileName {
     Quick,
     /// All questions in two hours, for results to publish
     Paper,
+    /// The grid of the thesis on a shared link, beside its published figures, in twenty minutes
+    Thesis,
 }
 
 impl From<ReproduceArgs> for Request {
@@ -95,6 +97,7 @@ impl From<ReproduceArgs> for Request {
         let mut request = Self::new(match args.profile {
             ProfileName::Quick => "quick",
             ProfileName::Paper => "paper",
+            ProfileName::Thesis => "thesis",
         });
         (request.experiments, request.out) = (args.experiments, args.out);
         (request.only, request.set, request.share) = (args.only, args.set, args.share);
@@ -116,25 +119,35 @@ pub fn run(
         print_catalogue(&defined);
         return Ok(());
     }
-    let plan = planned(&defined, args.into())?;
+    let plan = planned(&defined, args.into(), launcher)?;
     if is_dry {
         return Ok(());
     }
-    let _alone = guard::alone()?;
+    let _locks = plan.reserve()?;
     carry_out(&plan, &defined, launcher, cancel)
 }
 
-/// Plans a request, checks its figures, and prints the plan.
-pub(super) fn planned(defined: &Definitions, request: Request) -> Result<Plan, CliError> {
+/// Plans a request, prints the plan, and refuses what cannot be run.
+pub(super) fn planned(
+    defined: &Definitions,
+    request: Request,
+    launcher: &dyn TrialLauncher,
+) -> Result<Plan, CliError> {
     let plan = defined.plan(request, &notice)?;
     Definitions::check_figures(&plan, &notice)?;
     println!("profile {}, seed {}", plan.request.profile, plan.request.seed);
     print_plan(&plan);
     print_done(&plan);
+    plan.check()?;
+    let reasons: Option<BTreeSet<_>> =
+        plan.trials.iter().map(|one| launcher.skips(&one.config)).collect();
+    if let Some(reasons) = reasons.filter(|all| !all.is_empty() && plan.existing.is_empty()) {
+        bail!("no trial can run here: {}", Vec::from_iter(reasons).join("; "));
+    }
     Ok(plan)
 }
 
-/// Runs a plan and draws its report. The caller must have the machine to itself.
+/// Runs a plan and draws its report. The caller must hold its locks.
 pub(super) fn carry_out(
     plan: &Plan,
     defined: &Definitions,
@@ -277,6 +290,8 @@ fn print_plan(plan: &Plan) {
     if !left_out.is_empty() {
         println!("left out, unless --only names them: {}", left_out.join(", "));
     }
+    let sizes = BTreeSet::from_iter(trials.iter().map(|trial| trial.config.value_bytes));
+    println!("bytes of values: {}", Vec::from_iter(sizes.iter().map(u64::to_string)).join(", "));
     println!(
         "total: {} trials, {}, {} % of it measuring; it needs {} MiB of free disk",
         count,

@@ -4,7 +4,7 @@ use super::output::notice;
 use super::reproduce::{carry_out, planned};
 use super::{CliError, quantity};
 use crate::coding::NamedBackend;
-use crate::experiment::{CancelFlag, Request, Sweep, TrialLauncher, guard};
+use crate::experiment::{CancelFlag, Request, Sweep, TrialLauncher};
 use crate::report::folder::Definitions;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -21,7 +21,7 @@ pub struct SweepArgs {
     /// Codes as K+M, each on K+M nodes [default: 3+2]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     code: Vec<String>,
-    /// Numbers of nodes; each gets the widest code that tolerates as much as copies on them
+    /// Numbers of nodes; half of them, rounded down, hold parity: 2+2 on four nodes, 3+2 on five
     #[arg(long, value_name = "LIST", num_args = 1..)]
     nodes: Vec<String>,
     /// Datagrams lost between nodes, in percent: 0,1%,5%
@@ -32,7 +32,7 @@ pub struct SweepArgs {
     #[arg(long, value_name = "LIST", num_args = 1..)]
     #[arg(help = super::policy_help(" [default: craft, which codes all values]"))]
     policy: Vec<String>,
-    /// Sizes of the values that are put, in bytes: 512,4KiB,1MiB [default: 64KiB]
+    /// Sizes of the values that are put, in bytes: 512,4KiB,200kB [default: 64KiB]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     value: Vec<String>,
     /// Rates of each node's link, in Mbit/s: 200mbit,1gbit [default: 0, no limit]
@@ -146,14 +146,16 @@ pub fn run(
     (request.seed, request.fresh) = (args.seed, args.fresh);
     request.set = args.set.into_iter().filter(|set| set.trim().starts_with("repeats")).collect();
     // A sweep that is refused, or only tried, leaves its folder as it is.
-    let draft = tempfile::tempdir()?;
+    let draft = tempfile::tempdir().map_err(|error| {
+        CliError::new(format!("{error}; set TMPDIR to a temporary folder that you can write to"))
+    })?;
     request.experiments = Sweep::write(&text, draft.path())?;
-    planned(&Definitions::read(&request.experiments)?, request.clone())?;
+    let drafted = planned(&Definitions::read(&request.experiments)?, request.clone(), launcher)?;
     drop(draft);
     if args.dry_run {
         return Ok(());
     }
-    let _alone = guard::alone()?;
+    let _locks = drafted.reserve()?;
     request.experiments = Sweep::write(&text, &out)?;
     let defined = Definitions::read(&request.experiments)?;
     let plan = defined.plan(request, &|_| ())?;

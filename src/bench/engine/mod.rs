@@ -59,6 +59,10 @@ pub fn run_phase_in_detail(
     let _slack = ShortTimerSlack::new();
     let mut engine = Engine::new(target, workload, phase, config, history, wait);
     engine.recorder.cutter = workload.histogram_file_output.then(IntervalCutter::default);
+    // After a warm-up, the operations under way at the start make up for those at the end.
+    if config.offered.is_none() && config.warmup.is_zero() {
+        engine.recorder.enough_operations = TIMED_ROUNDS * config.clients as u64;
+    }
     Ok(engine.run(progress, stop))
 }
 
@@ -599,7 +603,7 @@ impl Engine<'_> {
     fn into_measurement(self, cpu: CpuUsage) -> (Measurement, PhaseDetails) {
         // The window ends at its time limit. Without a limit, or if no operations were left before,
         // it ends with the last completion.
-        let end = match self.until {
+        let end = match self.recorder.until() {
             Some(until) if self.ran_out => until.min(self.last_completion),
             Some(until) => until,
             None => self.last_completion,
@@ -683,6 +687,8 @@ pub fn run_phase_after(
     Ok(run_phase_in_detail(target, workload, (phase, config), None, wait, &mut |_| {}, stop)?.0)
 }
 
+/// With so many operations of each client, those under way at the end are at most 2 % of the work.
+const TIMED_ROUNDS: u64 = 50;
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval at which the stop flag is checked while nothing happens.
 const STOP_INTERVAL: Duration = Duration::from_millis(100);

@@ -30,6 +30,9 @@ pub(crate) struct Recorder {
     from: Instant,
     /// End of the window, or `None` if the window ends with the last operation.
     until: Option<Instant>,
+    /// With fewer operations at its end, the window lasts until the last success. Those that are
+    /// under way then are too large a part of the work to be left out.
+    pub enough_operations: u64,
     has_rate: bool,
     metrics: [[Option<Latencies>; 3]; 9],
     errors: BTreeMap<(OperationKind, Cow<'static, str>), u64>,
@@ -61,6 +64,7 @@ impl Recorder {
         Self {
             from,
             until,
+            enough_operations: 0,
             has_rate,
             metrics: Default::default(),
             errors: BTreeMap::new(),
@@ -77,7 +81,11 @@ impl Recorder {
 
     /// Ends the window early, at `until`.
     pub fn end_at(&mut self, until: Instant) {
-        self.until = Some(until);
+        (self.until, self.enough_operations) = (Some(until), 0);
+    }
+
+    pub const fn until(&self) -> Option<Instant> {
+        self.until
     }
 
     /// Records the delay with which the generator itself started an operation.
@@ -101,11 +109,16 @@ impl Recorder {
 
     /// Records the end of a whole operation.
     pub fn operation(&mut self, sample: &Sample<'_>) {
-        let is_in_window = sample.completed >= self.from
-            && self.until.is_none_or(|until| sample.completed < until);
+        let is_late = self.until.is_some_and(|until| sample.completed >= until);
+        let extends = is_late && sample.error.is_none() && self.operations < self.enough_operations;
+        if extends {
+            (self.until, self.enough_operations) = (Some(sample.completed), u64::MAX);
+        }
+        let is_in_window = sample.completed >= self.from && (extends || !is_late);
         let intended = sample.completed.saturating_duration_since(sample.due);
         if is_in_window {
-            self.roll(sample.completed);
+            // The end of a window belongs to its last interval.
+            self.roll(sample.completed - Duration::from_nanos(extends.into()));
             let (good, failed) = &mut self.current.kinds[sample.kind as usize];
             if sample.error.is_some() {
                 self.failures += 1;

@@ -364,8 +364,16 @@ impl fmt::Display for PhaseReport {
 fn row(f: &mut fmt::Formatter<'_>, name: &str, of: Option<&LatencySummary>) -> fmt::Result {
     let Some(of) = of else { return Ok(()) };
     write!(f, "{name:<24}{:>10}", of.count)?;
-    for micros in [of.mean_us, of.p50_us, of.p95_us, of.p99_us, of.p999_us, of.max_us] {
-        write!(f, "{:>10}", number(micros))?;
+    // Each number with the count of operations from which it is known.
+    for (micros, least) in [
+        (of.mean_us, 0),
+        (of.p50_us, 0),
+        (of.p95_us, 20),
+        (of.p99_us, 100),
+        (of.p999_us, 1000),
+        (of.max_us, 0),
+    ] {
+        write!(f, "{:>10}", if of.count < least { "-".to_owned() } else { number(micros) })?;
     }
     writeln!(f)
 }

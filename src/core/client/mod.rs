@@ -481,6 +481,12 @@ impl ClientMachine {
         self.transport.acknowledge_all();
     }
 
+    /// Forgets the congestion windows, because a harness has replaced the emulated links.
+    #[doc(hidden)]
+    pub fn forget_paths(&mut self) {
+        self.transport.forget_paths();
+    }
+
     /// Tells the nodes that this client ends, after everything else is sent.
     pub fn leave(&mut self) {
         self.transport.leave();

@@ -1,4 +1,4 @@
-//! Questions of commands to one node, which change nothing and need no operators' key.
+//! Questions of commands to one node, which change no data and need no operators' key.
 //!
 //! An inquiry is a command of [`Op::Control`](super::Op::Control). A node that does not know it
 //! answers with an error, whereas it would leave an unknown operation unanswered. The encoding has
@@ -23,6 +23,8 @@ pub enum Inquiry {
     ValuesToRepair,
     /// Asks the leader why it refuses this request.
     Objection(Admin),
+    /// Says that the emulated links are new. It needs `allow_control` in `[netem]`.
+    ForgetPaths,
 }
 
 /// The answer to an [`Inquiry`].

@@ -35,7 +35,13 @@ impl Replica {
         Some(Redundancy { survived, tolerated, counted, codes: codes.collect() })
     }
 
-    fn find(&self, now: Instant, inquiry: &Inquiry) -> Option<Finding> {
+    /// Forgets the congestion windows, because a harness has replaced the emulated links.
+    #[doc(hidden)]
+    pub fn forget_paths(&mut self) {
+        self.transport.forget_paths();
+    }
+
+    fn find(&mut self, now: Instant, inquiry: &Inquiry) -> Option<Finding> {
         match inquiry {
             Inquiry::Keys { start, limit } => {
                 Some(Finding::Keys(self.key_page(start, *limit, |_| true)))
@@ -44,6 +50,11 @@ impl Replica {
                 let is_old = self.paxos.old_value_test()?;
                 let is_wanted = |entry: Entry| is_old(entry.version, entry.payload_bytes as usize);
                 Some(Finding::Keys(self.key_page(start, *limit, is_wanted)))
+            }
+            Inquiry::ForgetPaths => {
+                let is_allowed =
+                    self.config.cluster.tables.get("netem")?.get("allow_control")?.as_bool()?;
+                is_allowed.then(|| self.forget_paths()).map(|()| Finding::Count(0))
             }
             Inquiry::Redundancy => self.redundancy().map(Finding::Redundancy),
             Inquiry::ValuesToRepair => Some(Finding::Count(self.values_to_repair())),

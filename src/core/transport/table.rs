@@ -117,6 +117,14 @@ impl Transport {
         self.peers.iter().position(|peer| peer.as_deref().is_some_and(is_it))
     }
 
+    /// Forgets the congestion windows, because a harness has replaced the emulated links.
+    pub(crate) fn forget_paths(&mut self) {
+        self.peers
+            .iter_mut()
+            .flatten()
+            .for_each(|peer| peer.congestion.restart(&self.shared.config));
+    }
+
     /// Lets no acknowledgement wait any longer for data to carry it.
     pub fn acknowledge_all(&mut self) {
         self.peers.iter_mut().flatten().for_each(|peer| peer.inbox.hurry());

@@ -37,13 +37,46 @@ pub struct Alone(#[expect(dead_code, reason = "held, not used")] File);
 
 /// Reserves this machine for one run.
 pub fn alone() -> Result<Alone, GuardError> {
-    take(&std::env::temp_dir().join("distkv-reproduce.lock"))
+    take(&lock_file()?, File::try_lock)
 }
 
-fn take(path: &Path) -> Result<Alone, GuardError> {
+/// Keeps measurements off this machine, which a simulation would disturb.
+pub(crate) fn among_simulations() -> Result<Alone, GuardError> {
+    take(&lock_file()?, File::try_lock_shared)
+}
+
+/// Makes a folder of results, and reserves it as far as its file system has locks.
+pub(crate) fn alone_in(out: &Path) -> Result<Alone, GuardError> {
+    let io = |source| GuardError::Io { path: out.to_owned(), source };
+    let folder = std::fs::create_dir_all(out).and_then(|()| File::open(out)).map_err(io)?;
+    if matches!(folder.try_lock(), Err(TryLockError::WouldBlock)) {
+        return Err(io(io::Error::other("another run writes here: wait, or give another --out")));
+    }
+    Ok(Alone(folder))
+}
+
+/// Checks that the machine's lock can be used, whether or not it is free now.
+pub(crate) fn check_lock() -> Result<(), GuardError> {
+    let path = lock_file()?;
+    open(&path).map(drop).map_err(|source| GuardError::Io { path, source })
+}
+
+fn lock_file() -> Result<PathBuf, GuardError> {
+    let path = std::env::temp_dir().join("distkv-reproduce.lock");
+    if !path.exists()
+        && !path.is_symlink()
+        && let Err(error) = open(&path)
+    {
+        let reason = format!("{error}; set TMPDIR to a temporary folder that you can write to");
+        return Err(GuardError::Io { path, source: io::Error::new(error.kind(), reason) });
+    }
+    Ok(path)
+}
+
+fn take(path: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<Alone, GuardError> {
     let io = |source| GuardError::Io { path: path.to_owned(), source };
     let file = open(path).map_err(io)?;
-    match file.try_lock() {
+    match lock(&file) {
         Ok(()) => Ok(Alone(file)),
         Err(TryLockError::WouldBlock) => {
             let holder = holder_of(&file).unwrap_or_else(|| "unknown".to_owned());
@@ -93,7 +126,7 @@ fn holder_of(file: &File) -> Option<String> {
     // A line is `1: FLOCK  ADVISORY  WRITE 1234 fe:00:5678 0 EOF`; 5678 is the inode.
     let of_line = |line: &str| {
         let words: Vec<&str> = line.split_whitespace().collect();
-        let [_, "FLOCK", _, "WRITE", holder, place, ..] = words.as_slice() else { return None };
+        let [_, "FLOCK", _, _, holder, place, ..] = words.as_slice() else { return None };
         (place.rsplit(':').next() == Some(&inode)).then(|| (*holder).to_owned())
     };
     locks.lines().find_map(of_line)
@@ -134,6 +167,20 @@ pub(crate) fn check_space(out: &Path, needed: u64) -> Result<(), GuardError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn take(path: &Path) -> Result<Alone, GuardError> {
+        super::take(path, File::try_lock)
+    }
+
+    #[test]
+    fn simulations_share_the_machine_with_each_other_and_no_folder() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("lock");
+        let _both = [(); 2].map(|()| super::take(&path, File::try_lock_shared).unwrap());
+        assert!(matches!(take(&path), Err(GuardError::Busy { .. })));
+        let _folder = alone_in(dir.path()).unwrap();
+        assert!(alone_in(dir.path()).unwrap_err().to_string().contains("another run writes here"));
+    }
 
     #[test]
     fn a_second_run_is_told_who_measures() {

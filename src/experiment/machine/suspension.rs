@@ -3,6 +3,7 @@
 
 use rustix::time::{ClockId, clock_gettime};
 use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// The beginning of the reason why a suspended trial does not count.
@@ -27,6 +28,30 @@ pub(crate) fn watched<T>(work: impl FnOnce() -> T) -> (T, Option<String>) {
     let result = work();
     drop(working);
     (result, watcher.ok().and_then(|watcher| watcher.join().ok()?))
+}
+
+/// A clock that stands still with this process, so that a suspension costs no budget.
+pub(crate) struct AwakeClock(Arc<Mutex<(Duration, Duration)>>);
+
+impl AwakeClock {
+    pub fn start() -> Self {
+        let clock = Arc::new(Mutex::new((now(), Duration::ZERO)));
+        let watched = Arc::downgrade(&clock);
+        std::thread::spawn(move || {
+            while let Some(clock) = watched.upgrade() {
+                Self(clock).elapsed();
+                std::thread::sleep(TICK * 2);
+            }
+        });
+        Self(clock)
+    }
+
+    pub fn elapsed(&self) -> Duration {
+        let (last, awake) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let earlier = std::mem::replace(last, now());
+        *awake += last.saturating_sub(earlier).min(PAUSE_MIN);
+        *awake
+    }
 }
 
 /// A long trial may have a longer pause, because a busy host of a virtual machine makes some.

@@ -145,7 +145,7 @@ pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
     let note = trial.not_simulated();
     note.or_else(|| of_hosts().filter(|_| is_on_hosts).map(str::to_owned))
         .or_else(|| trial.external_store()?.missing())
-        .or_else(|| load::cannot_return(trial))
+        .or_else(|| trial.cannot_serve())
         .or_else(|| is_kernel.then(|| kernel::UNAVAILABLE.clone())?)
 }
 

@@ -26,9 +26,8 @@ pub fn phase_result(
     records: u64,
 ) -> PhaseResult {
     let operations = measured.count(counter::OPERATIONS);
-    let is_write = |kind| [quantity::PUT, quantity::RMW].contains(&name_of(kind));
-    let writes = measured.wholes(Timing::Sent).filter(|(kind, _)| is_write(*kind));
-    let written: u64 = writes.map(|(_, latencies)| latencies.len()).sum();
+    let written = writes_of(&measured);
+    let done_share = 1.0 - measured.numbers.get(quantity::OWED_SHARE).unwrap_or(&0.0);
     // If the size of values changes during the run, the bytes written are unknown.
     let is_one_size = trial.sizes().next().is_none();
     let is_constant = workload.field_length_distribution == bench::LengthDistribution::Constant;
@@ -42,9 +41,9 @@ pub fn phase_result(
     let event = |(at_ms, name): &(u64, String)| TimelineEvent { at_ms: *at_ms, name: name.clone() };
     PhaseResult {
         name: measured.phase.to_string(),
-        seconds: measured.seconds,
+        seconds: measured.seconds / done_share,
         operations,
-        throughput_ops_per_s: measured.throughput(),
+        throughput_ops_per_s: measured.throughput() * done_share,
         user_bytes_written: if is_one_size { written * trial.value_bytes } else { 0 },
         live_user_bytes,
         errors,
@@ -66,6 +65,13 @@ pub fn phase_result(
         nodes: measured.processes,
         ..PhaseResult::default()
     }
+}
+
+/// The number of successful operations that wrote a value.
+pub(super) fn writes_of(measured: &Measurement) -> u64 {
+    let is_write = |kind| [quantity::PUT, quantity::RMW].contains(&name_of(kind));
+    let writes = measured.wholes(Timing::Sent).filter(|(kind, _)| is_write(*kind));
+    writes.map(|(_, latencies)| latencies.len()).sum()
 }
 
 fn stored<'a>(
@@ -167,10 +173,10 @@ const fn name_of(metric: OperationKind) -> &'static str {
 }
 
 fn timeline(measured: &Measurement) -> Vec<TimelinePoint> {
-    let point = |point: &bench::SeriesPoint| {
+    let point = |(point, end): (&bench::SeriesPoint, f64)| {
         let mut made = TimelinePoint {
             at_ms: nearest_count(point.start_seconds * 1e3),
-            interval_ms: nearest_count(measured.interval_seconds * 1e3),
+            interval_ms: nearest_count((end - point.start_seconds) * 1e3),
             errors: point.errors,
             p50_us: nearest_count(point.p50_us),
             p99_us: nearest_count(point.p99_us),
@@ -187,7 +193,29 @@ fn timeline(measured: &Measurement) -> Vec<TimelinePoint> {
         }
         made
     };
-    measured.series.iter().map(point).collect()
+    let ends =
+        measured.series.iter().skip(1).map(|next| next.start_seconds).chain([measured.seconds]);
+    let mut all = Vec::from_iter(measured.series.iter().zip(ends).map(point));
+    // A rest that is too short for a rate of its own joins the interval before it.
+    if let [.., before, rest] = &mut all[..]
+        && rest.interval_ms * 2 < before.interval_ms
+    {
+        before.interval_ms += rest.interval_ms;
+        before.errors += rest.errors;
+        for (kind, count) in &rest.operations {
+            *before.operations.entry(kind.clone()).or_default() += count;
+        }
+        for (kind, of) in &rest.kinds {
+            before.kinds.entry(kind.clone()).or_insert(TimelineKind { errors: 0, ..*of }).errors +=
+                of.errors;
+        }
+        if before.p50_us == 0 {
+            before.p50_us = rest.p50_us;
+        }
+        before.p99_us = before.p99_us.max(rest.p99_us);
+        all.pop();
+    }
+    all
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
 use crate::model::result::{PhaseResult, TrialOutcome};
 use crate::model::trial::{Parameters, TrialKind};
-use crate::systems::processes::config_at;
+use crate::systems::processes::{config_at, replace_links};
 use distkv_bench::{CancelFlag, Phase};
 use distkv_core::kv::{Admin, NodeStatus, Role};
 use distkv_core::replica::LATE_SHARD_REQUESTS;
@@ -57,6 +57,7 @@ pub(super) fn measure(
         records: plan.records,
         value_bytes,
         rng,
+        lifted_mbit: trial.loads_unlimited().then_some(trial.rate_mbit),
         pause: ASK_EVERY.max(trial.link_time(ASKED_APART_BYTES)),
         limit: LIMIT + trial.link_time(3.0 * plan.records as f64 * plan.value_bytes as f64),
     };
@@ -120,6 +121,8 @@ struct RepairedCluster<'a> {
     records: u64,
     value_bytes: usize,
     rng: Rng,
+    /// The rate of the links, if records are written without it.
+    lifted_mbit: Option<f64>,
     /// The pause between two questions, and the longest wait for any event.
     pause: Duration,
     limit: Duration,
@@ -128,6 +131,9 @@ struct RepairedCluster<'a> {
 impl RepairedCluster<'_> {
     /// Writes every record with new random bytes.
     fn write_all(&mut self) -> Result<(), TrialError> {
+        if self.lifted_mbit.is_some() {
+            replace_links(&self.cluster, &mut self.client, 0.0)?;
+        }
         for record in 0..self.records {
             self.check_cancelled()?;
             let mut value = vec![0; self.value_bytes];
@@ -135,7 +141,7 @@ impl RepairedCluster<'_> {
             let key = format!("record-{record}");
             self.client.put(key.as_bytes(), Bytes::from(value)).map_err(failed)?;
         }
-        Ok(())
+        self.lifted_mbit.map_or(Ok(()), |rate| replace_links(&self.cluster, &mut self.client, rate))
     }
 
     fn check_cancelled(&self) -> Result<(), TrialError> {

@@ -1,5 +1,6 @@
 //! Parameters, results and their statistics. Nothing here starts a process or runs a trial.
 
+pub(super) mod bottleneck;
 pub(super) mod calibration;
 pub mod conditions;
 pub(super) mod error;

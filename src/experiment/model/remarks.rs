@@ -1,5 +1,7 @@
 //! Remarks on valid trials: facts that a reader of their numbers must know.
 
+use super::bottleneck::bound_ops_per_s;
+pub use super::bottleneck::{LIMITED_BY, limit};
 use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
@@ -35,6 +37,11 @@ pub const LATE_GENERATOR: &str = "generator late or out of CPU";
 
 /// The host of this virtual machine gave its cores to other guests for part of the run.
 pub const STOLEN: &str = "over 5 % of CPU time stolen";
+/// The throughput is more than the links allow, so the harness or its model is at fault.
+pub const BEYOND_BOUND: &str = "beyond the bound of arithmetic";
+/// The time line has too few intervals to tell a drift from chance.
+#[doc(hidden)]
+pub const NOT_JUDGED: &str = "drift not judged";
 
 /// True if a run completed fewer operations than a store that keeps up with Poisson arrivals would.
 pub fn fell_behind(ops_per_s: f64, seconds: f64, completed: u64) -> bool {
@@ -62,6 +69,11 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         config.clients_max > config.clients && 2.0 * found > f64::from(config.clients_max);
     let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
     let all = [
+        (
+            bound_ops_per_s(result)
+                .is_some_and(|most| run.throughput_ops_per_s > BOUND_SLACK * most),
+            BEYOND_BOUND,
+        ),
         (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
         (has(quantity::FAULTS_NOT_DONE), NOT_DONE),
         (run.not_started > 0, NOT_STARTED),
@@ -75,6 +87,15 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     ];
     let own = all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, remark)| remark);
     own.chain(distortions(result).into_iter().map(|one| one.remark)).collect()
+}
+
+/// The [`remarks`], and what else a point says of a trial: its limit, and that its drift is unknown.
+#[doc(hidden)]
+pub fn notes(result: &TrialResult) -> Vec<&'static str> {
+    let is_unknown = result.phase(Phase::Run).is_some_and(|run| run.steady.is_none());
+    let drift =
+        (is_unknown && super::steady::is_tested(&result.trial.config)).then_some(NOT_JUDGED);
+    remarks(result).into_iter().chain(limit(result)).chain(drift).collect()
 }
 
 /// The conditions of its machine that distort a trial. None affects virtual time.
@@ -96,6 +117,8 @@ fn is_generator_busy(result: &TrialResult, run: &PhaseResult) -> bool {
     machine.hosts.is_empty() && whole > 0.0 && used > BUSY_SHARE * whole
 }
 
+/// Token buckets and the ends of a window give a short run a little more than its share.
+const BOUND_SLACK: f64 = 1.03;
 const BUSY_SHARE: f64 = 0.25;
 const STOLEN_SHARE_MAX: f64 = 0.05;
 

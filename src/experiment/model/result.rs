@@ -106,7 +106,7 @@ pub struct Provenance {
 pub struct PhaseResult {
     /// `load` or `run`.
     pub name: String,
-    /// Seconds: measured time, without the warm-up.
+    /// Seconds: measured time, without the warm-up, and with the time for what followers still owed.
     pub seconds: f64,
     /// Operations that succeeded.
     pub operations: u64,

@@ -14,8 +14,7 @@ use statrs::distribution::{ContinuousCDF as _, StudentsT};
 /// Notes if the run of a timed trial was steady. Runs with faults or without a fixed time are not
 /// judged.
 pub(crate) fn note(trial: &TrialConfig, phases: &mut [PhaseResult]) {
-    let is_timed = trial.kind == TrialKind::Cluster && trial.overwrite_rounds == 0;
-    if !is_timed || !trial.faults.is_empty() {
+    if !is_tested(trial) {
         return;
     }
     for run in phases.iter_mut().filter(|result| result.phase() == Some(Phase::Run)) {
@@ -23,12 +22,18 @@ pub(crate) fn note(trial: &TrialConfig, phases: &mut [PhaseResult]) {
     }
 }
 
+pub(super) fn is_tested(trial: &TrialConfig) -> bool {
+    trial.kind == TrialKind::Cluster && trial.overwrite_rounds == 0 && trial.faults.is_empty()
+}
+
 /// True if throughput did not drift over the `seconds` of this time line. None if the time line has
 /// fewer than [`INTERVALS_MIN`] whole intervals, which show nothing.
 pub fn is_steady(timeline: &[TimelinePoint], seconds: f64) -> Option<bool> {
     let is_whole =
         |point: &&TimelinePoint| (point.at_ms + point.interval_ms) as f64 <= seconds * 1e3 + 1.0;
-    let completed = |point: &TimelinePoint| point.operations.values().sum::<u64>() as f64;
+    let completed = |point: &TimelinePoint| {
+        point.operations.values().sum::<u64>() as f64 / point.interval_ms.max(1) as f64
+    };
     let counts: Vec<f64> = timeline.iter().filter(is_whole).map(completed).collect();
     if counts.len() < INTERVALS_MIN {
         return None;

@@ -130,6 +130,7 @@ fn columns() -> Vec<String> {
         let words = match content {
             Content::Parameter(key, _) if key == name => return None,
             Content::Parameter(key, _) => format!("The parameter `{key}`"),
+            Content::Notes => "The marks of the trial, and what limited it".to_owned(),
             Content::Shards(at) => format!("The {} of the code", ["k", "m"][at]),
             Content::Metric(metric, _) => format!("The metric `{metric}`"),
             Content::Mean(kind) => format!("The metric `{kind}_mean`"),

@@ -10,6 +10,7 @@ use crate::model::metric::table::METRICS;
 use crate::model::metric::{Metric, QUANTILES};
 use crate::model::parameters::PARAMETERS;
 use crate::model::quantity::OPERATION_KINDS;
+use crate::model::remarks::notes;
 use crate::model::result::TrialResult;
 use distkv_bench::Phase;
 use serde_json::Value;
@@ -77,6 +78,8 @@ pub(super) enum Content {
     Count(&'static str),
     /// The mean latency of one kind of operation.
     Mean(&'static str),
+    /// The marks of the trial, and what limited it.
+    Notes,
 }
 
 /// The columns after those of [`ORIGIN`], by the groups that the tables give them, so that a new column
@@ -85,6 +88,7 @@ pub(super) fn columns() -> Vec<(String, Content)> {
     let mut all = vec![
         (0, "data_shards".to_owned(), Content::Shards(0)),
         (0, "parity_shards".to_owned(), Content::Shards(1)),
+        (12, "notes".to_owned(), Content::Notes),
     ];
     let mut parameters = PARAMETERS.to_vec();
     parameters.sort_by_key(|row| row.name);
@@ -138,8 +142,9 @@ fn row(result: &TrialResult, contents: &[Content]) -> Vec<String> {
         Content::Shards(at) => config.code.split('+').nth(*at).unwrap_or_default().to_owned(),
         Content::Parameter(name, divisor) => parameter_cell(parameters[*name].clone(), *divisor),
         Content::Metric(metric, divisor) => {
-            cell(valid.and_then(|of| Some(metric.of(of)? / divisor)))
+            cell(valid.and_then(|of| Some(metric.known_of(of)? / divisor)))
         }
+        Content::Notes => valid.map(notes).unwrap_or_default().join("; "),
         Content::Count(kind) => cell(latency(kind).map(|of| of.count as f64)),
         Content::Mean(kind) => cell(latency(kind).map(|of| of.mean_us / 1e6)),
     });

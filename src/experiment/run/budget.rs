@@ -14,11 +14,11 @@ use crate::model::trial::compared::comparisons;
 use crate::model::trial::{Trial, TrialConfig, TrialTarget};
 use crate::results::effort::Efforts;
 use crate::spec::limits::REPEATS_MAX;
-use crate::spec::{seed_of_repeat, seedless};
+use crate::spec::{kept, seed_of_repeat, seedless};
 use distkv_bench::CancelFlag;
 use distkv_core::rng::Rng;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Knows what the results of a run are for.
 pub trait Guide {
@@ -85,12 +85,11 @@ struct PlanRun<'a> {
     guide: &'a mut dyn Guide,
     efforts: Efforts,
     /// The time up to which the efforts are counted.
-    counted: Instant,
+    counted: Duration,
 }
 
 impl Plan {
-    /// Runs the plan, after [`Self::claim_folder`] and with the machine to itself
-    /// ([`alone`](crate::machine::guard::alone)).
+    /// Runs the plan, after [`Self::claim_folder`] and with the locks of [`Self::reserve`].
     pub fn run(
         &self,
         launcher: &mut dyn TrialLauncher,
@@ -101,7 +100,10 @@ impl Plan {
         let mut runner = Runner::new(reuse, &self.trials, launcher, &self.out, cancel)?;
         let left = self.request.allowed_time().saturating_sub(self.spent(&self.efforts));
         runner.progress.allowed = Some(left).filter(|_| !self.open.is_empty());
-        let (efforts, counted) = (self.efforts.clone(), Instant::now());
+        let (efforts, counted) = (self.efforts.clone(), Duration::ZERO);
+        if !self.is_list {
+            kept::write(&self.out, &self.request.experiments, &self.files, &self.trials)?;
+        }
         let mut run = PlanRun { plan: self, runner, guide, efforts, counted };
         run.write_efforts()?;
         let is_cut_short = !run.first_round()?;
@@ -147,8 +149,8 @@ impl PlanRun<'_> {
         }
         if self.runner.tally.run > run_before {
             let effort = self.efforts.0.entry(experiment.clone()).or_default();
-            effort.seconds +=
-                std::mem::replace(&mut self.counted, Instant::now()).elapsed().as_secs_f64();
+            let now = self.runner.progress.clock.elapsed();
+            effort.seconds += (now - std::mem::replace(&mut self.counted, now)).as_secs_f64();
             effort.expected_seconds += self.plan.time_of(experiment, &points).as_secs_f64();
             self.write_efforts()?;
             self.guide.after_comparison();
@@ -172,7 +174,8 @@ impl PlanRun<'_> {
         let mut failures: BTreeMap<Vec<String>, u32> = BTreeMap::new();
         let (mut of_claims, mut of_others) = (Duration::ZERO, Duration::ZERO);
         while !self.runner.is_cancelled() {
-            let spent = self.plan.spent(&self.efforts) + self.counted.elapsed();
+            let spent = self.plan.spent(&self.efforts)
+                + (self.runner.progress.clock.elapsed() - self.counted);
             let left = self.plan.request.allowed_time().saturating_sub(spent);
             candidates.retain(|one| {
                 one.time <= left

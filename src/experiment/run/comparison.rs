@@ -330,6 +330,10 @@ fn outcome_text(result: &TrialResult) -> String {
     match result.invalid_reasons.first() {
         Some(reason) => format!("invalid: {reason}"),
         None => match (result.phase(Phase::Run), &result.codec) {
+            (Some(_), _) if !result.trial.config.typed().has_load() => "done".to_owned(),
+            (Some(run), _) if run.operations > 0 && run.throughput_ops_per_s < 10.0 => {
+                format!("{:.3} op/s", run.throughput_ops_per_s)
+            }
             (Some(run), _) => format!("{:.0} op/s", run.throughput_ops_per_s),
             (None, Some(codec)) => format!("encode {:.2} GB/s", codec.encode_gb_per_s),
             (None, None) => "done".to_owned(),

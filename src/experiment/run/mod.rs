@@ -8,6 +8,7 @@
 //! invalid result is run again. A failed trial is kept as a result with the reason. One that was
 //! suspended is repeated at once.
 
+mod admission;
 pub mod agent;
 pub(super) mod budget;
 pub mod calibrate;

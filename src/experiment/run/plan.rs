@@ -95,6 +95,8 @@ impl Plan {
         }
         let running = experiments.iter().filter(|experiment| experiment.repeats > 0);
         running.flat_map(Experiment::ignored).for_each(|line| notice(&line));
+        let unserved = trials.iter().filter_map(|trial| trial.config.typed().cannot_serve());
+        BTreeSet::from_iter(unserved).iter().for_each(|why| notice(&format!("left out: {why}")));
         if let Some(share) = request.share {
             trials = share.of(trials);
         }
@@ -277,8 +279,12 @@ impl Plan {
     /// # Errors
     /// If the folder has trials of these experiments with other overrides.
     pub fn claim_folder(&self) -> Result<(), SpecError> {
+        self.overrides_of_folder()?.write(&self.out)
+    }
+
+    pub(super) fn overrides_of_folder(&self) -> Result<Overrides, SpecError> {
         let ran = |id: &str| self.existing.iter().any(|one| one.trial.experiment == id);
-        self.overrides.note(&self.out, &self.experiments, ran)
+        self.overrides.added_to(&self.out, &self.experiments, ran)
     }
 
     /// Tells which results belong in the figures after this run: all of other experiments, and of

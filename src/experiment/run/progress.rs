@@ -1,13 +1,14 @@
 //! Progress of a run: a bar on a terminal, else a line for each trial, with the estimated time
 //! left.
 
+use crate::machine::suspension::AwakeClock;
 use crate::model::trial::Trial;
 use crate::spec::seedless;
 use distkv_store::system::quoting::abridged;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{IsTerminal as _, Write as _};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 pub(super) struct Progress {
     bar: Option<ProgressBar>,
@@ -15,7 +16,7 @@ pub(super) struct Progress {
     count: (usize, usize),
     /// The name of every planned point, by experiment and parameters.
     names: BTreeMap<(String, String), String>,
-    started: Instant,
+    pub clock: AwakeClock,
     /// Estimated time of the planned trials that have ended, without reused ones, and of the others.
     expected: (Duration, Duration),
     /// The time that the run may take, if it adds trials to the planned ones.
@@ -35,14 +36,14 @@ impl Progress {
             bar,
             count: (0, trials.len()),
             names: trials.iter().map(point).zip(names(trials)).collect(),
-            started: Instant::now(),
+            clock: AwakeClock::start(),
             expected: (Duration::ZERO, super::estimated_time(trials)),
             allowed: None,
         }
     }
 
     pub(super) fn advance(&mut self, trial: &Trial, outcome: &str) {
-        let (elapsed, expected) = (self.started.elapsed(), trial.config.estimated_time());
+        let (elapsed, expected) = (self.clock.elapsed(), trial.config.estimated_time());
         self.count.0 += 1;
         self.expected.1 = self.expected.1.saturating_sub(expected);
         // Trials that were there already took no time, and say nothing about the pace.

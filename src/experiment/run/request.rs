@@ -7,7 +7,7 @@ use crate::results::effort::budget_text;
 use crate::spec::catalogue::Catalogue;
 use crate::spec::folder::USUAL;
 use crate::spec::overrides::Overrides;
-use crate::spec::{Experiment, SpecError, first_round};
+use crate::spec::{Experiment, PROFILES, SpecError, first_round};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -87,7 +87,11 @@ impl Request {
 
     /// The time that the run may take, with what earlier runs have spent on its experiments.
     pub fn allowed_time(&self) -> Duration {
-        self.budget.unwrap_or(Duration::from_secs(if self.profile == "paper" { 7200 } else { 660 }))
+        self.budget.unwrap_or(Duration::from_secs(match self.profile.as_str() {
+            "paper" => 7200,
+            "thesis" => 1200,
+            _ => 660,
+        }))
     }
 
     /// The wanted distance from an estimate to the ends of its interval, as a share of the estimate.
@@ -153,7 +157,12 @@ impl Request {
             )));
         }
         let is_claimed = |one: &Experiment| self.claims.iter().any(|of| of.experiment == one.id);
+        let has_profile = |one: &Experiment| one.profile.contains_key(&self.profile);
         let is_chosen = |one: &&Experiment| match self.is_for_all() {
+            // Every file has the usual profiles; any other profile is that of the files which name it.
+            true if !PROFILES.contains(&&*self.profile) && all.iter().any(has_profile) => {
+                has_profile(one)
+            }
             true => catalogue.get(&one.id).is_none_or(|entry| !entry.is_aside),
             false => is_claimed(one) || only().any(|name| one.is_selected(&all, name)),
         };

@@ -1,8 +1,7 @@
 //! An assignment `KEY=VALUE` for `--set`: a parameter and its value or list of values, with or
 //! without units.
 //!
-//! Only an unambiguous unit is accepted: `64KiB`, but not `64KB`. With a unit, the ending of the
-//! parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
+//! With a unit, the ending of the parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
 
 use super::points::{DATA_BYTES, RECORDS_MAX, keys_of_files};
 use super::{SpecError, unknown_key};
@@ -37,7 +36,16 @@ impl Assignment {
         let key = match items.iter().find_map(|item| name_by_unit(key, item, &known)) {
             Some(whole) => whole,
             None if known.contains(key) || key == REPEATS => key.to_owned(),
-            None => return Err(unknown_key("--set", key, &known)),
+            None => {
+                let fits = |(ending, _): &&(&str, Unit)| known.contains(&format!("{key}{ending}"));
+                let Some((ending, unit)) = UNITS.iter().find(fits) else {
+                    return Err(unknown_key("--set", key, &known));
+                };
+                let units = unit.examples();
+                return Err(problem(format!(
+                    "give the number a unit ({units}), or write {key}{ending}"
+                )));
+            }
         };
         let (mut values, mut texts) = (Vec::new(), Vec::new());
         for item in items {

@@ -11,6 +11,8 @@ pub mod figure;
 mod file;
 pub mod folder;
 mod ignored;
+#[doc(hidden)]
+pub mod kept;
 pub(super) mod limits;
 pub mod overrides;
 mod points;

@@ -56,14 +56,13 @@ impl Overrides {
         Ok(Self(all))
     }
 
-    /// Stores the overrides of `experiments` in `dir`. `ran` says which experiments have trials
-    /// there.
-    pub(crate) fn note(
+    /// The overrides of `dir` with those of `experiments`. `ran` says which experiments have trials there.
+    pub(crate) fn added_to(
         &self,
         dir: &Path,
         experiments: &[Experiment],
         ran: impl Fn(&str) -> bool,
-    ) -> Result<(), SpecError> {
+    ) -> Result<Self, SpecError> {
         let mut all = Self::read(dir)?;
         for Experiment { id, .. } in experiments {
             let (had, wanted) = (all.0.get(id), self.0.get(id));
@@ -80,8 +79,13 @@ impl Overrides {
                 None => all.0.remove(id),
             };
         }
-        if all != Self::read(dir)? {
-            let json = serde_json::json!(all.0).to_string() + "\n";
+        Ok(all)
+    }
+
+    /// Stores them in `dir`.
+    pub(crate) fn write(&self, dir: &Path) -> Result<(), SpecError> {
+        if *self != Self::read(dir)? {
+            let json = serde_json::json!(self.0).to_string() + "\n";
             std::fs::create_dir_all(dir).map_err(|error| problem(dir, error))?;
             write_atomically(&dir.join(FILE), json.as_bytes())
                 .map_err(|error| problem(dir, error))?;
@@ -128,6 +132,17 @@ const NAME_CHARS_MAX: usize = 100;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    impl Overrides {
+        fn note(
+            &self,
+            dir: &Path,
+            all: &[Experiment],
+            ran: fn(&str) -> bool,
+        ) -> Result<(), SpecError> {
+            self.added_to(dir, all, ran)?.write(dir)
+        }
+    }
 
     #[test]
     fn a_directory_has_one_set_of_overrides_for_each_experiment() {

@@ -5,7 +5,7 @@ use super::assignment::type_problem;
 use super::{Experiment, SpecError, Values, parameter_names};
 use crate::model::trial::faults::FaultAction;
 use crate::model::trial::{Parameters, TrialConfig, TrialKind, workload};
-use distkv_bench::{OfferedLoad, Workload};
+use distkv_bench::{OfferedLoad, Workload, WorkloadWarning};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
 use std::collections::BTreeSet;
@@ -78,9 +78,12 @@ impl Experiment {
     pub(super) fn point(&self, mut table: Values) -> Result<Parameters, String> {
         complete_cluster(&mut table);
         let name = table.get("workload").and_then(Value::as_str).unwrap_or_default().to_owned();
-        let own = self.workload_path(&name).map(|path| Workload::load(&path, &[]));
-        let own = own.transpose().map_err(|error| error.to_string())?;
-        let own = own.map(|(read, _)| Workload { file: name.clone(), ..read });
+        let path = self.workload_path(&name);
+        let own = match self.kept_workload(&name, path.is_some()) {
+            Some(kept) => Some(kept),
+            None => path.map(|path| Ok(read_workload(&path, table.contains_key("records"))?.0)),
+        };
+        let own = own.transpose()?.map(|read| Workload { file: name.clone(), ..read });
         // Released files with a letter have the number of records of raw values.
         let named = own.clone().or_else(|| workload::built_in(&name).filter(|_| name.len() > 1));
         complete_records(&mut table, named.as_ref())?;
@@ -108,6 +111,20 @@ impl Experiment {
             .into_iter()
             .find(|path| path.is_file())
     }
+}
+
+/// Reads a YCSB file. It may leave out `recordcount` if the experiment `has_records`.
+pub(super) fn read_workload(
+    path: &Path,
+    has_records: bool,
+) -> Result<(Workload, Vec<WorkloadWarning>), String> {
+    Workload::load(path, &[]).or_else(|error| {
+        match Workload::load(path, &["recordcount=1".to_owned()]) {
+            Ok(read) if has_records => Ok(read),
+            Ok(_) => Err(format!("{error}; or give --set records=N")),
+            Err(_) => Err(error.to_string()),
+        }
+    })
 }
 
 /// A copy of `table` in which `key` has this value.

@@ -50,6 +50,10 @@ pub(super) trait TestedStore {
     /// because a missing record spoils all that follows.
     fn set_loading(&mut self, is_loading: bool);
 
+    /// Replaces the emulated links by new ones of this rate, of which nobody has measured anything.
+    fn replace_links(&mut self, _rate_mbit: f64) -> Result<(), TrialError> {
+        Ok(())
+    }
     /// Resources used so far. Storage is as it is now.
     fn used(&mut self) -> Result<Used, TrialError>;
 

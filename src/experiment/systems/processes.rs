@@ -16,7 +16,7 @@ use crate::model::trial::front::Front;
 use distkv_bench::targets::ClusterTarget;
 use distkv_bench::{CancelFlag, Target};
 use distkv_core::config::ClusterConfig;
-use distkv_core::kv::{Admin, NodeStatus};
+use distkv_core::kv::{Admin, Inquiry, NodeStatus};
 use distkv_core::types::NodeId;
 use distkv_store::client::Client;
 use distkv_store::node::launcher::CLUSTER_FILE;
@@ -136,6 +136,20 @@ impl ProcessStore {
     }
 }
 
+/// Gives the running nodes new emulated links. Windows that have grown on fast ones would flood them.
+pub(crate) fn replace_links(
+    cluster: &Cluster,
+    operator: &mut Client,
+    rate_mbit: f64,
+) -> Result<(), TrialError> {
+    let command = NetemCommand { rate_mbit: Some(rate_mbit), ..NetemCommand::default() };
+    for node in cluster.nodes().into_iter().filter(|node| cluster.is_running(*node)) {
+        operator.change_netem(node, &command).map_err(failed)?;
+        operator.inquire(node, &Inquiry::ForgetPaths).map_err(failed)?;
+    }
+    Ok(())
+}
+
 /// Sessions that speak to the nodes directly.
 fn direct(
     sessions: &Sessions,
@@ -166,6 +180,12 @@ impl TestedStore for ProcessStore {
         self.target.set_put_attempts(if is_loading { LOAD_ATTEMPTS } else { 1 });
     }
 
+    fn replace_links(&mut self, rate_mbit: f64) -> Result<(), TrialError> {
+        replace_links(&self.cluster, &mut self.operator, rate_mbit)?;
+        self.target = direct(&Sessions::of(&self.trial), &self.cluster, &self.cancel)?;
+        Ok(())
+    }
+
     fn used(&mut self) -> Result<Used, TrialError> {
         let reports = self.cluster.reports().map_err(failed)?;
         let nodes = reports.into_values().map(|report| report.resources);
@@ -180,10 +200,7 @@ impl TestedStore for ProcessStore {
         let limit = match rest {
             Rest::Level => SETTLE_TIMEOUT,
             Rest::Whole => REPAIR_TIMEOUT,
-        } + self
-            .trial
-            .link_time(self.trial.disk_bytes() as f64)
-            .min(self.trial.operation_timeout());
+        } + self.trial.settling_time();
         let deadline = Instant::now() + limit;
         while !self.cancel.is_cancelled() {
             if rest.is_reached(&self.statuses().map_err(failed)?) {

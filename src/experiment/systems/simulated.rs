@@ -6,6 +6,7 @@
 
 use super::faults::ClusterFault;
 use super::{Rest, TestedStore, Used};
+use crate::model::bottleneck::SHARED_CORES;
 use crate::model::error::{TrialError, failed};
 use crate::model::trial::cluster::cluster_config;
 use crate::model::trial::faults::Fault;
@@ -123,19 +124,26 @@ impl TestedStore for SimulatedStore {
 
     fn set_loading(&mut self, _is_loading: bool) {}
 
+    fn replace_links(&mut self, rate_mbit: f64) -> Result<(), TrialError> {
+        self.target.cluster.set_network(self.network.0.clone(), rate_mbit);
+        self.target.cluster.forget_paths();
+        Ok(())
+    }
+
     fn used(&mut self) -> Result<Used, TrialError> {
         Ok(self.target.cluster.resources())
     }
 
     fn settle(&mut self, rest: Rest) -> Result<Option<String>, TrialError> {
-        let give_up = self.target.cluster.now() + SETTLE_LIMIT;
+        let limit = SETTLE_LIMIT + self.trial.settling_time();
+        let give_up = self.target.cluster.now() + limit;
         loop {
             let statuses = self.target.cluster.statuses().into_iter().map(Some);
             if rest.is_reached(&statuses.collect::<Vec<_>>()) {
                 return Ok(None);
             }
             if self.target.cluster.now() >= give_up {
-                return Ok(Some(rest.missed(SETTLE_LIMIT)));
+                return Ok(Some(rest.missed(limit)));
             }
             self.target.idle(SETTLE_STEP)?;
         }
@@ -309,8 +317,7 @@ pub(crate) fn timed_config(trial: &Parameters) -> Result<(TimedConfig, LogOption
 const OPERATORS: usize = 1;
 /// The longest wait for an answer to an operator, in virtual time.
 const ADMIN_LIMIT: Duration = Duration::from_secs(10);
-/// Cores of the machine that real trials ran on.
-const SHARED_CORES: u32 = 2;
+
 const START_LIMIT: Duration = Duration::from_secs(60);
 const SETTLE_LIMIT: Duration = Duration::from_secs(60);
 const SETTLE_STEP: Duration = Duration::from_millis(5);

@@ -357,6 +357,14 @@ impl TimedCluster {
         }
     }
 
+    /// Lets nodes and client forget their congestion windows, as if the links were new.
+    #[doc(hidden)]
+    pub fn forget_paths(&mut self) {
+        let running = self.nodes.iter_mut().filter(|timed| timed.node.is_up());
+        running.for_each(|timed| timed.node.machines().0.forget_paths());
+        self.client.machine.forget_paths();
+    }
+
     fn next_event(&self) -> Instant {
         let mut next = self.client.due;
         for timed in &self.nodes {

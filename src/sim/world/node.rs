@@ -163,7 +163,6 @@ impl SimNode {
     }
 
     /// The machines that are checked after each step.
-    #[cfg(test)]
     pub(crate) fn machines(&mut self) -> (&mut Replica, &mut Log<SimDisk>) {
         let running = self.running.as_mut().expect("it runs");
         (&mut running.driver.replica, &mut running.driver.log)

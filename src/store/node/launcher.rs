@@ -83,7 +83,10 @@ pub fn loopback_members(count: u8, base_port: Option<u16>) -> Result<Vec<Member>
                 let port = base.checked_add(u16::from(id)).ok_or_else(|| ports_end(base))?;
                 bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port)))?
             }
-            None => reserve(Ipv4Addr::LOCALHOST.into()).map_err(LaunchError::NoPort)?,
+            None => reserve(Ipv4Addr::LOCALHOST.into()).map_err(|error| {
+                let reason = format!("a local cluster needs the address 127.0.0.1: {error}");
+                LaunchError::NoPort(std::io::Error::new(error.kind(), reason))
+            })?,
         };
         let address = socket.local_addr().map_err(LaunchError::NoPort)?;
         held.push(socket);

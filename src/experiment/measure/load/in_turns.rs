@@ -1,24 +1,24 @@
 //! The run of a trial that shares its time with others: short turns that add up to one phase.
 
-use super::{COUNTED_ROUNDS, PlainTrial};
+use super::PlainTrial;
 use crate::machine::times::MachineTimes;
 use crate::measure::turns::Seat;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
 use crate::model::trial::Parameters;
-use distkv_bench::{Measurement, Phase, PhaseConfig, nearest_count};
+use distkv_bench::{Measurement, Phase, PhaseConfig, SeriesPoint, nearest_count};
 use distkv_store::system::process::usage;
 use std::time::Duration;
 
 /// The shortest turn. The speed of a shared machine hardly changes within it.
 const TURN: Duration = Duration::from_millis(250);
+const TURN_ROUNDS: u32 = 50;
 
-/// The number of turns that the trial's time has room for, at the pace of `paced`. A turn does not
+/// The number of turns that the trial's time has room for, by the time of a `round`. A turn does not
 /// count the operations that are under way at its end, so it must be long against them.
-pub(super) fn most_turns(trial: &Parameters, paced: &Measurement) -> u32 {
+pub(super) fn most_turns(trial: &Parameters, round: Duration) -> u32 {
     let seconds = Duration::from_millis(trial.duration_ms).as_secs_f64();
-    let rounds = paced.throughput() * seconds / f64::from(trial.clients.max(1));
-    let most = (seconds / TURN.as_secs_f64()).min(rounds / COUNTED_ROUNDS);
+    let most = seconds / TURN.max(round * TURN_ROUNDS).as_secs_f64();
     u32::try_from(nearest_count(most.floor())).unwrap_or(u32::MAX)
 }
 
@@ -31,9 +31,13 @@ impl PlainTrial<'_> {
         let (mut turns, mut times, mut own_cpu) = (Vec::new(), MachineTimes::default(), 0.0);
         for index in 0..u64::from(count) {
             let seed = self.trial.seed.wrapping_add(index << 16);
-            let config = PhaseConfig { seed, series_interval: turn, ..self.config(turn) };
+            let config = PhaseConfig {
+                seed,
+                series_interval: turn + self.trial.operation_timeout() * 2,
+                ..self.config(turn)
+            };
             let (times_before, cpu_before) = (self.tested.machine_times(), usage(None).cpu_seconds);
-            turns.push(self.phase(Phase::Run, &config, false)?);
+            turns.push(self.followed_phase(Phase::Run, &config, false)?);
             times = times.plus(self.tested.machine_times().since(times_before));
             own_cpu += usage(None).cpu_seconds - cpu_before;
             seat.end_turn();
@@ -58,7 +62,10 @@ fn joined(mut turns: Vec<Measurement>) -> Result<Measurement, TrialError> {
         turn.numbers.insert(quantity::LATE_SHARE.to_owned(), f64::from(u8::from(is_late)));
     }
     let mut run = Measurement::sum(&turns).map_err(failed)?;
+    (run.series, run.interval_seconds) = (Vec::new(), seconds / count);
     for turn in turns {
+        let at_its_time = |point| SeriesPoint { start_seconds: turn.start_unix, ..point };
+        run.series.extend(turn.series.into_iter().map(at_its_time));
         for (name, samples) in turn.samples {
             run.samples.entry(name).or_default().extend(samples);
         }

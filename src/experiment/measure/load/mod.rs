@@ -4,6 +4,7 @@
 //! that holds.
 
 mod in_turns;
+mod owed;
 #[cfg(test)]
 mod tests;
 
@@ -28,6 +29,7 @@ use distkv_bench::{
     BenchError, CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Target, Watched,
     Workload, counter, nearest_count, run_phase_after,
 };
+use distkv_core::config::Timing;
 use distkv_core::types::ReadMode;
 use std::path::Path;
 use std::time::Duration;
@@ -54,16 +56,6 @@ pub(super) fn measure(
     run(&mut *tested, trial, seat, cancel)
 }
 
-/// The reason to skip a trial that would overwrite all records without its failed nodes, if no write
-/// is possible without them.
-pub(super) fn cannot_return(trial: &Parameters) -> Option<String> {
-    let count = trial.failed_nodes_return.then_some(trial.failed_nodes)?;
-    let (policy, code, most) = (&trial.policy, &trial.code, trial.tolerated()?);
-    (u32::from(count) > most).then(|| {
-        format!("failed_nodes {count}: skipped, {policy} {code} serves without {most} at most")
-    })
-}
-
 /// Loads, measures and stops a started store.
 pub(crate) fn run(
     tested: &mut dyn TestedStore,
@@ -74,7 +66,8 @@ pub(crate) fn run(
     let workload = workload(trial)?;
     let (trial, records) = (trial.clone(), workload.record_count);
     let (probes, invalid) = (Vec::new(), Vec::new());
-    let mut plain = PlainTrial { tested, trial, cancel, workload, records, probes, invalid };
+    let mut plain =
+        PlainTrial { tested, trial, cancel, workload, records, probes, invalid, received_bytes: 0 };
     let measured = plain.phases(seat)?;
     let at_rest = plain.allocated_at_rest()?;
     // A cancelled phase ends without its last checks.
@@ -106,11 +99,17 @@ struct PlainTrial<'a> {
     /// The loads that a search for a capacity has offered.
     probes: Vec<Probe>,
     invalid: Vec<String>,
+    /// What followers have received within the windows of the present measurement.
+    received_bytes: u64,
 }
 
 impl PlainTrial<'_> {
     fn phases(&mut self, seat: Option<&Seat>) -> Result<Vec<Measurement>, TrialError> {
         let mut phases = Vec::new();
+        let is_unlimited = self.trial.loads_unlimited();
+        if is_unlimited {
+            self.tested.replace_links(0.0)?;
+        }
         self.tested.set_loading(true);
         let load = PhaseConfig { offered: None, ..self.config(Duration::ZERO) };
         phases.push(self.measured(Phase::Load, &load)?);
@@ -120,6 +119,12 @@ impl PlainTrial<'_> {
         }
         if self.trial.failed_nodes_return {
             self.bring_back(&load)?;
+        } else if self.trial.failed_nodes > 0 {
+            // The trial is about absent nodes, and not about the time until the leader misses them.
+            self.tested.rest(Timing::default().election() * 3 / 2)?;
+        }
+        if is_unlimited {
+            self.tested.replace_links(self.trial.rate_mbit)?;
         }
         if self.trial.clients_max > self.trial.clients {
             self.trial.clients = self.best_clients(&phases[0])?;
@@ -140,12 +145,14 @@ impl PlainTrial<'_> {
                 let run = self.phase(Phase::Run, &config, false)?;
                 self.workload.operation_count = operations_within(trial, run.throughput());
                 warm = Some(run);
+                if trial.link_model().is_some() && !trial.has_unequal_nodes() {
+                    // What followers still owe of the warm-up is no work of the run.
+                    self.tested.settle(Rest::Level)?;
+                }
             }
-            let mut config = self.config(Duration::from_millis(trial.duration_ms));
-            if let Some(operations) = slow_operations(trial, warm.as_ref(), &phases[0]) {
-                (config.operations, config.duration) = (Some(operations), None);
-            }
-            let most = in_turns::most_turns(trial, warm.as_ref().unwrap_or(&phases[0]));
+            let round = round_time(trial, warm.as_ref().unwrap_or(&phases[0]));
+            let config = self.config(trial.window(round));
+            let most = in_turns::most_turns(trial, round);
             let turns = seat.map(|seat| (seat, seat.wait_for_first_turn(most)));
             phases.push(match turns {
                 Some((seat, count)) if count > 1 => self.in_turns(seat, count)?,
@@ -185,19 +192,17 @@ impl PlainTrial<'_> {
     }
 
     /// The smallest number of clients that reaches nine tenths of the highest throughput found.
-    /// Each is tried for half as long as the run, in whole rounds if that would hold only a few.
+    /// Each is tried for half as long as the run.
     fn best_clients(&mut self, load: &Measurement) -> Result<u32, TrialError> {
         let mut trial = self.trial.clone();
-        let span = Duration::from_millis(trial.duration_ms) / 2;
+
         trial.duration_ms /= 2;
         let (mut tried, mut before) = (Vec::new(), None);
         for clients in self.trial.clients_tried() {
             trial.clients = clients;
             let seed = !trial.seed;
-            let mut config = PhaseConfig { clients: clients as usize, seed, ..self.config(span) };
-            if let Some(operations) = slow_operations(&trial, before.as_ref(), load) {
-                (config.operations, config.duration) = (Some(operations), None);
-            }
+            let span = trial.window(round_time(&trial, before.as_ref().unwrap_or(load)));
+            let config = PhaseConfig { clients: clients as usize, seed, ..self.config(span) };
             let run = self.phase(Phase::Run, &config, false)?;
             // A run with a number at which the generator is late would be invalid.
             if run.invalid.is_empty() {
@@ -304,6 +309,7 @@ impl PlainTrial<'_> {
             offered: (trial.offered_ops_per_s > 0.0)
                 .then_some(OfferedLoad::Constant(trial.offered_ops_per_s)),
             series_interval: Duration::from_millis(trial.interval_ms),
+            drain_limit: PhaseConfig::default().drain_limit.max(trial.operation_timeout() * 2),
             ..PhaseConfig::default()
         }
     }
@@ -332,7 +338,7 @@ impl PlainTrial<'_> {
     ) -> Result<Measurement, TrialError> {
         let before = self.tested.used()?;
         let times = self.tested.machine_times();
-        let mut measured = self.phase(phase, config, has_faults)?;
+        let mut measured = self.followed_phase(phase, config, has_faults)?;
         measured.numbers.extend(self.tested.machine_times().since(times).numbers());
         self.add_resources(&before, &mut measured)?;
         Ok(measured)
@@ -347,6 +353,7 @@ impl PlainTrial<'_> {
         to.processes = NodeResources::between(before, self.tested.used()?);
         to.leader_at_start = Leadership::among(before);
         self.count_elections(to);
+        self.note_owed(to);
         Ok(())
     }
 
@@ -438,44 +445,12 @@ fn operations_within(trial: &Parameters, ops_per_s: f64) -> u64 {
     nearest_count(ops_per_s * Duration::from_millis(trial.duration_ms).as_secs_f64())
 }
 
-/// The number of operations to measure in a closed loop whose window would hold only a few rounds;
-/// none if the window is to be timed.
-///
-/// A round is one operation of every client. A timed window does not count the round that is still
-/// under way, so that the throughput comes out low by up to one round. A store that completes all
-/// operations at once, every few seconds, would complete none in most windows. Rounds that start
-/// together end together, so that whole rounds avoid this error.
-///
-/// The pace is that of the warm-up. If the warm-up was too short for one round, the pace is that of
-/// the load phase, provided that the run has only puts.
-fn slow_operations(
-    trial: &Parameters,
-    warm: Option<&Measurement>,
-    load: &Measurement,
-) -> Option<u64> {
-    let clients = u64::from(trial.clients.max(1));
-    let is_closed = trial.offered_ops_per_s <= 0.0 && trial.kind == TrialKind::Cluster;
-    if !is_closed || !trial.faults.is_empty() {
-        return None;
-    }
-    let is_of_puts = trial.workload.is_empty() && trial.read_share <= 0.0;
-    let warm = warm.filter(|warm| warm.count(counter::OPERATIONS) >= clients);
-    let paced = warm.or(is_of_puts.then_some(load))?;
-    let window = Duration::from_millis(trial.duration_ms).as_secs_f64();
-    let rounds = paced.throughput() / clients as f64 * window;
-    if rounds <= 0.0 || rounds >= COUNTED_ROUNDS {
-        return None;
-    }
-    let fewest = (rounds * STRETCH).floor().clamp(1.0, FEWEST_ROUNDS);
-    Some(nearest_count(rounds.floor().max(fewest)) * clients)
+/// The time for one operation of every client at the pace of `paced`, but no less than the links need.
+fn round_time(trial: &Parameters, paced: &Measurement) -> Duration {
+    let (clients, puts) = (f64::from(trial.clients.max(1)), trial.put_share());
+    let seconds = (1.0 / paced.throughput()).max(trial.least_seconds(puts, 1.0 - puts)) * clients;
+    Duration::try_from_secs_f64(seconds).unwrap_or_default()
 }
-
-/// A window that would hold fewer rounds than this is measured by the number of operations.
-const COUNTED_ROUNDS: f64 = 50.0;
-/// The least number of such rounds to measure, if they fit into `STRETCH` windows.
-const FEWEST_ROUNDS: f64 = 5.0;
-/// The longest time for `FEWEST_ROUNDS`, in windows. One round is measured in any case.
-const STRETCH: f64 = 12.0;
 
 /// Failed probes of one load after which the load counts as too high.
 const TRIES_PER_LOAD: u32 = 2;

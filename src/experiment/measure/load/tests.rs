@@ -223,17 +223,16 @@ fn where_a_window_would_hold_few_operations_whole_rounds_are_measured() {
         // The window holds a hundred rounds and is timed. The last round ends with it and does not
         // count.
         (1, 0, 0.0, (198, 0.1)),
-        // The window holds few rounds: as many are measured, but at least five.
-        (12, 0, 0.0, (16, 0.096)),
+        // The window holds few rounds: the last one is finished, and there are at least five.
+        (12, 0, 0.0, (18, 0.108)),
         (30, 0, 0.0, (10, 0.15)),
-        // The window would hold two rounds or none. The warm-up had one round or none.
         (45, 50, 0.0, (10, 0.225)),
         (150, 50, 0.0, (10, 0.75)),
         // Five rounds would take too long for a window of 0.1 s, so that fewer are measured.
         (500, 0, 0.0, (4, 1.0)),
         (5000, 0, 0.0, (2, 5.0)),
-        // The load phase has only puts, and so does not tell the pace of reads.
-        (45, 0, 0.5, (4, 0.1)),
+        (45, 0, 0.5, (10, 0.225)),
+        (5000, 50, 1.0, (2, 5.0)),
     ] {
         let mut tested = FakeStore::new([false, false], &[(0, 1)]);
         tested.target.answers_after = Duration::from_millis(answers_ms);
@@ -242,15 +241,18 @@ fn where_a_window_would_hold_few_operations_whole_rounds_are_measured() {
         let run = &found.phases[1];
         assert!(found.invalid.is_empty(), "{:?}", found.invalid);
         assert_eq!((run.operations, run.seconds), expected, "{answers_ms} ms");
+        let counted = run.timeline.iter().flat_map(|point| point.operations.values()).sum::<u64>();
+        let length_ms = run.timeline.iter().map(|point| point.interval_ms).sum::<u64>();
+        assert_eq!((counted, length_ms as f64 / 1e3), expected, "the time line at {answers_ms} ms");
         if (run.seconds - 0.1).abs() > 1e-9 {
             let exact = 2e3 / answers_ms as f64;
             assert!((run.throughput_ops_per_s / exact - 1.0).abs() < 1e-6, "{answers_ms} ms");
         }
     }
-    // Faults happen at set times, so that their trial keeps a timed window.
+    // Faults happen at set times, so that their trial only finishes its last round.
     let mut tested = FakeStore::new([false, false], &[(0, 1)]);
     tested.target.answers_after = Duration::from_millis(45);
-    assert_eq!(outcome(&mut tested, &trial(&["loss 1"])).phases[1].seconds, 0.1);
+    assert_eq!(outcome(&mut tested, &trial(&["loss 1"])).phases[1].seconds, 0.135);
 }
 
 #[test]
@@ -338,7 +340,7 @@ fn nodes_return_only_where_the_others_can_write_without_them() {
     let checked = |policy: &str, failed_nodes: u8| {
         let policy = policy.to_owned();
         let trial = Parameters { policy, failed_nodes, failed_nodes_return: true, ..trial(&[]) };
-        cannot_return(&trial)
+        trial.cannot_serve()
     };
     assert_eq!([checked("craft", 2), checked("rs-paxos", 1)], [None, None]);
     let why = checked("rs-paxos", 2).unwrap();

@@ -116,15 +116,14 @@ fn stretches_of(result: &TrialResult) -> Vec<[u64; 2]> {
     bounds.windows(2).map(|pair| [pair[0], pair[1]]).collect()
 }
 
-/// The intervals of the run that lie completely within `span`, in milliseconds.
+/// The intervals of the run whose middle is within `span`, so that each is in one stretch.
 fn within<'a>(
     result: &'a TrialResult,
     span: &std::ops::Range<u64>,
 ) -> Option<impl Iterator<Item = &'a TimelinePoint>> {
     let (start, end) = (span.start, span.end);
-    let is_inside = move |point: &&TimelinePoint| {
-        point.at_ms >= start && point.at_ms + point.interval_ms <= end
-    };
+    let is_inside =
+        move |point: &&TimelinePoint| (start..end).contains(&(point.at_ms + point.interval_ms / 2));
     Some(result.phase(Phase::Run)?.timeline.iter().filter(is_inside))
 }
 

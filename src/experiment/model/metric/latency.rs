@@ -4,6 +4,7 @@
 use super::Metric;
 use crate::model::quantity::{ALL_KINDS, OPERATION_KINDS};
 use crate::model::result::TrialResult;
+use crate::model::stats::Estimate;
 use distkv_bench::Phase;
 use hdrhistogram::Histogram;
 
@@ -27,6 +28,41 @@ impl Metric {
         }
         let Self::Quantity(name) = self else { return None };
         parsed(name)
+    }
+
+    /// The metric's value in a result, unless it is a percentile of too few operations.
+    #[doc(hidden)]
+    pub fn known_of(&self, result: &TrialResult) -> Option<f64> {
+        self.of(result).filter(|_| !self.lacks_operations(result))
+    }
+
+    /// True for a percentile above the median that the trial has too few operations for.
+    #[doc(hidden)]
+    pub fn lacks_operations(&self, result: &TrialResult) -> bool {
+        self.latency().is_some_and(|(_, of)| of.is_greatest_of(2)) && self.is_greatest(result)
+    }
+
+    /// The estimate for the trials of one point. A percentile that a trial has too few operations for
+    /// is that of all together, without an interval; None if these are too few as well.
+    #[doc(hidden)]
+    pub fn estimate(&self, trials: &[&TrialResult]) -> Option<Estimate> {
+        if !trials.iter().any(|result| self.lacks_operations(result)) {
+            return Estimate::of_mean(&Vec::from_iter(
+                trials.iter().filter_map(|one| self.of(one)),
+            ));
+        }
+        let (operation, statistic) = self.latency()?;
+        let all = trials
+            .iter()
+            .filter_map(|one| one.latencies(operation))
+            .reduce(|sum, one| sum + one)?;
+        let (median, trials) = (statistic.of(&all), trials.len());
+        (!statistic.is_greatest_of(all.len())).then_some(Estimate {
+            median,
+            low: None,
+            high: None,
+            trials,
+        })
     }
 
     /// The metric for a percentile of the latency of one kind of operation.

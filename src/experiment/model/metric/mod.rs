@@ -183,8 +183,9 @@ impl Metric {
             return None;
         }
         if let Self::Latency { quantile, .. } = self {
-            let us = if *quantile == Quantile::P50 { point.p50_us } else { point.p99_us };
-            return (operations > 0).then_some(us as f64 / 1000.0);
+            let (us, least) =
+                if *quantile == Quantile::P50 { (point.p50_us, 1) } else { (point.p99_us, 100) };
+            return (operations >= least).then_some(us as f64 / 1000.0);
         }
         if *self == Self::Throughput {
             return Some(operations as f64 * 1000.0 / point.interval_ms as f64);

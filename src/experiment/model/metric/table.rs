@@ -5,6 +5,7 @@
 //! the trial recorded under that name. Latencies and the counters of nodes need no row.
 
 use super::{Metric, Unit, derive};
+use crate::model::bottleneck;
 use crate::model::result::TrialResult;
 use crate::model::trial::faults::FaultAction;
 use crate::model::trial::{Parameters, TrialKind};
@@ -207,6 +208,14 @@ metrics! {
         .whole();
     /// Number: operations that the generator started late.
     "late_count", number(has_load);
+    /// Derived: the most operations per second that the rates and delays of the links allow.
+    "bound_ops_per_s", number(has_load).derived(bottleneck::bound_ops_per_s)
+        .column(9, "bound_ops_per_s", 1.0);
+    /// Derived: share of its rate that the busiest limited link carried, 0 to 1.
+    "link_use_share" as LINK_USE_SHARE, number(has_load).derived(bottleneck::link_share)
+        .column(10, "link_use_share", 1.0);
+    /// Number: share of the run's values that had not reached the followers at its end, 0 to 1.
+    "owed_share" as OWED_SHARE, number(has_load).column(11, "owed_share", 1.0);
 }
 
 /// A row of the table. Each field is described at the function that sets it.

@@ -103,6 +103,9 @@ impl<'a> Parameter<'a> {
             (_, Some(bytes)) if self.name.ends_with("_bytes") => match bytes {
                 _ if is_whole(bytes, 1 << 20) => format!("{} MiB", bytes >> 20),
                 _ if is_whole(bytes, 1 << 10) => format!("{} KiB", bytes >> 10),
+                _ if is_whole(bytes, 1_000_000_000) => format!("{} GB", bytes / 1_000_000_000),
+                _ if is_whole(bytes, 1_000_000) => format!("{} MB", bytes / 1_000_000),
+                _ if is_whole(bytes, 10_000) => format!("{} kB", bytes / 1000),
                 _ => format!("{bytes} B"),
             },
             (Text::Seconds, Some(ms)) if is_whole(ms, 60_000) => format!("{} min", ms / 60_000),

@@ -47,7 +47,7 @@ pub(crate) fn cluster_config(
     if !trial.transport.is_plain() {
         keys::seal(&mut config).map_err(failed)?;
     }
-    if trial.has_load() && !trial.faults.is_empty() {
+    if trial.has_load() && !trial.faults.is_empty() || trial.loads_unlimited() {
         tables::allow_netem_control(&mut config);
     }
     config.limits.cache_bytes = usize::try_from(trial.cache_bytes).map_err(failed)?;

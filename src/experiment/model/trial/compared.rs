@@ -4,7 +4,7 @@ use super::store::MeasuredStore;
 use super::{BaselineBy, Parameters, Trial, TrialKind, TrialTarget};
 use crate::model::parameters::Parameter;
 use distkv_core::config::{NamedPolicy, Quorums};
-use distkv_core::types::Durability;
+use distkv_core::types::{Durability, ReadMode};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -63,6 +63,24 @@ impl Parameters {
     pub(crate) fn tolerated(&self) -> Option<u32> {
         let family = self.policy.parse::<NamedPolicy>().ok()?.family();
         Some(Quorums::of(family, self.parsed_code().ok()?, self.nodes.into()).tolerated)
+    }
+
+    /// The reason why the cluster can serve no operation at all, if so.
+    pub(crate) fn cannot_serve(&self) -> Option<String> {
+        let Self { policy, code, failed_nodes, .. } = self;
+        let most = self.tolerated().filter(|_| self.has_load())?;
+        // A fault may bring nodes back, and a single node answers eventual reads of its copies.
+        let needs_quorum = self.failed_nodes_return
+            || self.faults.is_empty()
+                && (self.read_mode != ReadMode::Eventual || self.put_share() > 0.0);
+        if u32::from(*failed_nodes) > most && needs_quorum {
+            return Some(format!(
+                "failed_nodes {failed_nodes}: skipped, {policy} {code} serves without {most} at most"
+            ));
+        }
+        let is_cut =
+            self.client_loss_percent >= 100.0 || self.loss_percent >= 100.0 && self.nodes > 1;
+        is_cut.then(|| "a loss of 100 %: skipped, no datagram would arrive".to_owned())
     }
 
     /// A number that is equal for a cluster and its baseline.

@@ -40,7 +40,7 @@ impl Parameters {
                 let rounds = f64::from(self.overwrite_rounds);
                 all.saturating_sub(START_TIME).mul_f64(rounds / (rounds + 1.0))
             }
-            (_, TrialKind::Cluster) => duration,
+            (_, TrialKind::Cluster) => self.window(self.round_time()).max(self.round_time()),
             (_, TrialKind::Capacity) => duration * PROBES_EXPECTED * 3 / 2,
             (_, TrialKind::Failover | TrialKind::Rejoin | TrialKind::Replace) => {
                 all.saturating_sub(START_TIME)
@@ -51,17 +51,33 @@ impl Parameters {
     /// Expected time to write all records once.
     fn writing_time(&self) -> Duration {
         let records = self.records as f64;
-        let seconds = records * (self.transfer_seconds() + 1.0 / SMALL_PUTS_PER_S);
+        let rate_mbit = if self.loads_unlimited() { 0.0 } else { self.rate_mbit };
+        let links = Self { rate_mbit, ..self.clone() }.least_seconds(records, 0.0);
+        let seconds = links.max(records * self.disk_seconds()) + records / SMALL_PUTS_PER_S;
         Duration::from_secs_f64(seconds.min(ROUND_SECONDS_MAX))
     }
 
-    /// Expected time for the bytes of one put. The slower one counts: the shared disk that all nodes
-    /// write to, or the leader's link.
-    fn transfer_seconds(&self) -> f64 {
+    /// Expected time for the bytes of one put on the disk that all nodes share.
+    fn disk_seconds(&self) -> f64 {
         let parts = self.parsed_code().map_or(1.0, |code| f64::from(code.k()));
-        let (part_bytes, nodes) = (self.value_bytes as f64 / parts, f64::from(self.nodes));
-        let link = if self.rate_mbit > 0.0 { self.rate_mbit * 125_000.0 } else { f64::MAX };
-        (part_bytes * nodes / DISK_BYTES_PER_S).max(part_bytes * (nodes - 1.0) / link)
+        self.value_bytes as f64 / parts * f64::from(self.nodes) / DISK_BYTES_PER_S
+    }
+
+    /// Expected time of a round, which is one operation of every client; zero in an open loop.
+    pub(crate) fn round_time(&self) -> Duration {
+        let is_closed = self.offered_ops_per_s <= 0.0 && self.duration_ms > 0;
+        let clients = if is_closed { f64::from(self.clients) } else { 0.0 };
+        let puts = clients * self.put_share();
+        let seconds = self.least_seconds(puts, clients - puts).max(puts * self.disk_seconds());
+        Duration::from_secs_f64(seconds.clamp(0.0, ROUND_SECONDS_MAX))
+    }
+
+    /// The time in which a run starts operations: `duration_ms`, or up to [`STRETCH`] times as long if
+    /// a closed loop needs that to begin its fifth `round`. Faults keep their times.
+    pub(crate) fn window(&self, round: Duration) -> Duration {
+        let asked = Duration::from_millis(self.duration_ms);
+        let is_free = self.offered_ops_per_s <= 0.0 && self.faults.is_empty();
+        if is_free { (round * 9 / 2).clamp(asked, asked * STRETCH) } else { asked }
     }
 
     /// Expected time of the trial: start-up and stop, load, warm-up and measurement.
@@ -82,23 +98,24 @@ impl Parameters {
             TrialKind::Cluster if self.overwrite_rounds > 0 => loaded,
             TrialKind::Cluster => {
                 let tries = u32::try_from(self.clients_tried().count()).unwrap_or(0);
-                // A closed loop of slow puts is measured for five rounds, after one of warm-up.
-                let is_closed = self.offered_ops_per_s <= 0.0 && self.duration_ms > 0;
-                let puts = if is_closed { f64::from(self.clients) } else { 0.0 };
-                let round = puts * (1.0 - self.read_share) * self.transfer_seconds();
-                let round = Duration::from_secs_f64(round.clamp(0.0, ROUND_SECONDS_MAX));
-                warm + round + duration.max(round * 5) + duration / 2 * tries
+                // The warm-up and the run end with a whole round.
+                let round = self.round_time();
+                warm + round + (self.window(round) + round / 2).max(round) + duration / 2 * tries
             }
             TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
             TrialKind::Codec => duration * 2,
             TrialKind::Failover => START_TIME + KILL_TIME * self.kills,
-            TrialKind::Rejoin | TrialKind::Replace => START_TIME + writing(1 + 2 * self.kills),
+            TrialKind::Rejoin | TrialKind::Replace => {
+                let repair = self.link_time(self.records as f64 * self.value_bytes as f64);
+                START_TIME + writing(1 + 2 * self.kills) + repair * self.kills
+            }
         }
     }
 }
 
 /// A longer estimate for writing all records tells nothing more, and sums of such would overflow.
 const ROUND_SECONDS_MAX: f64 = 1e7;
+const STRETCH: u32 = 10;
 /// Time to start and stop a cluster.
 const START_TIME: Duration = Duration::from_millis(800);
 /// Time from a kill until the node has caught up and the next pause is over.

@@ -1,7 +1,7 @@
 //! The network of a trial: what is emulated on which links, and how long values take on them.
 
 use super::faults::FaultAction;
-use super::{Parameters, Shaper, unequal};
+use super::{Front, Parameters, Shaper, TrialKind, unequal};
 use distkv_core::config::ClusterConfig;
 use distkv_core::netem::{LinkConfig, LinkModel, Topology};
 use distkv_store::system::tables::{self, EmulatedNetwork};
@@ -28,6 +28,21 @@ impl Parameters {
         let share = self.node_rate_shares.iter().copied().fold(1.0, f64::min);
         let bytes_per_s = self.rates_mbit().fold(f64::INFINITY, f64::min) * share * 125_000.0;
         Duration::try_from_secs_f64((bytes / bytes_per_s).min(1e6)).unwrap_or_default()
+    }
+
+    /// The time that slow links may add until the nodes are level.
+    pub(crate) fn settling_time(&self) -> Duration {
+        let values = (self.records as f64 + self.sessions() as f64) * f64::from(self.nodes);
+        self.link_time(2.0 * values * self.value_bytes as f64)
+    }
+
+    /// True if the records are loaded before the links get their rate, because that saves time.
+    pub(crate) fn loads_unlimited(&self) -> bool {
+        let can_lift = self.shaper == Shaper::Emulator
+            && self.node_rate_shares.is_empty()
+            && self.front == Front::Direct
+            && self.kind != TrialKind::Failover;
+        can_lift && self.link_seconds(self.records as f64, 0.0) > 0.25
     }
 
     /// The link from one node to another.

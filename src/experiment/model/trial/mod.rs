@@ -3,6 +3,7 @@
 //! This module starts no processes. A trial's id is the hash of its canonical JSON, so that an
 //! interrupted run resumes and a changed trial runs anew.
 
+mod arithmetic;
 pub(crate) mod cluster;
 pub(crate) mod compared;
 pub(crate) mod estimates;
@@ -231,12 +232,13 @@ impl Parameters {
 
     /// The time after which an operation fails. It is short if clients reach only one side of a
     /// partition, so that operations without an answer show as errors. Slow links add twice the time of
-    /// a full copy for each node and client.
+    /// a full copy for each node and client, and long ones a hundred round trips.
     pub(crate) fn operation_timeout(&self) -> Duration {
         let clients = if self.has_load() { self.sessions() } else { 1 };
         let copies = clients as f64 * f64::from(self.nodes);
         self.client_side.operation_timeout()
             + self.link_time(2.0 * copies * self.value_bytes as f64)
+            + Duration::from_secs_f64(100.0 * self.round_trip_seconds(1.0).min(1e4))
     }
 }
 

@@ -11,7 +11,7 @@ use distkv_core::storage::SlowSyncs;
 use distkv_core::types::Durability;
 
 impl Parameters {
-    pub(super) const fn has_unequal_nodes(&self) -> bool {
+    pub(crate) const fn has_unequal_nodes(&self) -> bool {
         !self.node_rate_shares.is_empty() || !self.node_delays_ms.is_empty()
     }
 

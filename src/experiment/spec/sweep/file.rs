@@ -1,10 +1,11 @@
 //! The experiment file of a sweep: its text, and its place among the results.
 
-use super::{CLUSTER, Sweep};
+use super::{CLUSTER, FILE, Sweep};
 use crate::model::result::REPLACED;
-use crate::results::atomic_file::{ResultError, write_atomically};
+use crate::results::atomic_file::ResultError;
 use crate::spec::catalogue::DiskFailures;
 use crate::spec::folder::{CALIBRATION_FILE, USUAL};
+use crate::spec::kept::write_within;
 use crate::spec::{Experiment, Values};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -67,13 +68,7 @@ impl Sweep {
     /// Writes an [experiment](Self::experiment) into the folder `out`, with the user's calibration and
     /// prices, and returns its path. A file with other contents is kept in `out/replaced`.
     pub fn write(text: &str, out: &Path) -> Result<PathBuf, ResultError> {
-        let write = |name: &str, bytes: &[u8]| {
-            let path = out.join(name);
-            let folder = path.parent().unwrap_or(out);
-            fs::create_dir_all(folder)
-                .map_err(|source| ResultError::Io { path: folder.to_owned(), source })?;
-            write_atomically(&path, bytes).map(|()| path)
-        };
+        let write = |name: &str, bytes: &[u8]| write_within(out, name, bytes);
         for name in [CALIBRATION_FILE, "claims/prices.toml"] {
             if !out.join(name).exists()
                 && let Ok(bytes) = fs::read(Path::new(USUAL).join(name))
@@ -87,5 +82,3 @@ impl Sweep {
         write(FILE, text.as_bytes())
     }
 }
-
-const FILE: &str = "sweep.toml";

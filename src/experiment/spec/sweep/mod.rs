@@ -9,11 +9,11 @@ mod tests;
 
 use super::catalogue::DiskFailures;
 use super::ignored::ignored;
-use super::points::with;
+use super::points::{read_workload, with};
 use super::{Experiment, SpecError, Values, seedless};
 use crate::model::spelling::suggestion;
 use crate::model::trial::{Parameters, TrialKind};
-use distkv_bench::Workload;
+
 use distkv_core::coding::NamedBackend;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
@@ -41,6 +41,7 @@ const USUAL: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\n\
     warmup_ms = 200\nduration_ms = 1000\ninterval_ms = 250";
 /// The parameters of a case.
 const CLUSTER: [&str; 4] = ["policy", "nodes", "code", "backend"];
+pub(super) const FILE: &str = "sweep.toml";
 const COPIES: &str = "replicate";
 
 impl Sweep {
@@ -106,8 +107,9 @@ impl Sweep {
         if names.is_empty() {
             return Ok(());
         }
+        let has_records = asked.fixed.contains_key("records") || asked.axes.contains_key("records");
         for path in names.iter().filter_map(|name| asked.workload_path(name)) {
-            let (_, warnings) = Workload::load(&path, &[]).map_err(refused)?;
+            let (_, warnings) = read_workload(&path, has_records).map_err(refused)?;
             warnings.iter().for_each(|warning| notice(&warning.to_string()));
         }
         if self.set.iter().any(|assignment| assignment.starts_with("value")) {
@@ -192,7 +194,9 @@ impl Sweep {
                 .filter(|most| *most < self.tolerate.unwrap_or(0).into() && !is_baseline);
             let weak = weak.map(|most| format!("it tolerates only {most}"));
             let idle = (point.clients == 0).then(|| "a load needs a client".to_owned());
-            if let Some(problem) = point.problem().or(weak).or(idle) {
+            if let Some(problem) =
+                point.problem().or_else(|| point.cannot_serve()).or(weak).or(idle)
+            {
                 // What all combinations with this problem have in common names them.
                 let common = problems.entry(problem).or_insert(table.clone());
                 common.retain(|key, value| {

@@ -1,0 +1,177 @@
+//! What a trial can reach at best, by its policy, its links and its failed nodes.
+//!
+//! This one model gives the theoretical lines of figures, the marks on points, and the expected times.
+//! It counts only payload and added delays, and never asks the store's policies, which it judges.
+
+use super::Parameters;
+use distkv_bench::LengthDistribution;
+use distkv_core::config::{NamedPolicy, Policy, Quorums};
+use distkv_core::netem::LinkModel;
+use distkv_core::types::ReadMode;
+
+/// How a leader spreads a value if it sends the least that its policy allows.
+struct Spread {
+    /// The part of the value that each follower gets.
+    share: f64,
+    /// The followers that run, and those that must answer.
+    followers: f64,
+    awaited: f64,
+}
+
+impl Parameters {
+    /// The least bytes that all followers together receive for a byte that is put.
+    #[doc(hidden)]
+    pub fn least_spread_bytes(&self) -> Option<f64> {
+        self.spread().map(|of| of.share * of.followers)
+    }
+
+    /// The most operations per second that the links allow; None if nothing limits them.
+    #[doc(hidden)]
+    pub fn link_ops_per_s(&self) -> Option<f64> {
+        let puts = self.put_share();
+        let seconds = self.link_seconds(puts, 1.0 - puts);
+        (seconds > 0.0).then(|| 1.0 / seconds)
+    }
+
+    /// The lowest mean latency of a put, or else of a get; None if the links add none.
+    #[doc(hidden)]
+    pub fn least_latency_ms(&self, is_put: bool) -> Option<f64> {
+        let (Spread { share, awaited, .. }, puts) = (self.spread()?, f64::from(u8::from(is_put)));
+        let incoming = f64::from(u8::from(self.links != LinkModel::Egress));
+        let values =
+            if is_put { incoming + awaited * share } else { 1.0 + incoming * self.fetched_share() };
+        let alone = values * self.value_seconds() + self.round_trip_seconds(puts);
+        // By Little's law, the clients of a closed loop wait for each other's bytes.
+        let is_queue = self.offered_ops_per_s <= 0.0 && (self.put_share() - puts).abs() < 1e-9;
+        let queued = if is_queue { f64::from(self.clients) } else { 0.0 };
+        Some(1e3 * alone.max(queued * self.link_seconds(puts, 1.0 - puts))).filter(|ms| *ms > 0.0)
+    }
+
+    /// The least time that so many puts and gets take, by the rates and the delays.
+    pub(crate) fn least_seconds(&self, puts: f64, gets: f64) -> f64 {
+        let waited = (puts + gets) * self.round_trip_seconds(puts / (puts + gets).max(1e-9));
+        self.link_seconds(puts, gets).max(waited / self.sessions() as f64)
+    }
+
+    /// The time for which so many puts and gets occupy the busiest link.
+    pub(crate) fn link_seconds(&self, puts: f64, gets: f64) -> f64 {
+        let Some(Spread { share, followers, .. }) = self.spread() else { return 0.0 };
+        let (spread, fetched) = (puts * share * followers, gets * self.fetched_share());
+        let values = if self.links == LinkModel::Shared {
+            puts + spread + gets + fetched
+        } else {
+            let (sent, received) = match self.reads_at_leader() {
+                true => (spread + gets, puts + fetched),
+                false => (spread.max((spread + gets + fetched) / (followers + 1.0)), puts),
+            };
+            if self.links == LinkModel::Egress { sent } else { sent.max(received) }
+        };
+        values * self.value_seconds()
+    }
+
+    /// The mean time that delays add to an operation, if this share of them are puts.
+    pub(crate) fn round_trip_seconds(&self, puts: f64) -> f64 {
+        let Some(Spread { awaited, .. }) = self.spread() else { return 0.0 };
+        let is_confirmed = self.read_mode == ReadMode::Linearizable && self.tolerated() > Some(0);
+        let trips = if is_confirmed { 1.0 } else { puts } * awaited.min(1.0);
+        2e-3 * (self.client_delay_ms + trips * (self.delay_ms - self.jitter_ms).max(0.0))
+    }
+
+    /// The share of the operations that write.
+    pub(crate) fn put_share(&self) -> f64 {
+        let Some(of) = self.named_workload().map(|workload| workload.proportions) else {
+            return 1.0 - self.read_share;
+        };
+        let puts = of.update + of.insert + of.read_modify_write;
+        puts / (puts + of.read + of.scan)
+    }
+
+    /// True if the model holds for a whole run: its conditions stay, and its values have one size.
+    pub(crate) fn has_bound(&self) -> bool {
+        let lengths = self.named_workload().map(|of| of.field_length_distribution);
+        self.faults.is_empty() && lengths.is_none_or(|of| of == LengthDistribution::Constant)
+    }
+
+    fn reads_at_leader(&self) -> bool {
+        self.read_mode != ReadMode::Eventual
+    }
+
+    /// The time of one value on a link; 0 without a limit.
+    fn value_seconds(&self) -> f64 {
+        if self.rate_mbit > 0.0 { self.value_bytes as f64 / (self.rate_mbit * 125e3) } else { 0.0 }
+    }
+
+    /// The part of a value that a read is sure to fetch from other nodes. Adaptive policies and
+    /// failures may leave a node with more than one shard.
+    fn fetched_share(&self) -> f64 {
+        let is_adaptive =
+            self.policy.parse().is_ok_and(|of: NamedPolicy| of.family().is_adaptive());
+        let may_hold =
+            self.cache_bytes > 0 || self.leader_copy || self.failed_nodes > 0 || is_adaptive;
+        self.spread().filter(|_| !may_hold).map_or(0.0, |of| 1.0 - of.share)
+    }
+
+    /// None for another store, and for a cluster that cannot serve.
+    fn spread(&self) -> Option<Spread> {
+        let policy = self.policy.parse::<NamedPolicy>().ok().filter(|_| self.measures_distkv())?;
+        let code = self.parsed_code().ok()?;
+        let quorums = Quorums::of(policy.family(), code, self.nodes.into());
+        let absent = if self.failed_nodes_return { 0 } else { u32::from(self.failed_nodes) };
+        let running =
+            quorums.nodes.checked_sub(absent).filter(|count| *count >= quorums.working)?;
+        let [k, running, spare] =
+            [code.k().into(), running, quorums.nodes - quorums.prepare].map(f64::from);
+        // So many holders of a value must suffice when all further failures have happened.
+        let holders = (running - spare).min(k);
+        let (share, holders) = match policy.family() {
+            // No policy can send less than this.
+            family if policy != family.into() => (1.0 / holders, holders),
+            Policy::Craft if holders < k => (1.0, 1.0),
+            Policy::Hybrid if self.value_bytes < HYBRID_BYTES && self.has_bound() => (1.0, 1.0),
+            Policy::Hybrid | Policy::Crossword => ((k + 1.0 - holders) / k, holders),
+            Policy::Replicate | Policy::RsPaxos | Policy::Craft => (1.0 / k, k),
+        };
+        Some(Spread { share, followers: running - 1.0, awaited: spare + holders - 1.0 })
+    }
+}
+
+/// In the clusters of trials, `hybrid` copies shorter values.
+const HYBRID_BYTES: u64 = 4096;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One value takes a second on the links of this trial.
+    fn trial(lines: &str) -> Parameters {
+        let mut trial: Parameters = toml::from_str(&lines.replace(", ", "\n")).unwrap();
+        (trial.value_bytes, trial.rate_mbit, trial.clients) = (125_000, 1.0, 1);
+        trial.normalise();
+        trial
+    }
+
+    #[test]
+    fn the_bound_follows_policy_links_and_failed_nodes() {
+        for (lines, seconds) in [
+            ("policy = 'replicate'", 4.0),
+            ("policy = 'replicate', failed_nodes = 2", 2.0),
+            ("policy = 'replicate', links = 'shared'", 5.0),
+            ("code = '2+3', links = 'shared'", 3.0),
+            ("code = '2+3', links = 'shared', read_share = 1, cache_bytes = 0", 1.5),
+            ("failed_nodes = 1", 3.0),
+            ("failed_nodes = 1, failed_nodes_return = true", 4.0 / 3.0),
+            ("policy = 'hybrid', failed_nodes = 1", 2.0),
+            ("policy = 'flexraft', failed_nodes = 1", 1.5),
+            ("code = '5+0', links = 'duplex'", 1.0),
+            ("read_mode = 'eventual', read_share = 1", 0.2),
+        ] {
+            assert!(
+                (trial(lines).link_ops_per_s().unwrap() * seconds - 1.0).abs() < 1e-9,
+                "{lines}"
+            );
+        }
+        assert_eq!(trial("policy = 'rs-paxos', failed_nodes = 2").link_ops_per_s(), None);
+        let alone = trial("links = 'duplex', delay_ms = 10").least_latency_ms(true).unwrap();
+        assert!((alone - (1000.0 + 4000.0 / 3.0 + 20.0)).abs() < 1e-6, "{alone}");
+    }
+}
