@@ -18,6 +18,7 @@ mkdir -p "$to/trials" "$to/figures"
 } | gzip -9n > "$to/trials/all.json.gz"
 cp "$run"/*.json "$run"/*.md "$run/report.html" "$to/"
 [ ! -d "$run/invalid" ] || cp -r "$run/invalid" "$to/"
+[ ! -d "$run/definitions" ] || cp -r "$run/definitions" "$to/"
 
 figures=()
 while read -r id; do

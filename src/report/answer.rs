@@ -51,6 +51,9 @@ pub struct Answer {
     /// The other store that it measures, with its version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub store: Option<String>,
+    /// The number of its pairs with a trial that is beyond the bound of arithmetic, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub beyond_bound: Option<usize>,
     /// The time that an answer is expected to take, if the budget ran out before.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub more_seconds: Option<u64>,
@@ -77,6 +80,7 @@ impl Claims {
                 name: wording.name,
                 answer: wording.answer,
                 store: found.points.iter().find_map(|result| store_name(result)),
+                beyond_bound: Some(found.beyond).filter(|pairs| *pairs > 0),
                 more_seconds: None,
                 more: None,
             };

@@ -34,17 +34,23 @@ pub fn bounds(kind: BoundKind, metric: &Metric, cells: &[(f64, Vec<&TrialResult>
     let mut lines: BTreeMap<String, Vec<(f64, f64)>> = BTreeMap::new();
     let mut ambiguous = BTreeSet::new();
     for (x, trials) in cells {
-        let mut here: BTreeMap<String, f64> = BTreeMap::new();
+        let mut here: BTreeMap<String, (f64, &str)> = BTreeMap::new();
         for trial in trials {
             let config = &trial.trial.config;
             let Some(value) = value_of(kind, metric, config) else { continue };
             let class = classes.name(kind, config);
-            let first = *here.entry(class.clone()).or_insert(value);
-            if (first - value).abs() > 1e-9 * first.abs() {
+            // Policies of one code share the line of the one that can do best.
+            let (first, policy) = here.entry(class.clone()).or_insert((value, &config.policy));
+            if (*first - value).abs() <= 1e-9 * first.abs() {
+                continue;
+            }
+            if *policy == config.policy {
                 ambiguous.insert(class);
+            } else if (value > *first) == (metric.more_is_better() == Some(true)) {
+                (*first, *policy) = (value, &config.policy);
             }
         }
-        for (class, value) in here {
+        for (class, (value, _)) in here {
             lines.entry(class).or_default().push((*x, value));
         }
     }
@@ -106,36 +112,27 @@ fn shares(config: &TrialConfig) -> f64 {
 }
 
 fn value_of(kind: BoundKind, metric: &Metric, config: &TrialConfig) -> Option<f64> {
-    // Only a family's own policy is known to use the cluster's code.
-    let has_own_codes = |policy: NamedPolicy| policy != policy.family().into();
-    if kind != BoundKind::LinkFullCopies
-        && config.store == DISTKV
-        && config.policy.parse().map_or(true, has_own_codes)
-    {
-        return None;
-    }
+    let mut trial = config.typed();
     let code = config.parsed_code().ok()?;
-    let others = f64::from(config.nodes.checked_sub(1)?);
-    let bytes_per_s = Some(config.rate_mbit * 125_000.0).filter(|rate| *rate > 0.0);
-    let value_bytes = config.value_bytes as f64;
-    let k = f64::from(code.k());
+    if kind == BoundKind::LinkFullCopies {
+        "replicate".clone_into(&mut trial.policy);
+        trial.normalise();
+    }
+    // Only a family's own policy is known to store the cluster's code.
+    let has_own_codes = |policy: NamedPolicy| policy != policy.family().into() && code.k() > 1;
     match kind {
-        BoundKind::NOverK => Some(f64::from(code.n()) / k),
-        BoundKind::WireShards => Some(others / k),
-        BoundKind::LinkFullCopies => Some(bytes_per_s? / (others * value_bytes)),
-        BoundKind::Link if metric.unit_kind() == Unit::Milliseconds => {
-            let bytes_per_s = bytes_per_s?;
-            // The leader waits for an accept quorum that includes itself: a majority with full
-            // copies. With coding, no policy has a smaller quorum than RS-Paxos, (N+k)/2.
-            let awaited = f64::from((config.nodes + code.k()).div_ceil(2)) - 1.0;
-            let alone_ms = 1000.0 * awaited * value_bytes / k / bytes_per_s + 2.0 * config.delay_ms;
-            // Clients in a closed loop queue for the leader's link. By Little's law the latency is
-            // their number divided by the highest rate of puts that the link allows.
-            let is_queue = config.offered_ops_per_s <= 0.0 && config.read_share <= 0.0;
-            let queued = if is_queue { f64::from(config.clients) } else { 0.0 };
-            Some(alone_ms.max(1000.0 * queued * others * value_bytes / k / bytes_per_s))
+        BoundKind::NOverK
+            if config.store == DISTKV && config.policy.parse().map_or(true, has_own_codes) =>
+        {
+            None
         }
-        BoundKind::Link => Some(bytes_per_s? * k / (others * value_bytes)),
+        BoundKind::NOverK => Some(f64::from(code.n()) / f64::from(code.k())),
+        BoundKind::WireShards => trial.least_spread_bytes(),
+        BoundKind::Link if metric.unit_kind() == Unit::Milliseconds => {
+            let is_get = metric.latency().is_some_and(|(kind, _)| kind == quantity::GET);
+            trial.least_latency_ms(!is_get && trial.read_share < 1.0)
+        }
+        BoundKind::Link | BoundKind::LinkFullCopies => trial.link_ops_per_s(),
         BoundKind::RoundTripAndSync => None,
     }
 }

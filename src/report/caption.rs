@@ -4,11 +4,11 @@
 pub use crate::old_names::caption::*;
 
 use super::data::{
-    Distribution, ERRORS, EXACT, FigureData, GREATEST, IN_TURNS, Origin, Plot, Point, Points,
-    Ratio, StackedBars, Surface, Timeline, ratio_text,
+    Distribution, EXACT, FigureData, HOLLOW, IN_TURNS, Origin, POOLED, Plot, Point, Points, Ratio,
+    StackedBars, Surface, TOO_FEW, Timeline, ratio_text,
 };
 use super::metric::{Metric, Unit};
-use super::remarks::{BEHIND, NOT_STARTED};
+use super::remarks::{BEHIND, BEYOND_BOUND, NOT_STARTED};
 use super::stats::{Estimate, RANGE_BELOW, TRIALS_MIN};
 use distkv_experiment::conditions::is_distortion;
 use std::cmp::Ordering;
@@ -74,14 +74,14 @@ pub fn note(data: &FigureData) -> String {
         count if count == all.len() => parts.push(EXACT.to_owned()),
         count => parts.push(format!("{count} of {} points are {EXACT}", all.len())),
     }
-    let greatest = all.iter().filter(|point| point.notes.contains(&GREATEST));
-    if let Some(first) = greatest.clone().next() {
-        let more = greatest.count() - 1;
+    let pooled = all.iter().filter(|point| point.notes.contains(&POOLED));
+    if let Some(first) = pooled.clone().next() {
+        let more = pooled.count() - 1;
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        parts.push(format!("at {}{more}: {GREATEST}", first.x_text));
+        parts.push(format!("at {}{more}: {POOLED}", first.x_text));
     }
     let is_elsewhere =
-        |remark: &str| [NOT_STARTED, BEHIND, IN_TURNS].contains(&remark) || is_distortion(remark);
+        |remark: &str| [NOT_STARTED, BEHIND, IN_TURNS].contains(&remark) || is_in_footnote(remark);
     for (remark, count) in origin.remarks.iter().filter(|(remark, _)| !is_elsewhere(remark)) {
         parts.push(format!("{remark} in {}", trials_text(*count)));
     }
@@ -128,8 +128,7 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     }
     let all = all_points(data);
     let notes = Vec::from_iter(all.iter().filter(|point| point.hollow).flat_map(|of| &of.notes));
-    let why =
-        Vec::from_iter([ERRORS, NOT_STARTED, BEHIND].into_iter().filter(|of| notes.contains(&of)));
+    let why = Vec::from_iter(HOLLOW.into_iter().filter(|of| notes.contains(&of)));
     if !why.is_empty() {
         parts.push(format!("hollow: {}", why.join(" or ")));
     }
@@ -142,15 +141,26 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     if !data.absent.is_empty() {
         parts.push(format!("no valid trial: {}", data.absent.join(", ")));
     }
-    for (remark, count) in origin.remarks.iter().filter(|(remark, _)| is_distortion(remark)) {
+    for (remark, count) in origin.remarks.iter().filter(|(remark, _)| is_in_footnote(remark)) {
         parts.push(format!("{remark} in {}", trials_text(*count)));
     }
     if origin.shared_machine {
         parts.push("all nodes share one machine".to_owned());
     }
+    parts.extend(crate::thesis::credit(data));
     parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
     parts.retain(|part| !part.is_empty());
     parts.join("; ")
+}
+
+fn is_in_footnote(remark: &str) -> bool {
+    is_distortion(remark) || [BEYOND_BOUND, TOO_FEW].contains(&remark)
+}
+
+/// The end of a sentence about a figure with trials that cannot be right; else empty.
+pub(crate) fn doubt(data: &FigureData) -> String {
+    let count = data.origin.remarks.get(BEYOND_BOUND);
+    count.map_or_else(String::new, |count| format!(" ({BEYOND_BOUND} in {})", trials_text(*count)))
 }
 
 /// The figures of all panels, or the figure itself if it has no panels.
@@ -209,7 +219,7 @@ pub fn sentence(data: &FigureData) -> String {
         true => (text.replace(SINGLE, ""), "; one trial each"),
         false => (text, ""),
     };
-    format!("{subject}: {text}{all}.")
+    format!("{subject}: {text}{all}{}.", doubt(data))
 }
 
 fn plot_text(data: &FigureData) -> String {

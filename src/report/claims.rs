@@ -13,7 +13,7 @@ pub use super::claims_table::{TOO_FEW, markdown};
 use super::baseline::ParameterValues;
 use super::metric::Metric;
 use super::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm, stand_together};
-use super::remarks::{STOLEN, UNSTEADY, remarks};
+use super::remarks::{BEYOND_BOUND, STOLEN, UNSTEADY, remarks};
 use super::result::TrialResult;
 use distkv_experiment::Trial;
 use distkv_experiment::trial::has_values;
@@ -304,6 +304,8 @@ pub(crate) struct Found<'a> {
     pub one_sided: usize,
     drifted: usize,
     stolen: usize,
+    /// The pairs with a trial that is beyond its bound.
+    pub beyond: usize,
 }
 
 /// A result with its parameters.
@@ -401,7 +403,7 @@ impl Claim {
         let few = few.then(|| ((logs / pairs.len() as f64).exp(), pairs.len()));
         let simulated = above.measured.values().any(|one| one.simulated);
         let tested = Tested::of_bracketed(&pairs, self.threshold, slack);
-        let [drifted, stolen] = [UNSTEADY, STOLEN]
+        let [drifted, stolen, beyond] = [UNSTEADY, STOLEN, BEYOND_BOUND]
             .map(|remark| remarks_of_pairs.iter().filter(|all| all.contains(&remark)).count());
         // Valid trials without the metric stay without it.
         let has_metric = |side: &Side<'_>| {
@@ -420,6 +422,7 @@ impl Claim {
             one_sided,
             drifted,
             stolen,
+            beyond,
         }
     }
 
@@ -448,7 +451,7 @@ impl Claim {
             }
         }
         let measured = |(repeat, result): (u32, &'a TrialResult)| {
-            let value = self.metric.of(result)?;
+            let value = self.metric.known_of(result)?;
             let (slack, simulated) = (self.metric.slack(result), result.provenance.simulated);
             Some((repeat, Measured { of: result, value, slack, simulated }))
         };

@@ -165,7 +165,7 @@ fn drift(first: &BTreeMap<u32, Measured<'_>>, again: &BTreeMap<u32, Measured<'_>
 fn points<'a>(results: &'a [TrialResult], metric: &Metric) -> Points<'a> {
     let mut points = Points::new();
     for result in results.iter().filter(|result| result.is_valid()) {
-        let Some(value) = metric.of(result) else { continue };
+        let Some(value) = metric.known_of(result) else { continue };
         let measured = Measured { result, value, slack: metric.slack(result) };
         points.entry(point_of(result)).or_default().insert(result.trial.repeat, measured);
     }

@@ -71,6 +71,7 @@ pub(crate) fn data_of(
             all.extend(FigureData::of(experiment, spec, &rows).map_err(mixed)?);
         }
     }
+    crate::thesis::add_published(experiments, &mut all);
     Ok(all)
 }
 

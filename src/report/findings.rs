@@ -4,7 +4,7 @@
 
 pub use crate::old_names::findings::*;
 
-use super::caption::{capitalised, number_text, sentence, trials_text, what};
+use super::caption::{capitalised, doubt, number_text, sentence, trials_text, what};
 use super::data::{Cell, Distribution, FigureData, Plot, Points, Ratio, Series, Surface, short};
 use super::metric::Metric;
 use super::stats::Estimate;
@@ -72,7 +72,7 @@ pub(crate) fn answer(data: &FigureData) -> String {
         Plot::Distributions(all) => Some(medians(&data.metric, all)),
         Plot::Points(_) | Plot::Stacked(_) | Plot::Timeline(_) | Plot::Facets(_) => None,
     };
-    text.map_or_else(|| sentence(data), |text| format!("{}.", capitalised(&text)))
+    text.map_or_else(|| sentence(data), |text| format!("{}{}.", capitalised(&text), doubt(data)))
 }
 
 /// An estimate with its interval, `2.99 (2.98-3.00)`, or with the number of its trials if it has none.
@@ -195,7 +195,7 @@ pub(crate) fn trend<'a>(data: &'a FigureData) -> Option<String> {
         });
     let texts = Vec::from_iter(texts).join("; ");
     (!texts.is_empty() && points.x_key != PERCENTILE)
-        .then(|| format!("In {}, {texts}.", what(&data.metric)))
+        .then(|| format!("In {}, {texts}{}.", what(&data.metric), doubt(data)))
 }
 
 fn medians(metric: &Metric, all: &[Distribution]) -> String {

@@ -1,5 +1,6 @@
 //! The latency histograms of a run's trials as interval logs (`.hlog`), for other tools.
 
+use super::remarks::remarks;
 use super::result::{ResultError, TrialResult, converted, write_atomically};
 use distkv_bench::{IntervalLogError, LogUnit, write_interval_log};
 use distkv_store::system::quoting::file_name_part;
@@ -44,6 +45,10 @@ pub fn write_all(folder: &Path, results: &[TrialResult]) -> Result<usize, HlogEr
             let mut text = Vec::new();
             write_interval_log(&mut text, window, LogUnit::Nanoseconds, histograms)
                 .map_err(|source| HlogError::Log { id: id.clone(), source })?;
+            let marks = result.provenance.simulated.then_some("simulated").into_iter();
+            let marks =
+                marks.chain((!result.is_valid()).then_some("invalid")).chain(remarks(result));
+            marks.for_each(|mark| text.extend(format!("#[Note: {mark}]\n").bytes()));
             let name = [&result.trial.experiment, id, &phase.name].map(|part| file_name_part(part));
             let name = format!("{}-{}.{}.hlog", name[0], name[1], name[2]);
             write_atomically(&folder.join(name), &text)?;

@@ -34,6 +34,7 @@ pub mod reproduced;
 mod sequential;
 pub mod summary;
 pub mod table;
+mod thesis;
 
 pub use distkv_experiment::result::{SCHEMA_VERSION, TrialResult};
 pub use distkv_experiment::{figure_spec, metric, phase_parts, quantity, remarks, result, stats};

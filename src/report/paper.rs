@@ -60,7 +60,7 @@ pub fn write_figures(
     for data in &figures {
         let pdf = draw::draw_bare(data)?.pdf.unwrap_or_default();
         write_atomically(&dir.join(format!("{}.pdf", data.id)), &pdf)?;
-        let table = Across::of(data).tex(&format!("{} ({})", data.title, data.id));
+        let table = Across::of(data).tex(&format!("{} ({}); {}", data.title, data.id, note(data)));
         write_atomically(&dir.join(format!("{}.tex", data.id)), table.as_bytes())?;
     }
     Ok((dir.join("main.tex"), figures))

@@ -3,12 +3,15 @@
 //! Claims are ratios within a run, so they carry over to other machines far better than the absolute
 //! numbers that [`crate::compare`] looks at.
 
+use crate::baseline::ParameterValues;
 use crate::caption::number_text;
 use crate::claims::{Decided, Verdict};
-use crate::folder::FolderError;
+use crate::folder::{FolderError, RunFolder};
 use crate::paired::PAIRS_MIN;
+use crate::result::TrialResult;
 use distkv_store::system::quoting::{one_line, shell_word};
 use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// What the second run says about a claim of the first.
@@ -18,8 +21,7 @@ use std::path::Path;
 pub enum Agreement {
     /// The ratios are within the tolerance, and the verdicts do not contradict each other.
     Reproduced,
-    /// The verdicts contradict each other, or the ratios are beyond the tolerance and their intervals
-    /// do not overlap.
+    /// The intervals show that the ratios differ by more than the tolerance.
     NotReproduced,
     /// There are too few pairs to tell a difference from noise.
     Undecided,
@@ -41,6 +43,8 @@ pub struct Reproduction {
     pub first: Decided,
     /// The claim in the second run.
     pub second: Option<Decided>,
+    /// What differs between the set-ups of the two runs, such as `links: egress, then duplex`.
+    pub differences: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -56,6 +60,7 @@ pub fn claims(
     second: &Path,
     tolerance: f64,
 ) -> Result<Vec<Reproduction>, FolderError> {
+    let set_ups = [first, second].map(set_ups);
     let (first, second) = (read(first)?, read(second)?);
     let judge = |NamedClaim { decided: first, name }: NamedClaim| {
         let is_same = |other: &&Decided| {
@@ -64,10 +69,44 @@ pub fn claims(
         };
         let second = second.iter().map(|one| &one.decided).find(is_same).cloned();
         let agreement = agreement(&first, second.as_ref(), tolerance);
-        Reproduction { name: name.unwrap_or(first.id.clone()), agreement, tolerance, first, second }
+        let [one, other] = set_ups.each_ref().map(|all| all.get(&first.id).into_iter().flatten());
+        let differences =
+            BTreeSet::from_iter(one.zip(other).flat_map(differences)).into_iter().collect();
+        Reproduction {
+            name: name.unwrap_or(first.id.clone()),
+            agreement,
+            tolerance,
+            first,
+            second,
+            differences,
+        }
     };
     let is_claim = |one: &NamedClaim| !one.decided.check && one.decided.ratio.is_some();
     Ok(first.into_iter().filter(is_claim).map(judge).collect())
+}
+
+/// For each claim, the parameters and the machine of its points. A folder may have only verdicts.
+fn set_ups(run: &Path) -> BTreeMap<String, Vec<ParameterValues>> {
+    let Ok(folder) = RunFolder::read(run, None, |_| true, &|_| ()) else { return BTreeMap::new() };
+    let set_up = |result: &&TrialResult| {
+        let (mut all, machine) = (result.trial.config.parameters(), &result.provenance);
+        all.retain(|key, _| !["seed", "costs"].contains(&key.as_str()));
+        all.insert("processor".to_owned(), machine.cpu_model.as_str().into());
+        all.insert("cores".to_owned(), machine.cores.into());
+        all.insert("file system".to_owned(), machine.file_system.as_str().into());
+        all
+    };
+    folder
+        .points_of_claims()
+        .map(|(id, points)| (id, points.iter().map(set_up).collect()))
+        .collect()
+}
+
+fn differences<'a>(
+    (one, other): (&'a ParameterValues, &'a ParameterValues),
+) -> impl Iterator<Item = String> {
+    let differing = one.iter().filter(|(key, value)| other[*key] != **value);
+    differing.map(|(key, value)| format!("{key}: {value}, then {}", other[key]).replace('"', ""))
 }
 
 fn read(run: &Path) -> Result<Vec<NamedClaim>, FolderError> {
@@ -92,10 +131,12 @@ fn agreement(first: &Decided, second: Option<&Decided>, tolerance: f64) -> Agree
     let is_opposite = holds(first).zip(holds(second)).is_some_and(|(one, other)| one != other);
     let is_close = change.ln().abs() <= tolerance.ln_1p();
     let intervals = first.interval.zip(second.interval);
-    let is_apart = intervals.is_some_and(|(one, other)| one[1] < other[0] || other[1] < one[0]);
-    if is_opposite || !is_close && is_apart {
+    // The interval of the change follows from those of two independent ratios.
+    let reach = intervals
+        .map(|(one, other)| (one[1] / one[0]).ln().hypot((other[1] / other[0]).ln()) / 2.0);
+    if reach.is_some_and(|reach| change.ln().abs() - reach > tolerance.ln_1p()) {
         Agreement::NotReproduced
-    } else if is_close && first.pairs.min(second.pairs) >= PAIRS_MIN {
+    } else if is_close && !is_opposite && first.pairs.min(second.pairs) >= PAIRS_MIN {
         Agreement::Reproduced
     } else {
         Agreement::Undecided
@@ -124,6 +165,14 @@ pub fn table(rows: &[Reproduction]) -> String {
         let [first, second] = ratios.map(|ratio| ratio.map_or("-".to_owned(), number_text));
         let claim = one_line(&format!("{} ({})", row.name, row.first.threshold));
         text += &line([&first, &second, row.agreement.words(), &claim]);
+    }
+    let mut differing: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for row in rows {
+        row.differences.iter().for_each(|what| differing.entry(what).or_default().push(&row.name));
+    }
+    for (what, names) in differing {
+        text +=
+            &(one_line(&format!("The set-ups differ in {what} ({}).", names.join(", "))) + "\n");
     }
     let mut all = Vec::from_iter(rows.iter().map(|row| row.agreement));
     all.sort_unstable();
@@ -155,8 +204,9 @@ mod tests {
         for (second, expected) in [
             (json!({ "ratio": 2.4, "interval": [2.3, 2.5] }), Agreement::Reproduced),
             (json!({ "ratio": 2.0, "verdict": "undecided" }), Agreement::Reproduced),
-            (json!({ "ratio": 2.5, "interval": [2.4, 2.6] }), Agreement::NotReproduced),
-            (json!({ "ratio": 1.95, "verdict": "does_not_hold" }), Agreement::NotReproduced),
+            (json!({ "ratio": 2.5, "interval": [2.4, 2.6] }), Agreement::Undecided),
+            (json!({ "ratio": 2.6, "interval": [2.5, 2.7] }), Agreement::NotReproduced),
+            (json!({ "ratio": 1.95, "verdict": "does_not_hold" }), Agreement::Undecided),
             (json!({ "ratio": 2.5, "interval": [2.1, 3.0] }), Agreement::Undecided),
             (json!({ "pairs": 1, "interval": null }), Agreement::Undecided),
             (json!({ "ratio": null }), Agreement::NotMeasured),

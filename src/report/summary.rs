@@ -1,12 +1,12 @@
 //! The summary at the end of a run: a table per experiment in Markdown, and a short text for the
 //! terminal.
 
-use super::caption::{label, note, sentence};
+use super::caption::{doubt, label, note, sentence};
 use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
 use super::markdown::text as escaped;
 use super::quantity::STOLEN_SHARE;
-use super::remarks::{STOLEN, distortions, remarks};
+use super::remarks::{BEYOND_BOUND, STOLEN, distortions, remarks};
 use super::result::TrialResult;
 use super::{cost_table, findings, model_error, noise_floor};
 use distkv_bench::Phase;
@@ -56,6 +56,10 @@ pub(crate) fn listed(
     } else {
         " Nodes run on machines of their own.\n"
     });
+    let simulated = results.iter().filter(|one| one.provenance.simulated).count();
+    if simulated > 0 {
+        let _ = writeln!(text, "{simulated} of {} trials were simulated.", results.len());
+    }
     text.extend(warnings(results).lines().map(|line| escaped(line) + "\n"));
     text.push_str(&noise_floor::paragraph(results));
     text.push_str(&model_error::paragraph(results));
@@ -92,7 +96,7 @@ pub(crate) fn listed(
                 let (label, baseline) =
                     (label(&data.metric), data.baseline.clone().unwrap_or_default());
                 for ratio in &data.ratios {
-                    let value = ratio_text(&ratio.ratio);
+                    let value = ratio_text(&ratio.ratio) + &doubt(data);
                     let cells = [&data.id, &label, &ratio.x_text, &ratio.series, &baseline, &value];
                     let _ = writeln!(text, "| {} |", cells.map(|cell| escaped(cell)).join(" | "));
                 }
@@ -128,6 +132,9 @@ pub fn warnings(results: &[TrialResult]) -> String {
     for distortion in valid().flat_map(distortions) {
         *counts.entry(distortion.warning).or_default() += 1;
     }
+    let beyond = valid().filter(|result| remarks(result).contains(&BEYOND_BOUND)).count();
+    let why = format!("Their throughput is {BEYOND_BOUND}, so do not rely on their points.");
+    counts.extend((beyond > 0).then_some((why, beyond)));
     let said = |(warning, count)| {
         format!("\nWarning for {count} of {} trials: {warning}\n", valid().count())
     };

@@ -4,7 +4,7 @@
 //! People read `64 KiB` where programs read 65536. Programs have one column for each parameter, and
 //! the same columns for any number of trials.
 
-use super::caption::{is_mixed, label, number_text, with_unit, y_words};
+use super::caption::{is_mixed, label, number_text, trials_text, with_unit, y_words};
 use super::data::{
     Distribution, EXACT, Facet, FigureData, Plot, Points, StackedBars, Surface, Timeline,
 };
@@ -49,14 +49,24 @@ pub enum Field {
 impl Table {
     /// The table of any figure.
     pub fn of(data: &FigureData) -> Self {
-        match &data.plot {
-            Plot::Points(points) => of_points(data, points),
+        let mut table = match &data.plot {
+            Plot::Points(points) => return of_points(data, points),
             Plot::Stacked(bars) => of_stacks(data, bars),
             Plot::Timeline(timelines) => of_timelines(data, timelines),
             Plot::Distributions(all) => of_distributions(data, all),
             Plot::Surface(surface) => of_surface(data, surface),
-            Plot::Facets(all) => of_facets(data, all),
-        }
+            Plot::Facets(all) => return of_facets(data, all),
+        };
+        // These rows have no notes of their own, so each has those of the figure.
+        let notes = data
+            .origin
+            .remarks
+            .iter()
+            .map(|(note, count)| format!("{note} in {}", trials_text(*count)));
+        let notes = text(&Vec::from_iter(notes).join("; "));
+        table.columns.push(column("notes_of_figure", ""));
+        table.rows.iter_mut().for_each(|row| row.push(notes.clone()));
+        table
     }
 
     /// The table as CSV, with fields quoted where needed. No text starts like a formula.
@@ -216,7 +226,10 @@ fn series_fields(data: &FigureData, name: &str, without: &str) -> Vec<Field> {
 /// A place on an axis: the value of its parameter, and its text.
 fn place(data: &FigureData, axis: usize, shown: &str) -> Field {
     let values = data.axes.get(axis).map_or(&[][..], |axis| &axis.values);
-    let value = values.iter().find(|value| value.0 == shown).map(|value| value.1.clone());
+    let value = values
+        .iter()
+        .find(|value| value.0 == shown.trim_end_matches(" (sim)"))
+        .map(|value| value.1.clone());
     Field::Named(value.unwrap_or(Value::Null), shown.to_owned())
 }
 
@@ -249,9 +262,10 @@ fn estimate(data: &FigureData, estimate: &Estimate) -> [Field; 5] {
     [Field::Number(estimate.median), end(estimate.low), end(estimate.high), trials, kind]
 }
 
-/// `measured`, `simulated` or `theory`.
+/// `measured`, `simulated`, `published` or `theory`.
 fn source(data: &FigureData, name: &str) -> Field {
     match data.keys.iter().find(|key| key.name == name) {
+        _ if crate::thesis::is_published(data, name) => text("published"),
         Some(key) if key.simulated => text("simulated"),
         Some(_) => text("measured"),
         None => text("theory"),
@@ -404,7 +418,9 @@ fn of_surface(data: &FigureData, surface: &Surface) -> Table {
         let names = [&surface.series, &surface.baseline].map(|name| text(&written(data, name)));
         let places = [place(data, 0, &surface.xs[cell.x].1), place(data, 1, &surface.ys[cell.y].1)];
         let head = names.into_iter().chain(places).chain(estimate(data, &cell.ratio));
-        head.chain([source(data, &surface.series)]).collect()
+        let is_simulated = surface.xs[cell.x].1.ends_with(" (sim)");
+        head.chain([if is_simulated { text("simulated") } else { source(data, &surface.series) }])
+            .collect()
     };
     Table { columns, rows: surface.cells.iter().map(row).collect() }
 }

@@ -22,6 +22,7 @@ mod links;
 mod load;
 mod manual;
 mod membership;
+mod numbers;
 mod operated;
 #[cfg(feature = "manual")]
 mod package;

@@ -29,7 +29,7 @@ impl Folder {
         fs::read_to_string(self.0.path().join(name)).unwrap()
     }
 
-    fn column(&self, file: &str, name: &str) -> Vec<String> {
+    pub fn column(&self, file: &str, name: &str) -> Vec<String> {
         let text = self.read(file);
         let at = text.lines().next().unwrap().split(',').position(|one| one == name).unwrap();
         text.lines().skip(1).map(|row| row.split(',').nth(at).unwrap().to_owned()).collect()

@@ -26,7 +26,9 @@ impl Choices {
         let width =
             |at: usize| lines.iter().map(|line| line[at].chars().count()).max().unwrap_or(0);
         let widths = Vec::from_iter((0..headings.len()).map(width));
-        let numbers = headings.len() - 1 - super::NUMBERS.len()..headings.len() - 1;
+        let is_number = |text: &str| text == "-" || text.parse::<f64>().is_ok();
+        let is_of_numbers = |at: &usize| lines[2..].iter().all(|line| is_number(&line[*at]));
+        let numbers = Vec::from_iter((0..headings.len()).filter(is_of_numbers));
         let cell = |(at, text): (usize, &String)| match numbers.contains(&at) {
             true => format!("{text:>0$}  ", widths[at]),
             false => format!("{text:0$}  ", widths[at]),

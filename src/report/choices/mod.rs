@@ -4,13 +4,15 @@
 mod durability;
 mod formats;
 
+use crate::baseline::{self, Found};
 use crate::caption::number_text;
 use crate::cost::{Cost, Prices};
-use crate::data::{ERROR_SHARE_BOUND, ERRORS, legend, parameter_text};
+use crate::data::{ERROR_SHARE_BOUND, ERRORS, legend, notes_of, paired_ratio, parameter_text};
 use crate::metric::{Metric, error_share};
-use crate::quantity::ALL_KINDS;
+use crate::quantity::{ALL_KINDS, LINK_USE_SHARE};
+use crate::remarks::{BEYOND_BOUND, LIMITED_BY};
 use crate::result::TrialResult;
-use crate::stats::Estimate;
+
 use crate::table::{Column, Field, Table};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::catalogue::{Catalogue, DiskFailures};
@@ -47,6 +49,7 @@ struct Row<'a> {
     trials: Vec<&'a TrialResult>,
     name: String,
     conditions: Vec<Value>,
+    parameters: baseline::ParameterValues,
     numbers: [Option<f64>; NUMBERS.len()],
 }
 
@@ -75,6 +78,7 @@ impl Choices {
                 .unwrap_or_else(|| trials[0].trial.config.policy.clone()),
             conditions: values(trials[0], &conditions),
             numbers: numbers(&trials, prices, disks),
+            parameters: trials[0].trial.config.parameters(),
             trials,
         });
         let mut rows = Vec::from_iter(rows);
@@ -90,12 +94,22 @@ impl Choices {
             )
         });
         let mut notes = notes(prices, disks);
-        if rows.first()?.trials[0].provenance.simulated {
-            notes.push("These trials were simulated.".to_owned());
+        let simulated = rows.iter().filter(|row| row.trials[0].provenance.simulated).count();
+        match rows.len() {
+            0 => return None,
+            all if simulated == all => notes.push("These trials were simulated.".to_owned()),
+            all => notes.extend(
+                (simulated > 0).then(|| format!("{simulated} of {all} rows were simulated.")),
+            ),
         }
+        let marks = BTreeSet::from_iter(rows.iter().flat_map(|row| notes_of(&row.trials)));
+        let marks = Vec::from_iter(marks.into_iter().filter(|mark| !mark.starts_with(LIMITED_BY)));
+        notes.extend(
+            (!marks.is_empty()).then(|| format!("Trials have these notes: {}.", marks.join("; "))),
+        );
         Some(Self {
             experiment: experiment.id.clone(),
-            table: table(&rows, &system, &conditions),
+            table: table(&rows, &system, &conditions, experiment.baseline.as_deref()),
             notes,
         })
     }
@@ -112,9 +126,7 @@ fn numbers(
     prices: &Prices,
     disks: DiskFailures,
 ) -> [Option<f64>; NUMBERS.len()] {
-    let estimate = |metric: Metric| {
-        Estimate::of_mean(&Vec::from_iter(trials.iter().filter_map(|one| metric.of(one))))
-    };
+    let estimate = |metric: Metric| metric.estimate(trials);
     let mean = |metric| Some(estimate(metric)?.median);
     let config = &trials[0].trial.config;
     let code = config.tolerated().and(config.parsed_code().ok());
@@ -136,12 +148,25 @@ fn numbers(
 }
 
 impl Row<'_> {
+    /// Its throughput over that of the baseline `name`, and the name of that row.
+    fn gain<'r>(&self, name: &str, shown: &[&str], rows: &'r [Self]) -> Option<(f64, &'r str)> {
+        let all = rows.iter().map(|row| (row, &row.parameters));
+        let Found::Base(base) = baseline::find(name, shown, &self.parameters, all) else {
+            return None;
+        };
+        let [own, other] =
+            [self, base].map(|row| row.trials.iter().map(|one| (one.trial.repeat, *one)).collect());
+        Some((paired_ratio(&Metric::Throughput, &own, &other)?.median, &base.name))
+    }
+
     /// True if it is nowhere worse than `other` and somewhere better, as far as the table has digits.
     fn beats(&self, other: &Self) -> bool {
         let mut is_better = false;
         for (at, (.., better)) in NUMBERS.iter().enumerate().filter(|one| one.1.2 != Equal) {
             let [own, others] = [self, other].map(|row| row.numbers[at]);
-            if own.map(number_text) == others.map(number_text) {
+            // A slow configuration may have too few operations for its tail.
+            let is_unknown = NUMBERS[at].0 == "p99_ms" && own.and(others).is_none();
+            if is_unknown || own.map(number_text) == others.map(number_text) {
                 continue;
             }
             if own.zip(others).is_none_or(|(own, others)| own.total_cmp(&others) != *better) {
@@ -153,14 +178,25 @@ impl Row<'_> {
     }
 }
 
-fn table(rows: &[Row<'_>], system: &[String], conditions: &[String]) -> Table {
+fn table(
+    rows: &[Row<'_>],
+    system: &[String],
+    conditions: &[String],
+    baseline: Option<&str>,
+) -> Table {
     let names = conditions.iter().map(|key| (key.as_str(), key.as_str()));
     let names = names
         .chain([("configuration", "configuration")])
         .chain(system.iter().map(|key| (key.as_str(), "")));
     let names = names
         .chain(NUMBERS.map(|(name, heading, _)| (name, heading)))
-        .chain([("trials", ""), ("beaten_by", "beaten by")]);
+        .chain([("trials", ""), ("beaten_by", "beaten by"), ("gain", "gain"), ("baseline", "over")])
+        .chain([
+            ("link_use_percent", "link %"),
+            ("limited_by", "limited by"),
+            ("source", ""),
+            ("notes", ""),
+        ]);
     let columns = names.map(|(name, heading)| Column {
         name: name.to_owned(),
         heading: heading.replace('_', " "),
@@ -172,14 +208,17 @@ fn table(rows: &[Row<'_>], system: &[String], conditions: &[String]) -> Table {
         Some(number) if number.is_finite() => Field::Number(number),
         Some(_) | None => Field::Empty,
     };
+    let shown = Vec::from_iter(system.iter().chain(conditions).map(String::as_str));
     let fields = |row: &Row<'_>| {
         let has_errors = row.trials.iter().any(|one| error_share(one) > ERROR_SHARE_BOUND);
         let mut fields = Vec::from_iter(conditions.iter().zip(&row.conditions).map(named));
-        fields.push(Field::Text(if has_errors {
-            format!("{} ({ERRORS})", row.name)
-        } else {
-            row.name.clone()
-        }));
+        let mut notes = notes_of(&row.trials);
+        let limit = notes.pop_if(|last| last.starts_with(LIMITED_BY));
+        let marks = [(has_errors, ERRORS), (notes.contains(&BEYOND_BOUND), BEYOND_BOUND)];
+        let marks = marks.iter().filter(|mark| mark.0);
+        fields.push(Field::Text(
+            marks.fold(row.name.clone(), |name, mark| format!("{name} ({})", mark.1)),
+        ));
         fields.extend(system.iter().zip(&values(row.trials[0], system)).map(named));
         fields.extend(row.numbers.into_iter().chain([Some(row.trials.len() as f64)]).map(number));
         fields.push(
@@ -187,6 +226,18 @@ fn table(rows: &[Row<'_>], system: &[String], conditions: &[String]) -> Table {
                 .find(|other| other.beats(row))
                 .map_or(Field::Empty, |other| Field::Text(other.name.clone())),
         );
+        let (gain, base) = baseline.and_then(|name| row.gain(name, &shown, rows)).unzip();
+        let link = Metric::Quantity(LINK_USE_SHARE.to_owned()).estimate(&row.trials);
+        let text =
+            |text: Option<&str>| text.map_or(Field::Empty, |text| Field::Text(text.to_owned()));
+        fields.extend([
+            gain.map_or(Field::Empty, Field::Number),
+            text(base),
+            number(link.map(|share| (100.0 * share.median).round())),
+            text(limit.and_then(|limit| limit.strip_prefix(LIMITED_BY))),
+            text(Some(if row.trials[0].provenance.simulated { "simulated" } else { "measured" })),
+            Field::Text(notes.join("; ")),
+        ]);
         fields
     };
     Table { columns: columns.collect(), rows: rows.iter().map(fields).collect() }
@@ -202,6 +253,9 @@ fn notes(Prices { currency, source, .. }: &Prices, disks: DiskFailures) -> Vec<S
             .to_owned(),
         "A beaten row has no better mean than another under the same conditions. That may be \
          chance: 'within' is the reach of the 95 % interval of op/s."
+            .to_owned(),
+        "The gain is in op/s. 'link' is the use of the busiest limited link. \
+         A p99 needs 100 operations."
             .to_owned(),
         format!("Costs are in {currency}. Prices: {source}."),
         format!(
@@ -220,7 +274,13 @@ mod tests {
         let row = |loss: u8, changed: &[(usize, f64)]| {
             let mut numbers = [Some(2.0); NUMBERS.len()];
             changed.iter().for_each(|(at, number)| numbers[*at] = Some(*number));
-            Row { trials: Vec::new(), name: String::new(), conditions: vec![loss.into()], numbers }
+            Row {
+                parameters: Default::default(),
+                trials: Vec::new(),
+                name: String::new(),
+                conditions: vec![loss.into()],
+                numbers,
+            }
         };
         let (plain, faster, riskier) = (row(0, &[]), (3, 3.0), (9, 3.0));
         assert!(

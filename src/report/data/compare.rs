@@ -7,8 +7,9 @@ use crate::baseline::{self, Found, ParameterValues};
 use crate::bound::{Bound, bounds};
 use crate::paired::stand_together;
 use distkv_experiment::TrialConfig;
-use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
-use distkv_experiment::remarks::is_overrun;
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
+use distkv_experiment::metric::Metric;
+use distkv_experiment::remarks::{BEYOND_BOUND, is_overrun, remarks};
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
 use distkv_experiment::stats::Estimate;
@@ -82,7 +83,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
                 series: own.group.legend_name(),
                 x: grid.x_at(own.place.0),
                 x_text: place_text(&spec.x, &grid.xs[own.place.0]),
-                ratio: paired(spec, own.trials, base.trials)?,
+                ratio: paired_ratio(&spec.y, own.trials, base.trials)?,
             })
         };
         self.pairs.iter().filter_map(ratio).collect()
@@ -102,6 +103,24 @@ impl<'g, 'a> Comparison<'g, 'a> {
         }
         let cells = Vec::from_iter(cells.into_values());
         spec.bound.map_or_else(Vec::new, |kind| bounds(kind, &spec.y, &cells))
+    }
+
+    /// Marks the ratios whose baseline is beyond its bound.
+    pub fn mark(&self, spec: &FigureSpec, grid: &Grid<'_>, points: &mut Points) {
+        let is_beyond = |result: &&TrialResult| remarks(result).contains(&BEYOND_BOUND);
+        for [own, _] in self.pairs.iter().filter(|[_, base]| base.trials.values().any(is_beyond)) {
+            let at = place_text(&spec.x, &grid.xs[own.place.0]);
+            let series =
+                points.series.iter_mut().filter(|line| line.name == own.group.legend_name());
+            for point in series.flat_map(|line| &mut line.points) {
+                if (point.x_text == at || spec.x == PERCENTILE)
+                    && !point.notes.contains(&BEYOND_BOUND)
+                {
+                    point.hollow = true;
+                    point.notes.push(BEYOND_BOUND);
+                }
+            }
+        }
     }
 
     /// The baseline in words. `plain` is its name in the experiment file, as the figure shows it.
@@ -143,7 +162,7 @@ pub(crate) fn estimates<'a>(
     let config = |cell: &BTreeMap<u32, &'a TrialResult>| Some(&cell.values().next()?.trial.config);
     if spec.adjusted.ratio || matches!(spec.kind, FigureKind::Surface { .. }) {
         let ratio = |[own, base]: [Spot<'_, 'a>; 2]| {
-            Some((config(own.trials)?, ratio_and_slack(spec, own.trials, base.trials)?.0))
+            Some((config(own.trials)?, ratio_and_slack(&spec.y, own.trials, base.trials)?.0))
         };
         return Comparison::of(experiment, spec, &grid)
             .pairs
@@ -158,29 +177,35 @@ pub(crate) fn estimates<'a>(
     grid.groups.iter().flat_map(|group| group.cells.values()).filter_map(level).collect()
 }
 
-pub(super) fn paired(
-    spec: &FigureSpec,
+/// The ratio of two points, whose trials are given by repeat.
+pub(crate) fn paired_ratio(
+    metric: &Metric,
     cell: &BTreeMap<u32, &TrialResult>,
     base: &BTreeMap<u32, &TrialResult>,
 ) -> Option<Estimate> {
-    ratio_and_slack(spec, cell, base).map(|(ratio, slack)| ratio.with_slack(slack))
+    let (ratio, slack) = ratio_and_slack(metric, cell, base)?;
+    if !cell.values().chain(base.values()).any(|result| metric.lacks_operations(result)) {
+        return Some(ratio.with_slack(slack));
+    }
+    let [own, base] = [cell, base].map(|of| metric.estimate(&Vec::from_iter(of.values().copied())));
+    Some(Estimate { median: own?.median / base?.median, low: None, high: None, ..ratio })
 }
 
 fn ratio_and_slack(
-    spec: &FigureSpec,
+    metric: &Metric,
     cell: &BTreeMap<u32, &TrialResult>,
     base: &BTreeMap<u32, &TrialResult>,
 ) -> Option<(Estimate, f64)> {
     // The latency in a growing queue depends on the length of the run, so its ratio means nothing.
-    let is_timed = spec.y.latency().is_some();
+    let is_timed = metric.latency().is_some();
     if is_timed && cell.values().chain(base.values()).any(|result| is_overrun(result)) {
         return None;
     }
     let mut slack: f64 = 0.0;
     let pair = |(repeat, result): (&u32, &&TrialResult)| {
         let base = base.get(repeat).filter(|base| stand_together(base, result))?;
-        let values = (spec.y.of(result)?, spec.y.of(base)?);
-        slack = slack.max(spec.y.slack(result) + spec.y.slack(base));
+        let values = (metric.of(result)?, metric.of(base)?);
+        slack = slack.max(metric.slack(result) + metric.slack(base));
         Some(values)
     };
     let pairs: Vec<(f64, f64)> = cell.iter().filter_map(pair).collect();

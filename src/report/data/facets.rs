@@ -3,7 +3,7 @@
 
 use super::grid::{Mixed, Row, axis, same};
 use super::points::{Point, Points};
-use super::words::place_text;
+use super::words::panel_text;
 use super::{FigureData, Origin, Plot, Ratio};
 use crate::bound::Bound;
 use distkv_experiment::figure_spec::FigureSpec;
@@ -44,7 +44,7 @@ impl FigureData {
             let rows: Vec<Row<'_>> =
                 selected.iter().filter(is_here).map(|row| (*row).clone()).collect();
             if let Some(data) = Self::of(experiment, &of_one, &rows)? {
-                facets.push(Facet { name: place_text(key, &value), value, data });
+                facets.push(Facet { name: panel_text(key, &value), value, data });
             }
         }
         Ok(Self::of_facets(spec, facets))

@@ -1,7 +1,7 @@
 //! The trials of a figure: selected, and grouped by series, then by place on the axes.
 
 use super::words::{legend, place_text};
-use super::{IN_TURNS, Origin, Ratio, SeriesKey};
+use super::{IN_TURNS, Origin, Ratio, SeriesKey, TOO_FEW};
 use distkv_bench::Phase;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
@@ -9,7 +9,7 @@ use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::hosts::facts::machines;
 use distkv_experiment::quantity::TURNS_COUNT;
-use distkv_experiment::remarks::remarks;
+use distkv_experiment::remarks::notes;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
 use distkv_experiment::trial::TrialKind;
@@ -44,6 +44,8 @@ pub(super) struct Grid<'a> {
     pub groups: Vec<Group<'a>>,
     /// Number of invalid trials, which are left out.
     pub invalid_count: usize,
+    /// Number of trials whose points have too few operations for the percentile.
+    too_few_count: usize,
     /// Series and place, in words, where all trials are invalid.
     pub absent: Vec<String>,
 }
@@ -141,11 +143,17 @@ impl<'a> Grid<'a> {
             ys: axis(experiment, y_axis, &used),
             groups: Vec::new(),
             invalid_count: invalid.len(),
+            too_few_count: 0,
             absent: absent(spec, y_axis, &invalid, (&used, &others)),
         };
         let legends = Vec::from_iter(spec.series.iter().map(|key| axis(experiment, key, &used)));
         for row in used {
             grid.insert(spec, y_axis, row)?;
+        }
+        if spec.y.latency().is_some()
+            && !matches!(spec.kind, FigureKind::Timeline | FigureKind::Stacked { .. })
+        {
+            grid.remove_unknown(spec);
         }
         for group in &mut grid.groups {
             let trials = Vec::from_iter(group.cells.values().flat_map(BTreeMap::values).copied());
@@ -189,6 +197,18 @@ impl<'a> Grid<'a> {
         }
     }
 
+    /// Removes the points that have too few operations for the figure's percentile.
+    fn remove_unknown(&mut self, spec: &FigureSpec) {
+        let count = self.trials().count();
+        for Group { cells, .. } in &mut self.groups {
+            cells.retain(|_, cell| {
+                spec.y.estimate(&Vec::from_iter(cell.values().copied())).is_some()
+            });
+        }
+        self.groups.retain(|group| !group.cells.is_empty());
+        self.too_few_count = count - self.trials().count();
+    }
+
     /// All its trials.
     pub fn trials(&self) -> impl Iterator<Item = &'a TrialResult> {
         let cells = self.groups.iter().flat_map(|group| group.cells.values());
@@ -203,6 +223,7 @@ impl<'a> Grid<'a> {
             trials_max: cells().map(BTreeMap::len).max().unwrap_or(0),
             ..Origin::default()
         };
+        origin.remarks.extend((self.too_few_count > 0).then_some((TOO_FEW, self.too_few_count)));
         let sources = self.trials().map(|result| &result.provenance.source);
         origin.builds = sources.collect::<BTreeSet<_>>().len();
         for result in self.trials() {
@@ -217,7 +238,7 @@ impl<'a> Grid<'a> {
                 origin.machines.insert(count);
             }
             let run = result.phase(Phase::Run).filter(|run| run.numbers.contains_key(TURNS_COUNT));
-            for remark in remarks(result).into_iter().chain(run.map(|_| IN_TURNS)) {
+            for remark in notes(result).into_iter().chain(run.map(|_| IN_TURNS)) {
                 *origin.remarks.entry(remark).or_default() += 1;
             }
             origin.durability.insert(result.trial.config.durability.clone());

@@ -12,10 +12,11 @@ mod surface;
 mod timelines;
 mod words;
 
-pub(crate) use compare::estimates;
+pub(crate) use compare::{estimates, paired_ratio};
 pub use facets::Facet;
 pub use grid::{Mixed, Row, parameter_text};
 pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
+pub(crate) use points::{HOLLOW, notes_of};
 pub use problems::unmatched;
 pub(crate) use problems::{PlanProblem, plan_problem};
 pub use surface::{Cell, Level, Surface};
@@ -39,8 +40,12 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const ERROR_SHARE_BOUND: f64 = 0.01;
 /// The note at a point above [`ERROR_SHARE_BOUND`].
 pub const ERRORS: &str = "errors > 1 %";
-/// The note at a percentile of too few operations.
+/// The note that older versions gave a percentile of too few operations.
 pub const GREATEST: &str = "of few operations: the slowest one";
+/// The note at a percentile that only all trials together have enough operations for.
+pub(crate) const POOLED: &str = "percentile of all trials together";
+/// The remark on the trials of a point that is not drawn.
+pub(crate) const TOO_FEW: &str = "left out, with too few operations for this percentile,";
 
 /// The note at a point whose trials all gave the same number.
 pub const EXACT: &str = "deterministic: the same in all trials";
@@ -207,6 +212,9 @@ impl FigureData {
             }
             if spec.adjusted.ratio && spec.x != PERCENTILE {
                 points.bounds = compared.bounds(spec, points);
+            }
+            if spec.adjusted.ratio {
+                compared.mark(spec, &grid, points);
             }
             if spec.adjusted.ratio && !compared.missing.is_empty() {
                 // The theoretical gain would be taken against the wrong baseline, too.

@@ -2,12 +2,12 @@
 
 use super::grid::{Grid, Group};
 use super::words::place_text;
-use super::{ERROR_SHARE_BOUND, ERRORS, GREATEST};
+use super::{ERROR_SHARE_BOUND, ERRORS, POOLED};
 use crate::bound::{Bound, bounds};
 use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::{Metric, Unit, failed_share};
-use distkv_experiment::remarks::{is_overrun, remarks};
+use distkv_experiment::remarks::{BEHIND, BEYOND_BOUND, LIMITED_BY, NOT_STARTED, notes};
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::stats::Estimate;
 use std::collections::BTreeMap;
@@ -99,24 +99,14 @@ impl Points {
         let at = |index: usize| if is_category { index as f64 } else { grid.x_at(index) };
         let text = |index: usize| place_text(&spec.x, &grid.xs[index]);
         let point = |((x, _), cell): (&(usize, usize), &BTreeMap<u32, &TrialResult>)| {
-            let values: Vec<f64> = cell.values().filter_map(|result| spec.y.of(result)).collect();
+            let trials = Vec::from_iter(cell.values().copied());
             let slack = cell.values().map(|result| spec.y.slack(result)).fold(0.0, f64::max);
-            let y = Estimate::of_mean(&values)?.with_slack(slack);
-            // One bad trial is enough: a mean would hide it.
-            let is_bad = cell.values().any(|result| failed_share(result) > ERROR_SHARE_BOUND);
-            let mut notes: Vec<&str> = Vec::new();
-            for remark in cell.values().flat_map(|result| remarks(result)) {
-                if !notes.contains(&remark) {
-                    notes.push(remark);
-                }
-            }
-            let hollow = is_bad || cell.values().any(|result| is_overrun(result));
-            if is_bad {
-                notes.insert(0, ERRORS);
-            }
-            if cell.values().any(|result| spec.y.is_greatest(result)) {
-                notes.push(GREATEST);
-            }
+            let y = spec.y.estimate(&trials)?.with_slack(slack);
+            let mut notes = notes_of(&trials);
+            let hollow = notes.iter().any(|note| HOLLOW.contains(note));
+            notes.extend(
+                trials.iter().any(|result| spec.y.lacks_operations(result)).then_some(POOLED),
+            );
             Some(Point { x: at(*x), x_text: text(*x), y, hollow, notes })
         };
         let series = |group: &Group<'_>| Series {
@@ -138,6 +128,24 @@ impl Points {
             bounds: spec.bound.map_or_else(Vec::new, |kind| bounds(kind, &spec.y, &cells)),
         }
     }
+}
+
+/// The notes for which a point is drawn hollow.
+pub(crate) const HOLLOW: [&str; 4] = [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND];
+
+/// The notes of a point. One trial is enough for a mark, and its limit is that of most trials.
+pub(crate) fn notes_of(trials: &[&TrialResult]) -> Vec<&'static str> {
+    let is_bad = trials.iter().any(|result| failed_share(result) > ERROR_SHARE_BOUND);
+    let all = trials.iter().flat_map(|result| notes(result));
+    let (limits, marks): (Vec<_>, Vec<_>) = all.partition(|note| note.starts_with(LIMITED_BY));
+    let mut own = Vec::from_iter(is_bad.then_some(ERRORS));
+    for mark in marks {
+        if !own.contains(&mark) {
+            own.push(mark);
+        }
+    }
+    own.extend(limits.iter().max_by_key(|one| limits.iter().filter(|other| other == one).count()));
+    own
 }
 
 impl StackedBars {

@@ -170,6 +170,11 @@ pub fn unmatched(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -
             && spec.y.of(row.result).is_some()
     };
     match FigureData::of(experiment, spec, &rows) {
+        Ok(None)
+            if rows.iter().any(|row| is_measured(row) && spec.y.lacks_operations(row.result)) =>
+        {
+            found.push(format!("not drawn: too few operations for {}; raise duration_ms", spec.y));
+        }
         Ok(None) if is_of_ratios && rows.iter().any(is_measured) => {
             found.push(format!("not drawn: {}", no_ratio(experiment, spec, &rows)));
         }
@@ -213,6 +218,10 @@ fn unselected(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> (
         let (narrower, unknown): (Vec<Value>, Vec<Value>) =
             absent(wanted, &there).into_iter().partition(|one| has(&known, one));
         is_narrow |= !narrower.is_empty();
+        // A profile may have only some of a list, and the figure then shows those.
+        let has_some =
+            wanted.as_array().is_some_and(|all| all.len() > narrower.len() + unknown.len());
+        let narrower = if has_some { Vec::new() } else { narrower };
         for (values, why) in [(unknown, ""), (narrower, "; the run is narrower than its file")] {
             if !values.is_empty() {
                 let (values, there) = (list(&values), list(&there));
@@ -250,8 +259,10 @@ fn unknown_names(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -
     let data = if asked.is_empty() { Ok(None) } else { FigureData::of(experiment, &plain, rows) };
     let Ok(Some(data)) = data else { return Vec::new() };
     let mut there = data.series_names();
-    if let Plot::Points(points) = &data.plot {
-        there.extend(points.bounds.iter().map(|bound| bound.name.as_str()));
+    for data in crate::caption::panels(&data) {
+        if let Plot::Points(points) = &data.plot {
+            there.extend(points.bounds.iter().map(|bound| bound.name.as_str()));
+        }
     }
     there.extend(data.keys.iter().map(|key| key.name.as_str()));
     let written: Vec<String> = data.keys.iter().map(SeriesKey::written).collect();

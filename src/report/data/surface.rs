@@ -1,6 +1,6 @@
 //! A ratio to the baseline over two parameters, and the line where it is 1.
 
-use super::compare::{Comparison, Spot, paired};
+use super::compare::{Comparison, Spot, paired_ratio};
 use super::grid::{Grid, parameter_text};
 use super::points::x_label;
 use distkv_experiment::figure_spec::FigureSpec;
@@ -63,9 +63,9 @@ impl Surface {
             };
             values.iter().map(place).collect::<Option<Vec<_>>>()
         };
-        let (xs, ys) = (axis(&spec.x, &grid.xs)?, axis(y_key, &grid.ys)?);
+        let (mut xs, ys) = (axis(&spec.x, &grid.xs)?, axis(y_key, &grid.ys)?);
         let cell = |[Spot { place, trials, .. }, base]: &[Spot<'_, '_>; 2]| {
-            let ratio = paired(spec, trials, base.trials)?;
+            let ratio = paired_ratio(&spec.y, trials, base.trials)?;
             // A ratio of 0, where no operation succeeded, has no logarithm and is left out.
             let least = ratio.low.unwrap_or(ratio.median).min(ratio.median);
             if least <= 0.0 {
@@ -73,8 +73,20 @@ impl Surface {
             }
             Some(Cell { x: place.0, y: place.1, ratio })
         };
-        let own = compared.pairs.iter().filter(|[own, _]| std::ptr::eq(own.group, group));
-        let is_one_base = own.clone().all(|[_, other]| std::ptr::eq(other.group, base));
+        // Simulated trials fill the columns that have no measured ones, and these say so.
+        let alike = compared.pairs.iter().filter(|[own, _]| own.group.key == group.key);
+        let has_first = |x: usize| {
+            alike.clone().any(|[own, _]| own.place.0 == x && std::ptr::eq(own.group, group))
+        };
+        let own = alike
+            .clone()
+            .filter(|[own, _]| std::ptr::eq(own.group, group) || !has_first(own.place.0));
+        for (x, (_, text)) in xs.iter_mut().enumerate() {
+            if !has_first(x) && own.clone().any(|[own, _]| own.place.0 == x) {
+                text.push_str(" (sim)");
+            }
+        }
+        let is_one_base = own.clone().all(|[_, other]| other.group.key == base.key);
         let cells: Vec<Cell> = own.filter_map(cell).collect();
         (!cells.is_empty()).then(|| Self {
             series: group.legend_name(),

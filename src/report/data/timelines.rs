@@ -120,11 +120,12 @@ fn timeline_points(metric: &Metric, trials: &[&TrialResult]) -> Vec<TimelineEsti
     let mut bins: BTreeMap<u64, (u64, Vec<f64>)> = BTreeMap::new();
     for trial in trials {
         let timeline = trial.phase(Phase::Run).map_or(&[][..], |run| run.timeline.as_slice());
+        // Only the last interval has another length.
+        let step = timeline.first().map_or(1, |first| first.interval_ms.max(1));
         for point in timeline.iter().filter(|point| point.interval_ms > 0) {
             // The intervals of several trials may start a little apart, so starts are rounded.
-            let start = (point.at_ms + point.interval_ms / 2) / point.interval_ms;
-            let bin = bins.entry(start * point.interval_ms).or_default();
-            bin.0 = point.interval_ms;
+            let bin = bins.entry((point.at_ms + step / 2) / step * step).or_default();
+            bin.0 = bin.0.max(point.interval_ms);
             bin.1.extend(metric.at(point));
         }
     }

@@ -11,7 +11,7 @@ use distkv_experiment::trial::TrialKind;
 use distkv_experiment::{Parameter, TrialConfig};
 use serde_json::Value;
 
-/// A parameter's value as a place on an axis, or as the name of a panel.
+/// A parameter's value as a place on an axis.
 pub(super) fn place_text(key: &str, value: &Value) -> String {
     let text = parameter_text(key, value);
     match (key, text.as_str()) {
@@ -21,6 +21,25 @@ pub(super) fn place_text(key: &str, value: &Value) -> String {
         ("workload", _) if text.len() == 1 => text.to_uppercase(),
         ("code", _) => copies(&text).unwrap_or(text),
         _ => text,
+    }
+}
+
+/// A parameter's value as the name of a panel, which has no axis to say what a bare number means.
+pub(super) fn panel_text(key: &str, value: &Value) -> String {
+    let text = place_text(key, value);
+    match value.as_f64() {
+        Some(share) if key == "read_share" => format!("{} % reads", (share * 1e4).round() / 100.0),
+        _ if text.is_empty()
+            || value.is_boolean()
+            || value.is_number() && text.parse::<f64>().is_ok() =>
+        {
+            format!(
+                "{} = {}",
+                key.replace('_', " "),
+                if text.is_empty() { value.to_string() } else { text }
+            )
+        }
+        Some(_) | None => text,
     }
 }
 

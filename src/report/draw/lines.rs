@@ -124,6 +124,9 @@ pub(super) fn x_label(data: &FigureData, label: &str, ticks: &[Tick]) -> String 
 /// The text of a tick. A number with one unit stands without it, because the axis names the unit.
 /// Sizes and times keep theirs, because they have several.
 pub(super) fn short_text(text: &str) -> String {
+    if let Some(plain) = text.strip_suffix(" (sim)") {
+        return short_text(plain) + " (sim)";
+    }
     let has_unit_of_axis = |(number, unit): &(&str, &str)| {
         number.parse::<f64>().is_ok() && UNITS_OF_AXES.contains(unit)
     };

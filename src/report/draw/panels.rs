@@ -74,7 +74,10 @@ pub(super) fn without_count(name: &str) -> &str {
 fn names(data: &FigureData) -> Vec<(String, String, bool)> {
     let of = |name: &str, simulated: bool| {
         let name = without_count(name);
-        let key = data.keys.iter().find(|key| key.name == name);
+        let key = data
+            .keys
+            .iter()
+            .find(|key| key.name == name && !crate::thesis::is_published(data, name));
         let stands_for = key.map_or_else(|| name.to_owned(), SeriesKey::written);
         (name.to_owned(), stands_for, simulated)
     };

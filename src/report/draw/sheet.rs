@@ -19,6 +19,7 @@ const EDGE: i32 = 45;
 const TITLE_LINE: i32 = 140;
 const NOTE_LINE: i32 = 100;
 const TEXT_LINE: i32 = 125;
+const SMALLEST: f64 = 0.65 * TEXT;
 /// Height of a row of labels above the panel.
 pub(super) const LANE: i32 = 105;
 /// Space for the label of y, left of the numbers.
@@ -78,7 +79,7 @@ struct Placed<'a> {
 /// Layout of the labels on the x axis, so that no two touch.
 struct XLabels {
     size: f64,
-    /// 1, or 2 if the labels alternate between two rows.
+    /// Labels alternate between so many rows. In the smallest size, each is broken into lines instead.
     rows: i32,
     kept: Vec<(i32, String)>,
 }
@@ -286,10 +287,9 @@ impl Placed<'_> {
         for (index, (x, text)) in labels.kept.iter().enumerate() {
             let path = [(*x, bottom), (*x, bottom + 25)];
             area.draw(&PathElement::new(path, BLACK.stroke_width(6)))?;
-            let row = count(index) % labels.rows;
-            let style = text_style(labels.size, HPos::Center, VPos::Top);
-            let at = (*x, bottom + 50 + TEXT_LINE * row);
-            area.draw(&Text::new(text.clone(), at, style))?;
+            let row = if labels.size > SMALLEST { count(index) % labels.rows } else { 0 };
+            let lines = Vec::from_iter(text.lines().map(str::to_owned));
+            draw_lines(area, &lines, labels.size, (*x, bottom + 50 + TEXT_LINE * row), NOTE_LINE)?;
         }
         let frame = [(left, panel.top), (left, bottom), (panel.right, bottom)];
         area.draw(&PathElement::new(frame, BLACK.stroke_width(8)))
@@ -309,7 +309,10 @@ impl XLabels {
             }
         }
         if panel.x.is_named {
-            return Self { size: 0.6 * TEXT, rows: 2, kept: all };
+            let room = (panel.right - panel.left) / count(all.len().max(1)) - 30;
+            let kept = Vec::from_iter(all.into_iter().map(|(x, text)| (x, broken(&text, room))));
+            let rows = kept.iter().map(|label| count(label.1.lines().count())).max().unwrap_or(1);
+            return Self { size: SMALLEST, rows, kept };
         }
         let mut kept: Vec<(i32, String)> = Vec::new();
         for tick in all {
@@ -320,6 +323,20 @@ impl XLabels {
         }
         Self { size: TEXT, rows: 1, kept }
     }
+}
+
+/// A name in lines of at most `width`, broken behind its parts, or within those that are too long.
+fn broken(name: &str, width: i32) -> String {
+    let fits = |text: &str| text_width(text, SMALLEST) <= width;
+    let parts = name.split_inclusive([' ', '_', '-', '/']);
+    let parts = parts.flat_map(|part| {
+        let is_long = !fits(part);
+        part.split_inclusive(move |_| is_long)
+    });
+    parts.fold(String::new(), |text, part| {
+        let is_free = text.lines().last().is_none_or(|line| fits(&format!("{line}{part}")));
+        text + if is_free { "" } else { "\n" } + part
+    })
 }
 
 /// True if no label touches the next one in its row, and all labels lie between `from` and `until`.

@@ -8,7 +8,7 @@ use crate::page::RunState;
 use crate::result::TrialResult;
 use distkv_experiment::folder::{USUAL, folder_of, resolved};
 use distkv_experiment::spec::catalogue::{Catalogue, Entry};
-use distkv_experiment::spec::{BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
+use distkv_experiment::spec::{BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment, kept};
 use distkv_experiment::{ClaimPoints, Plan, PlanError, Request};
 use distkv_store::system::quoting::file_name_part;
 use std::collections::{BTreeMap, BTreeSet};
@@ -122,9 +122,8 @@ impl Definitions {
             prices: Prices::built_in()?,
         };
         for (_, path) in paths {
-            // The file of a sweep moves with its folder.
-            let moved = dir.join(path.file_name().unwrap_or_default());
-            let found = if !path.exists() && moved.is_file() { &moved } else { path };
+            let copy = kept::in_place_of(dir, path).map(|own| dir.join(own));
+            let found = copy.as_deref().unwrap_or(path);
             let Some(mut own) = Self::readable(found, notice) else { continue };
             let is_own = |id: &str| path_of(id) == path;
             all.experiments.extend(own.experiments.into_iter().filter(|one| is_own(&one.id)));

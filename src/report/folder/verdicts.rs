@@ -3,6 +3,7 @@
 use super::{Definitions, FolderError, RunFolder};
 use crate::answer::Answer;
 use crate::claims_table;
+use crate::remarks::BEYOND_BOUND;
 use crate::result::{TrialResult, write_atomically};
 
 impl RunFolder<'_> {
@@ -21,7 +22,8 @@ impl RunFolder<'_> {
         let json = serde_json::to_string_pretty(&answers);
         let json = json.map_err(|error| FolderError::Other(error.to_string()))? + "\n";
         write_atomically(&dir.join("claims.json"), json.as_bytes())?;
-        for Answer { decided, name, store, .. } in &mut answers {
+        for Answer { decided, name, store, beyond_bound, .. } in &mut answers {
+            decided.claim.extend(beyond_bound.map(|_| format!("; {BEYOND_BOUND}")));
             decided.claim.extend(store.iter().map(|store| format!("; {store}")));
             decided.claim.extend(name.iter().map(|name| format!(" ({name})")));
         }
@@ -34,6 +36,14 @@ impl RunFolder<'_> {
             write_atomically(&dir.join("checks.md"), checks.as_bytes())?;
         }
         Ok([claims, checks])
+    }
+
+    /// The id of each claim, with a trial of each of its points.
+    pub(crate) fn points_of_claims(&self) -> impl Iterator<Item = (String, Vec<&TrialResult>)> {
+        let claims = &self.defined.claims;
+        let all = claims.claims.iter().zip(claims.find(&self.results));
+        let whole = all.filter(|(claim, found)| found.points.len() == claim.sides().len());
+        whole.map(|(claim, found)| (claim.id.clone(), found.points))
     }
 }
 

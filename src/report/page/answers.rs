@@ -41,6 +41,7 @@ impl<'a> Answered<'a> {
             let text = figures.first().and_then(|data| {
                 if is_told { findings::trend(data) } else { Some(findings::answer(data)) }
             });
+            let text = crate::thesis::findings(own()).or(text);
             let question = catalogue.question(&one.id).map(str::to_owned);
             let question = question.unwrap_or_else(|| format!("{}: {}.", one.id, one.title));
             Self { experiment: &one.id, question, text: text.unwrap_or_default(), figures, claims }
@@ -62,7 +63,11 @@ impl<'a> Answered<'a> {
     fn lines(&self) -> Vec<String> {
         let measured = self.claims.iter().filter(|claim| claim.answer().is_some());
         let head = format!("{} {}", self.question, self.text).trim_end().to_owned();
-        [head].into_iter().chain(measured.map(|claim| format!("  {}", claim.line()))).collect()
+        head.replace('\n', "\n  ")
+            .lines()
+            .map(str::to_owned)
+            .chain(measured.map(|claim| format!("  {}", claim.line())))
+            .collect()
     }
 
     /// The question with its first claim, or with its text.

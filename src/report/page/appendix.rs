@@ -11,8 +11,8 @@ use crate::table::tex_escaped;
 use askama::Template;
 use askama::filters::Escaper;
 use distkv_experiment::effort::Efforts;
-use distkv_experiment::spec::Experiment;
 use distkv_experiment::spec::catalogue::Catalogue;
+use distkv_experiment::spec::{Experiment, folder::USUAL, kept};
 use distkv_store::system::quoting::shell_word;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -118,7 +118,13 @@ fn commands(page: &Page<'_>, ran: &[&Experiment], catalogue: &Catalogue) -> Vec<
             catalogue.get(&one.id).is_none_or(|entry| !entry.is_aside)
                 && one.clone().under_profile(profile).is_ok_and(|one| one.repeats > 0)
         };
-        if experiments.iter().any(|one| is_in_profile(one) != names.contains(&one.name())) {
+        // A copy of the usual experiments lacks those that were not run.
+        let is_usual = options.iter().all(|one| one.0 != "--experiments");
+        let lacks_some =
+            is_usual && kept::in_place_of(page.content.run, Path::new(USUAL)).is_some();
+        if lacks_some
+            || experiments.iter().any(|one| is_in_profile(one) != names.contains(&one.name()))
+        {
             options.push(("--only".to_owned(), names.join(",")));
         }
         commands.push(format!("distkv reproduce{} --out {again}", written(&options)));

@@ -115,6 +115,9 @@ impl ShownClaim<'_> {
         sentence.extend(
             self.row.get("store").and_then(Value::as_str).map(|store| format!(" ({store})")),
         );
+        sentence.extend(
+            self.row.get("beyond_bound").map(|_| format!(" ({})", crate::remarks::BEYOND_BOUND)),
+        );
         let is_simulated = self.row.get("simulated").and_then(Value::as_bool) == Some(true);
         Some(sentence + if is_simulated { " (simulated)" } else { "" })
     }

@@ -30,7 +30,7 @@ use askama::filters::Escaper;
 use claims::ShownClaim;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::catalogue::Catalogue;
-use distkv_experiment::spec::{Experiment, PROFILES, seedless};
+use distkv_experiment::spec::{Experiment, PROFILES, kept, seedless};
 use distkv_store::system::quoting::shell_word;
 use figures::Figure;
 use std::collections::{BTreeMap, BTreeSet};
@@ -366,7 +366,12 @@ impl Page<'_> {
         let given: BTreeSet<_> = chosen.iter().map(|one| self.state.options.get(&one.id)).collect();
         let first = given.first().copied().flatten().into_iter().flatten();
         let common = first.filter(|one| given.iter().flatten().all(|other| other.contains(one)));
-        let common: Vec<Given> = common.cloned().collect();
+        let mut common: Vec<Given> = common.cloned().collect();
+        for (_, path) in common.iter_mut().filter(|option| option.0 == "--experiments") {
+            if let Some(own) = kept::in_place_of(self.content.run, Path::new(path)) {
+                *path = Path::new(&self.content.run_name()).join(own).display().to_string();
+            }
+        }
         if common.iter().any(|option| option.0 == "--profile") {
             return common;
         }

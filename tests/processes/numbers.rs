@@ -1,0 +1,118 @@
+//! Trials fit themselves to their links and are held against arithmetic, and their folders stand alone.
+
+use super::sweep::Folder;
+use distkv::experiment::result::TrialResult;
+use std::fs;
+
+const SWEEP: &str = "sweep --set target=sim --set repeats=1 --out r";
+
+fn numbers(folder: &Folder, file: &str, name: &str) -> Vec<f64> {
+    folder.column(file, name).iter().map(|text| text.parse().unwrap()).collect()
+}
+
+#[test]
+fn operations_that_are_longer_than_a_trial_reach_their_bound_and_name_their_limit() {
+    let folder = Folder::with("empty", "");
+    let said = folder.run(
+        &format!(
+            "{SWEEP} --code 2+3 --clients 1 --value 200kB --rate 1mbit --links shared \
+             --set read_share=0,1 --set cache_bytes=0"
+        ),
+        0,
+    );
+    assert!(said.contains("bytes of values: 200000") && said.contains("100 % reads"), "{said}");
+    let rates = numbers(&folder, "r/sweep-table.csv", "throughput_ops_per_s");
+    for (rate, values) in rates.iter().zip([5.0, 3.0, 1.0, 1.5]) {
+        assert!((0.8..1.0).contains(&(rate * values * 1.6)), "{said}");
+    }
+    let column = |name| folder.column("r/sweep-table.csv", name);
+    assert_eq!(column("limited_by"), ["the shared link"; 4]);
+    assert_eq!(column("baseline"), ["", "5 copies", "", "5 copies"]);
+    assert!((column("gain")[1].parse::<f64>().unwrap() - rates[1] / rates[0]).abs() < 1e-6);
+    assert_eq!([column("p99_ms"), column("source")], [[""; 4], ["simulated"; 4]]);
+    for result in TrialResult::read_all(&folder.0.path().join("r/trials")).unwrap() {
+        let [load, run] = &result.phases[..] else { panic!("{result:?}") };
+        assert!(load.seconds < 2.0 && run.seconds >= 1.0 && run.has_one_leader(), "{said}");
+    }
+}
+
+#[test]
+fn an_idle_link_is_not_the_limit_and_a_point_beyond_its_bound_is_marked_everywhere() {
+    let folder = Folder::with("empty", "");
+    folder.run(&format!("{SWEEP} --rate 20mbit,10gbit --value 16k --set duration_ms=100"), 0);
+    let limits = folder.column("r/sweep-table.csv", "limited_by");
+    assert!(limits[0] == "the leader's link" && !limits[2].contains("link"), "{limits:?}");
+    assert!(numbers(&folder, "r/sweep-table.csv", "link_use_percent")[3] < 30.0);
+    assert!(folder.read("r/trials.csv").contains("drift not judged"));
+    let files = [
+        "summary.md",
+        "report.html",
+        "trials.csv",
+        "sweep-table.csv",
+        "sweep-table.tex",
+        "figures/sweep-gain.csv",
+        "figures/sweep-p50.tex",
+    ];
+    let marked =
+        || files.map(|name| folder.read(&format!("r/{name}")).contains("beyond the bound"));
+    assert_eq!(marked(), [false; 7]);
+    let trials = folder.0.path().join("r/trials");
+    for mut result in TrialResult::read_all(&trials).unwrap() {
+        if result.trial.config.policy == "replicate" {
+            result.phases[1].throughput_ops_per_s *= 1.5;
+            result.write(&trials).unwrap();
+        }
+    }
+    assert!(folder.run("plot --results r", 0).contains("beyond the bound"));
+    assert_eq!(marked(), [true; 7]);
+}
+
+#[test]
+fn a_folder_is_drawn_extended_and_repeated_without_the_files_that_made_it() {
+    let author = Folder::with("shop", "readproportion=0.5\nupdateproportion=0.5");
+    let text = "id = 'X'\nrepeats = 1\n[fixed]\ntarget = 'sim'\nworkload = 'shop'\nrecords = 9\n\
+        warmup_ms = 5\nduration_ms = 20\n[axes]\nclients = [1, 2]";
+    fs::write(author.0.path().join("x.toml"), text).unwrap();
+    author.run("reproduce --experiments x.toml --out r", 0);
+    let (table, reader) = (author.read("r/X-table.csv"), Folder::with("x.toml", "id = 'Y'"));
+    fs::rename(author.0.path().join("r"), reader.0.path().join("sent")).unwrap();
+    drop(author);
+    reader.run("plot --results sent", 0);
+    assert_eq!(reader.read("sent/X-table.csv"), table);
+    let own = "--experiments sent/definitions/x";
+    assert!(reader.read("sent/report.html").contains(own));
+    let said = reader.run(&format!("reproduce {own} --set repeats=2 --out sent"), 0);
+    assert!(said.contains("2 run, 0 shared between experiments, 2 there already"), "{said}");
+    reader.run(&format!("reproduce {own} --out again"), 0);
+    assert_eq!(reader.read("again/X-table.csv"), table);
+    for (wrong, why) in [
+        ("--set clients=3 --out sent", "another --out"),
+        ("--out x.toml/r", "x.toml/r"),
+        ("--set failed_nodes=3", "serves without 2 at most"),
+        ("--set loss=1", "a unit"),
+        ("--set target=processes --set records=1G", "MiB free"),
+    ] {
+        let said = reader.run(&format!("reproduce {own} {wrong} --dry-run"), 1);
+        assert!(said.contains(why), "{said}");
+    }
+}
+
+#[test]
+fn the_thesis_stands_beside_our_points_with_its_credit() {
+    let folder = Folder::with("empty", "");
+    assert!(folder.run("reproduce --profile thesis --dry-run", 0).contains("total: 504 trials"));
+    let said = folder.run(
+        "reproduce --profile thesis --out r --set repeats=1 --set value=200kB --set rate=1mbit \
+         --set target=sim",
+        0,
+    );
+    assert!(said.contains("We reproduce that coding writes large values faster"), "{said}");
+    assert!(said.contains("0.70 times in the thesis") && said.contains("set-ups differ"), "{said}");
+    let file = "r/figures/thesis-write-by-size.csv";
+    assert_eq!(numbers(&folder, file, "put_mean_ms")[2..4], [9498.4, 6626.1]);
+    assert_eq!(
+        folder.column(file, "source")[1..5],
+        ["simulated", "published", "published", "theory"]
+    );
+    assert!(folder.read("r/figures/thesis-map.tex").contains("commit bd22625"));
+}
