@@ -218,6 +218,8 @@ pub enum LaterMutant {
     StandsInForNobody,
     /// Rule 21: every member that answers counts as holding its shards.
     CountsUnrepaired,
+    /// Rule 25: a follower answers before it has applied the slot that the leader has named.
+    ReadsBeforeReadPoint,
 }
 
 #[cfg(debug_assertions)]

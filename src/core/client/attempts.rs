@@ -36,7 +36,9 @@ impl ClientMachine {
         let op = operation.op.clone();
         let at_least = operation.at_least.unwrap_or(self.sessions[operation.session].seen);
         let read = Read { mode: operation.read_mode, at_least };
-        let message = Request { session, sequence, answered_below, read, op }.encode();
+        let request = Request { session, sequence, answered_below, read, op };
+        let is_spread = operation.is_anywhere() && read.mode != ReadMode::Eventual;
+        let message = if is_spread { request.for_any_node() } else { request }.encode();
         match self.transport.send(now, to, &message) {
             Ok(message) => {
                 self.stats.attempts += 1;

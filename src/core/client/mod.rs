@@ -40,7 +40,7 @@ use crate::time::{Duration, Instant};
 use crate::transport::seal::SealConfig;
 use crate::transport::{PeerStats, TransportStats};
 use crate::transport::{Transmit, Transport, TransportConfig, TransportEvent};
-use crate::types::{Bytes, NodeId, ReadMode, Slot};
+use crate::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot};
 use backlog::Backlog;
 use hashlink::LinkedHashMap;
 use health::NodeHealth;
@@ -125,6 +125,7 @@ pub enum SubmitError {
 #[derive(Debug)]
 pub struct ClientMachine {
     config: ClientConfig,
+    read_from: ReadFrom,
     transport: Transport,
     rng: Rng,
     /// Draws the first sequence of each session.
@@ -189,6 +190,7 @@ impl ClientMachine {
                 limits.reading_bytes.min(config.transport.max_send_bytes_per_peer / 2),
             ),
             read_bytes: 0,
+            read_from: ReadFrom::Leader,
             operations: LinkedHashMap::default(),
             by_request: LinkedHashMap::default(),
             timers: BTreeSet::new(),
@@ -228,6 +230,11 @@ impl ClientMachine {
     /// Sets the consistency of the reads that follow.
     pub fn set_read_mode(&mut self, mode: ReadMode) {
         self.config.read_mode = mode;
+    }
+
+    /// Sets the nodes that may answer the reads that follow.
+    pub fn set_read_from(&mut self, from: ReadFrom) {
+        self.read_from = from;
     }
 
     /// Starts a read with its own consistency.

@@ -3,7 +3,7 @@
 use crate::kv::{Op, Outcome, Refusal};
 use crate::time::Instant;
 use crate::transport::MessageId;
-use crate::types::{ReadMode, Slot};
+use crate::types::{ReadFrom, ReadMode, Slot};
 
 /// Identifies an operation; later ones have larger numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -64,6 +64,8 @@ pub(super) struct PendingOperation {
     wanted_mode: ReadMode,
     /// The consistency of the next attempt.
     pub(super) read_mode: ReadMode,
+    /// The nodes that the next attempt of a strong read may go to.
+    pub(super) read_from: ReadFrom,
     /// The last slot that its session had seen when the operation began.
     pub(super) seen: Slot,
     /// The oldest state that may answer an eventual read; `None` for the last slot seen.
@@ -95,6 +97,7 @@ impl PendingOperation {
             op,
             wanted_mode: ReadMode::default(),
             read_mode: ReadMode::default(),
+            read_from: ReadFrom::Leader,
             seen: Slot::ZERO,
             at_least: None,
             fixed_member,
@@ -147,7 +150,7 @@ impl PendingOperation {
 
     /// True if any node can answer it.
     pub(super) fn is_anywhere(&self) -> bool {
-        self.read_mode == ReadMode::Eventual && self.is_read()
+        (self.read_mode == ReadMode::Eventual || self.read_from == ReadFrom::Any) && self.is_read()
     }
 
     /// True for the machine's own request to open a session.

@@ -5,7 +5,7 @@ use super::operation::{ClientOutcome, OperationState, Token};
 use crate::kv::{Op, Outcome, Refusal, Response};
 use crate::mutant::{Mutant, breaks};
 use crate::time::Instant;
-use crate::types::{NodeId, Slot};
+use crate::types::{NodeId, ReadFrom, Slot};
 use std::net::SocketAddr;
 
 impl ClientMachine {
@@ -35,6 +35,15 @@ impl ClientMachine {
         match response.outcome {
             Outcome::Refused(Refusal::Unavailable) if operation.is_read() => {
                 self.handle_unreadable(now, token, member);
+            }
+            // An older program does not know reads for any node.
+            Outcome::Controlled { .. }
+                if operation.is_read() && is_current && operation.read_from == ReadFrom::Any =>
+            {
+                operation.read_from = ReadFrom::Leader;
+                self.take_attempt(token);
+                self.health[member].observe(now, self.config.backoff_max);
+                self.start_attempt(now, token);
             }
             Outcome::Refused(refusal) => {
                 // Only a refusal of the attempt in flight counts: one that was given up may still
@@ -145,6 +154,7 @@ impl ClientMachine {
         }
         operation.note_refusal(refusal);
         operation.choose_mode(refusal == Refusal::Behind);
+        operation.read_from = ReadFrom::Leader;
         match refusal {
             Refusal::NotLeader { leader } => {
                 self.stats.refusals += 1;

@@ -22,6 +22,7 @@ impl ClientMachine {
         session.outstanding += 1;
         self.stats.submitted += 1;
         operation.seen = session.seen;
+        operation.read_from = self.read_from;
         let token = self.insert(operation);
         if !self.hold(now, token) {
             self.start(now, token);

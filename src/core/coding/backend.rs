@@ -67,6 +67,12 @@ impl NamedBackend {
         ))
     }
 
+    /// True if decoding takes longer than to fetch one more shard. `reed-solomon-simd` evaluates a
+    /// polynomial over its whole field for each value, however short that is.
+    pub(crate) fn is_slow_to_decode(self) -> bool {
+        self.name() == "reed-solomon-simd"
+    }
+
     pub(super) fn open(self, code: Code) -> Box<dyn ErasureCode> {
         (TABLE[self.0].open)(code)
     }

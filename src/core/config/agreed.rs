@@ -35,9 +35,11 @@ impl Agreed {
             Durability::Sync | Durability::Os => "disk",
             Durability::Memory => "memory",
         };
+        // A route is each leader's own choice, so nodes that lack it can stay members.
+        let policy = Some(cluster.named_policy()).filter(|policy| !policy.is_relayed());
         let settings = [
             ("node", ids.join(",")),
-            ("policy", cluster.named_policy().to_string()),
+            ("policy", policy.unwrap_or(cluster.policy.into()).to_string()),
             ("code", cluster.code.to_string()),
             ("hybrid_bytes", cluster.hybrid_bytes.to_string()),
             ("backend", cluster.backend.clone()),

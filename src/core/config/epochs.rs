@@ -42,8 +42,20 @@ impl Epochs {
     }
 
     pub(crate) fn of_file(cluster: &ClusterConfig) -> Self {
-        let policy_name = cluster.named_policy().own_name().map(str::to_owned);
-        Self { policy_name, ..Self::new(Configuration::first(cluster)) }
+        Self::new(Configuration::first(cluster)).under_file(cluster)
+    }
+
+    /// Takes the name of the first epoch's policy from the cluster file.
+    pub(crate) fn under_file(mut self, cluster: &ClusterConfig) -> Self {
+        if self.current.rules.epoch == Epoch(0) {
+            self.policy_name = cluster.named_policy().own_name().map(str::to_owned);
+        }
+        self
+    }
+
+    /// The name that a snapshot must hold. Older programs read only snapshots without one.
+    pub(crate) fn stored_policy_name(&self) -> Option<&str> {
+        self.policy_name.as_deref().filter(|_| self.current.rules.epoch > Epoch(0))
     }
 
     /// As [`Self::enter`], for an entry with or without the name of a policy. The entries of a change

@@ -5,7 +5,9 @@
 //! between nodes use others.
 
 use super::Admin;
-use crate::types::{Bytes, DecodeError, ReadMode, Reader, Slot, Writer, invalid, pack, unpack};
+use crate::types::{
+    Bytes, DecodeError, ReadFrom, ReadMode, Reader, Slot, Writer, invalid, pack, unpack,
+};
 
 /// One request of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -159,6 +161,24 @@ impl Request {
         to.finish()
     }
 
+    /// This read as one that any node may answer. A request has no room to say so, and so travels in a
+    /// command, which an older node answers with an error.
+    pub(crate) fn for_any_node(self) -> Self {
+        let command = [vec![ANY_NODE], self.encode().concat()].concat().into();
+        Self { op: Op::Control { command }, ..self }
+    }
+
+    /// Undoes [`Self::for_any_node`], and leaves any other request as it is.
+    pub(crate) fn unwrapped(self) -> (Self, ReadFrom) {
+        if let Op::Control { command } = &self.op
+            && command.first() == Some(&ANY_NODE)
+            && let Ok(read) = Self::decode(command.slice(1..))
+        {
+            return (read, ReadFrom::Any);
+        }
+        (self, ReadFrom::Leader)
+    }
+
     /// Parses a request; key and value are slices of `message`.
     pub fn decode(message: Bytes) -> Result<Self, DecodeError> {
         let mut from = Reader::new(message);
@@ -206,6 +226,8 @@ pub(super) fn expect_kind(from: &mut Reader, kind: u8) -> Result<(), DecodeError
 
 /// Kind byte for the operation and the outcome of driver commands, apart from those of the store.
 pub(super) const KIND_CONTROL: u8 = 64;
+/// The first byte of a command that holds a read. No other command begins with it.
+const ANY_NODE: u8 = 0xFD;
 
 #[cfg(test)]
 mod tests {

@@ -20,8 +20,8 @@ pub(super) fn grown(input: &PolicyInput<'_>, code: Code, c: u8) -> u8 {
     if least > c && is_stepless { code.k() } else { least.max(c) }
 }
 
-/// The shards that the node of `rank` is sent: `c` consecutive ones from its home on, or, for a
-/// full copy, its home and all data shards, which need no decoding.
+/// The shards that the node of `rank` may get: `c` consecutive ones from its home on, or, for a
+/// full copy, its home and the data shards, which need no decoding.
 pub(super) fn wanted(code: Code, rank: u8, c: u8) -> ShardSet {
     let home = rank % code.n();
     if c >= code.k() && code.k() > 1 {
@@ -30,26 +30,23 @@ pub(super) fn wanted(code: Code, rank: u8, c: u8) -> ShardSet {
     (0..c.max(1)).map(|step| (home + step) % code.n()).collect()
 }
 
-/// The shards that the node of `rank` still needs when it holds `held`. A full copy at a parity
-/// home has k + 1 shards. If these are longer than `message_bytes`, the node is sent k shards in
-/// all: what it holds must fit a message to it, to a node that gathers it and to a candidate
-/// (rule 15).
-pub(super) fn due(
-    meta: &ValueMeta,
-    rank: u8,
-    c: u8,
-    held: ShardSet,
-    message_bytes: usize,
-) -> ShardSet {
-    let (code, k) = (meta.code, usize::from(meta.code.k()));
+/// The shards that the node of `rank` still needs when it holds `held`. It gets its home, and at most
+/// k in all: more would cost more than a copy, and might fit no message (rule 15).
+pub(super) fn due(code: Code, rank: u8, c: u8, held: ShardSet) -> ShardSet {
     let due = wanted(code, rank, c).without(held);
-    let fits = code.shard_bytes(meta.payload_bytes as usize) * (k + 1) <= message_bytes;
-    if enforced(Rule::ShardsFitMessage, fits) {
+    let home = ShardSet::one(rank % code.n()).intersection(due);
+    let room = u32::from(code.k()).saturating_sub(held.union(home).count());
+    if enforced(Rule::ShardsFitMessage, due.without(home).count() <= room) {
         return due;
     }
-    let home = ShardSet::one(rank % code.n()).intersection(due);
-    let room = k.saturating_sub(held.union(home).count() as usize);
-    due.without(home).iter().take(room).collect::<ShardSet>().union(home)
+    due.without(home).iter().take(room as usize).collect::<ShardSet>().union(home)
+}
+
+/// The shards of `leader_copy`: all data shards too, if a promise of `message_bytes` can hold them.
+pub(super) fn leader_copy(meta: &ValueMeta, rank: u8, message_bytes: usize) -> ShardSet {
+    let (code, k) = (meta.code, meta.code.k());
+    let fits = code.shard_bytes(meta.payload_bytes as usize) * usize::from(k + 1) <= message_bytes;
+    if fits { wanted(code, rank, k) } else { due(code, rank, k, ShardSet::EMPTY) }
 }
 
 #[cfg(test)]
@@ -73,7 +70,12 @@ mod tests {
     fn chooses(input: &PolicyInput<'_>, pick: Pick) -> bool {
         let acks: Vec<ShardSet> = (0..input.epoch.nodes)
             .map(|rank| {
-                let held = wanted(pick.code, rank, pick.c);
+                let held = due(pick.code, rank, pick.c, ShardSet::EMPTY);
+                assert_eq!(
+                    held.count(),
+                    u32::from(pick.c),
+                    "more bytes than the policy has picked"
+                );
                 if input.alive.contains(rank) { held } else { ShardSet::EMPTY }
             })
             .collect();

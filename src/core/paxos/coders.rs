@@ -24,7 +24,7 @@ pub struct CodingTimes {
 
 #[derive(Debug)]
 pub(super) struct Coders {
-    backend: NamedBackend,
+    pub(super) backend: NamedBackend,
     by_code: BTreeMap<(Code, DigestKind), Coder>,
     pub(super) stopwatch: Option<Stopwatch>,
     pub(super) times: CodingTimes,

@@ -16,7 +16,7 @@ pub(crate) struct Links {
 
 impl Paxos {
     /// The time by which silence may exceed the election timeout. It is zero on fast links.
-    pub(super) fn grace(&self) -> Duration {
+    pub(crate) fn grace(&self) -> Duration {
         let election = self.config.timing.election();
         (self.links.lag * LAGS_PER_ELECTION)
             .saturating_sub(election)

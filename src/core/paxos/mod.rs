@@ -28,6 +28,7 @@ pub use acceptor::effects::Ticket;
 pub use candidate::Reach;
 pub use catch_up::gather::Gathered;
 pub use choice::is_chosen;
+pub(crate) use leader::chain::Route;
 pub(crate) use links::Links;
 pub(crate) use members::surplus::held_by_all;
 pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
@@ -138,6 +139,8 @@ pub struct Paxos {
     pub(crate) census: members::redundancy::Census,
     /// The peers whose programs keep inherited shards (rule M2).
     pub(crate) heirs: NodeSet,
+    /// The peers whose programs pass values on and give read points (rules 24 and 25).
+    pub(crate) relays: NodeSet,
     pub(crate) links: Links,
     /// The highest slot up to which each peer has reported its shards as held.
     once_held: BTreeMap<u8, Slot>,
@@ -188,7 +191,8 @@ impl Paxos {
         let (base, epochs) = base.unwrap_or_else(|| (Slot::ZERO, Epochs::of_file(&config)));
         let known = KnownNodes::new(recovered.peers.clone());
         let accept_ahead_slots = config.limits.accept_ahead_slots;
-        let acceptor = Acceptor::new(recovered, accept_ahead_slots, (base, epochs));
+        let acceptor =
+            Acceptor::new(recovered, accept_ahead_slots, (base, epochs.under_file(&config)));
         // Records of applied slots may be lost. Such a slot counts again once it is durable again.
         let marked = match chosen.min(acceptor.applied) {
             applied if applied < chosen && breaks(Mutant::CountsLost) => chosen,
@@ -206,6 +210,7 @@ impl Paxos {
             is_exhausted: false,
             census: Default::default(),
             heirs: NodeSet::EMPTY,
+            relays: NodeSet::EMPTY,
             links: Links::default(),
             once_held: BTreeMap::new(),
             repairing: members::Repairing::No,
@@ -312,6 +317,7 @@ impl Paxos {
     /// Handles every timer that is due.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.tick_leader(now);
+        self.tick_lateness(now);
         self.tick_election(now);
         self.tick_patience(now);
         self.tick_gather(now);
@@ -471,6 +477,11 @@ impl Paxos {
     /// The leader that this node knows.
     pub fn leader(&self) -> Option<NodeId> {
         self.leader.map(Ballot::owner)
+    }
+
+    /// True if this node has heard from the leader of `ballot` itself, and still follows it.
+    pub(crate) fn follows(&self, ballot: Ballot) -> bool {
+        self.leader == Some(ballot)
     }
 
     /// The epoch in force: on a leader for new proposals, else after the last applied slot.

@@ -58,13 +58,15 @@ pub(super) struct Greeting {
     held: Option<Slot>,
     /// True if `held` covers inherited shards too (rule M2). Older programs do not say so.
     is_heir: bool,
+    /// True if the sender knows the messages of rules 24 and 25.
+    is_relay: bool,
 }
 
 /// What a node knows of its peers' logs and settings, and tells them of its own.
 #[derive(Debug)]
 pub(super) struct Greetings {
     /// Random name of this process.
-    life: u64,
+    pub(super) life: u64,
     own: Agreed,
     started: LogReach,
     durable: LogReach,
@@ -134,6 +136,7 @@ impl Greeting {
         if let Some(held) = self.held {
             to.u64(held.0);
             to.u8(u8::from(self.is_heir));
+            to.u8(u8::from(self.is_relay));
         }
         to.finish()
     }
@@ -164,6 +167,7 @@ impl Greeting {
             wants_answer: from.u8("wants_answer")? != 0,
             held: from.counter("held").ok().map(Slot),
             is_heir: from.u8("is_heir").is_ok_and(|flag| flag != 0),
+            is_relay: from.u8("is_relay").is_ok_and(|flag| flag != 0),
         })
     }
 }
@@ -301,6 +305,7 @@ impl Replica {
             wants_answer: self.greetings.heard_from.get(&node) != Some(&to),
             held: Some(self.held()),
             is_heir: true,
+            is_relay: true,
         };
         match self.transport.send(now, to, &greeting.encode()) {
             Ok(id) if is_start => {
@@ -363,10 +368,14 @@ impl Replica {
         self.compare_settings(node, &greeting.settings);
         let held = greeting.held.filter(|_| !self.greetings.different.contains(node.0));
         self.hear_held(now, node.0, held);
-        if greeting.is_heir {
-            self.paxos.heirs.insert(node.0);
-        } else {
-            self.paxos.heirs.remove(node.0);
+        for (able, is_able) in
+            [(&mut self.paxos.heirs, greeting.is_heir), (&mut self.paxos.relays, greeting.is_relay)]
+        {
+            if is_able {
+                able.insert(node.0);
+            } else {
+                able.remove(node.0);
+            }
         }
         if greeting.wants_answer {
             self.greet(now, node.0, from, true);
@@ -422,6 +431,7 @@ mod tests {
             wants_answer: true,
             held: None,
             is_heir: false,
+            is_relay: false,
         };
         assert!(replica.handle_greeting(now, address(1), &greeting));
         let elsewhere = SocketAddr::from(([10, 0, 1, 1], 7000));
@@ -450,6 +460,7 @@ mod tests {
                 wants_answer: false,
                 held,
                 is_heir: held.is_some(),
+                is_relay: held.is_some(),
             };
             let greeting = Greeting::decode(sent.encode().concat().into()).unwrap();
             assert_eq!(greeting, sent);

@@ -16,6 +16,7 @@ mod notices;
 mod objections;
 mod reads;
 mod receive;
+mod relay;
 mod scrub;
 mod sending;
 mod shares;
@@ -442,6 +443,7 @@ impl Replica {
         if let Some(read) = self.continue_scrub_reads() {
             return Some(read);
         }
+        self.ask_read_point(now);
         while self.batch.is_none() {
             self.resume_promise(now);
             match self.paxos.poll_output(now) {
@@ -462,6 +464,9 @@ impl Replica {
             // `poll_output` releases messages that were held back, also those to this node itself.
             // They may have chosen a value.
             self.advance(now);
+        }
+        while let Some((route, accept)) = self.paxos.poll_relayed() {
+            self.relay(now, &route, accept);
         }
         if let Some(transmit) = self.poll_transmit(now) {
             return Some(Output::Transmit(transmit));

@@ -1,8 +1,9 @@
 //! Incoming messages of nodes and requests of clients, each accepted or refused.
 
-use super::Replica;
 use super::greeting::Greeting;
+use super::reads::points;
 use super::writes::Caller;
+use super::{Replica, relay};
 use crate::events::REFUSES_PEER;
 use crate::kv::{Op, Refusal, Request};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
@@ -37,7 +38,7 @@ impl Replica {
 
     fn handle_message(&mut self, now: Instant, (from, party): (SocketAddr, Party), bytes: Bytes) {
         let is_taken = match bytes.first() {
-            Some(&(Envelope::KIND | Greeting::KIND))
+            Some(&(Envelope::KIND | Greeting::KIND | relay::KIND | points::KIND))
                 if !enforced(Rule::OnlyMembersSpeakPaxos, party != Party::Client) =>
             {
                 self.false_member_count += 1;
@@ -51,6 +52,8 @@ impl Replica {
                 Ok(greeting) => self.handle_greeting(now, from, &greeting),
                 Err(_) => false,
             },
+            Some(&relay::KIND) => self.handle_relayed(now, from, &bytes),
+            Some(&points::KIND) => self.handle_read_point(now, from, &bytes),
             Some(&Request::KIND) => match Request::decode(bytes) {
                 Ok(request) => {
                     self.answer(now, from, request);
@@ -68,10 +71,11 @@ impl Replica {
     /// A node that may not take part answers only about itself (rule 16). So does one that has
     /// left, because its state is never updated.
     pub(super) fn answer(&mut self, now: Instant, address: SocketAddr, request: Request) {
+        let (request, from) = request.unwrapped();
         let is_of_itself = matches!(request.op, Op::Status | Op::Control { .. });
         let is_nobody = self.paxos.is_barred() || self.paxos.standing() == MemberStanding::Removed;
         if enforced(Rule::RefusedNodeIsSilent, !is_nobody || is_of_itself) {
-            return self.handle_request(now, address, request);
+            return self.handle_request(now, address, request, from);
         }
         let caller = Caller { address, session: request.session, sequence: request.sequence };
         self.refuse(now, caller, Refusal::NotLeader { leader: None });
@@ -173,6 +177,15 @@ impl Replica {
         }
         self.heard_at.insert(node.0, now);
         true
+    }
+
+    /// True if `sender` passes all checks of its address, its directory and its settings.
+    pub(super) fn hears(&mut self, now: Instant, from: SocketAddr, sender: (NodeId, u64)) -> bool {
+        let NodeId(node) = sender.0;
+        self.is_at_home(now, from, sender)
+            && self.has_greeting_from(now, node, from)
+            && self.lets_in(now, sender, false)
+            && !self.greetings.different.contains(node)
     }
 
     /// Handles a message of a node. Returns false if messages of that node are not accepted.

@@ -14,7 +14,7 @@ use super::Replica;
 use crate::paxos::{Envelope, Message};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
-use crate::types::NODES_MAX;
+use crate::types::{Bytes, NODES_MAX};
 use std::net::SocketAddr;
 
 impl Replica {
@@ -50,10 +50,20 @@ impl Replica {
         if !matches!(&message, Message::Accept { entries, .. } if entries.len() > 1) {
             return self.send_whole(now, to, address, message);
         }
-        let rate = self.transport.delivery_rate(now, address);
-        for page in message.paged(rate.map_or(usize::MAX, page_bytes)) {
+        for page in message.paged(self.page_bytes_to(now, address)) {
             self.send_whole(now, to, address, page);
         }
+    }
+
+    /// The entry bytes of one message to `address`.
+    pub(super) fn page_bytes_to(&self, now: Instant, address: SocketAddr) -> usize {
+        self.transport.delivery_rate(now, address).map_or(usize::MAX, page_bytes)
+    }
+
+    /// The address of the member `to`, if it has the greeting that must precede other messages.
+    pub(super) fn greeted_address(&mut self, now: Instant, to: u8) -> Option<SocketAddr> {
+        let address = self.paxos.address(to).filter(|_| !self.has_lost_address(to))?;
+        self.has_greeted(now, to, address).then_some(address)
     }
 
     /// True if the newcomer that replaces `node` listens at that one's address.
@@ -90,9 +100,22 @@ impl Replica {
         address: SocketAddr,
         message: Message,
     ) {
+        self.send_behind(now, (to, address), None, message);
+    }
+
+    /// Sends `message` in its envelope, behind `head` if there is one.
+    pub(super) fn send_behind(
+        &mut self,
+        now: Instant,
+        (to, address): (u8, SocketAddr),
+        head: Option<Bytes>,
+        message: Message,
+    ) {
         let from = self.config.node;
         let envelope = Envelope { from, incarnation: self.incarnation, message };
-        match self.transport.send(now, address, &envelope.encode()) {
+        let mut parts = envelope.encode();
+        parts.splice(..0, head);
+        match self.transport.send(now, address, &parts) {
             Ok(id) => {
                 if let Message::Accept { entries, .. } = &envelope.message {
                     let slots = entries.iter().map(|entry| entry.meta.slot());

@@ -19,6 +19,8 @@ impl Replica {
                 let address = self.paxos.address(peer.node);
                 let since = address.and_then(|address| self.transport.oldest_sent_at(address));
                 self.paxos.handle_under_way(peer.node, since);
+                let silence = address.map(|address| self.transport.silence(now, address));
+                self.paxos.handle_silence(peer.node, silence.unwrap_or_default());
             }
         }
         self.tell_links(now);

@@ -426,6 +426,14 @@ impl Peer {
         }
     }
 
+    /// The time without a datagram from the peer while messages wait for it, beyond what the path explains.
+    pub fn silence(&self, now: Instant) -> Duration {
+        let usual = self.rtt.measured().unwrap_or_default() + self.lag(now) * 2;
+        let since =
+            if self.outbox.is_empty() { now } else { self.last_progress.max(self.last_heard) };
+        now.since(since + usual)
+    }
+
     fn on_probe_timeout(&mut self, now: Instant, shared: &mut LocalEnd) {
         let config = &shared.config;
         let is_silent = self.in_flight.pto_count >= config.unreachable_after_ptos

@@ -62,6 +62,11 @@ impl Transport {
         self.peer(peer).map_or(Duration::ZERO, |peer| peer.lag(now))
     }
 
+    /// The time for which `peer` has owed an acknowledgement, and sent nothing at all.
+    pub(crate) fn silence(&self, now: Instant, peer: SocketAddr) -> Duration {
+        self.peer(peer).map_or(Duration::ZERO, |peer| peer.silence(now))
+    }
+
     /// True if long messages to `to` are under way, and it has acknowledged something within `lately`.
     pub(crate) fn is_streaming(&self, now: Instant, to: SocketAddr, lately: Duration) -> bool {
         self.peer(to).is_some_and(|peer| {

@@ -1,4 +1,4 @@
-//! The consistency of a read.
+//! The consistency of a read, and the nodes that may answer it.
 
 use serde::{Deserialize, Serialize};
 
@@ -46,5 +46,30 @@ impl std::str::FromStr for ReadMode {
 impl std::fmt::Display for ReadMode {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(self.name())
+    }
+}
+
+/// The nodes that answer linearizable and lease reads. Eventual reads always go to any node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub enum ReadFrom {
+    /// Only the leader answers.
+    #[default]
+    Leader,
+    /// Followers answer too, with the same guarantee. This costs them a round trip to the leader.
+    Any,
+}
+
+impl std::str::FromStr for ReadFrom {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text {
+            "leader" => Ok(Self::Leader),
+            "any" => Ok(Self::Any),
+            _ => Err(format!("'{text}' is neither leader nor any")),
+        }
     }
 }

@@ -365,6 +365,11 @@ impl TimedCluster {
         self.client.machine.forget_paths();
     }
 
+    /// Sets the nodes that may answer the reads that follow.
+    pub fn set_read_from(&mut self, from: distkv_core::types::ReadFrom) {
+        self.client.machine.set_read_from(from);
+    }
+
     fn next_event(&self) -> Instant {
         let mut next = self.client.due;
         for timed in &self.nodes {

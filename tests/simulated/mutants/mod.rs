@@ -287,7 +287,8 @@ const SECOND_LINE: &[Stated] = &[(Mutant::ClosesByOldAlone, "script", "one value
 /// Mutant, place, scenarios and checker.
 type Later = (LaterMutant, &'static str, fn(u64) -> Scenario, &'static str);
 
-const LATER: [Later; 4] = [
+const LATER: [Later; 5] = [
+    (LaterMutant::ReadsBeforeReadPoint, "churn", scenarios::churn, "order"),
     (LaterMutant::DropsEarly, "outage", scenarios::outage, "enough shards"),
     (
         LaterMutant::PreparesWithMajority,

@@ -29,8 +29,12 @@ const TABLE: &[Row] = &[
     Row { name: "crossword", family: Policy::Crossword, pick: crossword::pick },
     Row { name: "hybrid", family: Policy::Hybrid, pick: hybrid::pick },
     Row { name: "flexraft", family: Policy::Craft, pick: flexraft::pick },
+    Row { name: CHAIN, family: Policy::Replicate, pick: replicate::pick },
     Row { name: random::NAME, family: Policy::Hybrid, pick: random::pick },
 ];
+
+/// Full copies on the route of `paxos/leader/chain.rs`.
+const CHAIN: &str = "chain";
 
 struct Row {
     name: &'static str,
@@ -81,6 +85,13 @@ impl NamedPolicy {
     #[must_use]
     pub const fn family(self) -> Policy {
         TABLE[self.0].family
+    }
+
+    /// True if followers pass its values on, so that the leader sends each once.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_relayed(self) -> bool {
+        self.name() == CHAIN
     }
 
     /// The name that is stored beside the family; `None` if the family says it all.

@@ -125,7 +125,7 @@ impl Paxos {
         }
         self.step_down(now, "catches up by an index snapshot");
         self.promising.cancel();
-        self.acceptor.install(slot, epochs);
+        self.acceptor.install(slot, epochs.under_file(&self.config));
         self.effects.rebase(slot);
         self.gathers.end_missed(slot);
         self.trace(|| format!("applied up to {slot} by an index snapshot"));

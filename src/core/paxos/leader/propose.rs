@@ -3,7 +3,9 @@
 //! Slots are proposed in order, each once per ballot (rule 6). Behind a configuration nothing is
 //! proposed before it is applied (rule 11).
 
+use super::chain::Chain;
 use super::confirmers::Confirmers;
+use super::lateness::Lateness;
 use super::lease::HeartbeatTimes;
 use super::proposal::{Acks, InFlight, Proposal};
 use super::{Leader, PATIENCE_RESENDS, PeerState, cut, place_of};
@@ -14,7 +16,7 @@ use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::acceptor::effects::Effect;
 use crate::paxos::acceptor::{configuration, is_near};
-use crate::paxos::assignment::{due, grown};
+use crate::paxos::assignment::{due, grown, leader_copy};
 use crate::paxos::candidate::promises::SlotDecision;
 use crate::paxos::members::closing::{Closing, CommitHistory};
 use crate::paxos::message::ShardedValue;
@@ -69,6 +71,8 @@ impl Paxos {
             entered_at: now,
             heartbeats: HeartbeatTimes::default(),
             lacking_since: None,
+            chain: Chain::default(),
+            lateness: Lateness::default(),
         }));
         self.elections.note_won();
         self.trace(|| format!("leads at {ballot}: applied {applied}, {count} recovered"));
@@ -209,8 +213,7 @@ impl Paxos {
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
         let patience = self.config.timing.resend() * PATIENCE_RESENDS;
         let message_bytes = self.limits().message_bytes();
-        // More shards on the leader do no harm: the choice rule counts what each node acknowledged.
-        let own_c = if self.config.leader_copy { meta.code.k() } else { c };
+        let is_relayed = meta.code.k() == 1 && meta.payload_bytes > 0 && self.policy().is_relayed();
         let Role::Leader(leader) = &mut self.role else { return };
         let slot = meta.slot();
         assert_eq!(slot, leader.next_slot, "slots are proposed in order");
@@ -227,24 +230,34 @@ impl Paxos {
                 (leader.barrier, leader.configuration) = (None, next);
             }
         }
-        let Leader { configuration, peers, ballot, delays, .. } = &mut **leader;
+        let Leader { configuration, peers, ballot, delays, chain, .. } = &mut **leader;
         let ballot = *ballot;
         let epochs = &self.acceptor.epochs;
-        let of = |node: u8, c: u8| {
-            let home = place_of(configuration, epochs, meta.epoch, node);
-            due(&meta, home, c, ShardSet::EMPTY, message_bytes)
-        };
+        let home = |node: u8| place_of(configuration, epochs, meta.epoch, node);
+        let of = |node: u8| due(meta.code, home(node), c, ShardSet::EMPTY);
         let is_able =
             |peer: &PeerState| peer.is_able() && is_near(peer.applied, meta.slot(), ahead_slots);
-        for (to, peer) in peers.iter_mut().filter(|(to, peer)| **to != own && is_able(peer)) {
-            let shards = cut(&shards, of(*to, c));
+        let mut served = NodeSet::one(own);
+        if is_relayed {
+            // A node that has answered a heartbeat follows this ballot.
+            let able = peers.iter().filter(|(_, peer)| is_able(peer) && peer.confirmed > 0);
+            let able = able.map(|(node, _)| *node).collect::<NodeSet>().intersection(self.relays);
+            let value = ShardedValue { meta: meta.clone(), shards: shards[..1].to_vec() };
+            served = served.union(chain.send(now, value, able, home));
+        }
+        for (to, peer) in
+            peers.iter_mut().filter(|(to, peer)| !served.contains(**to) && is_able(peer))
+        {
+            let shards = cut(&shards, of(*to));
             peer.outgoing.push(ShardedValue { meta: meta.clone(), shards });
         }
         if configuration.rules.policy.is_adaptive() {
             let shard_bytes = shards.first().map_or(0, |shard| shard.bytes.len());
             delays.handle_proposed(now, slot, shard_bytes * usize::from(c));
         }
-        let own = cut(&shards, of(own, own_c));
+        // More shards on the leader do no harm: the choice rule counts what each node acknowledged.
+        let copy = self.config.leader_copy.then(|| leader_copy(&meta, home(own), message_bytes));
+        let own = cut(&shards, copy.unwrap_or_else(|| of(own)));
         let proposal = Proposal {
             meta: meta.clone(),
             shards,
@@ -257,6 +270,9 @@ impl Paxos {
             is_chosen: false,
         };
         leader.in_flight.insert(proposal);
+        if is_relayed || meta.code.k() > 1 {
+            leader.lateness.watch(now, &self.config.timing);
+        }
         self.accept_own(ballot, ShardedValue { meta, shards: own });
         self.advance_commit();
     }

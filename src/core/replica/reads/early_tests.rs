@@ -82,7 +82,9 @@ impl Leader {
         let read = Read { mode, ..Read::default() };
         let op = Op::Get { key: Bytes::from_static(KEY) };
         let request = Request { session: 0, sequence: 1, answered_below: 0, read, op };
-        self.turn(|replica, now| replica.handle_request(now, address(9), request))
+        self.turn(|replica, now| {
+            replica.handle_request(now, address(9), request, crate::types::ReadFrom::Leader)
+        })
     }
 
     fn has_asked(&self) -> bool {

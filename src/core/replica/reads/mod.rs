@@ -12,6 +12,7 @@ pub(super) mod ahead;
 #[cfg(test)]
 mod early_tests;
 mod held;
+pub(super) mod points;
 #[cfg(test)]
 mod tests;
 
@@ -22,7 +23,7 @@ use crate::config::Limits;
 use crate::kv::{Entry, Op, Outcome, Refusal, Request, Row};
 use crate::mutant::{Rule, enforced};
 use crate::time::Instant;
-use crate::types::{Bytes, ReadMode, Slot};
+use crate::types::{Bytes, ReadFrom, ReadMode, Slot};
 use hashlink::LinkedHashMap;
 use rustc_hash::FxBuildHasher;
 use std::collections::{BTreeMap, VecDeque};
@@ -32,6 +33,7 @@ use std::collections::{BTreeMap, VecDeque};
 pub(super) struct Reads {
     /// Reads that are not yet confirmed, in order of arrival.
     unconfirmed: VecDeque<Unconfirmed>,
+    points: points::ReadPoints,
     /// Confirmed reads that are not yet served, oldest first.
     held: VecDeque<held::Held>,
     /// Size of the long answers that this turn has begun.
@@ -60,6 +62,8 @@ struct Unconfirmed {
     slot: Slot,
     /// The open read that gathers its value early.
     early: Option<u64>,
+    /// Set on a follower, where `slot` is beyond all others until the leader has named it.
+    question: Option<points::Awaited>,
 }
 
 #[derive(Debug)]
@@ -100,7 +104,13 @@ impl OpenRow {
 }
 
 impl Replica {
-    pub(super) fn handle_read_request(&mut self, now: Instant, caller: Caller, request: Request) {
+    pub(super) fn handle_read_request(
+        &mut self,
+        now: Instant,
+        caller: Caller,
+        request: Request,
+        from: ReadFrom,
+    ) {
         let Request { read, op, .. } = request;
         // Without a place for requests that wait, one read is still served.
         if self.reads.count() >= self.config.cluster.limits.waiting_requests.max(1) {
@@ -127,8 +137,11 @@ impl Replica {
         match self.paxos.read_point() {
             Some((sequence, slot)) => {
                 let early = self.open_early(now, caller, &op);
-                let read = Unconfirmed { caller, op, sequence, slot, early };
+                let read = Unconfirmed { caller, op, sequence, slot, early, question: None };
                 self.reads.unconfirmed.push_back(read);
+            }
+            None if from == ReadFrom::Any && self.can_ask_leader() => {
+                self.await_read_point(now, caller, op)
             }
             None => {
                 let leader = self.paxos.leader().map(|node| node.0);
@@ -139,6 +152,7 @@ impl Replica {
 
     /// Serves the reads that are confirmed and applied, and starts to gather missing values.
     pub(super) fn advance_reads(&mut self, now: Instant) {
+        self.give_read_points(now);
         if !self.reads.unconfirmed.is_empty() {
             let confirmed = self.paxos.confirmed_sequence();
             let applied = self.state.applied();
@@ -342,6 +356,9 @@ impl Replica {
     /// Refuses reads whose values cannot be gathered in time, and repeats those whose versions were
     /// superseded.
     pub(super) fn tick_reads(&mut self, now: Instant) {
+        if self.read_point_timeout().is_some_and(|at| at <= now) {
+            self.drop_unconfirmed(now);
+        }
         if self.reads.tick_at.is_none_or(|at| at > now) {
             return;
         }
@@ -394,12 +411,13 @@ impl Replica {
 
     pub(super) fn reads_timeout(&self) -> Option<Instant> {
         let held = self.reads.held_timeout(&self.config.cluster.limits);
-        self.reads.tick_at.into_iter().chain(held).min()
+        self.reads.tick_at.into_iter().chain(held).chain(self.read_point_timeout()).min()
     }
 
-    /// Refuses the unconfirmed reads after leadership is lost.
+    /// Refuses the unconfirmed reads after a change of role, or when no read point comes.
     pub(super) fn drop_unconfirmed(&mut self, now: Instant) {
         let leader = self.paxos.leader().map(|node| node.0);
+        self.reads.points.owed.clear();
         for read in std::mem::take(&mut self.reads.unconfirmed) {
             if let Some(id) = read.early {
                 self.close(id);

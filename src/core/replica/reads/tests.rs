@@ -119,7 +119,7 @@ fn held_reads_are_bounded_in_number_and_time_and_let_cached_ones_pass() {
         let read = Read { mode: ReadMode::Eventual, ..Read::default() };
         let op = Op::Get { key: key_of(slot) };
         let request = Request { session: 1, sequence: slot, answered_below: 0, read, op };
-        replica.handle_request(Instant::ZERO, address(9), request);
+        replica.handle_request(Instant::ZERO, address(9), request, crate::types::ReadFrom::Leader);
     }
     assert!(replica.reads_timeout() > Some(Instant::ZERO), "a turn would find no room");
     let (mut side, late) = (client_side(), replica.read_give_up_at(Instant::ZERO));
@@ -144,7 +144,7 @@ fn an_eventual_read_is_refused_behind_and_where_nobody_has_the_value() {
         let read = Read { mode: ReadMode::Eventual, at_least: Slot(at_least) };
         let op = Op::Get { key: key_of(2) };
         let request = Request { session: 1, sequence, answered_below: 0, read, op };
-        replica.handle_request(Instant::ZERO, from, request);
+        replica.handle_request(Instant::ZERO, from, request, crate::types::ReadFrom::Leader);
         answers(replica, Instant::ZERO, &mut side, from)
     };
     let refused: Vec<Outcome> =
@@ -171,7 +171,7 @@ fn a_node_that_has_lost_its_state_is_behind() {
     let read = Read { mode: ReadMode::Eventual, ..Read::default() };
     let op = Op::Get { key: key_of(2) };
     let request = Request { session: 1, sequence: 1, answered_below: 0, read, op };
-    replica.handle_request(Instant::ZERO, from, request);
+    replica.handle_request(Instant::ZERO, from, request, crate::types::ReadFrom::Leader);
     let answers = answers(&mut replica, Instant::ZERO, &mut side, from);
     let outcomes: Vec<&Outcome> = answers.iter().map(|answer| &answer.outcome).collect();
     assert_eq!(outcomes, [&Outcome::Refused(Refusal::Behind)]);

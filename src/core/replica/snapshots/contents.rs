@@ -34,9 +34,9 @@ pub fn encode_index(epochs: &Epochs, skipped: Option<(Slot, Slot)>, state: &Stat
 
 fn head(epochs: &Epochs, skipped: Option<(Slot, Slot)>) -> Writer {
     let mut to = Writer::new();
-    to.u8(if epochs.policy_name.is_some() { VERSION_WITH_POLICY } else { VERSION });
+    to.u8(if epochs.stored_policy_name().is_some() { VERSION_WITH_POLICY } else { VERSION });
     epochs.write(&mut to);
-    epochs.policy_name.iter().for_each(|name| to.small(name.as_bytes()));
+    epochs.stored_policy_name().iter().for_each(|name| to.small(name.as_bytes()));
     to.u8(u8::from(skipped.is_some()));
     if let Some((from, until)) = skipped {
         to.u64(from.0);

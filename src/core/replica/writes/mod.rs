@@ -13,7 +13,7 @@ use crate::kv::{
 use crate::paxos::{ChangeAnswer, RoleName, SlotWindow};
 use crate::time::{Duration, Instant};
 use crate::transport::HEAD_BYTES;
-use crate::types::{Bytes, Slot, ValueId, ValueMeta, pack};
+use crate::types::{Bytes, ReadFrom, Slot, ValueId, ValueMeta, pack};
 use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 use std::collections::VecDeque;
@@ -75,7 +75,13 @@ struct Proposed {
 }
 
 impl Replica {
-    pub(super) fn handle_request(&mut self, now: Instant, address: SocketAddr, request: Request) {
+    pub(super) fn handle_request(
+        &mut self,
+        now: Instant,
+        address: SocketAddr,
+        request: Request,
+        from: ReadFrom,
+    ) {
         let caller = Caller { address, session: request.session, sequence: request.sequence };
         if let Some(refusal) = self.refusal(&request) {
             return self.refuse(now, caller, refusal);
@@ -95,7 +101,9 @@ impl Replica {
                 let outcome = Outcome::Status(Box::new(self.status(now)));
                 self.reply(now, caller, self.state.applied(), outcome);
             }
-            Op::Get { .. } | Op::Scan { .. } => self.handle_read_request(now, caller, request),
+            Op::Get { .. } | Op::Scan { .. } => {
+                self.handle_read_request(now, caller, request, from)
+            }
             Op::Admin(admin) => self.handle_admin(now, caller, admin, None),
             Op::Control { command } => {
                 if let Some((admin, name)) = Admin::decode_named(command) {

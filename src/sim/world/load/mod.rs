@@ -14,7 +14,7 @@ use distkv_core::history::{Outcome, RecordedOperation, Request};
 use distkv_core::kv::{self, LastChange, Op, value_digest};
 use distkv_core::rng::Rng;
 use distkv_core::time::{Duration, Instant};
-use distkv_core::types::{Bytes, ReadMode, Slot};
+use distkv_core::types::{Bytes, ReadFrom, ReadMode, Slot};
 use pipeline::{Answered, Connection};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -238,6 +238,11 @@ impl World {
         client.issued += 1;
         let is_balancer = client.is_balancer();
         let (machine, session) = (&mut client.machine, &mut client.sessions[from.1]);
+        machine.set_read_from(if client.issued.is_multiple_of(3) {
+            ReadFrom::Any
+        } else {
+            ReadFrom::Leader
+        });
         // Some sessions rely on the machine's record of what they have seen; others pass their own.
         let submitted = if is_balancer {
             machine.submit_read_since(self.now, machine.idlest_session(), op, mode, session.seen)

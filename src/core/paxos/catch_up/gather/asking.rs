@@ -4,7 +4,7 @@ use super::Gather;
 use crate::paxos::catch_up::serving::WANTS_PER_MESSAGE;
 use crate::paxos::{Message, Paxos, Role, Want};
 use crate::time::Instant;
-use crate::types::{Code, NodeSet, Slot};
+use crate::types::{NodeSet, Shape, Slot};
 
 impl Paxos {
     /// Asks peers for the missing shards of `slot`. As many new peers as shards are missing are
@@ -13,6 +13,11 @@ impl Paxos {
     /// time has passed; in the end all peers are asked for all that they hold. Returns how many
     /// peers were asked.
     pub(in crate::paxos) fn ask(&mut self, now: Instant, slot: Slot, is_repeated: bool) -> u64 {
+        let shunned =
+            self.gathers.get_mut(slot).is_some_and(|of| std::mem::take(&mut of.shuns_parity));
+        if shunned && self.try_finish(now, slot) {
+            return 0;
+        }
         self.ask_beside(now, slot, is_repeated, 0)
     }
 
@@ -27,8 +32,10 @@ impl Paxos {
     ) {
         let is_new = |gather: &Gather| gather.is_local && gather.asked.is_empty();
         if held_bytes < payload_bytes && self.gathers.get(slot).is_some_and(is_new) {
-            let shard_bytes = self.likely_code(slot).shard_bytes(payload_bytes);
-            self.ask_beside(now, slot, false, held_bytes / shard_bytes);
+            let shard_bytes = self.likely_shape(slot).1.shard_bytes(payload_bytes);
+            let shunned = self.gathers.get(slot).is_some_and(|gather| gather.shuns_parity);
+            let held = (held_bytes / shard_bytes).saturating_sub(shunned.into());
+            self.ask_beside(now, slot, false, held);
         }
     }
 
@@ -44,19 +51,14 @@ impl Paxos {
         let contacts = self.contacts();
         let held = self.acceptor.entries().get(slot).filter(|entry| self.holds_own(entry));
         let held = held.map(|e| e.meta.id).filter(|_| !self.acceptor.doubts().is_faulty(slot));
-        let dead: NodeSet = match &self.role {
-            Role::Leader(leader) => {
-                leader.peers.iter().filter(|(_, peer)| !peer.is_alive).map(|(id, _)| *id).collect()
-            }
-            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => NodeSet::EMPTY,
-        };
+        let (dead, data_holders) = (self.dead(), self.data_holders(slot));
         let (is_leader_busy, may_stand_in) = (self.is_leader_busy(), self.may_stand_in(slot));
-        let likely_k = self.likely_code(slot).k();
+        let likely_k = self.likely_shape(slot).1.k();
         let Some(gather) = self.gathers.get_mut(slot) else { return 0 };
         let like_last = self.catching_up.k.filter(|_| !gather.wants_payload);
         let k = gather.meta.as_ref().map(|meta| meta.code.k()).or(like_last);
         let needed = usize::from(k.unwrap_or(likely_k));
-        let lacking = needed.saturating_sub(gather.shards.len()).max(1);
+        let lacking = needed.saturating_sub(gather.usable_count()).max(1);
         let mut missing = lacking.saturating_sub(expected_count);
         if missing == 0 {
             return 0;
@@ -75,6 +77,13 @@ impl Paxos {
         let (before, after): (Vec<u8>, Vec<u8>) = contacts.iter().partition(|id| *id < self.own);
         let others = after.into_iter().chain(before).filter(|id| Some(*id) != leader);
         let mut order: Vec<u8> = leader.into_iter().chain(others).collect();
+        if gather.wants_payload && needed > 1 {
+            // Data shards need no decoding. Their holders take turns if not all are needed.
+            order.sort_by_key(|id| !data_holders.contains(*id));
+            let count = data_holders.count();
+            let turn = usize::try_from(slot.0 % u64::from(count.max(1))).unwrap_or(0);
+            order[..count as usize].rotate_left(turn);
+        }
         // A repair asks the leader last, because clients depend on the leader. So does catching up
         // under load: a full link of the leader would bring old values no faster than new ones.
         let can_wait = gather.repair.is_some() || is_leader_busy && !gather.wants_payload;
@@ -89,6 +98,7 @@ impl Paxos {
             // then the resend time decides.
             gather.has_asked_givers = !gather.givers.is_empty();
             gather.asked = gather.asked.without(gather.givers);
+            missing = missing.max(gather.givers.count() as usize);
         }
         let held = if gather.is_for_applied() { None } else { held };
         let mut asked = Vec::new();
@@ -110,10 +120,33 @@ impl Paxos {
         asked.len() as u64
     }
 
-    /// The code of a live value, or else the one in force as a guess. A wrong guess costs needless
+    /// The peers that this node, as the leader, knows to be dead.
+    fn dead(&self) -> NodeSet {
+        let Role::Leader(leader) = &self.role else { return NodeSet::EMPTY };
+        leader.peers.iter().filter(|(_, peer)| !peer.is_alive).map(|(id, _)| *id).collect()
+    }
+
+    /// The peers whose home shard of `slot` is a data shard.
+    fn data_holders(&self, slot: Slot) -> NodeSet {
+        let (epoch, code) = self.likely_shape(slot);
+        let holds_data = |id: &u8| self.acceptor.epochs.home(epoch, *id) % code.n() < code.k();
+        self.contacts().iter().filter(holds_data).collect()
+    }
+
+    /// True if decoding is slow, and peers that answer hold all data shards of `slot`.
+    pub(super) fn can_shun_parity(&self, slot: Slot) -> bool {
+        self.coders.backend.is_slow_to_decode()
+            && self.census.live.name_of(slot).is_some_and(|(_, code)| {
+                let holders = self.data_holders(slot).without(self.dead().union(self.silent));
+                code.k() > 1 && holders.count() == u32::from(code.k())
+            })
+    }
+
+    /// The shape of a live value, or else the one in force as a guess. A wrong guess costs needless
     /// shards or a second request.
-    fn likely_code(&self, slot: Slot) -> Code {
-        self.census.live.name_of(slot).map_or(self.acceptor.rules().code, |(_, code)| code)
+    fn likely_shape(&self, slot: Slot) -> Shape {
+        let rules = self.acceptor.rules();
+        self.census.live.name_of(slot).unwrap_or((rules.epoch, rules.code))
     }
 
     /// Sends the collected requests.

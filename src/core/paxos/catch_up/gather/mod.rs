@@ -46,6 +46,8 @@ pub(in crate::paxos) struct Gather {
     tries: u32,
     /// True until the own log has answered. Shards of peers count only from then on.
     is_local: bool,
+    /// True as long as a read waits for all data shards, although the own shard would stand in for one.
+    shuns_parity: bool,
 }
 
 /// The shards of an applied value that are recorded anew, beside this node's share.
@@ -75,7 +77,7 @@ impl Paxos {
         }
         let gather = self.gathers.remove(slot).unwrap_or_else(|| {
             self.read(slot, ReadPurpose::Gather);
-            Gather { is_local: true, ..Gather::new(now) }
+            Gather { is_local: true, shuns_parity: self.can_shun_parity(slot), ..Gather::new(now) }
         });
         self.gathers.insert(slot, Gather { wants_payload: true, payload_bytes, ..gather });
         true
@@ -150,6 +152,7 @@ impl Paxos {
         let Some(gather) = self.gathers.get_mut(slot) else { return };
         gather.is_local = false;
         if let Some(stored) = stored {
+            gather.shuns_parity &= stored.shards.len() == 1;
             gather.meta = Some(stored.meta);
             gather.may_have_surplus |= stored.shards.len() > 1;
             gather.shards = stored.shards.into_iter().map(|s| (s.index, s)).collect();
@@ -344,7 +347,7 @@ impl Paxos {
             self.advance_commit();
             return true;
         }
-        if gather.shards.len() < usize::from(meta.code.k()) && meta.payload_bytes > 0 {
+        if !gather.has_all() {
             return false;
         }
         let shards: Vec<Shard> = gather.shards.values().cloned().collect();
@@ -390,7 +393,7 @@ impl Paxos {
         let is_doubted = !enforced(Rule::HomeShardNeedsSoundSlot, !is_faulty);
         let c = if is_doubted || stands_in { meta.code.k() } else { 1 };
         let Some(home) = self.home(meta.epoch) else { return };
-        let held = due(&meta, home, c, ShardSet::EMPTY, self.limits().message_bytes());
+        let held = due(meta.code, home, c, ShardSet::EMPTY);
         let shards = self.coders.encode_some(&meta, payload, held);
         let ballot = self.acceptor.promised;
         self.acceptor.accept_gathered(meta.clone(), held, is_doubted);
@@ -445,8 +448,13 @@ impl Gather {
     /// True if all shards are here. The gather then waits for this node's place or a configuration.
     fn has_all(&self) -> bool {
         self.meta.as_ref().is_some_and(|meta| {
-            meta.payload_bytes == 0 || self.shards.len() >= usize::from(meta.code.k())
+            meta.payload_bytes == 0 || self.usable_count() >= usize::from(meta.code.k())
         })
+    }
+
+    fn usable_count(&self) -> usize {
+        let end = self.meta.as_ref().filter(|_| self.shuns_parity).map(|meta| meta.code.k());
+        end.map_or(self.shards.len(), |k| self.shards.range(..k).count())
     }
 
     pub(super) fn new(now: Instant) -> Self {
@@ -465,6 +473,7 @@ impl Gather {
             try_again_at: now,
             tries: 0,
             is_local: false,
+            shuns_parity: false,
         }
     }
 }

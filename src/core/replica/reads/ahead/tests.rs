@@ -144,7 +144,12 @@ impl Cluster {
     fn get(&mut self, id: usize, slot: u64, mode: ReadMode) {
         let (read, op) = (Read { mode, ..Read::default() }, Op::Get { key: key_of(slot) });
         let request = Request { session: 0, sequence: slot, answered_below: 0, read, op };
-        self.nodes[id].replica.handle_request(self.now, address(CLIENT), request);
+        self.nodes[id].replica.handle_request(
+            self.now,
+            address(CLIENT),
+            request,
+            crate::types::ReadFrom::Leader,
+        );
         self.nodes[id].replica.advance(self.now);
     }
 }

@@ -1,0 +1,194 @@
+//! The route of the policy `chain`: followers pass a value on, so that the leader sends it once.
+//!
+//! Every follower acknowledges to the leader, which so learns how far a value has come. A follower at
+//! which values are late leaves the route for a while, gets them directly, and returns at its end.
+//! Nothing here decides what is chosen (rule 24).
+//! Source: van Renesse and Schneider, Chain Replication (OSDI 2004), for the route alone.
+
+use super::PeerState;
+use crate::config::Timing;
+use crate::paxos::{Message, Paxos, Role, ShardedValue};
+use crate::time::{Duration, Instant};
+use crate::types::{NodeSet, Slot};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+/// The receivers of a relayed message in their order, each with the index of its home shard.
+pub(crate) type Route = Vec<[u8; 2]>;
+
+#[derive(Debug, Default)]
+pub(super) struct Chain {
+    /// The route of the last value.
+    order: Vec<u8>,
+    outgoing: VecDeque<(Route, Vec<ShardedValue>)>,
+    passing: BTreeMap<Slot, Passing>,
+    /// An index of `passing`: each follower with the slots that are on their way to it.
+    awaited: BTreeSet<(u8, Slot)>,
+    /// The followers that are left out.
+    bypassed: NodeSet,
+    /// The start and the length of each follower's last bypass.
+    bypasses: BTreeMap<u8, (Instant, Duration)>,
+    /// The earliest time at which a slow first follower loses its place.
+    rotate_at: Instant,
+}
+
+/// A value on its way.
+#[derive(Debug)]
+struct Passing {
+    /// The followers that it has yet to reach; never empty.
+    ahead: Vec<u8>,
+    /// The time of its proposal, or of its last arrival.
+    moved_at: Instant,
+    /// The first follower, and the time that the way to it took; `None` until it has arrived there.
+    first_hop: Option<(u8, Duration)>,
+    /// The time from which its next arrival is overdue.
+    due_at: Instant,
+}
+
+impl Chain {
+    /// Sends `value` through those of the `able` followers that are not bypassed, and returns these.
+    pub(super) fn send(
+        &mut self,
+        now: Instant,
+        value: ShardedValue,
+        able: NodeSet,
+        home: impl Fn(u8) -> u8,
+    ) -> NodeSet {
+        let (nodes, slot) = (able.without(self.bypassed), value.meta.slot());
+        if nodes.count() < 2 {
+            return NodeSet::EMPTY;
+        }
+        self.order.retain(|node| nodes.contains(*node));
+        self.order.extend(nodes.without(self.order.iter().copied().collect()).iter());
+        let ahead = self.order.clone();
+        let route = Route::from_iter(ahead.iter().map(|to| [*to, home(*to) % value.meta.code.n()]));
+        match self.outgoing.back_mut() {
+            Some((last, values)) if *last == route => values.push(value),
+            Some(_) | None => self.outgoing.push_back((route, vec![value])),
+        }
+        self.awaited.extend(ahead.iter().map(|node| (*node, slot)));
+        self.passing.insert(slot, Passing { ahead, moved_at: now, first_hop: None, due_at: now });
+        nodes
+    }
+
+    /// Notes that `slot` has reached `node`, and so all followers before it.
+    pub(super) fn note_arrived(&mut self, now: Instant, slot: Slot, node: u8) {
+        let before = self.passing.range(..slot).next_back().map_or(now, |(_, of)| of.due_at);
+        let Some(value) = self.passing.get_mut(&slot) else { return };
+        let Some(place) = value.ahead.iter().position(|next| *next == node) else { return };
+        let hop = now.since(std::mem::replace(&mut value.moved_at, now));
+        let (head, first_hop) = *value.first_hop.get_or_insert((value.ahead[0], hop));
+        // A short value may have to wait behind a long one.
+        value.due_at = before.max(now + first_hop * HOP_TIMES);
+        for reached in value.ahead.drain(..=place) {
+            self.awaited.remove(&(reached, slot));
+        }
+        if value.ahead.is_empty() {
+            self.passing.remove(&slot);
+        }
+        // Either the first follower is slow, or the leader's own link. Another order tells which.
+        let is_slow = first_hop > hop * HOP_TIMES + SLOW_HEAD && self.order.first() == Some(&head);
+        if is_slow && now >= self.rotate_at {
+            self.order.rotate_left(1);
+            self.rotate_at = now + first_hop * 32;
+        }
+    }
+
+    /// Takes followers out of the route if values are late there, and lets others return. Returns the
+    /// followers that some value will no longer reach.
+    pub(super) fn bypass_late(
+        &mut self,
+        now: Instant,
+        peers: &BTreeMap<u8, PeerState>,
+        timing: &Timing,
+    ) -> NodeSet {
+        for (node, (since, lasts)) in &self.bypasses {
+            if peers.get(node).is_none_or(|peer| peer.heard > *since + *lasts) {
+                self.bypassed.remove(*node);
+            }
+        }
+        let late = self.late_followers(now, peers, timing);
+        for node in late.without(self.bypassed).iter() {
+            let last = self.bypasses.get(&node).filter(|(at, lasted)| now < *at + *lasted * 8);
+            let lasts = last.map_or(timing.resend(), |(_, lasted)| BYPASS_MAX.min(*lasted * 2));
+            self.bypasses.insert(node, (now, lasts));
+            self.bypassed.insert(node);
+        }
+        let mut cut_off = NodeSet::EMPTY;
+        self.passing.retain(|slot, Passing { ahead, .. }| {
+            let kept = ahead.iter().take_while(|node| !late.contains(**node)).count();
+            for node in ahead.drain(kept..) {
+                self.awaited.remove(&(node, *slot));
+                cut_off.insert(node);
+            }
+            kept > 0
+        });
+        cut_off
+    }
+
+    fn late_followers(
+        &mut self,
+        now: Instant,
+        peers: &BTreeMap<u8, PeerState>,
+        timing: &Timing,
+    ) -> NodeSet {
+        let patience = timing.election() / PATIENCE_PART;
+        let (mut late, mut fetched) = (NodeSet::EMPTY, Vec::new());
+        for (slot, value) in &mut self.passing {
+            let next = value.ahead[0];
+            let is_late = match peers.get(&next).filter(|peer| peer.is_able()) {
+                None => true,
+                Some(peer) if peer.applied >= *slot => {
+                    fetched.push((*slot, next));
+                    false
+                }
+                Some(_) if value.first_hop.is_some() => now > value.due_at + patience,
+                // No time is known for the first hop, but the own transport sees all of it.
+                Some(peer) => {
+                    if peer.under_way_since.is_some_and(|at| at <= value.moved_at + patience) {
+                        value.due_at = now;
+                    }
+                    peer.silence > patience || now > value.due_at + timing.election()
+                }
+            };
+            if is_late {
+                late.insert(next);
+            }
+        }
+        fetched.into_iter().for_each(|(slot, node)| self.note_arrived(now, slot, node));
+        late
+    }
+
+    /// True while a value is on its way.
+    pub(super) fn is_busy(&self) -> bool {
+        !self.passing.is_empty()
+    }
+
+    /// The followers to which `slot` is on its way.
+    pub(super) fn awaiting(&self, slot: Slot) -> NodeSet {
+        self.passing.get(&slot).iter().flat_map(|value| value.ahead.iter().copied()).collect()
+    }
+
+    /// The commit that `node` is told. It would fetch chosen values that are still on their way.
+    pub(super) fn commit_for(&self, node: u8, commit: Slot) -> Slot {
+        let first = self.awaited.range((node, Slot::ZERO)..=(node, commit)).next();
+        first.map_or(commit, |(_, slot)| Slot(slot.0 - 1))
+    }
+}
+
+impl Paxos {
+    /// Returns the next Accept that followers are to pass on, of any length.
+    pub(crate) fn poll_relayed(&mut self) -> Option<(Route, Message)> {
+        let Role::Leader(leader) = &mut self.role else { return None };
+        let (route, entries) = leader.chain.outgoing.pop_front()?;
+        let commit =
+            route.iter().fold(leader.commit, |of, [to, _]| leader.chain.commit_for(*to, of));
+        Some((route, Message::Accept { ballot: leader.ballot, commit, entries }))
+    }
+}
+
+/// A hop may take so many times as long as the first one, and this part of an election timeout more.
+const HOP_TIMES: u32 = 4;
+const PATIENCE_PART: u32 = 6;
+/// The time by which the first hop may exceed [`HOP_TIMES`] a later one.
+const SLOW_HEAD: Duration = Duration::from_millis(60);
+const BYPASS_MAX: Duration = Duration::from_secs(30);

@@ -1,0 +1,143 @@
+//! Read points, by which followers answer linearizable reads (rule 25).
+//!
+//! A follower asks once in a turn for all reads that have arrived in it. The leader treats the question
+//! like a read of its own, and answers with the slot in place of a value.
+//!
+//! Invariant: a read gets its slot only from the answer to a question that this process has sent after
+//! the read's arrival.
+
+use super::{Caller, Replica, Unconfirmed};
+use crate::kv::Op;
+use crate::mutant::LaterMutant;
+use crate::time::Instant;
+use crate::types::{Bytes, NODES_MAX, NodeId, Slot, pack, unpack};
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+
+/// The first byte of a question or an answer.
+pub(in crate::replica) const KIND: u8 = 7;
+
+#[derive(Debug, Default)]
+pub(super) struct ReadPoints {
+    /// The number of this node's last question.
+    asked: u64,
+    /// The questions that this leader owes an answer, each with its heartbeat and its slot.
+    pub(super) owed: VecDeque<(ReadPoint, (u64, Slot))>,
+}
+
+/// A question, or with a slot its answer.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct ReadPoint {
+    from: u8,
+    incarnation: u64,
+    /// The random name of the asking process, and the number of its question.
+    question: (u64, u64),
+    slot: Option<u64>,
+}
+
+/// The question that a follower's read waits for.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Awaited {
+    number: u64,
+    give_up_at: Instant,
+}
+
+impl Replica {
+    /// True if this follower can get read points, and has a state to serve them from.
+    pub(super) fn can_ask_leader(&self) -> bool {
+        self.paxos.leader().is_some_and(|leader| self.paxos.relays.contains(leader.0))
+            && self.state.applied() >= self.paxos.floor()
+    }
+
+    /// Lets a read wait for the answer to the next question.
+    pub(super) fn await_read_point(&mut self, now: Instant, caller: Caller, op: Op) {
+        let give_up_at = now + self.config.cluster.timing.election() + self.paxos.grace();
+        let question = Some(Awaited { number: self.reads.points.asked + 1, give_up_at });
+        let (early, slot) = (self.open_early(now, caller, &op), Slot(u64::MAX));
+        self.reads.unconfirmed.push_back(Unconfirmed {
+            caller,
+            op,
+            sequence: 0,
+            slot,
+            early,
+            question,
+        });
+    }
+
+    /// Sends the question that the latest reads wait for, if they do.
+    pub(in crate::replica) fn ask_read_point(&mut self, now: Instant) {
+        if let Some(Awaited { number, .. }) =
+            self.reads.unconfirmed.back().and_then(|of| of.question)
+            && number > self.reads.points.asked
+            && let Some(leader) = self.paxos.leader()
+        {
+            self.reads.points.asked = number;
+            self.send_read_point(now, leader.0, (self.greetings.life, number), None);
+        }
+    }
+
+    /// The time at which a follower refers its waiting reads to the leader.
+    pub(super) fn read_point_timeout(&self) -> Option<Instant> {
+        Some(self.reads.unconfirmed.front()?.question?.give_up_at)
+    }
+
+    /// Handles a question or an answer. Returns false if it is garbage.
+    pub(in crate::replica) fn handle_read_point(
+        &mut self,
+        now: Instant,
+        from: SocketAddr,
+        bytes: &[u8],
+    ) -> bool {
+        let Ok(point) = unpack::<ReadPoint>(&bytes[1..], "read point") else { return false };
+        if point.from >= NODES_MAX
+            || !self.hears(now, from, (NodeId(point.from), point.incarnation))
+        {
+            return false;
+        }
+        let ((life, number), applied) = (point.question, self.state.applied());
+        match point.slot.map(Slot) {
+            None if self.reads.points.owed.len() < OWED_MAX => {
+                self.reads.points.owed.extend(self.paxos.read_point().map(|at| (point, at)));
+            }
+            Some(slot) if life == self.greetings.life => {
+                let skips = slot > applied && LaterMutant::ReadsBeforeReadPoint.breaks();
+                let is_covered =
+                    |read: &&mut Unconfirmed| read.question.is_some_and(|of| of.number <= number);
+                for read in self.reads.unconfirmed.iter_mut().take_while(is_covered) {
+                    read.slot = read.slot.min(if skips { applied } else { slot });
+                }
+            }
+            None | Some(_) => {}
+        }
+        true
+    }
+
+    /// Answers the questions for which this leader could now answer a read.
+    pub(super) fn give_read_points(&mut self, now: Instant) {
+        while let Some((asked, (_, slot))) =
+            self.reads.points.owed.pop_front_if(|(_, (sequence, slot))| {
+                *slot <= self.state.applied() && *sequence <= self.paxos.confirmed_sequence()
+            })
+        {
+            self.send_read_point(now, asked.from, asked.question, Some(slot.0));
+            self.paxos.tell_commit(now);
+        }
+    }
+
+    fn send_read_point(&mut self, now: Instant, to: u8, question: (u64, u64), slot: Option<u64>) {
+        let point =
+            ReadPoint { from: self.config.node.0, incarnation: self.incarnation, question, slot };
+        if let Some(address) = self.greeted_address(now, to) {
+            // Reads whose message finds no room go to the leader after their time.
+            let _ = self.transport.send(
+                now,
+                address,
+                &[Bytes::from_static(&[KIND]), pack(&point).into()],
+            );
+        }
+    }
+}
+
+/// Further questions are dropped. The answer to a later one covers their reads.
+const OWED_MAX: usize = 4096;
