@@ -28,6 +28,8 @@ pub use distkv_core::{driver, mutant, netem, paxos, replica, resources, rng, tra
 #[doc(hidden)]
 pub use distkv_sim as sim;
 
+#[doc(inline)]
+pub use distkv_core::types::ReadFrom;
 #[cfg(feature = "client")]
 pub use distkv_store::node;
 #[cfg(feature = "client")]

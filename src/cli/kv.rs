@@ -8,7 +8,7 @@ use super::quantity::{self, Quantity};
 use crate::client::{Client, ClientError};
 use crate::kv::Refusal;
 use crate::node::tables::read_cluster_file;
-use crate::types::ReadMode;
+use crate::types::{ReadFrom, ReadMode};
 use std::fs::File;
 use std::io::{self, IsTerminal as _, Read as _, Write};
 use std::path::{Path, PathBuf};
@@ -29,6 +29,9 @@ pub struct KvArgs {
     /// nodes, see 'distkv node --help'); or eventual (any node answers, perhaps with an old value)
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable, global = true)]
     pub read: ReadMode,
+    /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
+    #[arg(long, value_name = "leader|any", default_value = "leader", global = true)]
+    pub read_from: ReadFrom,
     #[command(subcommand)]
     pub command: KvCommand,
 }
@@ -94,6 +97,7 @@ pub fn run(args: &KvArgs) -> Result<(), CliError> {
     let value_bytes_max = cluster.limits.value_bytes;
     let mut client = Client::new(&cluster, args.timeout.seconds())?;
     client.set_read_mode(args.read);
+    client.set_read_from(args.read_from);
     let mut out = io::stdout().lock();
     let printed = match &args.command {
         KvCommand::Put { key, value, file } => {

@@ -9,6 +9,7 @@ use crate::client::{AsyncClient, ClientOptions};
 use crate::experiment::CancelFlag;
 use crate::node::tables::read_cluster_file;
 use crate::node::{LocalProxy, process};
+use distkv_core::types::ReadFrom;
 use distkv_proxy::{Cluster, Proxy, Settings, Tls, Workers};
 use distkv_store::system::text;
 use std::net::SocketAddr;
@@ -52,6 +53,9 @@ pub struct ProxyArgs {
     /// Time to wait for the cluster before a command fails, such as 10s
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = quantity::patience)]
     pub timeout: Quantity,
+    /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
+    #[arg(long, value_name = "leader|any", default_value = "leader")]
+    pub read_from: ReadFrom,
     /// Maximum memory for requests and answers in progress, in MiB; commands beyond it wait
     #[arg(long, value_name = "MIB", default_value_t = 1024,
         value_parser = clap::value_parser!(u32).range(128..))]
@@ -101,6 +105,7 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
         ..ClientOptions::default()
     };
     let client = AsyncClient::connect_within(&cluster, &options, &workers.runtimes())?;
+    client.set_read_from(args.read_from);
     let store = Cluster::new(client, options.max_outstanding, options.deadline);
     let proxy = Proxy::new(store, settings);
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {

@@ -97,6 +97,7 @@ impl Classes {
         };
         let is_coded = shares(config) > 1.0;
         match &self.only_code {
+            _ if config.policy == "chain" => format!("{what}, chain"),
             _ if !is_coded => format!("{what}, full copies"),
             Some(code) => format!("{what}, {code}"),
             None if self.codes_at_one_x > 1 => format!("{what}, {}", config.code),
@@ -127,6 +128,7 @@ fn value_of(kind: BoundKind, metric: &Metric, config: &TrialConfig) -> Option<f6
             None
         }
         BoundKind::NOverK => Some(f64::from(code.n()) / f64::from(code.k())),
+        BoundKind::WireShards if metric.to_string() == "wire_leader" => trial.least_leader_bytes(),
         BoundKind::WireShards => trial.least_spread_bytes(),
         BoundKind::Link if metric.unit_kind() == Unit::Milliseconds => {
             let is_get = metric.latency().is_some_and(|(kind, _)| kind == quantity::GET);

@@ -68,7 +68,8 @@ pub(crate) fn data_of(
         for spec in &experiment.figures {
             let mixed =
                 |Mixed { one, other }| FigureError::Mixed { id: spec.id.clone(), one, other };
-            all.extend(FigureData::of(experiment, spec, &rows).map_err(mixed)?);
+            let plain = FigureData::of(experiment, spec, &rows).map_err(mixed)?;
+            all.extend(crate::choices::rivals::figure(experiment, spec, &rows).or(plain));
         }
     }
     crate::thesis::add_published(experiments, &mut all);

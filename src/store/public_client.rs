@@ -8,7 +8,7 @@ use crate::client::{self, ClientOptions, DriverError, RequestError, wait_for};
 use crate::system::tables::{ClusterFileError, read_cluster_file};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::Refusal;
-use distkv_core::types::Bytes;
+use distkv_core::types::{Bytes, ReadFrom};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -98,6 +98,11 @@ impl AsyncClient {
         Ok(Self(client::AsyncClient::connect(cluster, options)?))
     }
 
+    /// Sets the nodes that answer the reads of this client and its clones. They stay linearizable.
+    pub fn set_read_from(&self, from: ReadFrom) {
+        self.0.set_read_from(from);
+    }
+
     /// The entry of `key`; `None` if the key does not exist.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Entry>, Error> {
         let key = owned(key);
@@ -150,6 +155,11 @@ impl Client {
     /// As [`AsyncClient::connect`]: a client whose operations end after `timeout`.
     pub fn connect(cluster: &Arc<ClusterConfig>, timeout: Duration) -> Result<Self, Error> {
         AsyncClient::connect(cluster, timeout).map(Self)
+    }
+
+    /// Sets the nodes that answer the reads of this client and its clones. They stay linearizable.
+    pub fn set_read_from(&self, from: ReadFrom) {
+        self.0.set_read_from(from);
     }
 
     /// The entry of `key`; `None` if the key does not exist.

@@ -7,7 +7,7 @@
 
 use crate::targets::target::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use distkv_core::rng::Rng;
-use distkv_core::types::{Bytes, ReadMode};
+use distkv_core::types::{Bytes, ReadFrom, ReadMode};
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
 
@@ -46,6 +46,10 @@ impl<'a> Watched<'a> {
 impl Target for Watched<'_> {
     fn set_read_mode(&mut self, mode: ReadMode) {
         self.inner.set_read_mode(mode);
+    }
+
+    fn set_read_from(&mut self, from: ReadFrom) {
+        self.inner.set_read_from(from);
     }
 
     fn set_put_attempts(&mut self, attempts: u32) {

@@ -3,15 +3,15 @@
 //! The messages of the three calls that the benchmark needs are written by hand, after etcd's
 //! `rpc.proto` and `kv.proto`, whose field numbers never change. Client crates generate all
 //! messages, and need `protoc` to build. Writes and strong reads go to the leader, as those of
-//! DistKV's clients do, and eventual reads to all members. The leader is looked up once, so another
-//! one is reached only through the first. Versions are etcd's revisions.
+//! DistKV's clients do, and eventual reads or those for any node to all members. The leader is
+//! looked up once, so another one is reached only through the first. Versions are etcd's revisions.
 //! Linearizable and lease reads are etcd's linearizable reads, and eventual reads are its
 //! serializable ones.
 
 use super::StoreOptions;
 use super::target::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use crate::cancel::CancelFlag;
-use distkv_core::types::{Bytes, ReadMode};
+use distkv_core::types::{Bytes, ReadFrom, ReadMode};
 use distkv_store::system::timer::Timer;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -36,6 +36,7 @@ pub(super) struct EtcdTarget {
     /// Connections to the leader, for all other operations: one for ten clients, as in etcd's own
     /// benchmark. They open when they are used.
     leading: Vec<Member>,
+    read_from: ReadFrom,
     is_serializable: bool,
     timeout: Duration,
     cancel: Option<CancelFlag>,
@@ -93,6 +94,7 @@ impl EtcdTarget {
         Ok(Self {
             members,
             leading,
+            read_from: ReadFrom::Leader,
             is_serializable: false,
             timeout: options.timeout,
             cancel: options.cancel.clone(),
@@ -110,6 +112,10 @@ impl Target for EtcdTarget {
         self.is_serializable = mode == ReadMode::Eventual;
     }
 
+    fn set_read_from(&mut self, from: ReadFrom) {
+        self.read_from = from;
+    }
+
     fn take_error_texts(&mut self) -> BTreeMap<String, String> {
         std::mem::take(&mut self.error_texts)
     }
@@ -117,7 +123,8 @@ impl Target for EtcdTarget {
     fn submit(&mut self, client: usize, op: TargetOp) {
         let is_read = matches!(op, TargetOp::Read { .. } | TargetOp::Scan { .. });
         let is_serializable = is_read && self.is_serializable;
-        let connections = if is_serializable { &self.members } else { &self.leading };
+        let is_spread = is_serializable || is_read && self.read_from == ReadFrom::Any;
+        let connections = if is_spread { &self.members } else { &self.leading };
         let (few, all) = (self.members.len(), connections.len());
         let channel = connections[(client % few + client / (10 * few) * few) % all].channel.clone();
         self.submitted.push((client, Member { channel, is_serializable }, op));

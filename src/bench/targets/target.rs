@@ -7,7 +7,7 @@
 //! tests and for measuring the cost of the generator itself. It does not model a cluster.
 
 use crate::cancel::CancelFlag;
-use distkv_core::types::{Bytes, NodeId, ReadMode};
+use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Instant;
@@ -95,6 +95,9 @@ impl TargetError {
 pub trait Target {
     /// Sets the consistency of later reads. Has no effect on stores with only one kind of read.
     fn set_read_mode(&mut self, _mode: ReadMode) {}
+
+    /// Sets the nodes that answer later strong reads. Has no effect on stores of one server.
+    fn set_read_from(&mut self, _from: ReadFrom) {}
 
     /// Lets the store's client, if it can, try every put up to `attempts` times before the put
     /// counts as failed. This is for loading, where a missing record spoils everything that

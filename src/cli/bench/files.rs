@@ -2,8 +2,9 @@
 //! final name and then renamed, so that an older file stays until the new one is complete.
 
 use super::{BenchArgs, CliError, Results, output};
-use crate::bench::Phase;
+use crate::bench::{BenchReport, Phase};
 use crate::experiment::result::{ResultError, check_writable, write_atomically};
+use distkv_core::types::ReadFrom;
 use distkv_store::system::quoting::abridged;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -14,6 +15,16 @@ use std::path::{Path, PathBuf};
 pub(super) struct ResultFiles {
     json: Option<ResultFile>,
     hlogs: Vec<(Phase, ResultFile)>,
+    read_from: Option<ReadFrom>,
+}
+
+/// The JSON file: the report, and the settings that its released type has no fields for.
+#[derive(serde::Serialize)]
+struct Published<'a> {
+    #[serde(flatten)]
+    report: &'a BenchReport,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    read_from: Option<ReadFrom>,
 }
 
 /// A file that was writable before the run, as far as that can be checked.
@@ -32,7 +43,8 @@ impl ResultFiles {
         let logged = if has_hlogs { phases } else { &[] };
         let hlog = |phase: &Phase| Ok((*phase, ResultFile::checked(&hlog_path(base, *phase))?));
         let hlogs = logged.iter().map(hlog).collect::<Result<Vec<_>, CliError>>()?;
-        let files = Self { json, hlogs };
+        let read_from = Some(args.read_from).filter(|from| *from != ReadFrom::Leader);
+        let files = Self { json, hlogs, read_from };
         files.refuse_used_twice(args)?;
         Ok(files)
     }
@@ -71,7 +83,7 @@ impl ResultFiles {
             errors.push(refused(Path::new("on standard output"), error));
         }
         if let Some(file) = &self.json {
-            match serde_json::to_string_pretty(report) {
+            match serde_json::to_string_pretty(&Published { report, read_from: self.read_from }) {
                 Ok(text) => errors.extend(file.write((text + "\n").as_bytes()).err()),
                 Err(error) => errors.push(refused(&file.path, error)),
             }

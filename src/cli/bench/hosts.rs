@@ -41,7 +41,7 @@ pub(super) fn run(
     } else {
         sessions
     };
-    let mut generators = fleet.generators(&sessions)?;
+    let mut generators = fleet.generators(&sessions)?.reading_from(args.read_from);
     let workload = results.report.workload.clone();
     for phase in phases {
         let (measured, broken_off) = match phase {

@@ -15,7 +15,7 @@ use crate::bench::{
 };
 use crate::client::{Client, ClusterTarget, StoreAddress, StoreAddressError, StoreOptions};
 use crate::node::tables::read_cluster_file;
-use crate::types::ReadMode;
+use crate::types::{ReadFrom, ReadMode};
 use files::ResultFiles;
 use std::ffi::OsStr;
 use std::path::PathBuf;
@@ -85,6 +85,9 @@ pub struct BenchArgs {
     /// Consistency of reads: linearizable, lease or eventual
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable)]
     pub read_mode: ReadMode,
+    /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
+    #[arg(long, value_name = "leader|any", default_value = "leader")]
+    pub read_from: ReadFrom,
     /// Store to measure: distkv (the cluster of --cluster), redis://HOST:PORT,
     /// etcd://HOST:PORT,HOST:PORT,... or memory (to measure the load generator itself)
     #[arg(long, value_name = "STORE", default_value_t = StoreAddress::Distkv)]
@@ -262,6 +265,7 @@ impl Measurement<'_> {
         results: &mut Results,
     ) -> Result<(), CliError> {
         target.set_read_mode(self.args.read_mode);
+        target.set_read_from(self.args.read_from);
         let mut workload = results.report.workload.clone();
         for phase in phases {
             let mut progress = progress_printer(workload.status_interval_seconds);

@@ -14,6 +14,7 @@ use crate::model::trial::Parameters;
 use distkv_bench::{
     CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseDetails, PhaseReport, Workload,
 };
+use distkv_core::types::ReadFrom;
 use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -28,6 +29,7 @@ pub struct Generators {
     workloads: Vec<Workload>,
     /// The details of the other generators' phases that were not taken yet.
     details: Mutex<PhaseDetails>,
+    read_from: ReadFrom,
 }
 
 /// A phase that begins at the same time on all hosts.
@@ -69,7 +71,13 @@ impl Generators {
         own: usize,
         sessions: &Sessions,
     ) -> Result<Self, String> {
-        let mut all = Self { places, own, workloads: Vec::new(), details: Mutex::default() };
+        let mut all = Self {
+            places,
+            own,
+            workloads: Vec::new(),
+            details: Mutex::default(),
+            read_from: ReadFrom::Leader,
+        };
         all.places.truncate(sessions.clients.saturating_sub(own));
         let clients = sessions.clients.div_ceil(all.count().max(1));
         for place in &all.places {
@@ -90,7 +98,17 @@ impl Generators {
         let threads = Place::threads(count.saturating_sub(1), trial.nodes)?;
         let places: Vec<Place> = hosts.into_iter().chain(threads).collect();
         let is_divided = !places.is_empty() && trial.is_load_divisible();
-        is_divided.then(|| Self::open(places, 1, sessions)).transpose()
+        is_divided
+            .then(|| Ok(Self::open(places, 1, sessions)?.reading_from(trial.read_from)))
+            .transpose()
+    }
+
+    /// Sets the nodes that answer the strong reads of all runs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reading_from(mut self, from: ReadFrom) -> Self {
+        self.read_from = from;
+        self
     }
 
     /// As [`Self::of_trial`], without other hosts.
@@ -127,6 +145,7 @@ impl Generators {
             let mut own = self.workloads[index].clone();
             own.operation_count = workload.operation_count;
             let part = LoadPart::of(own, Phase::Run, config.part(number, count));
+            let part = LoadPart { read_from: self.read_from, ..part };
             place.ask(LoadAsk::Run(Box::new(part), start_ms + ahead))?;
             ahead_ms.push(ahead);
         }
@@ -255,7 +274,7 @@ impl LoadPart {
             Some(OfferedLoad::Constant(_) | OfferedLoad::Ramp { .. } | OfferedLoad::Steps(_))
             | None => Vec::new(),
         };
-        Self { workload, phase, config, due_seconds, put_attempts: 1 }
+        Self { workload, phase, config, due_seconds, put_attempts: 1, read_from: ReadFrom::Leader }
     }
 }
 

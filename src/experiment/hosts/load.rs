@@ -14,7 +14,7 @@ use distkv_bench::{
     run_phase_in_detail,
 };
 use distkv_core::config::ClusterConfig;
-use distkv_core::types::ReadMode;
+use distkv_core::types::{ReadFrom, ReadMode};
 use distkv_store::client::Client;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -85,6 +85,7 @@ pub(crate) struct LoadPart {
     /// The due times of a trace, which `config` leaves out when it is sent.
     pub due_seconds: Vec<f64>,
     pub put_attempts: u32,
+    pub read_from: ReadFrom,
 }
 
 /// The result of a part.
@@ -192,11 +193,12 @@ fn run(
     start_ms: f64,
     stop: &CancelFlag,
 ) -> Result<Done, String> {
-    let LoadPart { workload, phase, mut config, due_seconds: due, put_attempts } = part;
+    let LoadPart { workload, phase, mut config, due_seconds: due, put_attempts, read_from } = part;
     if let Some(OfferedLoad::Trace { due_seconds, .. }) = &mut config.offered {
         *due_seconds = due.into();
     }
     target.set_put_attempts(put_attempts);
+    target.set_read_from(read_from);
     let left = || Duration::try_from_secs_f64((start_ms - now_ms()) / 1e3).unwrap_or_default();
     let wait = || thread::sleep(left());
     let (phase, stop) = ((phase, &config), Some(stop));

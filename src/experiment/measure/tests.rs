@@ -40,6 +40,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("durability", "'os'", ""),
     ("clients_max", "4", ""),
     ("read_mode", "'lease'", "read_share = 0.5"),
+    ("read_from", "'any'", "read_share = 0.5"),
     ("distribution", "'zipfian'", ""),
     ("workload", "'a'", ""),
     ("offered_ops_per_s", "300", ""),

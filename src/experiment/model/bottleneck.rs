@@ -84,7 +84,7 @@ fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
     ))
 }
 
-/// The use of all cores, or that of one core by the busiest of our processes, each of which has one loop.
+/// The use of all cores, or that of one core by the busiest of our single-threaded processes.
 fn cores_share(result: &TrialResult, run: &PhaseResult) -> Option<f64> {
     let (machine, config) = (&result.provenance, &result.trial.config);
     let all = run.nodes.iter().map(|process| process.cpu_seconds).reduce(|sum, one| sum + one)?;

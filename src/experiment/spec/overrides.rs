@@ -56,7 +56,7 @@ impl Overrides {
         Ok(Self(all))
     }
 
-    /// The overrides of `dir` with those of `experiments`. `ran` says which experiments have trials there.
+    /// The overrides of `dir` with those of `experiments`. `ran` says which have trials there.
     pub(crate) fn added_to(
         &self,
         dir: &Path,

@@ -8,6 +8,7 @@ use crate::model::quantity;
 use crate::model::result::NodeResources;
 use distkv_bench::targets::{self, StoreOptions};
 use distkv_bench::{CancelFlag, Target};
+use distkv_core::types::ReadFrom;
 use distkv_store::node::{LocalProxy, LocalProxyError};
 use distkv_store::system::process;
 use std::net::SocketAddr;
@@ -17,7 +18,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct Balancers {
     executable: PathBuf,
     nice: u8,
-    timeout: Option<std::time::Duration>,
+    options: Vec<String>,
     cluster_file: PathBuf,
     /// Address and process of each balancer; the process is None after a kill.
     all: Vec<(SocketAddr, Option<LocalProxy>)>,
@@ -32,10 +33,12 @@ impl Balancers {
     ) -> Result<Self, TrialError> {
         let ports = free_ports(usize::from(plan.balancers)).map_err(failed)?;
         let address = |port| (SocketAddr::from(([127, 0, 0, 1], port)), None);
+        let timeout = format!("--timeout={}ms", plan.sessions.timeout.as_millis());
+        let spread = (plan.read_from == ReadFrom::Any).then(|| "--read-from=any".to_owned());
         let mut balancers = Self {
             executable: executable.to_owned(),
             nice: plan.nice,
-            timeout: plan.is_limited.then_some(plan.sessions.timeout),
+            options: plan.is_limited.then_some(timeout).into_iter().chain(spread).collect(),
             cluster_file,
             all: ports.into_iter().map(address).collect(),
         };
@@ -87,13 +90,13 @@ impl Balancers {
             if proxy.is_none() {
                 let log = self.cluster_file.with_file_name(format!("balancer-{at}.log"));
                 let (program, file) = (&self.executable, &self.cluster_file);
-                *proxy = Some(LocalProxy::start_patient(
+                *proxy = Some(LocalProxy::start_with(
                     program,
                     self.nice,
                     file,
                     *address,
                     log,
-                    self.timeout,
+                    &self.options,
                 )?);
                 names.push(format!("balancer {at}"));
             }

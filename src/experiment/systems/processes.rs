@@ -17,7 +17,7 @@ use distkv_bench::targets::ClusterTarget;
 use distkv_bench::{CancelFlag, Target};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::{Admin, Inquiry, NodeStatus};
-use distkv_core::types::NodeId;
+use distkv_core::types::{NodeId, ReadFrom};
 use distkv_store::client::Client;
 use distkv_store::node::launcher::CLUSTER_FILE;
 use distkv_store::system::control::NetemCommand;
@@ -49,6 +49,7 @@ pub(crate) struct ProcessPlan {
     pub connections: u32,
     pub generators: u32,
     pub sessions: Sessions,
+    pub read_from: ReadFrom,
     /// True if the links have a rate, so that balancers may need the timeout of the sessions.
     pub is_limited: bool,
 }
@@ -63,6 +64,7 @@ impl ProcessPlan {
             connections,
             generators,
             sessions: Sessions::of(trial),
+            read_from: trial.read_from,
             is_limited: trial.link_model().is_some(),
         }
     }
@@ -80,13 +82,13 @@ impl ProcessStore {
         let mut cluster = site.start(config, plan.nice, dir).map_err(failed)?;
         cluster.wait_for_leader(START_TIMEOUT).map_err(failed)?;
         let mut operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
-        let_fast_node_lead(trial, &mut operator)?;
+        let_lead(trial.leader(), &mut operator)?;
         let program = site.executable().filter(|_| plan.front == Front::Balancer);
         let start = |program| Balancers::start(program, &plan, dir.join(CLUSTER_FILE));
         let balancers = program.map(start).transpose()?;
         let target = match &balancers {
             Some(balancers) => balancers.target(&plan, cancel)?,
-            None => direct(&plan.sessions, &cluster, cancel)?,
+            None => direct(&plan, &cluster, cancel)?,
         };
         let generators =
             site.generators(cluster.cluster(), plan.generators, trial).map_err(failed)?;
@@ -152,7 +154,7 @@ pub(crate) fn replace_links(
 
 /// Sessions that speak to the nodes directly.
 fn direct(
-    sessions: &Sessions,
+    ProcessPlan { sessions, read_from, .. }: &ProcessPlan,
     cluster: &Cluster,
     cancel: &CancelFlag,
 ) -> Result<Box<dyn Target>, TrialError> {
@@ -160,6 +162,7 @@ fn direct(
     let mut target = target.map_err(failed)?;
     target.set_cancel(cancel.clone());
     target.set_read_mode(sessions.read_mode);
+    target.set_read_from(*read_from);
     Ok(Box::new(target))
 }
 
@@ -182,7 +185,7 @@ impl TestedStore for ProcessStore {
 
     fn replace_links(&mut self, rate_mbit: f64) -> Result<(), TrialError> {
         replace_links(&self.cluster, &mut self.operator, rate_mbit)?;
-        self.target = direct(&Sessions::of(&self.trial), &self.cluster, &self.cancel)?;
+        self.target = direct(&ProcessPlan::of(&self.trial), &self.cluster, &self.cancel)?;
         Ok(())
     }
 
@@ -300,26 +303,22 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Hands the leadership to one of the fastest nodes, if a slower one was elected.
-pub(super) fn let_fast_node_lead(
-    trial: &Parameters,
-    operator: &mut Client,
-) -> Result<(), TrialError> {
-    if (0..trial.nodes).all(|node| trial.faster_than(node).is_none()) {
-        return Ok(());
-    }
+/// Hands the leadership to the node `to`.
+fn let_lead(to: u8, operator: &mut Client) -> Result<(), TrialError> {
     let deadline = Instant::now() + LEAD_LIMIT;
     while Instant::now() < deadline {
         let statuses = operator.statuses().map_err(failed)?;
         let known = statuses.into_iter().filter_map(|(_, status)| status);
         if let Some(leader) = NodeStatus::of_leader(known) {
-            let Some(to) = trial.faster_than(leader.node) else { return Ok(()) };
+            if leader.node == to {
+                return Ok(());
+            }
             // The leader refuses while another change is under way. The next turn asks again.
             let _ = operator.admin(Admin::Transfer { to });
         }
         std::thread::sleep(Duration::from_millis(50));
     }
-    Err(failed(format!("no fast node led within {} s", LEAD_LIMIT.as_secs())))
+    Err(failed(format!("n{to} did not lead within {} s", LEAD_LIMIT.as_secs())))
 }
 
 /// The configuration of the trial's cluster, at free ports of `site` and with a random name.

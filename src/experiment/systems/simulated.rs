@@ -50,25 +50,26 @@ impl SimulatedStore {
             cancel: cancel.clone(),
             cluster: TimedCluster::start_with_log(config, &log).map_err(failed)?,
         };
+        target.cluster.set_read_from(trial.read_from);
         target.wait_for_leader()?;
         let mut store = Self { target, trial: trial.clone(), network, killed: Vec::new() };
-        store.let_fast_node_lead(trial)?;
+        store.let_lead(trial.leader())?;
         Ok(store)
     }
 
-    /// Hands the leadership to a fast node, as in real trials: slow nodes are to be followers.
-    fn let_fast_node_lead(&mut self, trial: &Parameters) -> Result<(), TrialError> {
+    /// Hands the leadership to the node `to`, as in real trials.
+    fn let_lead(&mut self, to: u8) -> Result<(), TrialError> {
         let give_up = self.target.cluster.now() + START_LIMIT;
         loop {
             let leader = self.target.cluster.leader();
-            let to = leader.map(|leader| trial.faster_than(leader.0));
-            if to == Some(None) {
-                return Ok(());
+            if leader == Some(NodeId(to)) {
+                // By then every node has heard of the leader.
+                return self.target.idle(Duration::from_millis(500));
             }
             if self.target.cluster.now() >= give_up {
-                return Err(failed("no fast node led in time"));
+                return Err(failed(format!("n{to} did not lead in time")));
             }
-            if let Some(to) = to.flatten() {
+            if leader.is_some() {
                 // The cluster refuses while another change is under way. The next turn asks again.
                 let _ = self.ask(Op::Admin(Admin::Transfer { to }));
             }
@@ -220,8 +221,7 @@ impl SimulatedTarget {
             }
             self.idle(SETTLE_STEP)?;
         }
-        // By then every node has heard of the leader.
-        self.idle(Duration::from_millis(500))
+        Ok(())
     }
 
     /// Lets time pass without new operations.

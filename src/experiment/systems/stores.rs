@@ -16,7 +16,7 @@ use crate::model::trial::faults::Fault;
 use crate::model::trial::store::StoreKind;
 use distkv_bench::targets::{self, StoreAddress, StoreAddressError, StoreOptions};
 use distkv_bench::{CancelFlag, Target};
-use distkv_core::types::{Durability, ReadMode};
+use distkv_core::types::{Durability, ReadFrom, ReadMode};
 use distkv_store::system::process;
 use distkv_store::system::text::last_lines;
 use std::ffi::OsString;
@@ -445,17 +445,25 @@ pub(crate) struct ServerPlan {
     nice: u8,
     sessions: Sessions,
     generators: u32,
+    read_from: ReadFrom,
 }
 
 impl ServerPlan {
     pub(crate) fn of(kind: StoreKind, trial: &Parameters) -> Result<Self, TrialError> {
-        let (nodes, read_mode) = match kind {
-            StoreKind::Etcd => (trial.nodes, trial.read_mode),
-            StoreKind::Redis => (1, ReadMode::Linearizable),
+        let (nodes, read_mode, read_from) = match kind {
+            StoreKind::Etcd => (trial.nodes, trial.read_mode, trial.read_from),
+            StoreKind::Redis => (1, ReadMode::Linearizable, ReadFrom::Leader),
         };
         let durability = trial.durability.parse().map_err(failed)?;
         let sessions = Sessions { read_mode, ..Sessions::of(trial) };
-        Ok(Self { nodes, durability, nice: trial.nice, sessions, generators: trial.generators })
+        Ok(Self {
+            nodes,
+            durability,
+            nice: trial.nice,
+            sessions,
+            generators: trial.generators,
+            read_from,
+        })
     }
 }
 
@@ -478,7 +486,7 @@ impl ExternalTestedStore {
         dir: &Path,
         cancel: &CancelFlag,
     ) -> Result<Self, TrialError> {
-        let ServerPlan { nodes, durability, nice, sessions, generators } =
+        let ServerPlan { read_from, nodes, durability, nice, sessions, generators } =
             ServerPlan::of(kind, trial)?;
         let running = ExternalStore::start_with(kind, nodes, durability, nice, dir);
         let Some(running) = running.map_err(failed)? else {
@@ -488,6 +496,7 @@ impl ExternalTestedStore {
         let target = running.target(clients, timeout, has_scans, Some(cancel.clone()));
         let mut target = target.map_err(failed)?;
         target.set_read_mode(read_mode);
+        target.set_read_from(read_from);
         let sessions = Sessions { store: running.address().to_string(), ..sessions };
         let generators = Generators::on_threads(generators, trial, &sessions).map_err(failed)?;
         Ok(Self { target, generators, running })

@@ -3,6 +3,7 @@
 
 mod durability;
 mod formats;
+pub(crate) mod rivals;
 
 use crate::baseline::{self, Found};
 use crate::caption::number_text;
@@ -61,7 +62,9 @@ impl Choices {
         results: &[TrialResult],
         prices: &Prices,
     ) -> Option<Self> {
-        let disks = catalogue.get(&experiment.id)?.disks?;
+        let Some(disks) = catalogue.get(&experiment.id)?.disks else {
+            return rivals::table(experiment, results);
+        };
         let mut points: BTreeMap<String, Vec<&TrialResult>> = BTreeMap::new();
         for result in results.iter().filter(|one| one.trial.experiment == experiment.id) {
             if result.is_valid() && Metric::Throughput.of(result).is_some() {
@@ -244,7 +247,6 @@ fn table(
 }
 
 fn notes(Prices { currency, source, .. }: &Prices, disks: DiskFailures) -> Vec<String> {
-    let [percent, days] = [100.0 * disks.failure_rate, disks.replacement_days].map(number_text);
     vec![
         "A cluster goes on serving while that many nodes are absent. Its data outlasts that many \
          lost disks, if need be by 'distkv salvage'."
@@ -258,11 +260,16 @@ fn notes(Prices { currency, source, .. }: &Prices, disks: DiskFailures) -> Vec<S
          A p99 needs 100 operations."
             .to_owned(),
         format!("Costs are in {currency}. Prices: {source}."),
-        format!(
-            "The probability of losing data assumes that disks fail independently, {percent} % \
-             of them a year, and are replaced within {days} days."
-        ),
+        loss_note(disks),
     ]
+}
+
+fn loss_note(disks: DiskFailures) -> String {
+    let [percent, days] = [100.0 * disks.failure_rate, disks.replacement_days].map(number_text);
+    format!(
+        "The probability of losing data assumes that disks fail independently, {percent} % \
+         of them a year, and are replaced within {days} days."
+    )
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ impl FigureData {
         Ok(Self::of_facets(spec, facets))
     }
 
-    fn of_facets(spec: &FigureSpec, facets: Vec<Facet>) -> Option<Self> {
+    pub(crate) fn of_facets(spec: &FigureSpec, facets: Vec<Facet>) -> Option<Self> {
         let mut whole = facets.first()?.data.clone();
         for Facet { name, data, .. } in &facets[1..] {
             whole.origin = whole.origin.with(&data.origin);

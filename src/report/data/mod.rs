@@ -252,6 +252,11 @@ impl FigureData {
         common.filter_map(|axis| Some(axis.values.first()?.0.as_str())).collect()
     }
 
+    /// True if its panels show different metrics, which their names then tell.
+    pub(crate) fn has_several_metrics(&self) -> bool {
+        crate::caption::panels(self).iter().any(|panel| panel.metric != self.metric)
+    }
+
     /// Names of the series in the order of the legend, without theoretical lines.
     pub fn series_names(&self) -> Vec<&str> {
         match &self.plot {

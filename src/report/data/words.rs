@@ -61,6 +61,9 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
         _ if !is_ours && (has("policy") || has("store")) => {
             (store_name(trials[0])?, &["policy", "store"])
         }
+        Some(_) if has("policy") && policy == "chain" => {
+            (format!("chain of {}", first.nodes), &["policy", "code"])
+        }
         Some(code) if is_ours && (has("policy") || has("code")) => {
             let kind = if has("policy") { &policy } else { "coded" };
             let copies = copies(code).filter(|_| !has("policy") || first.policy == "replicate");
@@ -73,7 +76,7 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
     // Copies use no coding library.
     let rest = rest.filter(|(key, value)| {
         *key != "backend"
-            || first.policy != "replicate"
+            || copies(&first.code).is_none()
             || **value != TrialConfig::default().backend
     });
     let rest = rest.map(|(key, value)| parameter_text(key, value)).filter(|part| !part.is_empty());

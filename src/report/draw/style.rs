@@ -35,7 +35,9 @@ const PALETTE: [RGBColor; 7] = [
 
 /// Names with a fixed colour. If a legend entry contains several, the first one in this list
 /// decides.
-const COLOURS: [(&str, usize); 17] = [
+const COLOURS: [(&str, usize); 19] = [
+    ("chain", 5),
+    ("flexraft", 3),
     ("copies", 0),
     ("coded", 1),
     ("RS-Paxos", 2),

@@ -15,7 +15,7 @@ use super::inbox::{Inbox, InboxReader};
 use distkv_core::client::{ClientStats, NodeLoad};
 use distkv_core::config::{ClusterConfig, Limits};
 use distkv_core::kv::{Op, Outcome, Refusal, Row};
-use distkv_core::types::{Bytes, ReadMode, Slot};
+use distkv_core::types::{Bytes, ReadFrom, ReadMode, Slot};
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -274,6 +274,11 @@ impl AsyncClient {
         limit: u32,
     ) -> Result<Vec<Row>, RequestError> {
         Ok(rows(self.run(Op::Scan { start: start.into(), limit }).await?.outcome)?)
+    }
+
+    /// Sets the nodes that may answer the strong reads that follow, for all clones of this client.
+    pub fn set_read_from(&self, from: ReadFrom) {
+        self.machines.all.iter().for_each(|(inbox, _)| inbox.set_read_from(from));
     }
 
     /// The limits of the cluster, such as the longest key and the longest value.

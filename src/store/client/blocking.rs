@@ -11,7 +11,7 @@ use distkv_core::client::{ClientMachine, SubmitError, Token};
 use distkv_core::config::{ClusterConfig, Limits, Member};
 use distkv_core::kv::{Admin, Finding, Inquiry, NodeStatus, Op, Outcome, Refusal, Row};
 use distkv_core::time::{Duration, Instant};
-use distkv_core::types::{Bytes, NodeId, ReadMode, Slot};
+use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -291,6 +291,11 @@ impl Client {
     /// Sets the consistency of the reads that follow.
     pub fn set_read_mode(&mut self, mode: ReadMode) {
         self.read_mode = mode;
+    }
+
+    /// Sets the nodes that may answer the strong reads that follow.
+    pub fn set_read_from(&mut self, from: ReadFrom) {
+        self.inner.set_read_from(from);
     }
 
     /// Asks the leader for a change of the cluster. Returns the slot at which the change took

@@ -10,7 +10,7 @@ use crate::system::timer::Timer;
 use distkv_core::client::{ClientConfig, ClientMachine, Completion, SubmitError, Token};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::Op;
-use distkv_core::types::{Bytes, NodeId, ReadMode, Slot};
+use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot};
 use std::future::{Future, pending};
 use std::net::SocketAddr;
 use std::panic::resume_unwind;
@@ -92,6 +92,11 @@ impl ClientDriver {
     /// Sets the consistency of the reads that follow.
     pub fn set_read_mode(&mut self, mode: ReadMode) {
         self.io.machine.set_read_mode(mode);
+    }
+
+    /// Sets the nodes that may answer the strong reads that follow.
+    pub fn set_read_from(&mut self, from: ReadFrom) {
+        self.io.machine.set_read_from(from);
     }
 
     /// Puts the client on the other side of a partition from `nodes`: from now on it sends them

@@ -46,25 +46,25 @@ impl LocalProxy {
         listen: SocketAddr,
         log: PathBuf,
     ) -> Result<Self, LocalProxyError> {
-        Self::start_patient(executable, nice, cluster_file, listen, log, None)
+        Self::start_with(executable, nice, cluster_file, listen, log, &[])
     }
 
-    /// Like [`Self::start`], with another time after which its commands fail.
+    /// Like [`Self::start`], with further `options` of `distkv proxy`.
     #[doc(hidden)]
-    pub fn start_patient(
+    pub fn start_with(
         executable: &Path,
         nice: u8,
         cluster_file: &Path,
         listen: SocketAddr,
         log: PathBuf,
-        timeout: Option<Duration>,
+        options: &[String],
     ) -> Result<Self, LocalProxyError> {
         let output = std::fs::File::create(&log)?;
         let mut command = process::command(executable, nice);
         command.arg("proxy").arg("--cluster").arg(cluster_file);
         command.args(["--listen", &listen.to_string(), "--parent"]);
         command.arg(std::process::id().to_string());
-        command.args(timeout.map(|timeout| format!("--timeout={}ms", timeout.as_millis())));
+        command.args(options);
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         // In a process group of its own, so that Ctrl-C reaches only this process.
         let child = command.process_group(0).spawn()?;

@@ -115,7 +115,7 @@ impl PlainTrial<'_> {
         phases.push(self.measured(Phase::Load, &load)?);
         self.tested.set_loading(false);
         for _ in 0..self.trial.failed_nodes {
-            self.tested.inject(Fault::Action(FaultAction::KillDataHolder)).map_err(failed)?;
+            self.tested.inject(Fault::KillAnyFollower).map_err(failed)?;
         }
         if self.trial.failed_nodes_return {
             self.bring_back(&load)?;

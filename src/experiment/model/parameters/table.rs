@@ -14,7 +14,7 @@ use distkv_bench::{CLIENTS_MAX, VALUE_BYTES_MAX, Workload};
 use distkv_core::coding::NamedBackend;
 use distkv_core::config::{Limits, SyncThread};
 use distkv_core::netem::{DEFAULT_CARD_QUEUE_BYTES, LinkModel};
-use distkv_core::types::ReadMode;
+use distkv_core::types::{ReadFrom, ReadMode};
 use distkv_sim::timed::Costs;
 use serde::{Deserialize, Serialize};
 
@@ -77,6 +77,9 @@ parameters! {
     read_share: f64 = 0.0, of(scope::RAW_KEYS).least(0).most(1).axis("share of reads (0 to 1)");
     /// Consistency of reads: `linearizable`, `lease` or `eventual`.
     read_mode: ReadMode = ReadMode::Linearizable, of(scope::READ_MODES).compared();
+    /// The nodes that answer linearizable reads: the `leader`, or `any`.
+    read_from: ReadFrom = ReadFrom::Leader,
+        of(scope::READ_MODES).compared().text("reads at {}").caption("{} node").column_group(13);
     /// Distribution of the keys of raw loads: `uniform`, `zipfian` (YCSB's) or `zipfian-true`. A
     /// YCSB workload has the distribution of its file.
     distribution: String = "uniform".to_owned(), of(scope::DRAWN_KEYS);
@@ -94,7 +97,7 @@ parameters! {
     /// Leaders killed in a trial of kind `failover`, or followers in one of kind `rejoin` or
     /// `replace`.
     kills: u32 = 3, of(scope::KILLS).most(10_000);
-    /// Followers killed between load and run.
+    /// Followers killed between load and run. The seed chooses them, and the leader.
     failed_nodes: u8 = 0, of(scope::LOADED_NODES).text("{} failed");
     /// If true, every record is overwritten without the failed nodes, and these start again and get
     /// what they lack before the run.

@@ -7,7 +7,7 @@ use super::Parameters;
 use distkv_bench::LengthDistribution;
 use distkv_core::config::{NamedPolicy, Policy, Quorums};
 use distkv_core::netem::LinkModel;
-use distkv_core::types::ReadMode;
+use distkv_core::types::{ReadFrom, ReadMode};
 
 /// How a leader spreads a value if it sends the least that its policy allows.
 struct Spread {
@@ -23,6 +23,12 @@ impl Parameters {
     #[doc(hidden)]
     pub fn least_spread_bytes(&self) -> Option<f64> {
         self.spread().map(|of| of.share * of.followers)
+    }
+
+    /// The least bytes that the leader sends for a byte that is put.
+    #[doc(hidden)]
+    pub fn least_leader_bytes(&self) -> Option<f64> {
+        self.least_spread_bytes().map(|all| if self.is_relayed() { all.min(1.0) } else { all })
     }
 
     /// The most operations per second that the links allow; None if nothing limits them.
@@ -60,9 +66,10 @@ impl Parameters {
         let values = if self.links == LinkModel::Shared {
             puts + spread + gets + fetched
         } else {
+            let from_leader = if self.is_relayed() { spread.min(puts) } else { spread };
             let (sent, received) = match self.reads_at_leader() {
-                true => (spread + gets, puts + fetched),
-                false => (spread.max((spread + gets + fetched) / (followers + 1.0)), puts),
+                true => (from_leader + gets, puts + fetched),
+                false => (from_leader.max((spread + gets + fetched) / (followers + 1.0)), puts),
             };
             if self.links == LinkModel::Egress { sent } else { sent.max(received) }
         };
@@ -93,7 +100,11 @@ impl Parameters {
     }
 
     fn reads_at_leader(&self) -> bool {
-        self.read_mode != ReadMode::Eventual
+        self.read_mode != ReadMode::Eventual && self.read_from == ReadFrom::Leader
+    }
+
+    fn is_relayed(&self) -> bool {
+        self.policy.parse().is_ok_and(NamedPolicy::is_relayed)
     }
 
     /// The time of one value on a link; 0 without a limit.

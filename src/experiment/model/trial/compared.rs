@@ -75,7 +75,8 @@ impl Parameters {
                 && (self.read_mode != ReadMode::Eventual || self.put_share() > 0.0);
         if u32::from(*failed_nodes) > most && needs_quorum {
             return Some(format!(
-                "failed_nodes {failed_nodes}: skipped, {policy} {code} serves without {most} at most"
+                "failed_nodes {failed_nodes}: skipped, {policy} {code} serves without {most} \
+                 at most"
             ));
         }
         let is_cut =

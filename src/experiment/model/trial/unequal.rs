@@ -7,6 +7,7 @@
 use super::Parameters;
 use distkv_core::config::Member;
 use distkv_core::netem::{CardConfig, CardOverride, LinkModel, LinkOverride, NetemConfig};
+use distkv_core::rng::Rng;
 use distkv_core::storage::SlowSyncs;
 use distkv_core::types::Durability;
 
@@ -76,15 +77,15 @@ impl Parameters {
         self.node_rate_shares.get(node).copied().unwrap_or(1.0)
     }
 
-    /// The fastest node, if `leader` is slower.
-    pub(crate) fn faster_than(&self, leader: u8) -> Option<u8> {
+    /// The node that leads at first: one of the fastest, drawn by the seed.
+    pub(crate) fn leader(&self) -> u8 {
         let slowness = |node: u8| {
             let delay_ms = self.node_disk_delays_ms.get(usize::from(node)).copied();
             (delay_ms.unwrap_or(0.0), -self.rate_share(usize::from(node)))
         };
         let faster = |best: u8, node: u8| if slowness(node) < slowness(best) { node } else { best };
-        let fastest = (0..self.nodes).reduce(faster)?;
-        (slowness(fastest) < slowness(leader)).then_some(fastest)
+        let drawn = Rng::new(self.seed).below(self.nodes.max(1).into());
+        (0..self.nodes).fold(u8::try_from(drawn).unwrap_or(0), faster)
     }
 }
 
@@ -153,7 +154,8 @@ mod tests {
             ..Parameters::default()
         };
         assert_eq!(slow.problem(), None);
-        assert_eq!((slow.faster_than(0), slow.faster_than(4)), (Some(1), None));
+        let leaders = (0..40).map(|seed| Parameters { seed, ..slow.clone() }.leader());
+        assert_eq!(std::collections::BTreeSet::from_iter(leaders), [1, 2, 3, 4].into());
         let config = cluster_config(&slow, loopback_members(5, None).unwrap(), 7).unwrap();
         let config = ClusterConfig::from_toml(&config.to_toml()).unwrap();
         assert_eq!(tables::slow_syncs(&config).unwrap(), slow.slow_syncs());

@@ -43,6 +43,7 @@ const USUAL: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\n\
 const CLUSTER: [&str; 4] = ["policy", "nodes", "code", "backend"];
 pub(super) const FILE: &str = "sweep.toml";
 const COPIES: &str = "replicate";
+const CHAIN: &str = "chain";
 
 impl Sweep {
     /// The text of the experiment file. `notice` gets a line for all that is left out.
@@ -58,24 +59,25 @@ impl Sweep {
         }
         self.choose_codes(&mut asked);
         let is_by_tolerance = self.add_baseline(&mut asked)?;
+        let copies = if asked.baseline.as_deref() == Some(CHAIN) { CHAIN } else { COPIES };
         if let Some(policies) =
             asked.axes.get_mut("policy").filter(|all| is_by_tolerance && all.len() > 1)
         {
             // The copies come with the baselines, and on their numbers of nodes.
-            policies.retain(|policy| policy.as_str() != Some(COPIES));
+            policies.retain(|policy| policy.as_str() != Some(copies));
         }
         let mut possible = self.possible(&asked, notice)?;
         if is_by_tolerance {
             let baselines = possible.iter().filter_map(|(table, point)| {
-                let is_coded = point.policy != COPIES && point.kind != TrialKind::Codec;
+                let is_coded = point.policy != copies && point.kind != TrialKind::Codec;
                 let nodes = 2 * point.tolerated().filter(|_| is_coded)? + 1;
-                let table = as_copies(table, nodes);
+                let table = as_copies(table, copies, nodes);
                 let point =
                     asked.point(table.clone()).ok().filter(|point| point.problem().is_none())?;
                 Some((table, point))
             });
             let baselines = Vec::from_iter(baselines);
-            asked.baseline = (!baselines.is_empty()).then(|| COPIES.to_owned());
+            asked.baseline = (!baselines.is_empty()).then(|| copies.to_owned());
             possible.extend(baselines);
         } else if let Some(name) = &asked.baseline {
             let with_it = possible
@@ -150,7 +152,7 @@ impl Sweep {
         let policies = NamedPolicy::all().map(NamedPolicy::name);
         let backends = NamedBackend::all().map(NamedBackend::name);
         let (key, by) = match name {
-            "copies" => (None, "tolerance"),
+            "copies" | CHAIN => (None, "tolerance"),
             _ if name.parse::<Code>().is_ok() => (Some("code"), "name"),
             _ if name.parse::<NamedPolicy>().is_ok() => (Some("policy"), "nodes"),
             _ if name.parse::<NamedBackend>().is_ok() => (Some("backend"), "nodes"),
@@ -173,7 +175,7 @@ impl Sweep {
         }
         asked.fixed.insert("baseline_by".to_owned(), by.into());
         asked.baseline = Some(name.to_owned());
-        Ok(name == "copies")
+        Ok(by == "tolerance")
     }
 
     /// The combinations that can run, each with its trial.
@@ -206,7 +208,8 @@ impl Sweep {
             }
             if point.measures_distkv() && point.parsed_code().is_ok_and(|code| code.k() == 1) {
                 let code = table.contains_key("code").then_some(point.code);
-                table = as_copies(&table, point.nodes.into());
+                let policy = if point.policy == CHAIN { CHAIN } else { COPIES };
+                table = as_copies(&table, policy, point.nodes.into());
                 table.extend(code.map(|code| ("code".to_owned(), code.into())));
             }
             possible.push((table.clone(), asked.point(table).map_err(refused)?));
@@ -222,10 +225,10 @@ impl Sweep {
 }
 
 /// Full copies on so many nodes, under the conditions of `table`.
-fn as_copies(table: &Values, nodes: u32) -> Values {
+fn as_copies(table: &Values, policy: &str, nodes: u32) -> Values {
     let mut conditions = table.clone();
     conditions.retain(|key, _| !CLUSTER.contains(&key.as_str()));
-    with(&with(&conditions, "policy", COPIES), "nodes", nodes)
+    with(&with(&conditions, "policy", policy), "nodes", nodes)
 }
 
 /// Tells of workloads that are run with fewer records than they ask for.
