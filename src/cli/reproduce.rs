@@ -84,7 +84,7 @@ pub struct ReproduceArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ProfileName {
-    /// Eight questions in twelve minutes
+    /// Nine questions in twelve minutes
     Quick,
     /// All questions in two hours, for results to publish
     Paper,

@@ -65,6 +65,9 @@ impl Across {
                         }
                     }
                 }
+                if data.has_several_metrics() {
+                    table.what.clone_from(&data.title);
+                }
             }
         }
         table

@@ -152,10 +152,11 @@ fn over_baseline(data: &FigureData) -> Option<String> {
         names.retain(|name| name.contains("coded"));
     }
     let what = what(&data.metric);
-    let is_label = data.axes.first().is_some_and(|axis| axis.key == "label");
-    let place = |ratio: &Ratio| match is_label {
-        true => format!("'{}'", ratio.x_text),
-        false => ratio.x_text.clone(),
+    let x_key = data.axes.first().map_or("", |axis| axis.key.as_str());
+    let place = |ratio: &Ratio| match ratio.x_text.parse::<serde_json::Number>() {
+        _ if x_key == "label" => format!("'{}'", ratio.x_text),
+        Ok(bare) => crate::data::words::panel_text(x_key, &bare.into()),
+        Err(_) => ratio.x_text.clone(),
     };
     let text = |(index, name): (usize, &str)| {
         let own: Vec<&Ratio> = data.ratios.iter().filter(|ratio| ratio.series == name).collect();

@@ -50,8 +50,11 @@ fn a_run_with_parameters_behind_its_labels_resumes_and_keeps_its_cells() {
     let table = folder.read("r/trials.csv");
     for row in fs::read_to_string(old.join("trials.csv")).unwrap().lines() {
         // These trials have too few operations for their high percentiles, which are now left out.
-let is_kept = |((old, new), name): ((&str, &str), &str)| old == new || new.is_empty() && name.contains("_p99");
-let is_it = |new: &str| row.split(',').zip(new.split(',')).zip(table.split(',')).all(is_kept);
-assert!(table.lines().any(is_it), "{row}\n{table}");
+        let is_kept = |((old, new), name): ((&str, &str), &str)| {
+            old == new || new.is_empty() && name.contains("_p99")
+        };
+        let is_it =
+            |new: &str| row.split(',').zip(new.split(',')).zip(table.split(',')).all(is_kept);
+        assert!(table.lines().any(is_it), "{row}\n{table}");
     }
 }

@@ -377,7 +377,7 @@ fn what_cannot_be_done_as_asked_is_refused_by_the_plan() {
         (&["--set", "policy=raft"], "policy: 'raft'"),
         (&["--set", "backend=isal"], "backend"),
         (&["--set", "durability=fsync"], "durability 'fsync'"),
-        (&["--set", "value_bytes=64KB"], "error: value_bytes=64KB: "),
+        (&["--set", "value_bytes=64XB"], "error: value_bytes=64XB: "),
         (&["--set", "loss=1"], "loss_percent"),
         (&["--set", "kind=codec"], "not simulated"),
         (&["--set", "target=processes", "--set", "placement=apart"], "placement=apart: no trial"),
@@ -453,13 +453,13 @@ fn files_of_earlier_runs_stop_neither_a_run_nor_its_report() {
     // Another file may use an id again for other trials.
     std::fs::write(at("x.toml"), SMALL.replace("craft", "replicate")).unwrap();
     let said = reproduce("x.toml");
-    assert!(said.contains("y.toml: not found") && said.contains("1 run"), "{said}");
+    assert!(!said.contains("not found") && said.contains("1 run"), "{said}");
 }
 
 #[test]
 fn a_run_in_which_nothing_counts_fails_and_says_why() {
-    // Where every datagram is lost nobody leads.
-    let dir = folder_with(&SMALL.replace("records = 4", "records = 4\nloss_percent = 100"));
+    // Where nearly every datagram is lost nobody leads.
+    let dir = folder_with(&SMALL.replace("records = 4", "records = 4\nloss_percent = 99.9"));
     for _ in 0..2 {
         let (is_done, said) = run_in(dir.path(), &["reproduce", "--out", "r"]);
         assert!(

@@ -112,8 +112,16 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let leader = cluster.wait_for_leader(START_TIMEOUT + recovery_time(&args.data))?;
     let start = |listen| {
         let log = args.data.join("proxy.log");
-        let timeout = args.proxy_timeout.map(|of| format!("--timeout={}ms", of.seconds().as_millis()));
-        LocalProxy::start_with(&executable, 0, &cluster.cluster_file(), listen, log, timeout.as_slice())
+        let timeout =
+            args.proxy_timeout.map(|of| format!("--timeout={}ms", of.seconds().as_millis()));
+        LocalProxy::start_with(
+            &executable,
+            0,
+            &cluster.cluster_file(),
+            listen,
+            log,
+            timeout.as_slice(),
+        )
     };
     let mut proxy = args.proxy.map(start).transpose()?;
     // Write errors are ignored: clients need the cluster even if nobody reads this output.

@@ -16,7 +16,7 @@ impl ClientMachine {
         let Some(operation) = self.operations.get(&token) else { return };
         let member = match operation.fixed_member {
             Some(member) => member,
-            None if operation.is_anywhere() => self.choose_reader(now),
+            None if operation.is_anywhere() => self.choose_reader(now, operation.read_mode),
             None => self.guess,
         };
         self.attempt_at(now, token, member);

@@ -123,8 +123,8 @@ impl ClientMachine {
         }
     }
 
-    /// The place of the member that an eventual read is sent to.
-    pub(super) fn choose_reader(&mut self, now: Instant) -> usize {
+    /// The place of the member that gets a read which any node can answer.
+    pub(super) fn choose_reader(&mut self, now: Instant, mode: ReadMode) -> usize {
         let mut usable = self.places(|health| health.suspected == Instant::ZERO);
         if self.rng.below(TRIAL_IN) == 0 {
             let due = self.places(|health| health.is_due(now));
@@ -138,7 +138,12 @@ impl ClientMachine {
         let Some(one) = self.draw(&usable) else { return self.guess };
         usable.retain(|place| *place != one);
         let other = self.draw(&usable).unwrap_or(one);
-        let cost = |place: usize| self.health[place].cost(now);
+        // The strong reads of all nodes wait for messages of the leader, so its queue must stay short.
+        let spared =
+            self.leader.filter(|at| mode != ReadMode::Eventual && self.health[*at].outstanding > 0);
+        let cost = |place: usize| {
+            self.health[place].cost(now) * if spared == Some(place) { LEADER_WEIGHT } else { 1 }
+        };
         if cost(other) < cost(one) { other } else { one }
     }
 
@@ -170,5 +175,7 @@ impl ClientMachine {
 const SMOOTHING: Duration = Duration::from_millis(100);
 /// One in this many reads tries an idle node.
 const TRIAL_IN: u64 = 32;
+/// Costs grow with the square of a queue, so this leaves the leader a quarter of a follower's queue.
+const LEADER_WEIGHT: u128 = 16;
 /// The deadline of questions to silent nodes.
 const NEVER: Instant = Instant::from_nanos(u64::MAX);

@@ -125,7 +125,7 @@ fn names(trials: &[Trial]) -> Vec<String> {
 }
 
 /// Parameters that follow from the repeat, or are too long for a line.
-const UNNAMED: [&str; 3] = ["seed", "faults", "command"];
+const UNNAMED: [&str; 4] = ["seed", "costs", "faults", "command"];
 
 #[cfg(test)]
 mod tests {

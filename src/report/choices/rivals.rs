@@ -52,7 +52,7 @@ pub(crate) fn figure(
             let own = rows.iter().filter(|row| row.is_selected(experiment, spec));
             let config = own
                 .map(|row| &row.result.trial.config)
-                .find(|of| line.name.starts_with(&of.label))?;
+                .find(|of| line.name.starts_with(&of.typed().label))?;
             let point = line.points.first_mut()?;
             point.y = Estimate { median: number(config)?, low: None, high: None, ..point.y };
             (point.hollow, point.notes) = (false, vec!["calculated"]);

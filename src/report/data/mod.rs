@@ -10,7 +10,7 @@ mod points;
 mod problems;
 mod surface;
 mod timelines;
-mod words;
+pub(crate) mod words;
 
 pub(crate) use compare::{estimates, paired_ratio};
 pub use facets::Facet;

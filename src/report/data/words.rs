@@ -25,7 +25,7 @@ pub(super) fn place_text(key: &str, value: &Value) -> String {
 }
 
 /// A parameter's value as the name of a panel, which has no axis to say what a bare number means.
-pub(super) fn panel_text(key: &str, value: &Value) -> String {
+pub(crate) fn panel_text(key: &str, value: &Value) -> String {
     let text = place_text(key, value);
     match value.as_f64() {
         Some(share) if key == "read_share" => format!("{} % reads", (share * 1e4).round() / 100.0),

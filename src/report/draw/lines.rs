@@ -197,8 +197,9 @@ fn shift(index: usize, points: &Points, panel: &Panel<'_>) -> i32 {
     let count = i32::try_from(count).unwrap_or(1);
     let step = match &points.categories {
         Some(_) if count > 1 => (panel.x_at(1.0) - panel.x_at(0.0)) * 7 / 10 / count,
-        Some(_) => 0,
-        None => DODGE,
+        // Beside a theoretical line, a shift would look like a distance from it.
+        None if points.bounds.is_empty() => DODGE,
+        Some(_) | None => 0,
     };
     (2 * i32::try_from(index).unwrap_or(0) - (count - 1)) * step / 2
 }

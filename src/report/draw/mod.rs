@@ -86,6 +86,9 @@ fn sheet(data: &FigureData, is_bare: bool) -> Result<String, FigureError> {
     if let Plot::Facets(facets) = &data.plot {
         for ((part, facet), letter) in parts.iter_mut().zip(facets).zip('a'..) {
             part.name = format!("({letter}) {}", facet.name);
+            if data.has_several_metrics() {
+                part.y.label.clear();
+            }
         }
     }
     let said = |text: String| if is_bare { String::new() } else { text };

@@ -41,7 +41,12 @@ impl Shared {
         Self {
             looks,
             bounds,
-            most: whole.iter().copied().fold(0.0, f64::max),
+            // The names of such panels state the units, which must then stay as they are.
+            most: if data.has_several_metrics() {
+                0.0
+            } else {
+                whole.iter().copied().fold(0.0, f64::max)
+            },
             ys: if data.adjusted.own_y { ys(one) } else { whole },
             is_alone: all.len() == 1,
             room,
