@@ -4,7 +4,8 @@
 //! Clients wait in this quiet phase. It therefore begins only when all nodes that are needed keep
 //! up: they hold what was chosen half to one election timeout ago, and receive the rest in the
 //! phase. If an election timeout is too short for that, the phase ends, and the next one begins an
-//! election timeout later at the earliest.
+//! election timeout later at the earliest. The timeout counts from when the last open value is chosen,
+//! which on a full link may itself take longer.
 //!
 //! A newcomer that is slower than the clients would never keep up. After a while it is therefore
 //! enough that it lacks few slots. Clients then wait half of the time, in which it catches up.
@@ -51,6 +52,7 @@ impl Paxos {
     /// Closes the change under way when everything is ready for it.
     pub(in crate::paxos) fn advance_change(&mut self, now: Instant) {
         let election = self.config.timing.election();
+        let quiet = election + self.grace();
         let Role::Leader(leader) = &self.role else { return };
         let Some(change) = leader.configuration.change else { return };
         let is_busy = leader.barrier.is_some() || !leader.recovered.is_empty();
@@ -72,7 +74,7 @@ impl Paxos {
                     return self.hand_over(now);
                 }
                 let Role::Leader(leader) = &mut self.role else { return };
-                leader.closing = Closing::Quiet { until: now + election };
+                leader.closing = Closing::Quiet { until: now + quiet };
                 leader.is_heartbeat_due = true;
             }
             Closing::Quiet { until } => {
@@ -85,6 +87,8 @@ impl Paxos {
                 if is_quiet {
                     leader.closing = Closing::NotBefore(now);
                     self.propose_next(now, after.encode(), &Bytes::new());
+                } else if commit.next() < leader.next_slot {
+                    leader.closing = Closing::Quiet { until: now + quiet };
                 } else if now >= until {
                     leader.closing = Closing::NotBefore(now + election);
                 }
