@@ -53,6 +53,8 @@ pub use workload::kinds::OperationKind;
 pub use workload::kinds::Phase;
 pub use workload::offered::{OfferedError, OfferedLoad, RateStep};
 pub use workload::properties::{Origin, Properties, PropertiesError, Property};
+#[doc(hidden)]
+pub use workload::trace::{Trace, TraceError, TraceFacts, TracePart};
 pub use workload::{
     CLIENTS_MAX, OwnInserts, Proportions, VALUE_BYTES_MAX, WORKLOADS, Workload, WorkloadError,
     WorkloadWarning, built_in_workload,

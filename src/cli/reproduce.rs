@@ -176,6 +176,9 @@ pub(super) fn carry_out(
         folder.decide()?;
         super::plot::print_drawn(&folder.draw(&Wanted::default())?);
     }
+    if let Some(violation) = plan.violation() {
+        bail!("the store gave a wrong answer, so keep this folder and report it: {violation}");
+    }
     Ok(())
 }
 
@@ -314,4 +317,34 @@ fn print_first(plan: &Plan) {
     let seconds = plan.expected_time(|of| (&of.experiment, of.repeat) == (id, *repeat)).as_secs();
     let report = plan.out.join("report.html");
     println!("first figures: {id}, in about {seconds} s, in {}", report.display());
+}
+
+#[cfg(all(test, debug_assertions))]
+mod tests {
+    use super::*;
+    use crate::experiment::launch::ProcessLauncher;
+    use distkv_core::mutant::LaterMutant;
+
+    #[test]
+    fn a_planted_bug_fails_the_run_and_resuming_does_not_hide_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = "id = 'X'\nrepeats = 1\n[fixed]\ntarget = 'sim'\nrecords = 3\nread_share = 0.5\n\
+            duration_ms = 300\nfailed_nodes = 1\npolicy = 'replicate'\nloss_percent = 2\n\
+            [axes]\nread_from = ['leader', 'any']";
+        std::fs::write(dir.path().join("x.toml"), text).unwrap();
+        let run = |out: &str| {
+            let mut request = Request::new("quick");
+            (request.experiments, request.out) =
+                (dir.path().join("x.toml"), Some(dir.path().join(out)));
+            let defined = Definitions::read(&request.experiments).unwrap();
+            let plan = defined.plan(request, &|_| ()).unwrap();
+            let mut launcher = ProcessLauncher::of_this_program().unwrap();
+            carry_out(&plan, &defined, &mut launcher, &CancelFlag::default())
+        };
+        run("sound").unwrap();
+        let planted = LaterMutant::ReadsBeforeReadPoint.breaking(|| run("planted")).0.unwrap();
+        for ended in [planted, run("planted")] {
+            assert!(ended.unwrap_err().to_string().contains("NOT LINEARIZABLE: key "));
+        }
+    }
 }

@@ -48,9 +48,16 @@ pub struct SweepArgs {
     /// Numbers of clients [default: 8]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     clients: Vec<String>,
-    /// Workloads in place of puts: YCSB files, the letters a to f, or built-in ones such as cachelib
+    /// Workloads in place of puts: traces, YCSB files, the letters a to f, or built-in ones such as
+    /// cachelib
     #[arg(long, value_name = "LIST", num_args = 1..)]
     workload: Vec<String>,
+    /// Replay a trace at its own times, so many times as fast: 1,10 [default: as fast as possible]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    speed: Vec<String>,
+    /// Measure a steady state with so much data: 100MB,1GB [default: a fresh store with 8 MiB]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    data: Vec<String>,
     /// Any other parameter of experiments, such as read_share=0,50% or target=sim; may be repeated
     #[arg(long, value_name = "KEY=LIST")]
     set: Vec<String>,
@@ -70,9 +77,10 @@ pub struct SweepArgs {
     /// Directory for results and figures [default: one in results/ for each question]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Time for all trials; a larger budget goes on where a smaller one ended
-    #[arg(long, value_name = "TIME", value_parser = quantity::budget, default_value = "5m")]
-    budget: Duration,
+    /// Time for all trials; a larger budget goes on where a smaller one ended [default: 5m, or 20m
+    /// with --data]
+    #[arg(long, value_name = "TIME", value_parser = quantity::budget)]
+    budget: Option<Duration>,
     /// Repeats are added until every throughput is known so closely [default: 10%]
     #[arg(long, value_name = "PERCENT", value_parser = quantity::precision)]
     precision: Option<f64>,
@@ -106,6 +114,8 @@ impl SweepArgs {
             ("delay_ms", self.delay.join(" ")),
             ("clients", self.clients.join(" ")),
             ("workload", self.workload.join(",")),
+            ("trace_speed", self.speed.join(" ")),
+            ("stored_bytes", self.data.join(" ")),
         ];
         let given = lists
             .iter()
@@ -142,7 +152,8 @@ pub fn run(
     let out = args.out.unwrap_or_else(|| Sweep::usual_folder(&text, args.hosts.as_deref()));
     let mut request = Request::new("quick");
     (request.out, request.hosts) = (Some(out.clone()), args.hosts);
-    (request.budget, request.precision) = (Some(args.budget), args.precision);
+    let usual = Duration::from_secs(if args.data.is_empty() { 300 } else { 1200 });
+    (request.budget, request.precision) = (args.budget.or(Some(usual)), args.precision);
     (request.seed, request.fresh) = (args.seed, args.fresh);
     request.set = args.set.into_iter().filter(|set| set.trim().starts_with("repeats")).collect();
     // A sweep that is refused, or only tried, leaves its folder as it is.

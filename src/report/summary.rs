@@ -6,7 +6,7 @@ use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
 use super::markdown::text as escaped;
 use super::quantity::STOLEN_SHARE;
-use super::remarks::{BEYOND_BOUND, STOLEN, distortions, remarks};
+use super::remarks::{BEYOND_BOUND, STOLEN, VIOLATION, distortions, remarks, violation};
 use super::result::TrialResult;
 use super::{cost_table, findings, model_error, noise_floor};
 use distkv_bench::Phase;
@@ -61,6 +61,7 @@ pub(crate) fn listed(
         let _ = writeln!(text, "{simulated} of {} trials were simulated.", results.len());
     }
     text.extend(warnings(results).lines().map(|line| escaped(line) + "\n"));
+    text.push_str(&histories(results));
     text.push_str(&noise_floor::paragraph(results));
     text.push_str(&model_error::paragraph(results));
     if let Some(prices) = prices {
@@ -139,6 +140,21 @@ pub fn warnings(results: &[TrialResult]) -> String {
         format!("\nWarning for {count} of {} trials: {warning}\n", valid().count())
     };
     counts.into_iter().map(said).chain([stolen_time(results)]).collect()
+}
+
+/// A paragraph on the histories of the trials with faults; empty if there are none.
+pub(crate) fn histories(results: &[TrialResult]) -> String {
+    let metric = super::metric::Metric::Quantity(super::quantity::LINEARIZABLE_COUNT.to_owned());
+    let own = results.iter().filter(|result| result.shared_with.is_none());
+    let counts = Vec::from_iter(own.filter_map(|result| metric.of(result)));
+    let (trials, operations) = (counts.len(), counts.iter().sum::<f64>());
+    match results.iter().filter_map(violation).count() {
+        0 if trials == 0 => String::new(),
+        0 => format!(
+            "\nIn {trials} trials with faults, {operations} operations were found linearizable.\n"
+        ),
+        count => format!("\nThe histories of {count} trials with faults are {VIOLATION}.\n"),
+    }
 }
 
 /// A warning if the host of a virtual machine withheld its cores from valid trials; else empty.

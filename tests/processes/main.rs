@@ -15,6 +15,7 @@ mod check;
 mod client;
 mod cluster;
 mod crowd;
+mod data;
 mod disturbed;
 mod faults;
 mod hosts;

@@ -43,6 +43,7 @@ const MIXED: &str = "recordcount=20\nfieldcount=1\nfieldlength=100000\n\
 fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experiment() {
     let folder = Folder::with("mixed", MIXED);
     let line = "sweep --code 2+1, 4+2 --workload mixed --rate 200 mbit --set target=sim \
+        --policy craft \
         --set placement=apart --set repeats=1 --failure-rate 2% --out r";
     folder.run(&format!("{line} --dry-run"), 0);
     assert!(folder.run(&format!("{line} --budget 1s"), 1).contains("give at least --budget"));

@@ -10,6 +10,7 @@
 pub(super) mod arrivals;
 pub(super) mod division;
 pub(super) mod phase;
+mod replay;
 #[cfg(test)]
 mod tests;
 pub(super) mod timer_slack;
@@ -32,6 +33,7 @@ use crate::workload::operations::{
     Plan, PlanKind, Planner, RequestPart, operation_kind, part_kind,
 };
 use crate::workload::record::Records;
+use crate::workload::trace::{Action, Step};
 use arrivals::{CatchUp, Schedule};
 use distkv_core::history::LineOp;
 use distkv_core::rng::Rng;
@@ -90,6 +92,8 @@ struct Engine<'a> {
     config: &'a PhaseConfig,
     history: Option<&'a mut HistoryWriter>,
     planner: Planner,
+    /// If present, it takes the place of the planner.
+    replay: Option<replay::Replay<'a>>,
     records: Records,
     arrivals: Option<Schedule>,
     /// The schedule of the measured window, while that of the warm-up is in force.
@@ -140,6 +144,7 @@ impl<'a> Engine<'a> {
             config,
             history,
             planner,
+            replay: None,
             records,
             arrivals,
             arrivals_after,
@@ -238,7 +243,12 @@ impl<'a> Engine<'a> {
         // The end of the window is noticed even while no session is free, so that the drain has an
         // end.
         self.end_window(now);
-        if self.quota == 0 || self.planner.is_exhausted() {
+        if self.quota == 0
+            || self
+                .replay
+                .as_ref()
+                .map_or(self.planner.is_exhausted(), replay::Replay::is_exhausted)
+        {
             self.run_out();
         }
         while let Some(client) = self.idle.last().copied() {
@@ -294,7 +304,11 @@ impl<'a> Engine<'a> {
 
     /// Starts the next operation in `client`. False if none is left.
     fn start(&mut self, client: usize, now: Instant, due: Instant) -> bool {
-        let plan = if self.quota == 0 { None } else { self.planner.next() };
+        let plan = match &mut self.replay {
+            _ if self.quota == 0 => None,
+            Some(replay) => replay.next(),
+            None => self.planner.next(),
+        };
         let Some(plan) = plan else {
             self.run_out();
             return false;
@@ -311,7 +325,7 @@ impl<'a> Engine<'a> {
                 if is_open { due.max(self.idle_from) } else { self.sessions[client].free_since };
             self.recorder.lag(now.saturating_duration_since(ready.max(self.from)));
         }
-        self.submit_first(client, plan, now, due);
+        self.submit_in_order(client, plan, now, due);
         true
     }
 
@@ -337,8 +351,15 @@ impl<'a> Engine<'a> {
         let op = match active.plan.kind {
             PlanKind::Read | PlanKind::ReadModifyWrite => TargetOp::Read { key },
             PlanKind::Update if reads_first => TargetOp::Read { key },
+            PlanKind::Update if matches!(active.plan.step, Some(Step(Action::Delete, ..))) => {
+                active.op = LineOp::Delete;
+                TargetOp::Delete { key }
+            }
             PlanKind::Update | PlanKind::Insert => {
-                let value = self.records.whole(&key);
+                let value = match active.plan.step {
+                    Some(Step(.., bytes)) => self.records.raw(&key, Some(bytes as usize)),
+                    None => self.records.whole(&key),
+                };
                 self.note_put(&mut active, &value);
                 TargetOp::Put { key, value }
             }
@@ -402,6 +423,11 @@ impl<'a> Engine<'a> {
         match outcome {
             TargetOutcome::Timeout => Err(Cow::Borrowed(TIMEOUT)),
             TargetOutcome::Error { kind, .. } => Err(kind.clone()),
+            TargetOutcome::Value { value: None, .. }
+                if active.plan.step.is_some_and(|step| step.0 != Action::Get) =>
+            {
+                Ok(None)
+            }
             TargetOutcome::Value { value: None, .. } => Err(Cow::Borrowed("not-found")),
             TargetOutcome::Done { .. } => Ok(None),
             TargetOutcome::Rows { value_bytes, .. } => {
@@ -454,12 +480,15 @@ impl<'a> Engine<'a> {
             self.idle_from = completed;
         }
         self.idle.push(client);
+        self.end_in_order(active.plan.number);
     }
 
     /// Counts the outstanding operations as lost.
     fn give_up(&mut self, now: Instant) -> Result<(), BenchError> {
         // The time spent waiting for them does not belong to the window.
         let last_completion = self.last_completion;
+        // Operations that wait for their keys are never sent.
+        self.replay = None;
         for client in 0..self.sessions.len() {
             if let Some(active) = self.sessions[client].active.take() {
                 self.write_history(client, &active, (&TargetOutcome::Timeout, None), None)?;

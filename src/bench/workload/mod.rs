@@ -16,6 +16,7 @@ pub(super) mod read;
 pub(super) mod record;
 #[cfg(test)]
 mod tests;
+pub(super) mod trace;
 
 use choices::{
     Arrivals, InsertOrder, Interval, LengthDistribution, RecordFormat, RequestDistribution,

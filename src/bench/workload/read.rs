@@ -254,9 +254,14 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// YCSB's histogram file: `BlockSize<tab>n`, then lines of `bucket<tab>weight`.
+    /// YCSB's histogram file: `BlockSize<tab>n`, then lines of `bucket<tab>weight`. Without one, the
+    /// pairs in [`LENGTHS`].
     pub fn histogram(&self) -> Result<Vec<u64>, WorkloadError> {
         const KEY: &str = "fieldlengthhistogram";
+        if self.properties.property(KEY).is_none() && self.properties.property(LENGTHS).is_some() {
+            let expected = "pairs of a length and a weight up to a million, as 1KiB:90, 64KiB:10";
+            return self.parsed(LENGTHS, Vec::new(), expected, listed_histogram);
+        }
         let name = self.text(KEY, "hist.txt");
         let text = distkv_store::system::text::read_properties(&self.beside(KEY, name))
             .map_err(|error| self.refused(KEY, &format!("a file that can be read ({error})")))?;
@@ -279,9 +284,37 @@ pub(super) fn parse_histogram(text: &str) -> Option<Vec<u64>> {
     (block > 0 && histogram[1..].iter().any(|weight| *weight > 0)).then_some(histogram)
 }
 
+/// True for the name of a property that has an effect.
+pub(super) fn is_property(key: &str) -> bool {
+    KNOWN.contains(&key) || PROPORTIONS.contains(&key)
+}
+
+/// The histogram of pairs `length:weight`, in blocks of the greatest common divisor of the lengths.
+fn listed_histogram(text: &str) -> Option<Vec<u64>> {
+    let pair = |text: &str| {
+        let (length, weight) = text.split_once(':')?;
+        units::bytes(length).filter(|length| *length > 0).zip(units::count(weight))
+    };
+    let pairs = text.split(',').map(pair).collect::<Option<Vec<_>>>()?;
+    let block = pairs.iter().fold(0, |mut block, &(mut rest, _)| {
+        while rest > 0 {
+            (block, rest) = (rest, block % rest);
+        }
+        block
+    });
+    // YCSB gives a bucket the length of the next one, and adds 1 to the weight of the first.
+    let lines = pairs.iter().map(|(length, weight)| {
+        format!("{} {}\n", length / block - 1, weight.saturating_mul(1 << 20))
+    });
+    let mut histogram =
+        parse_histogram(&format!("BlockSize {block}\n{}", String::from_iter(lines)))?;
+    histogram.push(0);
+    Some(histogram)
+}
+
 pub(super) fn warnings(properties: &Properties) -> Vec<WorkloadWarning> {
     let reason = |key: &str| {
-        if KNOWN.contains(&key) || PROPORTIONS.contains(&key) {
+        if is_property(key) {
             None
         } else if WITHOUT_EFFECT.contains(&key) {
             Some("a YCSB property without effect here")
@@ -310,7 +343,9 @@ const PROPORTIONS: [&str; 5] = [
     "scanproportion",
     "readmodifywriteproportion",
 ];
-const KNOWN: [&str; 40] = [
+const LENGTHS: &str = "distkv.lengths";
+const KNOWN: [&str; 41] = [
+    LENGTHS,
     "workload",
     "recordcount",
     "operationcount",

@@ -176,9 +176,20 @@ fn the_preset_of_large_values_has_the_published_figures() {
     let (workload, _) = Workload::load(Path::new("cachelib"), &[]).unwrap();
     let (length, mut rng) = (record::field_length(&workload), Rng::new(7));
     let sizes = Vec::from_iter((0..100_000).map(|_| length.next(&mut rng)));
-    let large = || sizes.iter().filter(|size| **size >= 4096);
-    assert!((49_000..51_000).contains(&large().count()));
-    assert!((945..955).contains(&(1000 * large().sum::<u64>() / sizes.iter().sum::<u64>())));
-    assert_eq!(sizes.iter().max(), Some(&523_000));
+    // The source's shares of the values and of the bytes below each size.
+    for (size, values, bytes) in [
+        (4096, 0.499, 0.05),
+        (16_384, 0.82, 0.118),
+        (131_072, 0.911, 0.224),
+        (262_144, 0.958, 0.509),
+        (500_000, 0.989, 0.82),
+    ] {
+        let below = || sizes.iter().filter(|own| **own < size);
+        assert!((below().count() as f64 / 1e5 - values).abs() < 0.005, "{size}");
+        assert!(
+            (below().sum::<u64>() as f64 / sizes.iter().sum::<u64>() as f64 - bytes).abs() < 0.015,
+            "{size}"
+        );
+    }
     assert!((32_000..34_000).contains(&workload.record_bytes_mean()));
 }

@@ -25,6 +25,8 @@ struct Published<'a> {
     report: &'a BenchReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     read_from: Option<ReadFrom>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trace: Option<distkv_bench::TraceFacts>,
 }
 
 /// A file that was writable before the run, as far as that can be checked.
@@ -73,7 +75,7 @@ impl ResultFiles {
     /// Prints `results` and writes them to all files. Returns the errors. Printing comes first,
     /// because the text is all that is left if no file can be written.
     pub fn publish(&self, results: &Results) -> Vec<CliError> {
-        let Results { report, details } = results;
+        let Results { report, details, trace } = results;
         let mut errors = Vec::new();
         let texts = details.iter().flat_map(|of| &of.error_texts).collect::<BTreeMap<_, _>>();
         let said = texts
@@ -83,7 +85,12 @@ impl ResultFiles {
             errors.push(refused(Path::new("on standard output"), error));
         }
         if let Some(file) = &self.json {
-            match serde_json::to_string_pretty(&Published { report, read_from: self.read_from }) {
+            let trace = trace.as_ref().map(distkv_bench::Trace::facts);
+            match serde_json::to_string_pretty(&Published {
+                report,
+                read_from: self.read_from,
+                trace,
+            }) {
                 Ok(text) => errors.extend(file.write((text + "\n").as_bytes()).err()),
                 Err(error) => errors.push(refused(&file.path, error)),
             }

@@ -4,6 +4,7 @@ mod files;
 mod hosts;
 #[cfg(test)]
 mod tests;
+mod trace;
 
 #[doc(hidden)]
 pub use super::CliError as BenchCommandError;
@@ -29,8 +30,8 @@ pub struct BenchArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
-    /// YCSB workload file, or a built-in workload such as workloada; may be repeated, and later ones
-    /// override earlier ones
+    /// YCSB workload file, a built-in workload such as workloada, or a trace to replay; of several
+    /// YCSB files, later ones override earlier ones
     #[arg(long, short = 'P', value_name = "FILE", required_unless_present = "merge")]
     pub workload: Vec<PathBuf>,
     /// Override a property of the workload file; may be repeated
@@ -67,6 +68,10 @@ pub struct BenchArgs {
     /// Open loop: start operations at the times in this file, with lines of 'SECONDS' or 'SECONDS RATE'
     #[arg(long, value_name = "FILE")]
     pub trace: Option<PathBuf>,
+    /// Replay a trace at its own times, so many times as fast [default: as fast as possible]
+    #[arg(long, value_name = "FACTOR", value_parser = trace::speed)]
+    #[arg(conflicts_with_all = ["rate", "trace", "warmup"])]
+    pub speed: Option<f64>,
     /// Open loop: start operations at fixed or at random (Poisson) intervals [default: the workload's]
     #[arg(long, value_name = "fixed|poisson")]
     pub arrivals: Option<Arrivals>,
@@ -131,7 +136,11 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
     if args.workload.is_empty() {
         return merge(args);
     }
-    let (mut workload, warnings) = Workload::load_all(&args.workload, &args.properties)?;
+    let (trace, of_trace) = trace::read(args)?.unzip();
+    let (mut workload, warnings) = match of_trace {
+        Some(workload) => (workload, Vec::new()),
+        None => Workload::load_all(&args.workload, &args.properties)?,
+    };
     for warning in warnings {
         output::note(format_args!("warning: {warning}"));
     }
@@ -145,14 +154,17 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
         PhaseChoice::Both => &[Phase::Load, Phase::Run],
     };
     // Invalid settings are refused before anything is measured.
-    let config = phase_config(args, &workload);
+    let mut config = phase_config(args, &workload);
+    config.operations =
+        trace.as_ref().map_or(config.operations, |_| Some(workload.operation_count));
     phases.iter().try_for_each(|phase| config.check(*phase))?;
     if let Some(start) = args.start_at {
         super::bench_steps::refuse_passed(start)?;
     }
     workload = with_own_inserts(args, workload)?;
     let files = ResultFiles::checked(args, phases, workload.histogram_file_output)?;
-    let mut results = Results::of(empty_report(args, workload, config.clients));
+    let mut results =
+        Results { trace, ..Results::of(empty_report(args, workload, config.clients)) };
     let measured = match &args.hosts {
         Some(file) => hosts::run(file, args, &config, phases, stop, &mut results),
         None => here(args, &config, phases, stop, &mut results),
@@ -196,11 +208,12 @@ fn with_own_inserts(args: &BenchArgs, workload: Workload) -> Result<Workload, Cl
 struct Results {
     report: BenchReport,
     details: Vec<PhaseDetails>,
+    trace: Option<distkv_bench::Trace>,
 }
 
 impl Results {
     const fn of(report: BenchReport) -> Self {
-        Self { report, details: Vec::new() }
+        Self { report, details: Vec::new(), trace: None }
     }
 
     fn push(&mut self, phase: PhaseReport, details: PhaseDetails) {
@@ -288,15 +301,19 @@ impl Measurement<'_> {
                 }
             }
             let history = self.history.as_deref_mut();
-            let (end, details) = run_phase_in_detail(
-                target,
-                &workload,
-                (*phase, self.config),
-                history,
-                &|| {},
-                &mut progress,
-                Some(self.stop),
-            )?;
+            let (part, stop) = ((*phase, self.config), Some(self.stop));
+            let (end, details) = match &results.trace {
+                Some(trace) => trace.replay(target, part, history, &mut progress, stop),
+                None => run_phase_in_detail(
+                    target,
+                    &workload,
+                    part,
+                    history,
+                    &|| {},
+                    &mut progress,
+                    stop,
+                )?,
+            };
             results.push(end.measurement.into(), details);
             end.broken_off.map_or(Ok(()), Err)?;
         }
@@ -442,6 +459,8 @@ Examples:
   Raise the rate from 1,000 to 20,000 per second in 30 s, or run two steps of 5 s each:
     distkv bench --cluster cluster.toml --workload put-1k --rate 1000..20000 --duration 30
     distkv bench --cluster cluster.toml --workload put-1k --rate 1000:5,5000:5
+  Replay a trace of your own at twice its speed:
+    distkv bench --workload traffic.csv --speed 2 --clients 64
   Measure other stores with the same workload:
     distkv bench --target redis://127.0.0.1:6379 --workload workloada --duration 30
     distkv bench --target etcd://127.0.0.1:2379,127.0.0.1:2381 --workload workloada

@@ -263,6 +263,11 @@ impl Cluster {
         self.ask_all(&NodesAsk::Check).map(drop)
     }
 
+    /// Evicts the files of all nodes from the page cache after every `pause`.
+    pub(crate) fn keep_cold(&mut self, pause: Duration) -> Result<(), LaunchError> {
+        self.ask_all(&NodesAsk::KeepCold(pause)).map(drop)
+    }
+
     /// A fresh report of every running node.
     pub fn reports(&mut self) -> Result<BTreeMap<NodeId, NodeReport>, LaunchError> {
         let mut all = BTreeMap::new();
@@ -411,12 +416,18 @@ pub(crate) struct LocalNodes {
     executable: PathBuf,
     dir: PathBuf,
     cluster: Option<LocalCluster>,
+    eviction: Option<std::sync::mpsc::Sender<()>>,
 }
 
 impl LocalNodes {
     /// Nodes run `executable`, with their files in `dir`.
     pub(crate) fn new(executable: &Path, dir: &Path) -> Self {
-        Self { executable: executable.to_owned(), dir: dir.to_owned(), cluster: None }
+        Self {
+            executable: executable.to_owned(),
+            dir: dir.to_owned(),
+            cluster: None,
+            eviction: None,
+        }
     }
 
     /// Carries out a request. The nodes die with the calling thread.
@@ -450,7 +461,10 @@ impl LocalNodes {
             NodesAsk::Stop => {
                 return Ok(Answer::Nodes(cluster.map(LocalCluster::stop).unwrap_or_default()));
             }
-            NodesAsk::End => self.cluster = None,
+            NodesAsk::KeepCold(pause) => {
+                self.eviction = Some(super::eviction::keep_cold(self.dir.clone(), pause))
+            }
+            NodesAsk::End => (self.cluster, self.eviction) = (None, None),
         }
         Ok(Answer::Done)
     }

@@ -15,6 +15,7 @@
 //! left. A trial that lost a host does not count, and is run again.
 
 pub(super) mod cluster;
+mod eviction;
 pub(super) mod file;
 pub(super) mod generators;
 pub(super) mod host_pipe;

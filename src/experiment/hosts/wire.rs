@@ -37,8 +37,8 @@ pub(crate) enum Ask {
     /// A request to be passed on to another host, given by its place in the hosts file.
     At(usize, Box<Ask>),
     /// Runs trials in turns, with nodes on the first hosts. This host makes the load, together with
-    /// the second ones.
-    Trials(Vec<TrialConfig>, Vec<HostPlace>, Vec<HostPlace>),
+    /// the second ones. The traces are those that the trials replay.
+    Trials(Vec<TrialConfig>, Vec<HostPlace>, Vec<HostPlace>, Vec<distkv_bench::Trace>),
     /// Cancels the trials.
     Cancel,
     /// Asks for the facts of the host, which has this address.
@@ -81,6 +81,8 @@ pub(in super::super) enum NodesAsk {
     Kill(NodeId),
     /// Sends a signal to a node.
     Signal(NodeId, i32),
+    /// Evicts the files of the nodes from the page cache from now on, with these pauses.
+    KeepCold(std::time::Duration),
     /// Fails if a started node has ended.
     Check,
     /// Asks for a report of each running node.

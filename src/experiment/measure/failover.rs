@@ -6,12 +6,18 @@
 //! leads at a higher ballot, and until the first put and the first linearizable read that were
 //! submitted after the kill succeed. The killed node is then started again, and the next kill waits
 //! until it has caught up. The nodes end with the calling thread.
+//!
+//! In a trial, `busy_clients` add a full load around each kill. The timed put and read are then short.
 
+use super::busy::Busy;
+use super::witness::Witness;
 use crate::hosts::{Cluster, Site};
-use distkv_bench::CancelFlag;
+use crate::model::error::{TrialError, failed};
+use distkv_bench::targets::cluster::{cluster_op, target_outcome};
+use distkv_bench::{CancelFlag, TargetCompletion, TargetOp};
 use distkv_core::client::{ClientOutcome, Completion, SubmitError};
 use distkv_core::config::ClusterConfig;
-use distkv_core::kv::{NodeStatus, Op, Outcome};
+use distkv_core::kv::{NodeStatus, Outcome};
 use distkv_core::rng::Rng;
 use distkv_core::types::{Bytes, NodeId};
 use distkv_store::client::{ClientDriver, DriverError};
@@ -132,6 +138,43 @@ pub fn run_failover(
     Ok(FailoverReport::of(&config, kills))
 }
 
+/// The kills of a trial on a started cluster, and all that its clients saw.
+pub(super) fn of_trial(
+    mut cluster: Cluster,
+    mut plan: FailoverPlan,
+    mut busy: Option<Busy>,
+    cancel: &CancelFlag,
+) -> Result<(Vec<Kill>, Witness), TrialError> {
+    cluster.wait_for_leader(LIMIT)?;
+    if busy.is_some() {
+        plan.value_bytes = plan.value_bytes.min(1024);
+    }
+    let (config, mut kills, mut others) =
+        (cluster.cluster().clone(), Vec::new(), Witness::default());
+    let mut watch = Watch::new(&cluster, plan).map_err(failed)?;
+    watch.load().map_err(failed)?;
+    let warmup = busy.as_ref().map_or(Duration::ZERO, |busy| busy.warmup);
+    while kills.len() < plan.kills {
+        if cancel.is_cancelled() {
+            return Err(TrialError::Cancelled);
+        }
+        let before = watch.settle(&cluster).map_err(failed)?;
+        let mut kill = || {
+            std::thread::sleep(warmup.mul_f64(1.0 + watch.rng.unit() / 2.0));
+            watch.kill(&mut cluster, &before)
+        };
+        let kill = match &mut busy {
+            Some(busy) => busy.during(&config, &mut others, kill)?,
+            None => kill(),
+        };
+        kills.push(kill.map_err(failed)?);
+        cluster.start_node(NodeId(before.node))?;
+    }
+    cluster.stop();
+    watch.witness.join(others);
+    Ok((kills, watch.witness))
+}
+
 impl FailoverReport {
     /// The version that this program writes.
     pub const SCHEMA_VERSION: u32 = 2;
@@ -195,6 +238,7 @@ struct Watch {
     last_read: Option<(Instant, Instant)>,
     next_load_at: Instant,
     next_question_at: Instant,
+    witness: Witness,
 }
 
 impl Watch {
@@ -220,6 +264,7 @@ impl Watch {
             last_read: None,
             next_load_at: now,
             next_question_at: now,
+            witness: Witness::default(),
         })
     }
 
@@ -227,11 +272,9 @@ impl Watch {
     fn load(&mut self) -> Result<(), FailoverError> {
         let deadline = Instant::now() + LIMIT;
         for number in 0..OLD_KEYS {
-            let op = Op::Put { key: old_key(number), value: self.value.clone() };
-            let token = self.driver.submit(0, op)?;
-            let mut is_written = false;
-            while !is_written {
-                self.driver.wait(deadline, |ended| is_written |= ended.token == token)?;
+            self.submit(0, TargetOp::Put { key: old_key(number), value: self.value.clone() })?;
+            while self.submitted[0].is_some() {
+                self.collect(deadline)?;
                 if Instant::now() >= deadline {
                     return Err(stuck("that the values to be read are written"));
                 }
@@ -253,13 +296,11 @@ impl Watch {
             self.next_load_at = now + LOAD_EVERY;
             if let Some(session) = self.idle(PUTS) {
                 let key = Bytes::from(format!("key-{session}"));
-                self.driver.submit(session, Op::Put { key, value: self.value.clone() })?;
-                self.submitted[session] = Some(now);
+                self.submit(session, TargetOp::Put { key, value: self.value.clone() })?;
             }
             if let Some(session) = self.idle(READS) {
                 let key = old_key(self.rng.below(OLD_KEYS));
-                self.driver.submit(session, Op::Get { key })?;
-                self.submitted[session] = Some(now);
+                self.submit(session, TargetOp::Read { key })?;
             }
         }
         if now >= self.next_question_at {
@@ -271,10 +312,28 @@ impl Watch {
                 }
             }
         }
+        self.collect(self.next_load_at.min(self.next_question_at))
+    }
+
+    fn submit(&mut self, session: usize, op: TargetOp) -> Result<(), FailoverError> {
+        let now = *self.submitted[session].insert(Instant::now());
+        self.witness.begin(session, &op, now);
+        self.driver.submit(session, cluster_op(op, 0))?;
+        Ok(())
+    }
+
+    /// Handles the next answers, if they come before `until`.
+    fn collect(&mut self, until: Instant) -> Result<(), FailoverError> {
         let mut ended = Vec::new();
-        let until = self.next_load_at.min(self.next_question_at);
         self.driver.wait(until, |completion| ended.push(completion))?;
-        for Completion { session_index, outcome, .. } in ended {
+        let now = Instant::now();
+        for Completion { session_index, outcome, served_at, .. } in ended {
+            self.witness.end(&TargetCompletion {
+                client: session_index,
+                outcome: target_outcome(outcome.clone()),
+                served_at: Some(served_at.0),
+                completed_at: now,
+            });
             let submitted = self.submitted[session_index].take().unwrap_or(now);
             match outcome {
                 ClientOutcome::Done(Outcome::Written { .. }) => {

@@ -2,6 +2,7 @@
 //!
 //! The generator's own loop injects them, so one mechanism serves real and virtual time.
 
+use super::witness::{Witness, Witnessed};
 use crate::model::quantity;
 use crate::model::trial::faults::{Fault, FaultAction, FaultStep};
 use crate::systems::TestedStore;
@@ -21,6 +22,7 @@ struct Healing {
 /// A target that injects the faults of a time line into its store.
 pub(super) struct FaultedTarget<'a> {
     tested: &'a mut dyn TestedStore,
+    pub(super) witness: Option<&'a mut Witness>,
     from: Instant,
     steps: VecDeque<(u64, Fault, String)>,
     /// The injected faults, the number of those that failed, and the times from a `heal` until
@@ -52,8 +54,13 @@ impl<'a> FaultedTarget<'a> {
             tested,
             clients,
             healing: None,
+            witness: None,
             value_bytes: usize::MAX,
         }
+    }
+
+    fn target(&mut self) -> Witnessed<'_> {
+        Witnessed { target: self.tested.target(), witness: self.witness.as_deref_mut() }
     }
 
     /// Injects the due faults, and returns the time of the next one. A fault that is impossible,
@@ -100,7 +107,7 @@ impl Target for FaultedTarget<'_> {
         if let Some(healing) = &mut self.healing {
             healing.asked.insert(client);
         }
-        self.tested.target().submit(client, op);
+        self.target().submit(client, op);
     }
 
     fn wait(
@@ -111,7 +118,7 @@ impl Target for FaultedTarget<'_> {
         let next = self.inject_due();
         let deadline = next.map_or(deadline, |next| next.min(deadline));
         let known = completions.len();
-        self.tested.target().wait(completions, deadline)?;
+        self.target().wait(completions, deadline)?;
         if let Some(healing) = &mut self.healing {
             for completion in &completions[known..] {
                 if healing.asked.contains(&completion.client) && !completion.outcome.is_bad() {

@@ -3,6 +3,7 @@
 //! Each kind of trial has a module. [`load`] starts, loads, measures and stops a store, alone or in
 //! [`turns`] with others.
 
+mod busy;
 pub(super) mod capacity;
 pub mod codec;
 pub(super) mod command;
@@ -16,6 +17,7 @@ pub mod supervisor;
 #[cfg(test)]
 mod tests;
 mod turns;
+mod witness;
 
 use crate::hosts::{Site, kernel};
 use crate::machine::costs::machine_costs;
@@ -29,7 +31,7 @@ use distkv_bench::{CancelFlag, Phase};
 use distkv_core::netem::LinkModel;
 use distkv_sim::timed::Costs;
 use distkv_store::system::process::own_program;
-use failover::{FailoverError, FailoverPlan, Kill, run_failover};
+use failover::{FailoverPlan, Kill};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
@@ -156,17 +158,14 @@ fn measure_failover(
     cancel: &CancelFlag,
 ) -> Result<TrialOutcome, TrialError> {
     let config = config_at(site, trial)?;
-    let plan = failover_plan(trial)?;
     // The cluster makes its own folder.
-    let report = run_failover(site, config, &dir.join("cluster"), plan, cancel, |_, _| {});
-    let report = report.map_err(|error| match error {
-        FailoverError::Cancelled => TrialError::Cancelled,
-        FailoverError::Launch(_)
-        | FailoverError::Driver(_)
-        | FailoverError::Submit(_)
-        | FailoverError::Stuck { .. } => failed(error),
-    })?;
-    let all = |of: fn(&Kill) -> f64| report.kills.iter().map(of).collect::<Vec<f64>>();
+    let (kills, witness) = failover::of_trial(
+        site.start(config, trial.nice, &dir.join("cluster"))?,
+        failover_plan(trial)?,
+        busy::Busy::of(trial)?,
+        cancel,
+    )?;
+    let all = |of: fn(&Kill) -> f64| kills.iter().map(of).collect::<Vec<f64>>();
     let samples = [
         (quantity::NEW_LEADER_MS.to_owned(), all(|kill| kill.leader_ms)),
         (quantity::FIRST_COMMIT_MS.to_owned(), all(|kill| kill.commit_ms)),
@@ -174,11 +173,13 @@ fn measure_failover(
     ];
     let run = PhaseResult {
         name: Phase::Run.to_string(),
-        operations: report.kills.len() as u64,
+        operations: kills.len() as u64,
         samples: samples.into(),
         ..PhaseResult::default()
     };
-    Ok(TrialOutcome { phases: vec![run], ..TrialOutcome::default() })
+    let mut outcome = TrialOutcome { phases: vec![run], ..TrialOutcome::default() };
+    witness.judge(distkv_core::types::ReadMode::Linearizable, &mut outcome);
+    Ok(outcome)
 }
 
 fn failover_plan(trial: &Parameters) -> Result<FailoverPlan, TrialError> {

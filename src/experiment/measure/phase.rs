@@ -32,9 +32,16 @@ pub fn phase_result(
     let is_one_size = trial.sizes().next().is_none();
     let is_constant = workload.field_length_distribution == bench::LengthDistribution::Constant;
     let live_user_bytes = match measured.phase {
-        Phase::Load if is_constant => operations * trial.value_bytes,
+        Phase::Load if is_constant && trial.trace.is_none() => operations * trial.value_bytes,
         Phase::Load => measured.count(counter::VALUE_BYTES),
-        Phase::Run => records * trial.value_bytes,
+        Phase::Run => trial.trace.as_ref().map_or(records * trial.value_bytes, |of| of.live_bytes),
+    };
+    let written_bytes = match &trial.trace {
+        Some(_) if measured.phase == Phase::Load => live_user_bytes,
+        Some(of) => {
+            nearest_count(of.written_bytes as f64 * written as f64 / of.writes.max(1) as f64)
+        }
+        None => written * trial.value_bytes,
     };
     let (errors, timeouts) = measured.errors_and_timeouts();
     let is_open = measured.user_timing() == Timing::Due;
@@ -44,7 +51,7 @@ pub fn phase_result(
         seconds: measured.seconds / done_share,
         operations,
         throughput_ops_per_s: measured.throughput() * done_share,
-        user_bytes_written: if is_one_size { written * trial.value_bytes } else { 0 },
+        user_bytes_written: if is_one_size { written_bytes } else { 0 },
         live_user_bytes,
         errors,
         timeouts,
@@ -54,7 +61,7 @@ pub fn phase_result(
         part_latency: stored(measured.timed(Timing::Sent).filter(|(kind, _)| kind.is_part())),
         failed_latency: stored(measured.wholes(Timing::Failed)),
         lag: measured.lag.as_ref().filter(|lag| !lag.is_empty()).map(StoredLatency::from),
-        distribution: Some(workload.request_distribution.to_string()),
+        distribution: trial.trace.is_none().then(|| workload.request_distribution.to_string()),
         update: Some(workload.update.to_string()),
         leader_at_start: measured.leader_at_start,
         leader_at_end: Leadership::among(&measured.processes),

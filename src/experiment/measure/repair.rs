@@ -1,30 +1,34 @@
 //! Measures how long a returning or new node needs until it holds all its data, and the cost.
 //!
-//! A local cluster holds all records and is idle. In a trial of kind `rejoin`, a follower is
+//! A local cluster holds all records. In a trial of kind `rejoin`, a follower is
 //! killed, every record is overwritten, and the node is started again with its old data. In a trial
 //! of kind `replace`, a follower is killed for good and an operator's command puts a new node in
 //! its place. Time counts from the start of the node's process until the node has applied what the
 //! leader has and lacks no shard; for a new node, until the change of members is settled as well.
-//! The cost is the bytes that all other nodes sent in this time. The nodes end with the calling
-//! thread.
+//! The cost is the bytes that all other nodes sent in this time. With `busy_clients`, whose bytes
+//! would count too, it is the throughput that they lose. The nodes end with the calling thread.
 
+use super::busy::Busy;
+use super::witness::{Witness, Witnessed};
 use crate::hosts::{Cluster, Site};
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
 use crate::model::result::{PhaseResult, TrialOutcome};
 use crate::model::trial::{Parameters, TrialKind};
 use crate::systems::processes::{config_at, replace_links};
-use distkv_bench::{CancelFlag, Phase};
+use distkv_bench::targets::ClusterTarget;
+use distkv_bench::{CancelFlag, Phase, Target as _, TargetOp};
 use distkv_core::kv::{Admin, NodeStatus, Role};
 use distkv_core::replica::LATE_SHARD_REQUESTS;
 use distkv_core::rng::Rng;
-use distkv_core::types::{Bytes, Code, NodeId};
+use distkv_core::types::{Bytes, Code, NodeId, ReadMode};
 use distkv_store::client::Client;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 #[derive(Clone, Copy, Debug)]
 struct Repair {
+    began: Instant,
     took: Duration,
     bytes: u64,
     late_requests: u64,
@@ -55,6 +59,8 @@ pub(super) fn measure(
         watcher,
         cancel,
         records: plan.records,
+        timeout: plan.timeout,
+        witness: Witness::default(),
         value_bytes,
         rng,
         lifted_mbit: trial.loads_unlimited().then_some(trial.rate_mbit),
@@ -62,19 +68,43 @@ pub(super) fn measure(
         limit: LIMIT + trial.link_time(3.0 * plan.records as f64 * plan.value_bytes as f64),
     };
     repaired.write_all()?;
-    let mut repairs = Vec::new();
+    let (mut busy, config) = (Busy::of(trial)?, repaired.cluster.cluster().clone());
+    let (mut repairs, mut shares, mut others) = (Vec::new(), Vec::new(), Witness::default());
     for round in 0..plan.kills {
-        repairs.push(if plan.is_replaced {
-            repaired.replace(round, code.n(), code)?
-        } else {
-            repaired.rejoin()?
-        });
+        let mut repair = || {
+            if plan.is_replaced {
+                repaired.replace(round, code.n(), code)
+            } else {
+                repaired.rejoin()
+            }
+        };
+        let Some(busy) = &mut busy else {
+            repairs.push(repair()?);
+            continue;
+        };
+        let warmup = busy.warmup;
+        let (healthy, repair) = busy.during(&config, &mut others, || {
+            let from = Instant::now() + warmup;
+            std::thread::sleep(warmup * 3);
+            (from..Instant::now(), repair())
+        })?;
+        let repair @ Repair { began, took, .. } = repair?;
+        shares.push(
+            others.throughput(&(began..began + took)) / others.throughput(&healthy).max(1e-9),
+        );
+        repairs.push(repair);
     }
+    let mut reader = repaired.target()?;
+    repaired.witness.read_back(&mut reader);
+    repaired.witness.join(others);
     let unclean = repaired.cluster.stop();
     let all = |of: fn(&Repair) -> f64| repairs.iter().map(of).collect::<Vec<f64>>();
     let samples = [
         (quantity::REPAIR_SECONDS.to_owned(), all(|repair| repair.took.as_secs_f64())),
-        (quantity::REPAIR_BYTES.to_owned(), all(|repair| repair.bytes as f64)),
+        match busy {
+            Some(_) => (quantity::REPAIR_THROUGHPUT_SHARE.to_owned(), shares),
+            None => (quantity::REPAIR_BYTES.to_owned(), all(|repair| repair.bytes as f64)),
+        },
         (quantity::REPAIR_LATE_COUNT.to_owned(), all(|repair| repair.late_requests as f64)),
     ];
     let run = PhaseResult {
@@ -87,7 +117,9 @@ pub(super) fn measure(
     };
     let invalid = unclean.into_iter().map(|node| format!("{node} did not stop by itself"));
     let invalid = invalid.collect();
-    Ok(TrialOutcome { phases: vec![run], invalid, ..TrialOutcome::default() })
+    let mut outcome = TrialOutcome { phases: vec![run], invalid, ..TrialOutcome::default() };
+    repaired.witness.judge(ReadMode::Linearizable, &mut outcome);
+    Ok(outcome)
 }
 
 /// All that a repair takes from the trial's parameters, beside the cluster file.
@@ -121,6 +153,8 @@ struct RepairedCluster<'a> {
     records: u64,
     value_bytes: usize,
     rng: Rng,
+    timeout: Duration,
+    witness: Witness,
     /// The rate of the links, if records are written without it.
     lifted_mbit: Option<f64>,
     /// The pause between two questions, and the longest wait for any event.
@@ -134,14 +168,26 @@ impl RepairedCluster<'_> {
         if self.lifted_mbit.is_some() {
             replace_links(&self.cluster, &mut self.client, 0.0)?;
         }
+        let (mut writer, mut ended) = (self.target()?, Vec::new());
         for record in 0..self.records {
             self.check_cancelled()?;
             let mut value = vec![0; self.value_bytes];
             self.rng.fill(&mut value);
             let key = format!("record-{record}");
-            self.client.put(key.as_bytes(), Bytes::from(value)).map_err(failed)?;
+            let mut writer = Witnessed { target: &mut writer, witness: Some(&mut self.witness) };
+            writer.submit(0, TargetOp::Put { key: key.into(), value: Bytes::from(value) });
+            while ended.is_empty() {
+                writer.wait(&mut ended, Instant::now() + self.timeout).map_err(failed)?;
+            }
+            if let Some(bad) = ended.pop().filter(|put| put.outcome.is_bad()) {
+                return Err(failed(format!("record {record} was not written: {:?}", bad.outcome)));
+            }
         }
         self.lifted_mbit.map_or(Ok(()), |rate| replace_links(&self.cluster, &mut self.client, rate))
+    }
+
+    fn target(&self) -> Result<ClusterTarget, TrialError> {
+        ClusterTarget::new(self.cluster.cluster(), 1, self.timeout).map_err(failed)
     }
 
     fn check_cancelled(&self) -> Result<(), TrialError> {
@@ -155,11 +201,12 @@ impl RepairedCluster<'_> {
         let sent_before = self.sent_bytes(node)?;
         let began = Instant::now();
         self.cluster.start_node(node)?;
+        let missed = std::cell::OnceCell::new();
         self.until(began, leader, |repaired, leader| {
             let own = repaired.watcher.status(node).map_err(failed)?;
             Ok(own.is_some_and(|own| {
                 let lacks = (own.storage.restoring.is_some(), own.storage.repairing.is_some());
-                own.applied >= leader.applied && lacks == (false, false)
+                own.applied >= *missed.get_or_init(|| leader.applied) && lacks == (false, false)
             }))
         })?;
         self.repair(began, node, sent_before)
@@ -194,7 +241,7 @@ impl RepairedCluster<'_> {
         // The node counts from its start, with which its repair began.
         let own = self.cluster.reports()?.remove(&node);
         let late = own.and_then(|mut own| own.resources.counts.remove(LATE_SHARD_REQUESTS));
-        Ok(Repair { took, bytes, late_requests: late.unwrap_or(0) })
+        Ok(Repair { began, took, bytes, late_requests: late.unwrap_or(0) })
     }
 
     /// Bytes that all nodes but `node` have sent since their start.

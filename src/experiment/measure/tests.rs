@@ -28,6 +28,7 @@ const CHOICES: [&str; 5] = ["target", "store", "kind", "label", "baseline_by"];
 
 const SMALL: &str = "records = 20\nvalue_bytes = 600\nclients = 2\nwarmup_ms = 10\n\
     duration_ms = 40\np99_objective_ms = 10";
+const TRACE: &str = "workload = 'measure/trace.csv'\ntrace_operations = 4";
 const CHURN: &str = "value_bytes = 30000\nsegment_bytes = 65536\ngarbage_bytes = 65536\n\
     duration_ms = 150";
 
@@ -70,6 +71,9 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("space_multiple", "50", CHURN),
     ("sync_thread", "'always'", ""),
     ("placement", "'apart'", ""),
+    ("stored_bytes", "6000", "segment_bytes = 65536"),
+    ("trace_operations", "3", TRACE),
+    ("trace_speed", "100", TRACE),
     ("random_overwrites", "true", "overwrite_rounds = 1"),
 ];
 
@@ -173,7 +177,8 @@ fn run(trial: &Parameters) -> String {
         (_, MeasuredStore::Floor(..)) => format!("{:?}", FloorPlan::of(trial).unwrap()),
     };
     if !trial.has_load() {
-        return started;
+        let busy = busy::Busy::of(trial).unwrap().filter(|_| trial.kind != TrialKind::Codec);
+        return format!("{started} {busy:?}");
     }
     let origin = Instant::now();
     let mut recorder = Recorder {

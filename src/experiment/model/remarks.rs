@@ -43,6 +43,16 @@ pub const BEYOND_BOUND: &str = "beyond the bound of arithmetic";
 #[doc(hidden)]
 pub const NOT_JUDGED: &str = "drift not judged";
 
+/// The beginning of the reason for a trial whose clients saw what no correct store does.
+#[doc(hidden)]
+pub const VIOLATION: &str = "NOT LINEARIZABLE";
+
+/// What the check of the trial's history has found wrong, if anything.
+#[doc(hidden)]
+pub fn violation(result: &TrialResult) -> Option<&String> {
+    result.invalid_reasons.iter().find(|reason| reason.starts_with(VIOLATION))
+}
+
 /// True if a run completed fewer operations than a store that keeps up with Poisson arrivals would.
 pub fn fell_behind(ops_per_s: f64, seconds: f64, completed: u64) -> bool {
     let due = ops_per_s * seconds;
@@ -62,6 +72,12 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     // With faults and in a search for a capacity, falling behind is what the trial measures.
     let is_judged = config.kind == TrialKind::Cluster && config.faults.is_empty();
     let offered = config.offered_ops_per_s;
+    let typed = config.typed();
+    let paced = typed
+        .trace
+        .filter(|of| of.millis > 0)
+        .map(|of| of.operations as f64 * 1e3 * typed.trace_speed / of.millis as f64);
+    let offered = paced.unwrap_or(offered);
     let is_behind = is_judged && offered > 0.0 && fell_behind(offered, run.seconds, run.operations);
     let found = run.numbers.get(quantity::CLIENTS_COUNT).copied().unwrap_or(0.0);
     // The search doubles the number until it would exceed `clients_max`.
@@ -78,7 +94,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (has(quantity::FAULTS_NOT_DONE), NOT_DONE),
         (run.not_started > 0, NOT_STARTED),
         (is_behind, BEHIND),
-        (run.steady == Some(false), UNSTEADY),
+        (run.steady == Some(false) || has(quantity::UNSETTLED_COUNT), UNSTEADY),
         (config.typed().has_slow_disks(), SLOW_DISKS),
         (is_at_limit, MOST_CLIENTS),
         (is_generator_busy(result, run), BUSY_GENERATOR),

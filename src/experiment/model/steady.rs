@@ -23,7 +23,10 @@ pub(crate) fn note(trial: &TrialConfig, phases: &mut [PhaseResult]) {
 }
 
 pub(super) fn is_tested(trial: &TrialConfig) -> bool {
-    trial.kind == TrialKind::Cluster && trial.overwrite_rounds == 0 && trial.faults.is_empty()
+    trial.kind == TrialKind::Cluster
+        && trial.overwrite_rounds == 0
+        && trial.faults.is_empty()
+        && trial.typed().trace.is_none()
 }
 
 /// True if throughput did not drift over the `seconds` of this time line. None if the time line has

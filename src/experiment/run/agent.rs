@@ -109,7 +109,10 @@ impl Agent {
                 let ways = others.into_iter().map(|other| probe::link(own, other));
                 ways.collect::<io::Result<_>>().map(Answer::Links).map_err(Refusal::new)
             }
-            Ask::Trials(trials, places, loads) => {
+            Ask::Trials(trials, places, loads, traces) => {
+                for trace in traces {
+                    crate::model::trial::trace::remember(trace);
+                }
                 let launcher = ProcessLauncher::at(Site::hosts(
                     Pipes::OfAgent(Arc::clone(&self.pipe)),
                     places,

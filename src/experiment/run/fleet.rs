@@ -233,7 +233,9 @@ impl Fleet {
         let name = &self.file.hosts[load].name;
         let lost = || TrialError::Failed(format!("host {name}: lost while it ran the trial"));
         let pipe = self.pipe(load).ok_or_else(lost)?;
-        let outcome = pipe.begin(Ask::Trials(trials, places, self.loads().split_off(1)));
+        let traces =
+            trials.iter().filter_map(|of| Some((*of.typed().replayed()?).clone())).collect();
+        let outcome = pipe.begin(Ask::Trials(trials, places, self.loads().split_off(1), traces));
         let mut told: Option<Instant> = None;
         loop {
             match outcome.recv_timeout(POLL_INTERVAL) {

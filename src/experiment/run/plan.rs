@@ -95,6 +95,8 @@ impl Plan {
         }
         let running = experiments.iter().filter(|experiment| experiment.repeats > 0);
         running.flat_map(Experiment::ignored).for_each(|line| notice(&line));
+        let traces = crate::spec::traces::notes(trials.iter().map(|trial| trial.config.typed()));
+        traces.iter().for_each(|line| notice(line));
         let unserved = trials.iter().filter_map(|trial| trial.config.typed().cannot_serve());
         BTreeSet::from_iter(unserved).iter().for_each(|why| notice(&format!("left out: {why}")));
         if let Some(share) = request.share {
@@ -321,6 +323,19 @@ impl Plan {
         let mut counts: Vec<(String, usize)> = counts.into_iter().collect();
         counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         counts
+    }
+
+    /// The first violation of linearizability among the folder's results, also those set aside.
+    #[doc(hidden)]
+    pub fn violation(&self) -> Option<String> {
+        ["trials", crate::model::result::SET_ASIDE].map(|name| self.out.join(name)).iter().find_map(
+            |folder| {
+                TrialResult::read_usable(folder).ok()?.0.iter().find_map(|result| {
+                    let found = crate::model::remarks::violation(result)?;
+                    Some(format!("trial {} in {}: {found}", result.id, folder.display()))
+                })
+            },
+        )
     }
 
     fn ids(&self) -> BTreeSet<String> {

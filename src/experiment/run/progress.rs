@@ -30,6 +30,7 @@ impl Progress {
             if let Ok(style) = ProgressStyle::with_template("{bar:30} {elapsed} {wide_msg}") {
                 bar.set_style(style);
             }
+            bar.enable_steady_tick(Duration::from_secs(1));
             bar
         });
         Self {

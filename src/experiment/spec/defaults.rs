@@ -79,6 +79,12 @@ impl Experiment {
             } else {
                 title
             };
+            let is_steady = name == "storage" && points.iter().all(|point| point.stored_bytes > 0);
+            let (title, y) = if is_steady {
+                ("Disk space in a steady state", "allocated_after_run")
+            } else {
+                (title, y)
+            };
             let block = json!({
                 "id": format!("{stem}-{name}"), "title": title, "kind": kind, "x": x, "y": y,
                 "series": series, "facet": facet, "ratio": name == GAIN, "width": width,

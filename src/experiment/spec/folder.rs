@@ -67,11 +67,23 @@ fn read(file: &Path) -> Result<(Experiment, Entry), SpecError> {
 pub fn resolved(path: &Path) -> PathBuf {
     let id = path.file_stem().filter(|_| is_toml(path) && !path.exists());
     let found = id.and_then(|id| {
-        let folder = path.parent().filter(|folder| *folder != Path::new(""));
+        let (id, folder) = (
+            successor(id.to_str()?),
+            Some(folder_of(path)).filter(|folder| *folder != Path::new("")),
+        );
         let mut files = files_of(folder.unwrap_or(Path::new("."))).ok()?.into_iter();
-        files.find(|file| read(file).is_ok_and(|(one, _)| id.eq_ignore_ascii_case(one.id)))
+        files.find(|file| read(file).is_ok_and(|(one, _)| id.eq_ignore_ascii_case(&one.id)))
     });
     found.unwrap_or_else(|| path.to_owned())
+}
+
+/// The id of the experiment that has taken the place of a released file of this name, or the name.
+pub(super) fn successor(name: &str) -> &str {
+    match name {
+        "data-size" => "E1-data",
+        "repair" => "E10-repair",
+        _ => name,
+    }
 }
 
 /// The folder that has the claims and costs for the experiments at `path`: that folder, that of the

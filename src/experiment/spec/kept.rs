@@ -7,7 +7,7 @@ use super::folder::{CALIBRATION_FILE, USUAL, folder_of, resolved};
 use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
 use crate::model::trial::{CALIBRATION, Trial};
 use crate::results::atomic_file::{ResultError, write_atomically};
-use distkv_bench::Workload;
+
 use distkv_store::system::quoting::file_name_part;
 use std::collections::BTreeMap;
 use std::fs;
@@ -69,6 +69,14 @@ pub(crate) fn write(
             format!("{:#}\n", serde_json::json!(workload)).into(),
         );
     }
+    for trial in trials.iter().map(|trial| trial.config.typed()) {
+        let Some(trace) = trial.replayed() else { continue };
+        let name =
+            super::traces::kept_name(&trial.workload, trial.trace_operations, trial.trace_speed);
+        files
+            .entry(workload_file(&name))
+            .or_insert_with(|| serde_json::to_vec(&*trace).unwrap_or_default());
+    }
     files.into_iter().try_for_each(|(name, bytes)| write_within(&to, &name, &bytes).map(drop))
 }
 
@@ -88,19 +96,22 @@ pub(super) fn write_within(
 impl Experiment {
     /// The copy of the workload `name`, if this experiment is a copy itself. The file of a sweep has
     /// its copies below it, and uses them unless it `has_original`.
-    pub(super) fn kept_workload(
-        &self,
-        name: &str,
-        has_original: bool,
-    ) -> Option<Result<Workload, String>> {
+    pub(super) fn kept_file(&self, name: &str, has_original: bool) -> Option<PathBuf> {
         let file = Path::new(&self.file);
         let folder = file.parent().filter(|_| !name.is_empty())?;
         let below = (!has_original).then(|| folder.join(copies_of(file)));
-        let mut paths =
-            [folder.to_owned()].into_iter().chain(below).map(|of| of.join(workload_file(name)));
-        let (text, path) = paths.find_map(|path| Some((fs::read_to_string(&path).ok()?, path)))?;
-        Some(serde_json::from_str(&text).map_err(|error| format!("{}: {error}", path.display())))
+        [folder.to_owned()]
+            .into_iter()
+            .chain(below)
+            .map(|of| of.join(workload_file(name)))
+            .find(|path| path.is_file())
     }
+}
+
+/// Reads the copy of a workload or of a trace.
+pub(super) fn read<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, String> {
+    let parsed = fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
+    parsed.map_err(|error| format!("{}: {error}", path.display()))
 }
 
 fn copies_of(given: &Path) -> PathBuf {

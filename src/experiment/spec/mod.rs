@@ -17,6 +17,7 @@ pub(super) mod limits;
 pub mod overrides;
 mod points;
 pub(crate) mod sweep;
+pub(crate) mod traces;
 pub(super) mod values;
 
 use crate::model::parameters::PARAMETERS;
@@ -187,6 +188,8 @@ impl Experiment {
         if all.iter().any(|one| one.has_figure(name)) {
             return self.has_figure(name);
         }
+        let is_file = all.iter().any(|one| one.name() == name);
+        let name = if is_file { name } else { folder::successor(name) };
         let is_id = all.iter().any(|one| one.is_named(name));
         if is_id { self.is_named(name) } else { self.name().eq_ignore_ascii_case(name) }
     }

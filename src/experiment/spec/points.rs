@@ -79,8 +79,13 @@ impl Experiment {
         complete_cluster(&mut table);
         let name = table.get("workload").and_then(Value::as_str).unwrap_or_default().to_owned();
         let path = self.workload_path(&name);
-        let own = match self.kept_workload(&name, path.is_some()) {
-            Some(kept) => Some(kept),
+        let number = |key: &str| serde_json::json!(table.get(key));
+        let (operations, speed) =
+            (number("trace_operations").as_u64(), number("trace_speed").as_f64());
+        let trace = self.trace(&name, operations.unwrap_or(0), speed.unwrap_or(0.0))?;
+        let own = match self.kept_file(&name, path.is_some()) {
+            _ if trace.is_some() => None,
+            Some(kept) => Some(super::kept::read(&kept)),
             None => path.map(|path| Ok(read_workload(&path, table.contains_key("records"))?.0)),
         };
         let own = own.transpose()?.map(|read| Workload { file: name.clone(), ..read });
@@ -95,7 +100,7 @@ impl Experiment {
             });
             problems.next().unwrap_or_else(|| error.to_string())
         })?;
-        config.workload_file = own;
+        (config.workload_file, config.trace) = (own, trace);
         complete_links(&mut config, &table);
         config.normalise();
         Ok(config)
@@ -174,7 +179,7 @@ fn complete_cluster(table: &mut Values) {
 }
 
 /// Unless `table` has `records`, gives it the most that the workload, [`DATA_BYTES`] and
-/// [`RECORDS_MAX`] allow, at least 1.
+/// [`RECORDS_MAX`] allow, at least 1. `stored_bytes` overrides them all.
 fn complete_records(table: &mut Values, workload: Option<&Workload>) -> Result<(), String> {
     let count = |value: &Value| u64::try_from(value.as_integer()?).ok();
     let mut take = |key: &str| {
@@ -189,7 +194,9 @@ fn complete_records(table: &mut Values, workload: Option<&Workload>) -> Result<(
     let value_bytes = value_bytes.unwrap_or(Parameters::default().value_bytes).max(1);
     let bounds =
         [data_bytes.map(|all| all / value_bytes), most, workload.map(|of| of.record_count)];
-    if let Some(records) = bounds.into_iter().flatten().min() {
+    if let Some(stored @ 1..) = table.get("stored_bytes").and_then(count) {
+        table.insert("records".to_owned(), (stored / value_bytes).max(1).cast_signed().into());
+    } else if let Some(records) = bounds.into_iter().flatten().min() {
         table.entry("records".to_owned()).or_insert(records.max(1).cast_signed().into());
     }
     Ok(())

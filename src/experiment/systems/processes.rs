@@ -52,6 +52,8 @@ pub(crate) struct ProcessPlan {
     pub read_from: ReadFrom,
     /// True if the links have a rate, so that balancers may need the timeout of the sessions.
     pub is_limited: bool,
+    /// The pause between evictions from the page cache, in which a disk reads about a tenth of the data.
+    pub cold_pause: Option<Duration>,
 }
 
 impl ProcessPlan {
@@ -66,6 +68,10 @@ impl ProcessPlan {
             sessions: Sessions::of(trial),
             read_from: trial.read_from,
             is_limited: trial.link_model().is_some(),
+            cold_pause: trial.cold_reads.then(|| {
+                Duration::from_nanos(trial.records * trial.value_bytes / 4)
+                    .clamp(Duration::from_millis(2), Duration::from_millis(250))
+            }),
         }
     }
 }
@@ -83,6 +89,7 @@ impl ProcessStore {
         cluster.wait_for_leader(START_TIMEOUT).map_err(failed)?;
         let mut operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
         let_lead(trial.leader(), &mut operator)?;
+        plan.cold_pause.map_or(Ok(()), |pause| cluster.keep_cold(pause))?;
         let program = site.executable().filter(|_| plan.front == Front::Balancer);
         let start = |program| Balancers::start(program, &plan, dir.join(CLUSTER_FILE));
         let balancers = program.map(start).transpose()?;

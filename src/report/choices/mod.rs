@@ -96,7 +96,10 @@ impl Choices {
                 config.parsed_code().ok().map(|code| code.k()),
             )
         });
-        let mut notes = notes(prices, disks);
+        let is_steady =
+            BTreeSet::from_iter(rows.iter().map(|row| row.parameters["stored_bytes"] != 0));
+        let mut notes =
+            notes(prices, disks, &Vec::from_iter(is_steady.into_iter().map(disk_note)).join(" "));
         let simulated = rows.iter().filter(|row| row.trials[0].provenance.simulated).count();
         match rows.len() {
             0 => return None,
@@ -134,7 +137,9 @@ fn numbers(
     let config = &trials[0].trial.config;
     let code = config.tolerated().and(config.parsed_code().ok());
     let cost = Cost::median(&Vec::from_iter(trials.iter().filter_map(|one| Cost::of(one))));
-    let stored = mean(Metric::RecordsAfterLoad).filter(|bytes| *bytes > 0.0);
+    let is_steady = config.typed().stored_bytes > 0;
+    let stored = mean(if is_steady { Metric::AllocatedAfterRun } else { Metric::RecordsAfterLoad })
+        .filter(|bytes| *bytes > 0.0);
     [
         config.tolerated().map(f64::from),
         code.map(|code| code.m().into()),
@@ -246,13 +251,20 @@ fn table(
     Table { columns: columns.collect(), rows: rows.iter().map(fields).collect() }
 }
 
-fn notes(Prices { currency, source, .. }: &Prices, disks: DiskFailures) -> Vec<String> {
+const fn disk_note(is_steady: bool) -> &'static str {
+    if is_steady {
+        "In a steady state, disk is the allocated space per user byte at the end of the run."
+    } else {
+        "Disk is the log's records per user byte after the load; overwrites need room beyond it."
+    }
+}
+
+fn notes(Prices { currency, source, .. }: &Prices, disks: DiskFailures, disk: &str) -> Vec<String> {
     vec![
         "A cluster goes on serving while that many nodes are absent. Its data outlasts that many \
          lost disks, if need be by 'distkv salvage'."
             .to_owned(),
-        "Disk is the log's records per user byte after the load; overwrites need room beyond it."
-            .to_owned(),
+        disk.to_owned(),
         "A beaten row has no better mean than another under the same conditions. That may be \
          chance: 'within' is the reach of the 95 % interval of op/s."
             .to_owned(),

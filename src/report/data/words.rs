@@ -111,7 +111,9 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
         if key == "links" {
             return links(trials);
         }
-        let value = first.get(key)?;
+        let has_clients =
+            matches!(trials[0].trial.config.kind, TrialKind::Cluster | TrialKind::Capacity);
+        let value = first.get(key).filter(|_| key != "clients" || has_clients)?;
         let is_common = all.iter().all(|other| other.get(key).is_some_and(|own| same(own, value)));
         let phrase = match key {
             "value_bytes" if is_codec => format!("shards of {}", parameter_text(key, value)),

@@ -177,7 +177,10 @@ impl<'a> RunFolder<'a> {
         }
         write_atomically(&out.join("summary.md"), all.as_bytes())?;
         places.push(("report", self.write_page(out, &figures)?));
-        let warnings = summary::warnings(results).replace("\n\n", "\n").trim_start().to_owned();
+        let warnings = (summary::histories(results) + &summary::warnings(results))
+            .replace("\n\n", "\n")
+            .trim_start()
+            .to_owned();
         let text =
             answers(LINES_MAX.saturating_sub(warnings.lines().count()))? + &tables + &warnings;
         Ok(Drawn { text, places })

@@ -29,7 +29,7 @@ pub(super) fn marks(results: &[TrialResult]) -> Vec<String> {
     if builds.len() > 1 {
         marks.push(format!("trials of {} builds", builds.len()));
     }
-    let warnings = crate::summary::warnings(results);
+    let warnings = crate::summary::histories(results) + &crate::summary::warnings(results);
     marks.extend(warnings.lines().filter(|line| !line.is_empty()).map(str::to_owned));
     marks
 }

@@ -9,6 +9,7 @@ use super::choices::{InsertOrder, RequestDistribution, ScanDistribution};
 use super::distributions::{AcknowledgedCounter, KeyChooser, Length, TrueZipfian, Zipfian};
 use super::keys::KeyNames;
 use super::kinds::{OperationKind, Phase};
+use super::trace::Step;
 use super::{OwnInserts, Workload};
 use distkv_core::rng::Rng;
 use distkv_core::types::Bytes;
@@ -68,6 +69,8 @@ pub(crate) struct Plan {
     pub scan_rows: usize,
     /// The field to read or replace in operations on a single field.
     pub field: usize,
+    /// The step of a trace that it replays.
+    pub step: Option<Step>,
 }
 
 #[derive(Debug)]
@@ -155,7 +158,7 @@ impl Planner {
         let field = usize::try_from(self.rng.below(self.field_count)).unwrap_or(0);
         let own = self.own_inserts.filter(|own| number >= own.from);
         let key = self.key_names.name(number + own.map_or(0, |own| own.shift));
-        Some(Plan { kind, number, key, scan_rows, field })
+        Some(Plan { kind, number, key, scan_rows, field, step: None })
     }
 
     /// Notes that the insert of record `number` ended.

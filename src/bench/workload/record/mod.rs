@@ -72,20 +72,26 @@ impl Records {
 
     /// A new record for `key`.
     pub fn whole(&mut self, key: &[u8]) -> Bytes {
-        let mut record = Vec::new();
         if self.format == RecordFormat::Raw {
-            let (from, length) = self.draw(key, 0);
-            if self.stamp.is_none() {
-                return self.pool.slice(from..from + length);
-            }
-            self.append_drawn(&mut record, from, length);
-            return Bytes::from(record);
+            return self.raw(key, None);
         }
-        record.reserve_exact(self.bytes_max);
+        let mut record = Vec::with_capacity(self.bytes_max);
         append_number(&mut record, self.field_heads.len());
         for index in 0..self.field_heads.len() {
             self.append_field(&mut record, key, index);
         }
+        Bytes::from(record)
+    }
+
+    /// A new value without fields, of a drawn length or of `length`.
+    pub fn raw(&mut self, key: &[u8], length: Option<usize>) -> Bytes {
+        let (from, drawn) = self.draw(key, 0);
+        let length = length.unwrap_or(drawn);
+        if self.stamp.is_none() {
+            return self.pool.slice(from..from + length);
+        }
+        let mut record = Vec::new();
+        self.append_drawn(&mut record, from, length);
         Bytes::from(record)
     }
 

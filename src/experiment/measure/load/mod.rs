@@ -3,6 +3,7 @@
 //! A trial of kind `capacity` offers one load after the other instead, in search of the highest
 //! that holds.
 
+mod ageing;
 mod in_turns;
 mod owed;
 #[cfg(test)]
@@ -12,6 +13,7 @@ use super::capacity::{self, CapacitySearch, ProbeVerdict};
 use super::faults::FaultedTarget;
 use super::phase::phase_result;
 use super::turns::Seat;
+use super::witness::Witness;
 use crate::hosts::{BegunPhase, Site};
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
@@ -66,10 +68,27 @@ pub(crate) fn run(
     let workload = workload(trial)?;
     let (trial, records) = (trial.clone(), workload.record_count);
     let (probes, invalid) = (Vec::new(), Vec::new());
-    let mut plain =
-        PlainTrial { tested, trial, cancel, workload, records, probes, invalid, received_bytes: 0 };
+    if trial.trace.is_some() && trial.replayed().is_none() {
+        return Err(failed("the steps of its trace are unknown; run it from its experiment file"));
+    }
+    let has_faults = !trial.faults.is_empty() || trial.failed_nodes > 0;
+    let witness = (has_faults && tested.generators().is_none()).then(Witness::default);
+    let mut plain = PlainTrial {
+        tested,
+        witness,
+        trial,
+        cancel,
+        workload,
+        records,
+        probes,
+        invalid,
+        received_bytes: 0,
+    };
     let measured = plain.phases(seat)?;
     let at_rest = plain.allocated_at_rest()?;
+    if let Some(witness) = &mut plain.witness {
+        witness.read_back(plain.tested.target());
+    }
     // A cancelled phase ends without its last checks.
     if cancel.is_cancelled() {
         return Err(TrialError::Cancelled);
@@ -84,7 +103,11 @@ pub(crate) fn run(
         let per_byte = at_rest.map(|bytes| bytes as f64 / run.live_user_bytes.max(1) as f64);
         run.numbers.extend(per_byte.map(|ratio| (quantity::ALLOCATED_AT_REST.to_owned(), ratio)));
     }
-    Ok(TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() })
+    let mut outcome = TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() };
+    if let Some(witness) = plain.witness {
+        witness.judge(plain.trial.read_mode, &mut outcome);
+    }
+    Ok(outcome)
 }
 
 struct PlainTrial<'a> {
@@ -101,6 +124,8 @@ struct PlainTrial<'a> {
     invalid: Vec<String>,
     /// What followers have received within the windows of the present measurement.
     received_bytes: u64,
+    /// Present in a trial with faults, unless other generators write what it cannot see.
+    witness: Option<Witness>,
 }
 
 impl PlainTrial<'_> {
@@ -123,6 +148,7 @@ impl PlainTrial<'_> {
             // The trial is about absent nodes, and not about the time until the leader misses them.
             self.tested.rest(Timing::default().election() * 3 / 2)?;
         }
+        let aged = self.age()?;
         if is_unlimited {
             self.tested.replace_links(self.trial.rate_mbit)?;
         }
@@ -130,7 +156,11 @@ impl PlainTrial<'_> {
             self.trial.clients = self.best_clients(&phases[0])?;
         }
         let trial = &self.trial.clone();
-        if trial.overwrite_rounds > 0 {
+        if let Some(trace) = trial.replayed() {
+            let mut config = self.config(Duration::ZERO);
+            config.offered = trace.offered(trial.trace_speed).or(config.offered);
+            phases.push(self.measured(Phase::Run, &config)?);
+        } else if trial.overwrite_rounds > 0 {
             let operations = Some(trial.records * u64::from(trial.overwrite_rounds));
             let config = PhaseConfig { operations, ..self.config(Duration::ZERO) };
             phases.push(self.measured(Phase::Run, &config)?);
@@ -161,6 +191,9 @@ impl PlainTrial<'_> {
             });
             // A single turn is a whole run, after which the other trials still have theirs.
             seat.inspect(|seat| seat.end_turn());
+        }
+        if let Some(run) = phases.last_mut() {
+            run.numbers.extend(aged);
         }
         Ok(phases)
     }
@@ -374,14 +407,18 @@ impl PlainTrial<'_> {
         let has_faults = has_faults && phase == Phase::Run;
         let steps = if has_faults { self.trial.faults.as_slice() } else { &[] };
         let mut faulted = FaultedTarget::new(self.tested, steps, config.clients);
+        faulted.witness = self.witness.as_mut();
         // The search for stale reads costs the generator time, and only eventual reads can be
         // stale. Balancers do not report the version that a write made.
         let is_watched = self.trial.read_mode == ReadMode::Eventual
             && self.trial.read_share > 0.0
             && self.trial.front == Front::Direct;
         let wait = || begun.iter().for_each(BegunPhase::wait);
-        let run = |target: &mut dyn Target| {
-            run_phase_after(&wait, target, &self.workload, phase, config, None)?.finished()
+        let run = |target: &mut dyn Target| match self.trial.replayed() {
+            Some(trace) => {
+                trace.replay(target, (phase, config), None, &mut |_| {}, None).0.finished()
+            }
+            None => run_phase_after(&wait, target, &self.workload, phase, config, None)?.finished(),
         };
         let ran = if is_watched {
             let mut watched = Watched::new(&mut faulted, self.trial.seed);

@@ -82,6 +82,12 @@ pub(super) fn capacity(result: &TrialResult) -> Option<f64> {
     middle.or_else(|| quantity(result, quantity::CAPACITY_OPS_PER_S))
 }
 
+pub(super) fn repair_per_lost_byte(result: &TrialResult) -> Option<f64> {
+    let lost = result.phase(Phase::Run)?.live_user_bytes as f64
+        / f64::from(result.trial.config.parsed_code().ok()?.k());
+    Some(quantity(result, quantity::REPAIR_BYTES)? / lost)
+}
+
 fn ratio(above: u64, below: u64) -> Option<f64> {
     (below > 0).then(|| above as f64 / below as f64)
 }

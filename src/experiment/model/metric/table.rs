@@ -151,7 +151,7 @@ metrics! {
     /// Sample: time from a node's return until it holds all its data.
     "repair_seconds" as REPAIR_SECONDS, samples(is_repair).words("time until level again")
         .column(0, "repair_s", 1.0);
-    /// Sample: bytes that all other nodes sent for the repair of one.
+    /// Sample: bytes that all other nodes sent for the repair of one, in an idle cluster.
     "repair_bytes" as REPAIR_BYTES, samples(is_repair).words("bytes sent for repair")
         .column(0, "repair_bytes", 1.0);
     /// Number: 99th percentile of the generator's lateness.
@@ -216,6 +216,24 @@ metrics! {
         .column(10, "link_use_share", 1.0);
     /// Number: share of the run's values that had not reached the followers at its end, 0 to 1.
     "owed_share" as OWED_SHARE, number(has_load).column(11, "owed_share", 1.0);
+    /// Derived: bytes that all nodes wrote to their disks per user byte written, with the cleaning.
+    "written_per_user_byte", number(has_run).words("bytes written to disk per user byte")
+        .unit(Unit::PerByte).derived(|of| derive::wire(of, |node| node.bytes_written))
+        .column(19, "written_bytes_per_user_byte", 1.0);
+    /// Number: times that the data was overwritten on the way to a steady state.
+    "overwrites_count" as OVERWRITES_COUNT, number(|trial| trial.stored_bytes > 0);
+    /// Number: 1 if that way ended before the store had settled, and else 0.
+    "unsettled_count" as UNSETTLED_COUNT, number(|trial| trial.stored_bytes > 0);
+    /// Derived: bytes sent for a repair over the bytes that the repaired node holds.
+    "repair_per_lost_byte", number(is_repair).words("bytes sent per lost byte").unit(Unit::Count)
+        .derived(derive::repair_per_lost_byte);
+    /// Sample: throughput of the `busy_clients` during a repair over that before the failure.
+    "repair_throughput_share" as REPAIR_THROUGHPUT_SHARE,
+        samples(|trial| is_repair(trial) && trial.busy_clients > 0).more_is_better()
+        .words("share of throughput left").column(20, "repair_throughput_share", 1.0);
+    /// Number: operations of a trial with faults that were checked and found linearizable.
+    "linearizable_count" as LINEARIZABLE_COUNT, number(|trial| !is_codec(trial))
+        .column(21, "linearizable_count", 1.0);
 }
 
 /// A row of the table. Each field is described at the function that sets it.

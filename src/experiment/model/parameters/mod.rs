@@ -16,6 +16,7 @@ impl Parameters {
     pub fn by_name(&self) -> Map<String, Value> {
         let mut all = self.fields();
         all.remove("workload_file");
+        all.remove("trace");
         all
     }
 

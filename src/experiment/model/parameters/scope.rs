@@ -37,13 +37,19 @@ pub(super) const COMMAND: Scope = ("the store `command`", Parameters::measures_c
 pub(super) const SEEDED: Scope = ("all stores but floors", |of| !is_floor(of));
 pub(super) const RAW: Scope = ("trials without a `workload`", |of| of.workload.is_empty());
 pub(super) const LOAD: Scope = ("loads", Parameters::has_load);
-pub(super) const TIMED_LOAD: Scope = ("loads without `overwrite_rounds`", is_timed);
+pub(super) const TIMED_LOAD: Scope = ("loads without `overwrite_rounds` or a trace", is_timed);
 pub(super) const TIMED: Scope =
-    ("the kind `codec`, and loads without `overwrite_rounds`", |of| !has_store(of) || is_timed(of));
+    ("the kind `codec`, and loads without `overwrite_rounds` or a trace", |of| {
+        !has_store(of) || is_timed(of)
+    });
 pub(super) const KEYS: Scope = ("loads on DistKV, etcd and Redis", has_keys);
 pub(super) const READ_MODES: Scope =
     ("loads on DistKV and etcd", |of| has_keys(of) && !is_redis(of));
-pub(super) const RAW_KEYS: Scope = ("raw loads", is_raw);
+pub(super) const MIXED: Scope =
+    ("raw loads and `busy_clients`", |of| is_raw(of) || KILLS.1(of) && of.busy_clients > 0);
+pub(super) const TRACES: Scope = ("trials of a trace", |of| of.trace.is_some());
+pub(super) const REAL_LOADED_NODES: Scope =
+    ("DistKV's real nodes under load", |of| LOADED_NODES.1(of) && is_real(of));
 pub(super) const DRAWN_KEYS: Scope = ("raw loads that do not overwrite in order", |of| {
     is_raw(of) && (is_timed(of) || of.random_overwrites)
 });
@@ -76,7 +82,7 @@ fn is_redis(trial: &Parameters) -> bool {
 }
 
 fn is_timed(trial: &Parameters) -> bool {
-    trial.has_load() && trial.overwrite_rounds == 0
+    trial.has_load() && trial.overwrite_rounds == 0 && trial.trace.is_none()
 }
 
 fn has_keys(trial: &Parameters) -> bool {

@@ -10,7 +10,7 @@ use crate::model::trial::{
     BaselineBy, ClientSide, CommandLine, DISTKV, Front, PlacementKind, Shaper, TransportKind,
     TrialKind, TrialTarget,
 };
-use distkv_bench::{CLIENTS_MAX, VALUE_BYTES_MAX, Workload};
+use distkv_bench::{CLIENTS_MAX, TraceFacts, VALUE_BYTES_MAX, Workload};
 use distkv_core::coding::NamedBackend;
 use distkv_core::config::{Limits, SyncThread};
 use distkv_core::netem::{DEFAULT_CARD_QUEUE_BYTES, LinkModel};
@@ -34,11 +34,15 @@ macro_rules! parameters {
             #[serde(skip_serializing_if = "Option::is_none")]
             #[cfg_attr(test, schemars(with = "Option<serde_json::Map<String, serde_json::Value>>"))]
             pub(crate) workload_file: Option<Workload>,
+            /// The counts and the digest of the trace that `workload` names.
+            #[serde(skip_serializing_if = "Option::is_none")]
+            #[cfg_attr(test, schemars(with = "Option<serde_json::Map<String, serde_json::Value>>"))]
+            pub(crate) trace: Option<TraceFacts>,
         }
 
         impl Default for Parameters {
             fn default() -> Self {
-                Self { $($name: $default,)+ costs: None, workload_file: None }
+                Self { $($name: $default,)+ costs: None, workload_file: None, trace: None }
             }
         }
 
@@ -74,7 +78,7 @@ parameters! {
     /// smallest one that reaches nine tenths of the highest throughput.
     clients_max: u32 = 0, of(scope::LOAD).most(CLIENTS_MAX);
     /// Share of reads, 0 to 1; the rest are puts of whole records.
-    read_share: f64 = 0.0, of(scope::RAW_KEYS).least(0).most(1).axis("share of reads (0 to 1)");
+    read_share: f64 = 0.0, of(scope::MIXED).least(0).most(1).axis("share of reads (0 to 1)");
     /// Consistency of reads: `linearizable`, `lease` or `eventual`.
     read_mode: ReadMode = ReadMode::Linearizable, of(scope::READ_MODES).compared();
     /// The nodes that answer linearizable reads: the `leader`, or `any`.
@@ -84,8 +88,27 @@ parameters! {
     /// YCSB workload has the distribution of its file.
     distribution: String = "uniform".to_owned(), of(scope::DRAWN_KEYS);
     /// A YCSB core workload by its letter, `a` to `f`, a built-in workload by its name, or the path of
-    /// a YCSB file; empty for raw values of `value_bytes`.
+    /// a YCSB file or a trace; empty for raw values of `value_bytes`.
     workload: String = String::new(), of(scope::ALL).axis("YCSB workload");
+    /// The operations that are used from the start of a trace; 0 means a part for a short trial.
+    trace_operations: u64 = 0, of(scope::TRACES).count().most(10_000_000).column_group(14);
+    /// The factor by which a trace runs faster than its own times; 0 means as fast as possible.
+    trace_speed: f64 = 0.0,
+        of(scope::TRACES).least(0).most(1_000_000).axis("speed of the trace").text("{} x")
+            .caption("the trace at {} its speed").zero("fastest", "the trace as fast as possible")
+            .column_group(15);
+    /// The data of a trial in a steady state. So much is loaded, and overwritten until throughput and
+    /// the bytes written per byte have settled. With 0, the trial measures a fresh store.
+    stored_bytes: u64 = 0,
+        of(scope::TIMED_LOAD).most(1 << 50).axis("data (bytes)")
+            .caption("{} of data in a steady state").column_group(16);
+    /// If true, the files of the nodes are kept out of the system's page cache.
+    cold_reads: bool = false,
+        of(scope::REAL_LOADED_NODES).caption("the page cache kept empty").column_group(17);
+    /// Closed-loop clients that load the cluster during a failover or a repair.
+    busy_clients: u32 = 0,
+        of(scope::KILLS).most(1024).text("{} clients").caption("{} during the fault")
+            .column_group(18);
     /// Operations per second of an open loop with Poisson arrivals; 0 means a closed loop. In a
     /// trial of kind `capacity`, the load from which the search begins.
     offered_ops_per_s: f64 = 0.0,

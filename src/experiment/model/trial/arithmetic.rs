@@ -96,7 +96,9 @@ impl Parameters {
     /// True if the model holds for a whole run: its conditions stay, and its values have one size.
     pub(crate) fn has_bound(&self) -> bool {
         let lengths = self.named_workload().map(|of| of.field_length_distribution);
-        self.faults.is_empty() && lengths.is_none_or(|of| of == LengthDistribution::Constant)
+        self.faults.is_empty()
+            && self.trace.is_none()
+            && lengths.is_none_or(|of| of == LengthDistribution::Constant)
     }
 
     fn reads_at_leader(&self) -> bool {

@@ -22,7 +22,7 @@ impl Parameters {
 
     /// True if pauses do not change what the trial measures, so that it can be loaded in short turns.
     /// That needs a steady closed loop in which nothing piles up: no queue of an open loop, no
-    /// unsynced data, and no backlog of a slow node.
+    /// unsynced data, no cleaning, and no backlog of a slow node.
     pub(crate) fn can_take_turns(&self) -> bool {
         let is_real = self.target == TrialTarget::Processes
             && self.measured_store() != Some(MeasuredStore::Command);
@@ -30,9 +30,12 @@ impl Parameters {
             && self.duration_ms > 0
             && self.overwrite_rounds == 0
             && self.clients_max == 0
+            && self.trace.is_none()
             && self.faults.is_empty();
         let piles_up = self.offered_ops_per_s > 0.0
             || self.durability == Durability::Os.name()
+            || self.stored_bytes > 0
+            || self.cold_reads
             || self.has_unequal_nodes()
             || self.has_slow_disks();
         is_real && is_steady && !piles_up

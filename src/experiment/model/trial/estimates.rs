@@ -40,7 +40,9 @@ impl Parameters {
                 let rounds = f64::from(self.overwrite_rounds);
                 all.saturating_sub(START_TIME).mul_f64(rounds / (rounds + 1.0))
             }
-            (_, TrialKind::Cluster) => self.window(self.round_time()).max(self.round_time()),
+            (_, TrialKind::Cluster) => self
+                .counted_time()
+                .unwrap_or_else(|| self.window(self.round_time()).max(self.round_time())),
             (_, TrialKind::Capacity) => duration * PROBES_EXPECTED * 3 / 2,
             (_, TrialKind::Failover | TrialKind::Rejoin | TrialKind::Replace) => {
                 all.saturating_sub(START_TIME)
@@ -55,6 +57,32 @@ impl Parameters {
         let links = Self { rate_mbit, ..self.clone() }.least_seconds(records, 0.0);
         let seconds = links.max(records * self.disk_seconds()) + records / SMALL_PUTS_PER_S;
         Duration::from_secs_f64(seconds.min(ROUND_SECONDS_MAX))
+    }
+
+    /// The puts in one window of the way to a steady state: half the records, and enough to fill some
+    /// segments. It is 0 if the trial needs no such way.
+    pub(crate) fn ageing_puts(&self) -> u64 {
+        if self.stored_bytes == 0 || self.put_share() <= 0.0 {
+            return 0;
+        }
+        let segments = 3 * u64::from(self.segment_bytes) / self.value_bytes.max(1);
+        (self.records / 2).max(segments.clamp(100, 20_000))
+    }
+
+    /// Expected time of the run of a trace, or of that after the way to a steady state.
+    fn counted_time(&self) -> Option<Duration> {
+        let Some(facts) = &self.trace else {
+            let share = self.ageing_puts() as f64 / self.records.max(1) as f64;
+            return (share > 0.0).then(|| self.writing_time().mul_f64(share));
+        };
+        let [puts, gets] = [facts.written_bytes, facts.read_bytes]
+            .map(|bytes| bytes as f64 / self.value_bytes as f64);
+        let count = facts.operations as f64;
+        let paced = [facts.millis as f64 / 1e3 / self.trace_speed, count / self.offered_ops_per_s];
+        let fastest = self.least_seconds(puts, gets).max(puts * self.disk_seconds())
+            + (facts.writes as f64 + count / 4.0) / SMALL_PUTS_PER_S;
+        let seconds = paced.into_iter().filter(|time| time.is_finite()).fold(fastest, f64::max);
+        Some(Duration::from_secs_f64(seconds.min(ROUND_SECONDS_MAX)))
     }
 
     /// Expected time for the bytes of one put on the disk that all nodes share.
@@ -93,8 +121,11 @@ impl Parameters {
         let loaded = START_TIME
             + writing(1 + returning + self.overwrite_rounds)
             + Duration::from_millis(self.rest_ms);
-        let warm = loaded + Duration::from_millis(self.warmup_ms);
+        let counted = self.counted_time().unwrap_or_default();
+        let warm = loaded + counted * WINDOWS_EXPECTED + Duration::from_millis(self.warmup_ms);
+        let busy = BUSY_TIME * self.kills * self.busy_clients.min(1);
         match self.kind {
+            TrialKind::Cluster if self.trace.is_some() => loaded + counted,
             TrialKind::Cluster if self.overwrite_rounds > 0 => loaded,
             TrialKind::Cluster => {
                 let tries = u32::try_from(self.clients_tried().count()).unwrap_or(0);
@@ -104,10 +135,10 @@ impl Parameters {
             }
             TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
             TrialKind::Codec => duration * 2,
-            TrialKind::Failover => START_TIME + KILL_TIME * self.kills,
+            TrialKind::Failover => START_TIME + KILL_TIME * self.kills + busy,
             TrialKind::Rejoin | TrialKind::Replace => {
                 let repair = self.link_time(self.records as f64 * self.value_bytes as f64);
-                START_TIME + writing(1 + 2 * self.kills) + repair * self.kills
+                START_TIME + writing(1 + 2 * self.kills) + repair * self.kills + busy * 3
             }
         }
     }
@@ -116,6 +147,11 @@ impl Parameters {
 /// A longer estimate for writing all records tells nothing more, and sums of such would overflow.
 const ROUND_SECONDS_MAX: f64 = 1e7;
 const STRETCH: u32 = 10;
+/// The windows of a trial in a steady state, with its run.
+const WINDOWS_EXPECTED: u32 = 7;
+
+/// The time that `busy_clients` add to a kill.
+const BUSY_TIME: Duration = Duration::from_secs(2);
 /// Time to start and stop a cluster.
 const START_TIME: Duration = Duration::from_millis(800);
 /// Time from a kill until the node has caught up and the next pause is over.

@@ -12,6 +12,7 @@ pub(crate) mod front;
 pub(crate) mod kinds;
 mod links;
 pub(crate) mod store;
+pub(crate) mod trace;
 pub(super) mod unequal;
 pub(crate) mod workload;
 
@@ -80,6 +81,7 @@ impl Parameters {
             self.distribution = workload.request_distribution.to_string();
         }
         self.generators = self.generators.min(self.clients).max(1);
+        self.normalise_trace();
         self.normalise_front();
         self.normalise_store();
         self.normalise_links();
@@ -146,7 +148,10 @@ impl Parameters {
         if let Some(problem) = self.store_problem().or_else(|| self.cluster_problem()) {
             return Some(problem);
         }
-        let of_kind = self.capacity_problem().or_else(|| self.repair_problem());
+        let of_kind = self
+            .capacity_problem()
+            .or_else(|| self.repair_problem())
+            .or_else(|| self.data_problem());
         if let Some(problem) =
             of_kind.or_else(|| self.front_problem()).or_else(|| self.generators_problem())
         {
@@ -161,11 +166,11 @@ impl Parameters {
     }
 
     /// False if one generator must make the whole load, because only one can inject faults,
-    /// overwrite records in order, or compare reads with earlier writes.
+    /// keep operations in order, or compare reads with earlier writes.
     pub(crate) fn is_load_divisible(&self) -> bool {
         let is_age_measured = self.read_mode == ReadMode::Eventual && self.read_share > 0.0;
         let is_alone = !self.faults.is_empty() || self.overwrite_rounds > 0 || is_age_measured;
-        !is_alone && self.front == Front::Direct
+        !is_alone && self.trace.is_none() && self.front == Front::Direct
     }
 
     fn generators_problem(&self) -> Option<String> {
@@ -174,7 +179,7 @@ impl Parameters {
         let is_possible = has_clients && has_server && self.is_load_divisible();
         (self.generators > 1 && !is_possible).then(|| {
             "generators: only for stores distkv, etcd and redis and kinds cluster and capacity, \
-             without faults, overwrite_rounds, eventual reads or balancers"
+             without faults, traces, overwrite_rounds, eventual reads or balancers"
                 .to_owned()
         })
     }
@@ -234,7 +239,8 @@ impl Parameters {
     /// partition, so that operations without an answer show as errors. Slow links add twice the time of
     /// a full copy for each node and client, and long ones a hundred round trips.
     pub(crate) fn operation_timeout(&self) -> Duration {
-        let clients = if self.has_load() { self.sessions() } else { 1 };
+        let clients =
+            if self.has_load() { self.sessions() } else { 1 + self.busy_clients as usize };
         let copies = clients as f64 * f64::from(self.nodes);
         self.client_side.operation_timeout()
             + self.link_time(2.0 * copies * self.value_bytes as f64)

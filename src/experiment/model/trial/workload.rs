@@ -17,7 +17,8 @@ impl Parameters {
 
     /// The workload that the parameter `workload` names, as its file has it.
     pub(crate) fn named_workload(&self) -> Option<Workload> {
-        self.workload_file.clone().or_else(|| built_in(&self.workload))
+        let of_trace = self.trace.as_ref().map(|facts| facts.workload(&self.workload));
+        of_trace.or_else(|| self.workload_file.clone()).or_else(|| built_in(&self.workload))
     }
 
     pub(super) fn workload_problem(&self) -> Option<String> {

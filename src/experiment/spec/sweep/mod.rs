@@ -14,6 +14,7 @@ use super::{Experiment, SpecError, Values, seedless};
 use crate::model::spelling::suggestion;
 use crate::model::trial::{Parameters, TrialKind};
 
+use distkv_bench::{LengthDistribution, Trace};
 use distkv_core::coding::NamedBackend;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
@@ -39,6 +40,8 @@ pub struct Sweep {
 const USUAL: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\n\
     data_bytes = 8388608\nrecords_max = 4000\ncache_bytes = 1048576\n\
     warmup_ms = 200\nduration_ms = 1000\ninterval_ms = 250";
+/// Those of them that mean nothing to a trace.
+const OF_DRAWN_LOADS: [&str; 4] = ["data_bytes", "records_max", "warmup_ms", "duration_ms"];
 /// The parameters of a case.
 const CLUSTER: [&str; 4] = ["policy", "nodes", "code", "backend"];
 pub(super) const FILE: &str = "sweep.toml";
@@ -97,7 +100,8 @@ impl Sweep {
         Ok(file::text(&asked, &Vec::from_iter(possible.into_iter().map(|one| one.0)), self.disks))
     }
 
-    /// Passes on the warnings about workload files. Workloads have their own sizes of values.
+    /// Passes on the warnings about workload files. Workloads have their own sizes of values, and
+    /// where these are mixed, `hybrid` joins the policies.
     fn note_workloads(
         &self,
         asked: &mut Experiment,
@@ -110,7 +114,10 @@ impl Sweep {
             return Ok(());
         }
         let has_records = asked.fixed.contains_key("records") || asked.axes.contains_key("records");
-        for path in names.iter().filter_map(|name| asked.workload_path(name)) {
+        let paths = names.iter().filter_map(|name| asked.workload_path(name));
+        let (traces, files): (Vec<_>, Vec<_>) = paths.partition(|path| Trace::is_at(path));
+        let has_only_traces = traces.len() == names.len();
+        for path in files {
             let (_, warnings) = read_workload(&path, has_records).map_err(refused)?;
             warnings.iter().for_each(|warning| notice(&warning.to_string()));
         }
@@ -119,6 +126,17 @@ impl Sweep {
         }
         asked.axes.remove("value_bytes");
         asked.fixed.remove("value_bytes");
+        if has_only_traces {
+            let is_set = |key: &str| self.set.iter().any(|assignment| assignment.starts_with(key));
+            asked.fixed.retain(|key, _| !OF_DRAWN_LOADS.contains(&key.as_str()) || is_set(key));
+        }
+        let points = asked.combinations()?.into_iter().flat_map(|table| asked.point(table));
+        let mut workloads = points.filter_map(|point| point.named_workload());
+        if workloads.any(|of| of.field_length_distribution != LengthDistribution::Constant)
+            && !asked.fixed.contains_key("policy")
+        {
+            asked.axes.entry("policy".to_owned()).or_insert(vec!["craft".into(), "hybrid".into()]);
+        }
         Ok(())
     }
 
@@ -237,7 +255,7 @@ fn note_records(possible: &[(Values, Parameters)], notice: &dyn Fn(&str)) {
         possible.iter().filter(|one| !one.0.contains_key("records")).filter_map(|(_, point)| {
             let (name, own, all) =
                 (&point.workload, point.records, point.named_workload()?.record_count);
-            (own < all).then(|| {
+            (own < all && point.trace.is_none() && point.stored_bytes == 0).then(|| {
                 format!("{name}: trials load {own} records; --set records={all} loads all")
             })
         });

@@ -1,0 +1,202 @@
+//! Records what the clients of a trial with faults see, and checks it after the measurement.
+//!
+//! Within the measured time it only takes a digest of each value. Invariant: the record is a prefix of
+//! the history, in which operations that were still under way have no answer.
+
+use crate::model::quantity;
+use crate::model::remarks::VIOLATION;
+use crate::model::result::TrialOutcome;
+use distkv_bench::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
+use distkv_core::history::{Line, LineOp, LineOutcome, Recorded};
+use distkv_core::types::{Bytes, Digest, ReadMode};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+#[derive(Debug, Default)]
+pub(super) struct Witness {
+    calls: Vec<Call>,
+    /// The place of each client's last call.
+    open: BTreeMap<usize, usize>,
+}
+
+#[derive(Debug)]
+struct Call {
+    client: usize,
+    op: LineOp,
+    key: Bytes,
+    digest: Option<u128>,
+    version: Option<u64>,
+    slot: Option<u64>,
+    time: Range<Instant>,
+    outcome: LineOutcome,
+}
+
+impl Witness {
+    pub fn begin(&mut self, client: usize, op: &TargetOp, now: Instant) {
+        if self.calls.len() == CALLS_MAX {
+            return self.open.clear();
+        }
+        let (op, key, digest) = match op {
+            TargetOp::Read { key } => (LineOp::Get, key, None),
+            TargetOp::Put { key, value } => (LineOp::Put, key, Some(Digest::of(value).0)),
+            TargetOp::Delete { key } => (LineOp::Delete, key, None),
+            TargetOp::Scan { start, .. } => (LineOp::Scan, start, None),
+        };
+        self.open.insert(client, self.calls.len());
+        let (key, outcome) = (key.clone(), LineOutcome::Unknown);
+        self.calls.push(Call {
+            client,
+            op,
+            key,
+            digest,
+            version: None,
+            slot: None,
+            time: now..now,
+            outcome,
+        });
+    }
+
+    pub fn end(&mut self, ended: &TargetCompletion) {
+        let Some(call) = self.open.remove(&ended.client).map(|at| &mut self.calls[at]) else {
+            return;
+        };
+        call.time.end = ended.completed_at.max(call.time.start);
+        match &ended.outcome {
+            TargetOutcome::Value { value, version } => {
+                (call.digest, call.version) = (value.as_ref().map(|of| Digest::of(of).0), *version);
+            }
+            // A balancer does not tell the generator whether a delete has found its key.
+            TargetOutcome::Done { version: None } if call.op == LineOp::Delete => return,
+            TargetOutcome::Done { version } => call.version = *version,
+            TargetOutcome::Error { is_ambiguous: false, .. } => {
+                call.outcome = LineOutcome::Fail;
+                return;
+            }
+            TargetOutcome::Error { .. } | TargetOutcome::Timeout | TargetOutcome::Rows { .. } => {
+                return;
+            }
+        }
+        (call.outcome, call.slot) = (LineOutcome::Ok, ended.served_at);
+    }
+
+    pub const fn is_empty(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    /// Adds the record of other clients.
+    pub fn join(&mut self, other: Self) {
+        let first = self.calls.iter().map(|call| call.client + 1).max().unwrap_or(0);
+        self.calls.extend(
+            other.calls.into_iter().map(|call| Call { client: first + call.client, ..call }),
+        );
+    }
+
+    /// The operations per second that succeeded within `time`.
+    pub fn throughput(&self, time: &Range<Instant>) -> f64 {
+        let ended = self
+            .calls
+            .iter()
+            .filter(|call| call.outcome == LineOutcome::Ok && time.contains(&call.time.end));
+        ended.count() as f64 / (time.end - time.start).as_secs_f64()
+    }
+
+    /// Reads written keys for a short time, so that a load without reads shows lost writes too.
+    pub fn read_back(&mut self, target: &mut dyn Target) {
+        let written = self.calls.iter().filter(|call| call.op == LineOp::Put);
+        let keys = BTreeSet::from_iter(written.map(|call| call.key.clone()));
+        let (deadline, mut ended) = (target.now() + READ_BACK, Vec::new());
+        let mut target = Witnessed { target, witness: Some(self) };
+        for key in keys {
+            target.submit(0, TargetOp::Read { key });
+            while ended.drain(..).all(|one: TargetCompletion| one.client != 0) {
+                if target.now() >= deadline || target.wait(&mut ended, deadline).is_err() {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Gives `outcome` the number of linearizable operations, or makes it invalid by the violation.
+    pub fn judge(&self, mode: ReadMode, outcome: &mut TrialOutcome) {
+        match (self.check(mode), outcome.phases.last_mut()) {
+            (Ok(count), Some(run)) => {
+                run.numbers.insert(quantity::LINEARIZABLE_COUNT.to_owned(), count as f64);
+            }
+            (Ok(_), None) => {}
+            (Err(violation), _) => outcome.invalid.insert(0, format!("{VIOLATION}: {violation}")),
+        }
+    }
+
+    fn check(&self, mode: ReadMode) -> Result<usize, String> {
+        let Some(origin) = self.calls.iter().map(|call| call.time.start).min() else {
+            return Ok(0);
+        };
+        let nanos = |at: Instant| u64::try_from((at - origin).as_nanos()).unwrap_or(u64::MAX);
+        // Eventual reads do not claim to be linearizable.
+        let calls = || {
+            self.calls.iter().filter(|call| mode != ReadMode::Eventual || call.op != LineOp::Get)
+        };
+        let mut recorded = Recorded::default();
+        for (number, call) in (1..).zip(calls()) {
+            let Call { op, version, slot, outcome, .. } = *call;
+            let line = Line {
+                client: call.client as u64,
+                op,
+                key: String::from_utf8_lossy(&call.key).into_owned(),
+                rows: None,
+                value_digest: call.digest.map(|digest| format!("{digest:032x}")),
+                version,
+                expected: None,
+                slot,
+                mode,
+                invoke_ns: nanos(call.time.start),
+                return_ns: (outcome != LineOutcome::Unknown).then(|| nanos(call.time.end)),
+                outcome,
+            };
+            recorded.push(number, &line).map_err(|error| error.to_string())?;
+        }
+        // Where the search gave up, only the slots can prove an order.
+        let open = BTreeSet::from_iter(recorded.check()?.gave_up.into_iter().map(Bytes::from));
+        let is_proven = |call: &&Call| {
+            call.outcome == LineOutcome::Ok && (call.slot.is_some() || !open.contains(&call.key))
+        };
+        Ok(calls().filter(is_proven).count())
+    }
+}
+
+/// A target whose operations are recorded, if there is a witness.
+pub(super) struct Witnessed<'a> {
+    pub target: &'a mut dyn Target,
+    pub witness: Option<&'a mut Witness>,
+}
+
+impl Target for Witnessed<'_> {
+    fn submit(&mut self, client: usize, op: TargetOp) {
+        if let Some(witness) = &mut self.witness {
+            witness.begin(client, &op, self.target.now());
+        }
+        self.target.submit(client, op);
+    }
+
+    fn wait(
+        &mut self,
+        ended: &mut Vec<TargetCompletion>,
+        deadline: Instant,
+    ) -> Result<(), TargetError> {
+        let known = ended.len();
+        self.target.wait(ended, deadline)?;
+        if let Some(witness) = &mut self.witness {
+            ended[known..].iter().for_each(|one| witness.end(one));
+        }
+        Ok(())
+    }
+
+    fn now(&self) -> Instant {
+        self.target.now()
+    }
+}
+
+/// The check of so many operations takes about a gigabyte.
+const CALLS_MAX: usize = 2_000_000;
+const READ_BACK: Duration = Duration::from_millis(200);

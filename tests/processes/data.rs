@@ -1,0 +1,92 @@
+//! Real data: a user's trace, a full store, clients during faults, and the check of their histories.
+
+use super::sweep::Folder;
+use distkv::experiment::metric::Metric;
+use distkv::experiment::result::TrialResult;
+use std::process::Command;
+
+const SWEEP: &str = "sweep --set repeats=1 --code 2+1 --out r";
+const TRACE: &str = "time,op,key,size\n0.0,get,secret-a,100\n0.1,get,secret-b,0\n\
+    0.2,set,secret-b,50000\n0.3,get,secret-b,50000\n0.4,delete,secret-a,\n0.5,touch,secret-b,\n";
+
+fn results(folder: &Folder) -> Vec<TrialResult> {
+    let all = TrialResult::read_all(&folder.0.path().join("r/trials")).unwrap();
+    assert!(!all.is_empty() && all.iter().all(TrialResult::is_valid), "{all:?}");
+    all
+}
+
+fn number(result: &TrialResult, name: &str) -> f64 {
+    name.parse::<Metric>().unwrap().of(result).unwrap_or_else(|| panic!("no {name}"))
+}
+
+#[test]
+fn every_cluster_replays_the_same_part_of_a_trace_whose_keys_stay_private() {
+    let folder = Folder::with("t.csv", TRACE);
+    let said = folder.run(&format!("{SWEEP} --workload t.csv --set trace_operations=100"), 0);
+    for part in ["5 operations on 2 keys", "left out: 1 touch", "20 times", "\nhybrid 2+1"] {
+        assert!(said.contains(part), "{part}: {said}");
+    }
+    for result in results(&folder) {
+        let run = &result.phases[1];
+        assert_eq!((run.operations, run.errors, run.user_bytes_written), (100, 0, 1_000_000));
+    }
+    let said = folder.run("bench --dry-run -P t.csv --speed 4 -o r/b.json --history r/h", 0);
+    assert!(said.contains("run: 5 operations"), "{said}");
+    assert!(folder.run("bench --dry-run -P t.csv -p a=1", 1).contains("omit -p"));
+    assert!(folder.run("sweep --workload t.csv --data 1GB", 1).contains("its own data"));
+    let grep = Command::new("grep").args(["-r", "secret", "r"]).current_dir(&folder.0).status();
+    assert_eq!(grep.unwrap().code(), Some(1));
+
+    std::fs::remove_file(folder.0.path().join("t.csv")).unwrap();
+    let said = folder.run("reproduce --experiments r/sweep.toml --out r --set repeats=2", 0);
+    assert!(said.contains("3 run, 0 shared between experiments, 3 there already, 0 inv"), "{said}");
+}
+
+#[test]
+fn a_steady_state_includes_the_cleaning_and_the_allocated_space() {
+    let folder = Folder::with("empty", "");
+    let small = "--set segment_bytes=1MiB --set garbage_bytes=1MiB --set read_share=0.5";
+    let said = folder.run(&format!("{SWEEP} --data 20MB {small} --set cold_reads=true"), 0);
+    let disk = folder.column("r/sweep-table.csv", "disk_per_user_byte");
+    for result in results(&folder) {
+        assert_eq!(result.trial.config.records, 305);
+        assert!(
+            number(&result, "overwrites_count") > 1.9
+                && !result.phases[1].numbers.contains_key("turns_count")
+        );
+        assert!(
+            number(&result, "written_per_user_byte") > 1.1 * number(&result, "records_after_load"),
+            "{said}"
+        );
+        let is_it = |text: &String| {
+            (text.parse::<f64>().unwrap() - number(&result, "allocated_after_run")).abs() < 1e-3
+        };
+        assert!(disk.iter().any(is_it), "{said}");
+    }
+    assert!(folder.run("sweep --data 1GB --budget 1m", 1).contains("give at least --budget"));
+    assert!(folder.run("sweep --data 9000GB --budget 2500h --dry-run", 1).contains("free"));
+}
+
+#[test]
+fn the_histories_of_all_kinds_of_faults_are_checked() {
+    let text = "id = 'X'\nrepeats = 1\ncases = [\n\
+        { kind = 'failover', busy_clients = 2, kills = 1 },\n\
+        { kind = 'replace', busy_clients = 16, kills = 1, rate_mbit = 20 },\n\
+        { kind = 'rejoin', kills = 1 },\n\
+        { policy = 'chain', transport = 'sealed', read_from = 'any', faults = [\
+        { at_ms = 200, do = 'kill follower' }, { at_ms = 600, do = 'kill leader' }] }]\n\
+        [fixed]\nread_share = 0.5\nvalue_bytes = 30000\nrecords = 20\nrate_mbit = 100";
+    let folder = Folder::with("x.toml", text);
+    let said = folder.run("reproduce --experiments x.toml --out r", 0);
+    let all = results(&folder);
+    let counts = Vec::from_iter(all.iter().map(|result| number(result, "linearizable_count")));
+    let sentence = format!(
+        "In 4 trials with faults, {} operations were found lin",
+        counts.iter().sum::<f64>()
+    );
+    assert!(counts.iter().all(|count| *count > 20.0) && said.contains(&sentence), "{said}");
+    assert!(folder.read("r/report.html").contains(&sentence));
+    let has_share =
+        |result: &&TrialResult| result.phases[0].samples.contains_key("repair_throughput_share");
+    assert_eq!(all.iter().filter(has_share).count(), 1);
+}
