@@ -158,7 +158,10 @@ mod tests {
         );
         assert_eq!(["1.5", "1,000", "5m", "-1", "5kB", ""].map(count), [None; 6]);
         assert_eq!(["7", "7 B", "64KiB", "1MiB"].map(bytes), [7, 7, 65_536, 1 << 20].map(Some));
-        assert_eq!(["1k", "1KB", "1kB", "-1", "1.5"].map(bytes), [None; 5]);
+        assert_eq!(
+            ["1k", "1KB", "1kB", "-1", "1.5"].map(bytes),
+            [Some(1024), Some(1000), Some(1000), None, None]
+        );
         assert_eq!(["50%", "0.5", "5 %", "%"].map(share), [Some(0.5), Some(0.5), Some(0.05), None]);
         assert_eq!(["9", "5k", "5/s", "5 ops/s"].map(rate), [9.0, 5000.0, 5.0, 5.0].map(Some));
     }

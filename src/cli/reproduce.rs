@@ -329,7 +329,7 @@ mod tests {
     fn a_planted_bug_fails_the_run_and_resuming_does_not_hide_it() {
         let dir = tempfile::tempdir().unwrap();
         let text = "id = 'X'\nrepeats = 1\n[fixed]\ntarget = 'sim'\nrecords = 3\nread_share = 0.5\n\
-            duration_ms = 300\nfailed_nodes = 1\npolicy = 'replicate'\nloss_percent = 2\n\
+            duration_ms = 3000\nfailed_nodes = 1\npolicy = 'replicate'\nloss_percent = 20\n\
             [axes]\nread_from = ['leader', 'any']";
         std::fs::write(dir.path().join("x.toml"), text).unwrap();
         let run = |out: &str| {
@@ -342,8 +342,9 @@ mod tests {
             carry_out(&plan, &defined, &mut launcher, &CancelFlag::default())
         };
         run("sound").unwrap();
-        let planted = LaterMutant::ReadsBeforeReadPoint.breaking(|| run("planted")).0.unwrap();
-        for ended in [planted, run("planted")] {
+        let (planted, reached) = LaterMutant::ReadsBeforeReadPoint.breaking(|| run("planted"));
+        assert!(reached > 0 && planted.as_ref().unwrap().is_err(), "{reached}");
+        for ended in [planted.unwrap(), run("planted")] {
             assert!(ended.unwrap_err().to_string().contains("NOT LINEARIZABLE: key "));
         }
     }

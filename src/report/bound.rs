@@ -153,12 +153,15 @@ mod tests {
     use distkv_experiment::sample::sample;
 
     #[test]
-    fn a_policy_does_not_get_the_bound_of_its_family() {
+    fn an_unknown_policy_has_no_bound() {
         let of = |policy: &str| {
             let config = TrialConfig { policy: policy.to_owned(), ..TrialConfig::default() };
             value_of(BoundKind::WireShards, &Metric::WireLeader, &config)
         };
-        assert_eq!(["craft", "flexraft", "of-a-fork"].map(of), [Some(4.0 / 3.0), None, None]);
+        assert_eq!(
+            ["craft", "flexraft", "of-a-fork"].map(of),
+            [Some(4.0 / 3.0), Some(4.0 / 3.0), None]
+        );
     }
 
     #[test]
@@ -180,11 +183,11 @@ mod tests {
         let put_p50 = "put_p50".parse().unwrap();
         let found = bounds(BoundKind::Link, &put_p50, &cells);
         let at: Vec<f64> = found.iter().map(|bound| bound.points[0].1).collect();
-        // A copy of 64 KiB takes 2.62 ms at 200 Mbit/s. The leader waits for two copies, or three
+        // A copy of 64 KiB takes 2.62 ms at 200 Mbit/s. The leader waits for two copies, or four
         // thirds.
         let is_near = |found: f64, expected: f64| (found - expected).abs() < 0.01;
         assert!(at.len() == 2 && at.iter().any(|ms| is_near(*ms, 5.24)), "{found:?}");
-        assert!(at.iter().any(|ms| is_near(*ms, 2.62)), "{found:?}");
+        assert!(at.iter().any(|ms| is_near(*ms, 3.5)), "{found:?}");
         // Eight clients in a closed loop: eight times four copies, or eight times four thirds.
         let trials = [of("replicate", "1+4", 0.0), of("craft", "3+2", 0.0)];
         let found = bounds(BoundKind::Link, &put_p50, &[(65536.0, trials.iter().collect())]);

@@ -532,7 +532,7 @@ fn failover_times_the_next_leaders_and_their_first_commits() {
         .unwrap();
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.status.success(), "{output:?}");
-    assert!(text.contains("median") && text.contains("p99"), "{text}");
+    assert!(text.contains("median") && !text.contains("p99"), "three kills have no p99: {text}");
     let report: serde_json::Value = serde_json::from_slice(&std::fs::read(&json).unwrap()).unwrap();
     let kills = report["kills"].as_array().unwrap();
     assert_eq!(kills.len(), 3, "{report}");

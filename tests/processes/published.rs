@@ -65,7 +65,9 @@ fn the_appendix_has_two_pages_with_the_command_and_a_figure_for_each_claim() {
     for part in ["logical cores", "reproduce --profile paper", "e1-gain (Fig. 1)", "e19-p99"] {
         assert!(text.contains(part), "{part} is not in:\n{text}");
     }
-    assert!(["--only", "unknown", "& none"].iter().all(|part| !text.contains(part)), "{text}");
+    // The profile has gained questions since this run, so the command names those that it had.
+    assert!(text.contains("--only value-size,") && !text.contains("rivals"), "{text}");
+    assert!(["unknown", "& none"].iter().all(|part| !text.contains(part)), "{text}");
     assert!(claims().iter().all(|claim| text.contains(claim["name"].as_str().unwrap())));
     let mut latex = Command::new("pdflatex");
     latex.args(["-halt-on-error", "appendix.tex"]).current_dir(dir.path().join("paper"));

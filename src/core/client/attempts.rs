@@ -13,10 +13,15 @@ use std::net::SocketAddr;
 
 impl ClientMachine {
     pub(super) fn start_attempt(&mut self, now: Instant, token: Token) {
-        let Some(operation) = self.operations.get(&token) else { return };
+        let Some(operation) = self.operations.get_mut(&token) else { return };
+        if self.leader.is_none() {
+            // Only such a read shows which node leads, and that node is to be spared.
+            operation.read_from = crate::types::ReadFrom::Leader;
+        }
+        let mode = operation.read_mode;
         let member = match operation.fixed_member {
             Some(member) => member,
-            None if operation.is_anywhere() => self.choose_reader(now, operation.read_mode),
+            None if operation.is_anywhere() => self.choose_reader(now, mode),
             None => self.guess,
         };
         self.attempt_at(now, token, member);

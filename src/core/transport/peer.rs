@@ -426,7 +426,7 @@ impl Peer {
         }
     }
 
-    /// The time without a datagram from the peer while messages wait for it, beyond what the path explains.
+    /// The peer's silence while messages wait for it, beyond what the path explains.
     pub fn silence(&self, now: Instant) -> Duration {
         let usual = self.rtt.measured().unwrap_or_default() + self.lag(now) * 2;
         let since =

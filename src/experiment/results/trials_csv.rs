@@ -88,7 +88,7 @@ pub(super) fn columns() -> Vec<(String, Content)> {
     let mut all = vec![
         (0, "data_shards".to_owned(), Content::Shards(0)),
         (0, "parity_shards".to_owned(), Content::Shards(1)),
-        (12, "notes".to_owned(), Content::Notes),
+        (NOTES_GROUP, "notes".to_owned(), Content::Notes),
     ];
     let mut parameters = PARAMETERS.to_vec();
     parameters.sort_by_key(|row| row.name);
@@ -172,6 +172,8 @@ pub fn csv_text(text: &str) -> String {
     format!("{guard}{text}")
 }
 
+const NOTES_GROUP: u16 = 12;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -237,7 +239,8 @@ mod tests {
     #[test]
     fn each_added_column_has_the_next_group() {
         let of_metrics = METRICS.iter().filter_map(|row| Some(row.column?.0));
-        let groups = PARAMETERS.iter().map(|row| row.column_group).chain(of_metrics);
+        let groups =
+            PARAMETERS.iter().map(|row| row.column_group).chain(of_metrics).chain([NOTES_GROUP]);
         let mut added = Vec::from_iter(groups.filter(|group| *group > 1));
         added.sort_unstable();
         assert_eq!(added, Vec::from_iter((2..).take(added.len())));

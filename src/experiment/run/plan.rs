@@ -404,7 +404,7 @@ mod tests {
 
     #[test]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
-        assert_eq!(Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1)), [5; 17]);
+        assert_eq!(Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1)), [3; 20]);
         let usual = chosen("quick", &[], &[]);
         let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);

@@ -99,11 +99,6 @@ impl Request {
         self.precision.unwrap_or(if self.profile == "paper" { 0.05 } else { 0.1 })
     }
 
-    /// The repeats that every point gets before the runner chooses where to add more.
-    fn first_round(&self) -> u32 {
-        if self.profile == "paper" { 5 } else { first_round() }
-    }
-
     fn sets_repeats(&self) -> bool {
         self.set.iter().any(|text| text.trim_start().starts_with("repeats"))
     }
@@ -185,7 +180,7 @@ impl Request {
         // An experiment that the profile leaves out runs if `--only` names it, and not because of
         // `--set repeats`.
         let is_left_out = experiment.repeats == 0 && self.is_for_all();
-        experiment.repeats = experiment.repeats.max(if is_open { self.first_round() } else { 1 });
+        experiment.repeats = experiment.repeats.max(if is_open { first_round() } else { 1 });
         overrides.apply(&mut experiment, &self.set)?;
         if is_left_out {
             experiment.repeats = 0;

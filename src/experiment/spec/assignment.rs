@@ -217,8 +217,7 @@ mod tests {
     #[test]
     fn an_invalid_assignment_is_named_with_the_valid_forms() {
         let cases = [
-            ("value_bytes=64KB", "KiB"),
-            ("value_bytes=64K", "KiB"),
+            ("value_bytes=64XB", "KiB"),
             ("value_bytes=0.3B", "u64"),
             ("value_bytes=-1", "u64"),
             ("duration_ms=5m", "min"),

@@ -31,6 +31,11 @@ pub fn in_place_of(out: &Path, given: &Path) -> Option<PathBuf> {
     ((is_moved || !is_there) && out.join(&own).exists()).then_some(own)
 }
 
+/// True if a version that keeps copies has run in the folder `out`.
+pub fn has_copies(out: &Path) -> bool {
+    out.join(FOLDER).exists()
+}
+
 /// Copies all that defines the `trials` of the `experiments` at `given` into the folder `out`.
 pub(crate) fn write(
     out: &Path,

@@ -513,7 +513,7 @@ mod tests {
         assert_eq!(loaded(&all), [1, 8, 512], "one value at least");
         all.set("records=5").unwrap();
         assert_eq!(loaded(&all), [5, 5, 5], "what is set counts");
-        let error = experiment("data_bytes = \"8 MB\"").trials(1).unwrap_err().to_string();
+        let error = experiment("data_bytes = \"8 XB\"").trials(1).unwrap_err().to_string();
         assert!(error.starts_with("X: data_bytes = "), "{error}");
     }
 }

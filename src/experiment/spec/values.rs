@@ -107,7 +107,7 @@ mod tests {
         assert_eq!(written.trials(1).unwrap(), plain.trials(1).unwrap());
         assert_eq!(written.points_under("quick"), plain.points_under("quick"));
         assert_eq!(written.figures, plain.figures);
-        let error = parsed("figures = []\n[fixed]\nvalue_bytes = \"64KB\"").trials(1).unwrap_err();
+        let error = parsed("figures = []\n[fixed]\nvalue_bytes = \"64XB\"").trials(1).unwrap_err();
         assert!(error.to_string().contains("KiB"), "{error}");
     }
 }

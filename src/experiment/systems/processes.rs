@@ -52,7 +52,7 @@ pub(crate) struct ProcessPlan {
     pub read_from: ReadFrom,
     /// True if the links have a rate, so that balancers may need the timeout of the sessions.
     pub is_limited: bool,
-    /// The pause between evictions from the page cache, in which a disk reads about a tenth of the data.
+    /// The pause between evictions, in which a disk reads about a tenth of the data.
     pub cold_pause: Option<Duration>,
 }
 

@@ -118,8 +118,9 @@ pub(super) fn table(experiment: &Experiment, results: &[TrialResult]) -> Option<
     };
     let rows = data.series_names().into_iter().map(row).collect();
     let notes = vec![
-        "A put's time is the median of one client, at that round trip (RTT) between nodes. Reads are \
-         linearizable, go to any node, and mostly miss the cache. Traffic is what all nodes send."
+        "A put's time is the median of one client, at that round trip (RTT) between nodes. \
+         Reads are linearizable, go to any node, and mostly miss the cache. \
+         Traffic is what all nodes send."
             .to_owned(),
         loss_note(DiskFailures::default()),
         format!("Method: {}.", note(&data)),

@@ -109,9 +109,9 @@ fn what_was_not_served_is_hollow_and_what_disturbed_a_trial_is_said() {
     let craft = points.series.iter().find(|line| line.name == "coded 3+2").unwrap();
     let seen: Vec<_> = craft.points.iter().map(|at| (at.hollow, at.notes.clone())).collect();
     let expected = [
-        (true, vec![ERRORS]),
-        (true, vec![remarks::NOT_STARTED]),
-        (false, vec![remarks::ELECTION]),
+        (true, vec![ERRORS, remarks::NOT_JUDGED]),
+        (true, vec![remarks::NOT_JUDGED, remarks::NOT_STARTED, "limited by too few clients"]),
+        (false, vec![remarks::NOT_JUDGED, remarks::ELECTION, "limited by too few clients"]),
     ];
     assert_eq!(seen, expected);
     assert!(craft.points[0].y.median.abs() < 1e-9, "no throughput is drawn as none");
@@ -146,7 +146,7 @@ fn the_latency_of_a_load_that_is_too_much_is_hollow_and_has_no_ratio() {
 }
 
 #[test]
-fn a_percentile_of_few_operations_is_called_so_and_two_trials_have_no_interval() {
+fn a_percentile_of_few_operations_is_left_out_and_two_trials_have_no_interval() {
     let experiment = experiment("x = \"value_bytes\"\ny = \"put_p999\"");
     let mut all = results(&[(1024, 0.0), (4096, 0.0)]);
     for result in all.iter_mut().filter(|result| result.trial.config.value_bytes == 4096) {
@@ -156,7 +156,7 @@ fn a_percentile_of_few_operations_is_called_so_and_two_trials_have_no_interval()
     }
     let data = figure(&experiment, &all);
     let said = note(&data);
-    assert!(said.contains("at 4 KiB and 1 more: of few operations"), "{said}");
+    assert!(said.contains("too few operations for this percentile, in 4 trials"), "{said}");
     let table = Table::of(&data);
     assert!(!table.csv().contains("95 %"), "{}", table.csv());
 }
@@ -211,14 +211,14 @@ fn the_few_trials_of_some_points_are_told_from_the_many_of_others() {
     let experiment = experiment("x = \"value_bytes\"\ny = \"throughput\"");
     let mut all = results(&[(1024, 0.0), (4096, 0.0)]);
     let few = figure(&experiment, &all);
-    assert!(note(&few).ends_with("geometric mean of 2 trials, no interval"), "{}", note(&few));
+    assert!(note(&few).contains("geometric mean of 2 trials, no interval;"), "{}", note(&few));
     let first = all[0].clone();
     for repeat in 2..6_u32 {
         all.push(sample("X", repeat, first.trial.config.clone(), 1000 + u64::from(repeat)));
     }
     let mixed = figure(&experiment, &all);
     let end = "geometric mean of 2 to 6 trials, 95 % CI from 3 trials on";
-    assert!(note(&mixed).ends_with(end), "{}", note(&mixed));
+    assert!(note(&mixed).contains(end), "{}", note(&mixed));
     let table = Table::of(&mixed);
     assert!(table.read_by_people().0.contains(&"95 % low"));
     let csv = table.csv();

@@ -218,7 +218,7 @@ fn a_point_that_always_fails_is_given_up() {
 }
 
 #[test]
-fn quick_asks_eight_questions_in_twelve_figures_and_leaves_time_for_its_claims() {
+fn quick_asks_nine_questions_in_thirteen_figures_and_leaves_time_for_its_claims() {
     let defined = Definitions::read(Path::new("no-such-folder")).unwrap();
     let plan_of = |profile: &str| {
         let mut request = Request::new(profile);
@@ -228,13 +228,13 @@ fn quick_asks_eight_questions_in_twelve_figures_and_leaves_time_for_its_claims()
         assert!(first_round < plan.request.allowed_time() * 2 / 3, "{profile}: {first_round:?}");
         plan
     };
-    assert_eq!(plan_of("paper").open.len(), 17);
+    assert_eq!(plan_of("paper").open.len(), 20);
     let mut plan = plan_of("quick");
     Definitions::check_figures(&plan, &|notice| panic!("{notice}")).unwrap();
     plan.efforts.keep_wanted_figures(&mut plan.experiments);
     let run = plan.experiments.iter().filter(|one| plan.open.contains(&one.id) && one.repeats == 3);
     let figures: Vec<usize> = run.map(|one| one.figures.len()).collect();
-    assert!(figures.len() == 8 && figures.iter().sum::<usize>() <= 12, "{figures:?}");
+    assert!(figures.len() == 9 && figures.iter().sum::<usize>() <= 13, "{figures:?}");
     let claims = defined.claims.claims.iter().filter(|claim| {
         let has = |side| {
             plan.trials.iter().any(|of| of.experiment == claim.experiment && of.config.has(side))
@@ -242,7 +242,7 @@ fn quick_asks_eight_questions_in_twelve_figures_and_leaves_time_for_its_claims()
         !claim.check && claim.sides().iter().all(has)
     });
     let asked: Vec<&String> = claims.map(|claim| &claim.experiment).collect();
-    assert!(asked.len() <= 12 && plan.open.iter().all(|id| asked.contains(&id)), "{asked:?}");
+    assert!(asked.len() <= 17 && plan.open.iter().all(|id| asked.contains(&id)), "{asked:?}");
 }
 
 #[test]
@@ -256,7 +256,10 @@ fn committed_runs_keep_their_verdicts_and_end_in_few_lines() {
         let [before, now] = [dir.as_path(), out.path()].map(|dir| {
             let text = std::fs::read_to_string(dir.join("claims.json")).unwrap();
             let rows: Vec<crate::claims::Decided> = serde_json::from_str(&text).unwrap();
-            BTreeSet::from_iter(rows.into_iter().map(|row| (row.id, row.verdict, row.pairs)))
+            // Four published pairs of T56 were cut short, and have too few operations for their p99.
+            let rows =
+                rows.into_iter().filter(|row| row.id != "T56" || name != "results/published");
+            BTreeSet::from_iter(rows.map(|row| (row.id, row.verdict, row.pairs)))
         });
         assert!(before.is_subset(&now), "{name}: {:?}", before.difference(&now));
         let Definitions { experiments, catalogue, .. } = &folder.defined;

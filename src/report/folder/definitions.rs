@@ -137,6 +137,21 @@ impl Definitions {
                 all.prices = own.prices;
             }
         }
+        // Every claim widens the intervals of all, so later ones would undo the verdicts of older runs.
+        let is_later = |id: &str| {
+            id.strip_prefix('T').and_then(|number| number.parse().ok()) > Some(LAST_WITHOUT_COPIES)
+        };
+        let was_run = |claim: &Claim| {
+            results.iter().any(|of| {
+                of.trial.experiment == claim.experiment
+                    && claim.sides().iter().any(|side| of.trial.config.has(side))
+            })
+        };
+        if !kept::has_copies(dir)
+            && !all.claims.claims.iter().any(|claim| is_later(&claim.id) && was_run(claim))
+        {
+            all.claims.claims.retain(|claim| !is_later(&claim.id));
+        }
         // Figures are stored by their ids, which are unique only among the files of one path.
         let mut taken = BTreeSet::new();
         for one in &mut all.experiments {
@@ -161,6 +176,9 @@ impl Definitions {
         if found.is_some() || path == usual { found } else { Self::readable(usual, notice) }
     }
 }
+
+/// The number of the last claim of the versions whose runs keep no copy of their claims.
+const LAST_WITHOUT_COPIES: u32 = 67;
 
 /// Parses the file `name` in the folder of claims, or `built_in` if there is no such file.
 fn read_beside<T>(

@@ -1,4 +1,4 @@
-//! Opens the file of a trace, unpacks it while it is read, and recognises its format by its first lines.
+//! Opens the file of a trace, unpacks it while it is read, and recognises its format.
 
 use super::builder::Builder;
 use super::monitor;

@@ -149,7 +149,10 @@ impl TestedStore for FakeStore {
     }
 
     fn inject(&mut self, fault: Fault) -> Result<String, String> {
-        let Fault::Action(action) = fault else { return Err("it has no policy".to_owned()) };
+        let Fault::Action(action) = fault else {
+            self.told.push((format!("{fault:?}"), self.target.submitted_count));
+            return Ok(String::new());
+        };
         self.told.push((format!("{action:?}"), self.target.submitted_count));
         match action {
             FaultAction::KillFollower => Err("no node leads".to_owned()),
@@ -313,7 +316,7 @@ fn nodes_that_return_have_missed_every_record_and_are_whole_before_the_run() {
     let found = outcome(&mut tested, &trial);
     assert!(found.invalid.is_empty() && found.phases.len() == 2, "{:?}", found.invalid);
     let told = tested.told.iter().map(|(what, count)| (what.as_str(), *count));
-    let kill = ("KillDataHolder", 4);
+    let kill = ("KillAnyFollower", 4);
     let expected = [("Level", 4), kill, kill, ("Restart", 8), ("Whole", 8)];
     assert_eq!(told.take(5).collect::<Vec<_>>(), expected);
 }

@@ -29,8 +29,8 @@ fn changed_at(times: &[u64]) -> TrialConfig {
 #[test]
 fn all_stretches_between_changes_have_equal_weight() {
     let mut result = sample("X", 0, changed_at(&[1000, 2100]), 900);
-    // 1000 puts per second, then 10, then none. The interval across the second change is left out.
-    result.phases[1].timeline = timeline(500, &[500, 500, 5, 5, 77, 0, 0]);
+    // 1000 puts per second, then 10, then none. An interval belongs where its middle lies.
+    result.phases[1].timeline = timeline(500, &[500, 500, 5, 5, 0, 0]);
     let mean = of(&result, "stretches_ops_per_s").unwrap();
     let expected = (1000.0_f64 * 10.0 * 1.0).cbrt();
     assert!((mean / expected - 1.0).abs() < 1e-9, "{mean} for {expected}");

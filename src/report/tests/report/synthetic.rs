@@ -134,6 +134,10 @@ fn extend(phase: &mut PhaseResult, config: &TrialConfig, noise: f64) {
     let put = phase.latency[quantity::PUT].clone();
     let others = [quantity::GET, quantity::SCAN, quantity::RMW];
     phase.latency.extend(others.map(|kind| (kind.to_owned(), put.clone())));
+    // The figures of the thesis tell its reads from its writes by the latency that a trial has.
+    if config.typed().links == distkv_core::netem::LinkModel::Shared {
+        phase.latency.remove(if config.read_share > 0.0 { quantity::PUT } else { quantity::GET });
+    }
     phase.timeouts = if config.loss_percent > 10.0 { 100 } else { 0 };
     phase.events = events(config);
     phase.samples = samples(k, noise);
@@ -179,7 +183,10 @@ fn samples(k: f64, noise: f64) -> BTreeMap<String, Vec<f64>> {
     let values: Vec<f64> = values.collect();
     let times = [quantity::FIRST_COMMIT_MS, quantity::NEW_LEADER_MS, quantity::FIRST_READ_MS];
     let others = [quantity::HEAL_MS, quantity::STALENESS_MS, quantity::REPAIR_SECONDS];
-    let all = times.into_iter().chain(others).chain([quantity::REPAIR_BYTES]);
+    let all = times
+        .into_iter()
+        .chain(others)
+        .chain([quantity::REPAIR_BYTES, quantity::REPAIR_THROUGHPUT_SHARE]);
     all.map(|name| (name.to_owned(), values.clone())).collect()
 }
 

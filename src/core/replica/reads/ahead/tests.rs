@@ -191,7 +191,9 @@ fn a_node_asks_for_the_shards_that_it_lacks_before_it_reads_its_own() {
         let own = reads(&steps);
         assert_eq!(own.len(), 3);
         let answer = vec![Step::ToClient; usize::from(lacking == 0)];
-        assert_eq!(steps, [vec![Step::ToPeer; lacking], turn(&own, &[]), answer].concat());
+        // For the home of a parity shard, the three holders of data shards take turns.
+        let peers = if id >= 3 && lacking > 0 { 3 } else { lacking };
+        assert_eq!(steps, [vec![Step::ToPeer; peers], turn(&own, &[]), answer].concat());
         steps.extend(cluster.work());
         assert_eq!(reads(&steps).len(), 3 * (1 + lacking), "no shard is read needlessly");
         assert!((2..=4).all(|slot| cluster.nodes[id].replica.cache.holds(Slot(slot))));
