@@ -22,6 +22,7 @@ pub struct PlotArgs {
     /// JSON files of 'distkv bench' to draw side by side, into --out or ./figures
     #[arg(value_name = "FILE")]
     #[arg(conflicts_with_all = ["results", "experiments", "only", "paper", "hlog"])]
+    #[arg(conflicts_with_all = ["x", "metric"])]
     pub files: Vec<PathBuf>,
     /// Results directory of 'distkv reproduce'
     #[arg(long, value_name = "DIR", default_value = "results/quick")]
@@ -43,17 +44,53 @@ pub struct PlotArgs {
     /// Also write DIR/histograms: the latencies of every trial as HdrHistogram logs (.hlog)
     #[arg(long)]
     pub hlog: bool,
+    #[command(flatten)]
+    pub axes: AxesArgs,
+    /// Width of the figures in centimetres; their text keeps its size
+    #[arg(long, value_name = "CM", value_parser = centimetres)]
+    pub width: Option<f64>,
+    /// Height of the figures in centimetres
+    #[arg(long, value_name = "CM", value_parser = centimetres)]
+    pub height: Option<f64>,
+    /// Draw in black and white
+    #[arg(long, visible_alias = "bw")]
+    pub black_and_white: bool,
+}
+
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct AxesArgs {
+    /// Draw further figures with this on the x axis: k, m, value, loss or any parameter that varies
+    #[arg(long, value_name = "NAME")]
+    pub x: Option<String>,
+    /// Draw further figures of these metrics, such as throughput,get_p99 (see docs/reference.md)
+    #[arg(long, value_name = "LIST", value_delimiter = ',')]
+    pub metric: Vec<crate::experiment::metric::Metric>,
+}
+
+impl AxesArgs {
+    pub(super) fn wanted(&self) -> Wanted {
+        let mut wanted = Wanted::default();
+        (wanted.x, wanted.metrics) = (self.x.clone(), self.metric.clone());
+        wanted
+    }
+}
+
+fn centimetres(text: &str) -> Result<f64, &'static str> {
+    let units = [("", 1.0), ("cm", 1.0), ("mm", 0.1), ("in", 2.54), ("pt", 2.54 / 72.27)];
+    let length = crate::bench::units::number(&text.replace(',', "."), &units);
+    length.filter(|cm| (3.0..=100.0).contains(cm)).ok_or("write a length of 3 to 100 cm, as 12.5")
 }
 
 /// Draws the figures and prints their answers.
 pub fn run(args: PlotArgs) -> Result<(), CliError> {
+    let mut wanted = args.axes.wanted();
+    (wanted.size_cm, wanted.is_grey) = ([args.width, args.height], args.black_and_white);
     let files = if args.results.is_file() { vec![args.results.clone()] } else { args.files };
     if !files.is_empty() {
-        print_drawn(&benchmarks::draw(&files, &args.out.unwrap_or("figures".into()))?);
+        print_drawn(&benchmarks::draw_as(&files, &args.out.unwrap_or("figures".into()), &wanted)?);
         return Ok(());
     }
     let folder = RunFolder::read(&args.results, args.experiments.as_deref(), |_| true, &notice)?;
-    let mut wanted = Wanted::default();
     (wanted.out, wanted.only, wanted.paper, wanted.hlog) =
         (args.out, args.only, args.paper, args.hlog);
     print_drawn(&folder.draw(&wanted)?);
@@ -96,7 +133,19 @@ mod tests {
     fn args(run: &Path, only: &[&str], out: Option<PathBuf>) -> PlotArgs {
         let only = only.iter().map(|name| (*name).to_owned()).collect();
         let (results, experiments) = (run.to_owned(), Some(PathBuf::from("no-such-folder")));
-        PlotArgs { files: Vec::new(), results, experiments, out, only, paper: false, hlog: false }
+        PlotArgs {
+            files: Vec::new(),
+            results,
+            experiments,
+            out,
+            only,
+            paper: false,
+            hlog: false,
+            axes: AxesArgs::default(),
+            width: None,
+            height: None,
+            black_and_white: false,
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@ use super::reproduce::{carry_out, planned};
 use super::{CliError, quantity};
 use crate::coding::NamedBackend;
 use crate::experiment::{CancelFlag, Request, Sweep, TrialLauncher};
-use crate::report::folder::Definitions;
+use crate::report::folder::{Definitions, RunFolder};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -74,6 +74,8 @@ pub struct SweepArgs {
     /// Time until a failed disk is replaced and filled again, such as 12h [default: 6.5d]
     #[arg(long, value_name = "DAYS", value_parser = quantity::days)]
     replacement_time: Option<f64>,
+    #[command(flatten)]
+    axes: super::plot::AxesArgs,
     /// Directory for results and figures [default: one in results/ for each question]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -163,6 +165,11 @@ pub fn run(
     request.experiments = Sweep::write(&text, draft.path())?;
     let drafted = planned(&Definitions::read(&request.experiments)?, request.clone(), launcher)?;
     drop(draft);
+    let wanted = args.axes.wanted();
+    for one in &drafted.experiments {
+        one.asked_figures(drafted.trials.iter(), wanted.x.as_deref(), &wanted.metrics)
+            .map_err(CliError::new)?;
+    }
     if args.dry_run {
         return Ok(());
     }
@@ -171,6 +178,11 @@ pub fn run(
     let defined = Definitions::read(&request.experiments)?;
     let plan = defined.plan(request, &|_| ())?;
     carry_out(&plan, &defined, launcher, cancel)?;
+    if wanted.x.is_some() || !wanted.metrics.is_empty() {
+        super::plot::print_drawn(
+            &RunFolder::read(&out, None, plan.drawn(), &notice)?.draw(&wanted)?,
+        );
+    }
     println!("experiment: {}", plan.request.experiments.display());
     Ok(())
 }

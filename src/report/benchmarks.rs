@@ -1,7 +1,7 @@
 //! Figures of the JSON files of `distkv bench`, side by side.
 
 use crate::figure;
-use crate::folder::{Drawn, FolderError};
+use crate::folder::{Drawn, FolderError, Wanted};
 use crate::result::{Provenance, SCHEMA_VERSION, TrialResult};
 use crate::summary;
 use distkv_bench::{BenchReport, Measurement, Phase};
@@ -14,6 +14,11 @@ const ID: &str = "bench";
 /// Draws the last phase of each of `files` into `out`: throughput, its course over time, and the
 /// percentiles of each kind of operation.
 pub fn draw(files: &[PathBuf], out: &Path) -> Result<Drawn, FolderError> {
+    draw_as(files, out, &Wanted::default())
+}
+
+/// Like [`draw`], in the size and the inks that are `wanted`.
+pub fn draw_as(files: &[PathBuf], out: &Path, wanted: &Wanted) -> Result<Drawn, FolderError> {
     let mut results: Vec<TrialResult> = Vec::new();
     for (_, file) in files.iter().enumerate().filter(|(at, file)| !files[..*at].contains(file)) {
         let is_unique =
@@ -46,8 +51,11 @@ pub fn draw(files: &[PathBuf], out: &Path) -> Result<Drawn, FolderError> {
         data.axes.truncate(1);
         data.origin.durability.clear();
     }
-    figure::write_all(&figures, out)?;
-    Ok(Drawn { text: summary::sentences(&figures), places: vec![("figures", out.to_owned())] })
+    let theme = wanted.theme(&figures);
+    figure::write_all(&figures, out, &theme)?;
+    let mut text = summary::sentences(&figures);
+    text.extend(theme.lacking_letters(&figures).map(|line| line + "\n"));
+    Ok(Drawn { text, places: vec![("figures", out.to_owned())] })
 }
 
 /// The last phase of a benchmark, as the run of a trial with the label `name`.

@@ -28,13 +28,22 @@ pub fn y_words(data: &FigureData) -> (String, Unit) {
     let given = data.adjusted.y.label.clone();
     let (what, unit) = match data.adjusted.ratio {
         true => {
-            let baseline = data.baseline.as_deref().unwrap_or("the baseline");
+            let baseline = baseline(data);
             (format!("{}, times that of {baseline}", what(&data.metric)), Unit::Times)
         }
         false => (what(&data.metric), data.metric.unit_kind()),
     };
     (given.unwrap_or(what), unit)
 }
+
+/// The name of the baseline, without the list of what it is at each place.
+pub(crate) fn baseline(data: &FigureData) -> &str {
+    let whole = data.baseline.as_deref().unwrap_or("the baseline");
+    whole.split(NAMELY).next().unwrap_or(whole)
+}
+
+/// It begins that list.
+pub(crate) const NAMELY: &str = " (namely ";
 
 /// Words with their unit in brackets. The units `B/B` and `x` are left out: the words imply them.
 pub fn with_unit(what: &str, unit: Unit) -> String {
@@ -134,6 +143,15 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     }
     if matches!(inner.plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
         parts.push("in brackets: the 95 % CI holds 1".to_owned());
+    }
+    let changing =
+        data.baseline.as_ref().filter(|name| data.adjusted.ratio && name.contains(NAMELY));
+    parts.extend(changing.map(|name| format!("baseline: {name}")));
+    if let (Some([from, to]), Plot::Points(Points { as_bars: true, .. })) =
+        (data.adjusted.y.range, &inner.plot)
+        && (from > 0.0 || all.iter().any(|point| point.y.median > to))
+    {
+        parts.push("broken bars go on beyond the axis".to_owned());
     }
     if origin.simulated {
         parts.push("sim, dotted: simulated".to_owned());
@@ -243,7 +261,7 @@ const SINGLE: &str = " (one trial)";
 
 /// For each series, its least and greatest ratio to the baseline, and where it passes the baseline.
 fn over_baseline(data: &FigureData, points: &Points) -> String {
-    let baseline = data.baseline.as_deref().unwrap_or("the baseline");
+    let baseline = baseline(data);
     let mut texts = Vec::new();
     for line in &points.series {
         let ratios: Vec<&Ratio> =
@@ -430,7 +448,7 @@ fn surface_text(surface: &Surface) -> String {
     format!("{series} over {baseline} from {least} to {most}; {passes}")
 }
 
-fn estimate_text(estimate: &Estimate, unit: Unit) -> String {
+pub(crate) fn estimate_text(estimate: &Estimate, unit: Unit) -> String {
     let (factor, unit) = match larger_unit(unit, estimate.median) {
         Some((factor, larger)) => (factor, format!(" {larger}")),
         None if unit == Unit::Share => (1.0, String::new()),

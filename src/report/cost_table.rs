@@ -178,7 +178,7 @@ mod tests {
     #[test]
     fn what_a_figure_compares_has_its_cost_even_if_several_parameters_differ() {
         let prices = Prices::built_in().unwrap();
-        for (id, baselines) in [("E8", 6), ("E16", 1), ("E16-latency", 1)] {
+        for (id, baselines) in [("E8", 3), ("E16", 1), ("E16-latency", 1)] {
             let mut all = Experiment::built_in().unwrap().into_iter();
             let experiment = all.find(|one| one.id == id).unwrap();
             let quick = experiment.clone().under_profile("quick").unwrap();

@@ -6,7 +6,7 @@
 use super::across::Across;
 use super::caption;
 use super::data::{self, FigureData, Mixed, PlanProblem, Row, plan_problem};
-use super::draw;
+use super::draw::Theme;
 use super::result::{ResultError, TrialResult, write_atomically};
 use super::table::Table;
 use distkv_experiment::spec::Experiment;
@@ -36,16 +36,20 @@ pub fn draw_all(
     dir: &Path,
 ) -> Result<Vec<FigureData>, FigureError> {
     let drawn = data_of(experiments, results)?;
-    write_all(&drawn, dir)?;
+    write_all(&drawn, dir, &Theme::of(&drawn))?;
     Ok(drawn)
 }
 
 /// Writes the files of each figure into `dir`.
-pub(crate) fn write_all(figures: &[FigureData], dir: &Path) -> Result<(), FigureError> {
+pub(crate) fn write_all(
+    figures: &[FigureData],
+    dir: &Path,
+    theme: &Theme,
+) -> Result<(), FigureError> {
     std::fs::create_dir_all(dir)
         .map_err(|source| ResultError::Io { path: dir.to_owned(), source })?;
     for data in figures {
-        let drawing = draw::draw(data)?;
+        let drawing = theme.draw(data, data.adjusted.bare)?;
         let file = |ending: &str| dir.join(format!("{}.{ending}", data.id));
         write_atomically(&file("svg"), drawing.svg.as_bytes())?;
         write_atomically(&file("png"), &drawing.png)?;

@@ -4,7 +4,8 @@
 
 pub use crate::old_names::findings::*;
 
-use super::caption::{capitalised, doubt, number_text, sentence, trials_text, what};
+use super::caption::{baseline, capitalised, doubt, estimate_text, sentence, trials_text, what};
+use super::data::words::condition;
 use super::data::{Cell, Distribution, FigureData, Plot, Points, Ratio, Series, Surface, short};
 use super::metric::Metric;
 use super::stats::Estimate;
@@ -65,22 +66,88 @@ fn by_catalogue<'a>(catalogue: &Catalogue, figures: &[&'a FigureData]) -> Vec<Fi
 }
 
 pub(crate) fn answer(data: &FigureData) -> String {
-    let text = match &data.plot {
+    clauses(data)
+        .map_or_else(|| sentence(data), |text| format!("{}{}.", capitalised(&text), doubt(data)))
+}
+
+/// The answer without its first capital and its last full stop.
+fn clauses(data: &FigureData) -> Option<String> {
+    match &data.plot {
         Plot::Surface(surface) => over_surface(&data.metric, surface),
         Plot::Points(points) if points.x_key == "offered_ops_per_s" => held(data, points),
         Plot::Points(_) if !data.ratios.is_empty() => over_baseline(data),
         Plot::Distributions(all) => Some(medians(&data.metric, all)),
-        Plot::Points(_) | Plot::Stacked(_) | Plot::Timeline(_) | Plot::Facets(_) => None,
-    };
-    text.map_or_else(|| sentence(data), |text| format!("{}{}.", capitalised(&text), doubt(data)))
+        Plot::Points(points) => levels(data, points),
+        Plot::Facets(all) if !data.has_several_metrics() => {
+            joined(ends(all).filter_map(|one| {
+                let key = data.adjusted.facet.as_deref()?;
+                let (place, rest) = (place(key, &one.value, &one.name), clauses(&one.data)?);
+                Some(rest.strip_prefix("with ").map_or_else(
+                    || format!("{place}, {rest}"),
+                    |rest| format!("{place} and {rest}"),
+                ))
+            }))
+        }
+        Plot::Facets(all) => clauses(&all.first()?.data),
+        Plot::Stacked(_) | Plot::Timeline(_) => None,
+    }
 }
 
-/// An estimate with its interval, `2.99 (2.98-3.00)`, or with the number of its trials if it has none.
-fn number(of: &Estimate, shown: impl Fn(f64) -> String) -> String {
-    match (of.low, of.high) {
-        (Some(low), Some(high)) => format!("{} ({}-{})", shown(of.median), shown(low), shown(high)),
-        (Some(_) | None, _) => format!("{} ({})", shown(of.median), trials_text(of.trials)),
+/// The first and the last, if there are several.
+fn ends<T>(all: &[T]) -> impl Iterator<Item = &T> {
+    all.first().into_iter().chain(all.iter().skip(1).last())
+}
+
+fn joined(sentences: impl Iterator<Item = String>) -> Option<String> {
+    sentences.reduce(|all, next| format!("{all}. {}", capitalised(&next)))
+}
+
+/// A value of a parameter, whose `text` is on an axis, as part of a sentence.
+fn place(key: &str, value: &serde_json::Value, text: &str) -> String {
+    match (key, condition(key, value)) {
+        (PERCENTILE, _) => format!("at the percentile {text}"),
+        (_, Some(words)) => format!("with {words}"),
+        ("label", None) => format!("in the case '{text}'"),
+        (_, None) if text.contains(['=', ' ']) => format!("with {text}"),
+        (_, None) => format!("with the {} {text}", key.replace('_', " ")),
     }
+}
+
+/// The [`place`] of a point after a blank; empty if the name of its series tells it.
+fn place_on_x(data: &FigureData, series: &str, text: &str) -> String {
+    let Some(axis) = data.axes.first().filter(|of| of.key != "code" || !series.contains(text))
+    else {
+        return String::new();
+    };
+    let value = axis.values.iter().find(|one| one.0 == text).map(|one| one.1.clone());
+    format!(" {}", place(&axis.key, &value.unwrap_or_default(), text))
+}
+
+/// The interval of an estimate in brackets, or the number of its trials if it has none.
+fn certainty(of: &Estimate, shown: impl Fn(f64) -> String) -> String {
+    match (of.low, of.high) {
+        (Some(low), Some(high)) => format!("(95 % interval {} to {})", shown(low), shown(high)),
+        (Some(_) | None, _) => format!("({})", trials_text(of.trials)),
+    }
+}
+
+/// The values of each series at both ends of the axis.
+fn levels(data: &FigureData, points: &Points) -> Option<String> {
+    joined(points.series.iter().map(|Series { name, points, .. }| {
+        let values = ends(points).map(|point| {
+            estimate_text(&point.y, data.metric.unit_kind())
+                + &place_on_x(data, name, &point.x_text)
+        });
+        format!("{} {}", subject(&data.metric, name).0, Vec::from_iter(values).join(", and "))
+    }))
+}
+
+/// `the throughput of 5 copies is`, and the pronoun for that metric.
+fn subject(metric: &Metric, series: &str) -> (String, &'static str) {
+    let (what, series) = (what(metric), if series == "coded" { "coding" } else { series });
+    let is_plural = ["bytes", "records", "operations"].iter().any(|noun| what.contains(noun));
+    let (verb, pronoun) = if is_plural { ("are", "those") } else { ("is", "that") };
+    (format!("the {what} of {series} {verb}"), pronoun)
 }
 
 /// The least factor that counts as a gain: a smaller one is not worth a change.
@@ -93,7 +160,7 @@ fn over_surface(metric: &Metric, surface: &Surface) -> Option<String> {
     let (right, top) = (surface.xs.len().checked_sub(1)?, surface.ys.len().checked_sub(1)?);
     let text = |cell: &Cell| {
         let (x, y) = (&surface.xs[cell.x].1, &surface.ys[cell.y].1);
-        (number(&cell.ratio, short), format!("{x} and {y}"))
+        (short(cell.ratio.median), format!("{x} and {y} {}", certainty(&cell.ratio, short)))
     };
     // The interval, if there is one, must exclude 1.
     let is_clear = |ratio: &Estimate| {
@@ -107,8 +174,8 @@ fn over_surface(metric: &Metric, surface: &Surface) -> Option<String> {
     let ((most, there), (least, here)) = (text(at(0, top)?), text(at(right, 0)?));
     let (series, baseline, what) = (&surface.series, &surface.baseline, what(metric));
     Some(format!(
-        "{series} has {most} times the {what} of {baseline} at {there}, {least} times at {here}; \
-         it is ahead by a tenth or more at {ahead} of {all} measured places"
+        "{series} has {most} times the {what} of {baseline} at {there}, and {least} times at \
+         {here}. It is ahead by a tenth or more at {ahead} of {all} measured places"
     ))
 }
 
@@ -124,24 +191,22 @@ fn held(data: &FigureData, points: &Points) -> Option<String> {
         };
         let next = rest.first().map(|next| format!(", but not {}", next.x_text));
         Some(format!(
-            "the cluster with {name} serves {} at a {} of {} {}{}",
+            "the cluster with {name} serves {} at a {} of {}{}",
             last.x_text,
             what(&data.metric),
-            number(&last.y, number_text),
-            data.metric.unit(),
+            estimate_text(&last.y, data.metric.unit_kind()),
             next.unwrap_or_default()
         ))
     };
     if data.adjusted.ratio {
         return over_baseline(data);
     }
-    points.series.iter().filter_map(text).reduce(|all, one| format!("{all}; {one}"))
+    joined(points.series.iter().filter_map(text))
 }
 
 /// The ratio to the baseline at both ends of the axis, for the coded series (for all if there is
 /// none).
 fn over_baseline(data: &FigureData) -> Option<String> {
-    let baseline = data.baseline.as_deref()?;
     let mut names: Vec<&str> = Vec::new();
     for ratio in &data.ratios {
         if !names.contains(&ratio.series.as_str()) {
@@ -151,27 +216,22 @@ fn over_baseline(data: &FigureData) -> Option<String> {
     if names.iter().any(|name| name.contains("coded")) {
         names.retain(|name| name.contains("coded"));
     }
-    let what = what(&data.metric);
-    let x_key = data.axes.first().map_or("", |axis| axis.key.as_str());
-    let place = |ratio: &Ratio| match ratio.x_text.parse::<serde_json::Number>() {
-        _ if x_key == "label" => format!("'{}'", ratio.x_text),
-        Ok(bare) => crate::data::words::panel_text(x_key, &bare.into()),
-        Err(_) => ratio.x_text.clone(),
-    };
-    let text = |(index, name): (usize, &str)| {
-        let own: Vec<&Ratio> = data.ratios.iter().filter(|ratio| ratio.series == name).collect();
-        let (first, last) = (own.first()?, own.last()?);
-        let [one, two] = [first, last].map(|ratio| number(&ratio.ratio, short));
-        // Only the text of the first series names the metric and the baseline.
-        let of = if index == 0 { format!(" the {what} of {baseline}") } else { String::new() };
-        let start = format!("{name} has {one} times{of} at {}", place(first));
-        Some(match own.len() {
-            1 => start,
-            _ => format!("{start}, {two} times at {}", place(last)),
-        })
-    };
-    let texts: Vec<String> = names.into_iter().enumerate().filter_map(text).collect();
-    Some(texts.join("; "))
+    joined(names.into_iter().map(|name| {
+        let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == name));
+        let (subject, pronoun) = subject(&data.metric, name);
+        let than = baseline(data);
+        let each = ends(&own).enumerate().map(|(at, Ratio { ratio, x_text, .. })| {
+            let (place, factor) = (place_on_x(data, name, x_text), short(ratio.median));
+            let text = match at {
+                0 => format!("{subject} {factor} times {pronoun} of {than}"),
+                _ => format!("the factor is {factor}"),
+            };
+            format!("{place}, {text} {}", certainty(ratio, short))
+                .trim_start_matches([' ', ','])
+                .to_owned()
+        });
+        joined(each).unwrap_or_default()
+    }))
 }
 
 /// For each series of a figure over numbers, from where on it is better or worse than its baseline.
@@ -189,7 +249,7 @@ pub(crate) fn trend<'a>(data: &'a FigureData) -> Option<String> {
         };
         Some((&line.name, if side == better { "better" } else { "worse" }, range))
     };
-    let than = format!(" than {}", data.baseline.as_deref()?);
+    let than = format!(" than {}", baseline(data));
     let texts =
         points.series.iter().filter_map(side).enumerate().map(|(at, (name, side, range))| {
             format!("{name} is {side}{} {range}", if at == 0 { than.as_str() } else { "" })
@@ -202,8 +262,8 @@ pub(crate) fn trend<'a>(data: &'a FigureData) -> Option<String> {
 fn medians(metric: &Metric, all: &[Distribution]) -> String {
     let text = |one: &Distribution| {
         let name = one.name.rsplit_once(", n=").map_or(one.name.as_str(), |split| split.0);
-        format!("{} {} with {name}", number(&one.median, number_text), metric.unit_kind())
+        format!("{} with {name}", estimate_text(&one.median, metric.unit_kind()))
     };
-    let texts = all.iter().map(text).collect::<Vec<_>>().join(", ");
-    format!("{}, in the median: {texts}", capitalised(&what(metric)))
+    let texts = all.iter().map(text).collect::<Vec<_>>().join(", and ");
+    format!("the median {} is {texts}", what(metric))
 }

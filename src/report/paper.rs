@@ -40,9 +40,7 @@ pub enum PaperError {
 /// # Errors
 /// [`PaperError`].
 pub fn write(run: &Path, figures: &[FigureData]) -> Result<PathBuf, PaperError> {
-    let (path, figures) = write_figures(run, figures)?;
-    write_atomically(&path, main_tex(&figures).as_bytes())?;
-    Ok(path)
+    Ok(write_themed(run, figures, &draw::Theme::of(figures), true)?.0)
 }
 
 /// Like [`write()`], but leaves `main.tex` as it is. Also returns the figures written.
@@ -53,15 +51,27 @@ pub fn write_figures(
     run: &Path,
     figures: &[FigureData],
 ) -> Result<(PathBuf, Vec<FigureData>), PaperError> {
+    write_themed(run, figures, &draw::Theme::of(figures), false)
+}
+
+pub(crate) fn write_themed(
+    run: &Path,
+    figures: &[FigureData],
+    theme: &draw::Theme,
+    has_main: bool,
+) -> Result<(PathBuf, Vec<FigureData>), PaperError> {
     let dir = run.join("paper");
     std::fs::create_dir_all(&dir)
         .map_err(|source| ResultError::Io { path: dir.clone(), source })?;
     let figures: Vec<FigureData> = chosen(figures.iter()).into_iter().cloned().collect();
     for data in &figures {
-        let pdf = draw::draw_bare(data)?.pdf.unwrap_or_default();
+        let pdf = theme.draw(data, true)?.pdf.unwrap_or_default();
         write_atomically(&dir.join(format!("{}.pdf", data.id)), &pdf)?;
         let table = Across::of(data).tex(&format!("{} ({}); {}", data.title, data.id, note(data)));
         write_atomically(&dir.join(format!("{}.tex", data.id)), table.as_bytes())?;
+    }
+    if has_main {
+        write_atomically(&dir.join("main.tex"), main_tex(&figures).as_bytes())?;
     }
     Ok((dir.join("main.tex"), figures))
 }

@@ -95,10 +95,11 @@ pub(crate) fn listed(
             text.push_str("| --- | --- | --- | --- | --- | --- |\n");
             for data in drawn() {
                 let (label, baseline) =
-                    (label(&data.metric), data.baseline.clone().unwrap_or_default());
+                    (label(&data.metric), super::caption::baseline(data).to_owned());
                 for ratio in &data.ratios {
                     let value = ratio_text(&ratio.ratio) + &doubt(data);
-                    let cells = [&data.id, &label, &ratio.x_text, &ratio.series, &baseline, &value];
+                    let cells =
+                        [&data.title, &label, &ratio.x_text, &ratio.series, &baseline, &value];
                     let _ = writeln!(text, "| {} |", cells.map(|cell| escaped(cell)).join(" | "));
                 }
             }
@@ -116,7 +117,7 @@ pub(crate) fn listed(
             let id = &data.id;
             let _ = writeln!(
                 text,
-                "- [{id}](figures/{id}.svg) ({}): {} Method: {}.",
+                "- [{}](figures/{id}.svg): {} Method: {}.",
                 escaped(&data.title),
                 escaped(&sentence(data)),
                 escaped(&note(data))

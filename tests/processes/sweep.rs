@@ -167,3 +167,32 @@ fn a_fault_changes_to_any_named_policy() {
     let sent = Metric::WireLeader.of(&results[0]).unwrap();
     assert!((1.5..1.7).contains(&sent), "{sent}");
 }
+
+#[test]
+fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
+    let folder = Folder::with("empty", "");
+    let line = "sweep --code 2+1,3+2,4+2 --value 4k --set read_share=0.5 --set target=sim \
+        --set duration_ms=50 --set records=20 --set repeats=1 --out r";
+    assert!(folder.run(&format!("{line} --x loss"), 1).contains("vary only these: code"));
+    assert!(folder.run(&format!("{line} --metric heal_ms"), 1).contains("no such number"));
+    let said = folder.run(&format!("{line} --x k"), 0);
+    assert!(said.contains("With the code 2+1, the throughput of coded (sim) is "), "{said}");
+    assert_eq!(folder.column("r/figures/sweep-gain-by-k.csv", "k"), ["2", "3", "4"]);
+    assert!(folder.read("r/figures/sweep-gain.tex").contains("3 for 2+1, 5 for 3+2, 5 for 4+2"));
+    assert_ne!(
+        folder.read("r/figures/sweep-get-p50.csv"),
+        folder.read("r/figures/sweep-put-p50.csv")
+    );
+
+    folder.run("plot --results r --x m --metric get_p50 --width 12.7 --height 76.2mm --bw", 0);
+    let svg = folder.read("r/figures/sweep-get-p50-by-m.svg");
+    assert!(svg.starts_with("<svg width=\"480\" height=\"288\""), "{}", &svg[..80]);
+    assert!(svg.split("=\"#").skip(1).all(|ink| ink[..2].repeat(3) == ink[..6]));
+    assert!(folder.run("plot --results r --width 4 --height 3", 1).contains("give --height"));
+
+    let own = "[[figures]]\nid = 'cut'\ntitle = '\u{7b26}'\nkind = 'bars'\nx = 'code'\n\
+        y = 'throughput'\ny_range = [0, 1]";
+    fs::write(folder.0.path().join("r/sweep.toml"), folder.read("r/sweep.toml") + own).unwrap();
+    assert!(folder.run("plot --results r", 0).contains("cut: the font lacks '\u{7b26}'"));
+    assert!(folder.read("r/figures/cut.tex").contains("broken bars"));
+}

@@ -106,8 +106,11 @@ fn parameters() -> Vec<String> {
 /// The metrics whose rows give their units, or else those whose names do.
 fn metrics(has_unit: bool) -> Vec<String> {
     let all = METRICS.iter().zip(MEANINGS).filter(|(row, _)| row.unit.is_some() == has_unit);
-    all.map(|(row, words)| format!("`{}` | {} | {}", row.name, row.metric().unit(), plain(words)))
-        .collect()
+    all.map(|(row, words)| {
+        let column = row.column.map(|of| format!(" Its column is `{}`.", of.1)).unwrap_or_default();
+        format!("`{}` | {} | {}{column}", row.name, row.metric().unit(), plain(words))
+    })
+    .collect()
 }
 
 /// The columns whose content does not follow from a parameter or a metric.
@@ -132,8 +135,7 @@ fn columns() -> Vec<String> {
             Content::Parameter(key, _) => format!("The parameter `{key}`"),
             Content::Notes => "The marks of the trial, and what limited it".to_owned(),
             Content::Shards(at) => format!("The {} of the code", ["k", "m"][at]),
-            Content::Metric(metric, _) => format!("The metric `{metric}`"),
-            Content::Mean(kind) => format!("The metric `{kind}_mean`"),
+            Content::Metric(..) | Content::Mean(_) => return None,
             Content::Count(kind) => format!("The number of `{kind}` operations"),
         };
         Some(format!("`{name}` | {words}."))

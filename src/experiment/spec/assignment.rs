@@ -231,6 +231,6 @@ mod tests {
         }
         // This could be a share or a percentage.
         let error = Assignment::parse("loss=1").unwrap_err().to_string();
-        assert!(error.contains("'loss'") && error.contains("loss_percent"), "{error}");
+        assert!(error.contains("a unit (%)") && error.contains("loss_percent"), "{error}");
     }
 }

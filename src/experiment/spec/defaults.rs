@@ -3,22 +3,28 @@
 use super::assignment::convert_units;
 use super::catalogue::Entry;
 use super::figure::FigureSpec;
+use super::layout::{Layout, varied};
 use super::{Experiment, PROFILES, SpecError, Values, parameter_names, unknown_key};
-use crate::model::metric::Metric;
-use crate::model::parameters::{Parameter, Parameters};
+use crate::model::metric::{Metric, Statistic};
+use crate::model::parameters::Parameters;
 use crate::model::quantity;
+use crate::model::trial::Trial;
 use serde_json::json;
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+
+use std::collections::BTreeSet;
 
 /// The figures of a file without any, as far as its trials record them: the end of the id, the title,
 /// and the metric.
-const FIGURES: [(&str, &str, &str); 11] = [
+const FIGURES: [(&str, &str, &str); 15] = [
     ("capacity", "Highest load that is held", quantity::CAPACITY_OPS_PER_S),
     ("throughput", "Throughput", "throughput"),
     (GAIN, "Throughput over that of the baseline", "throughput"),
     ("p50", "Median latency", "all_p50"),
     ("p99", "99th percentile of the latency", "all_p99"),
+    ("get-p50", "Median latency of reads", "get_p50"),
+    ("get-p99", "99th percentile of the latency of reads", "get_p99"),
+    ("put-p50", "Median latency of writes", "put_p50"),
+    ("put-p99", "99th percentile of the latency of writes", "put_p99"),
     ("storage", "Bytes on disk after the load", "records_after_load"),
     (SENT, "Bytes that the leader sends", "wire_leader"),
     ("encode", "Speed of encoding", "encode_speed"),
@@ -52,7 +58,11 @@ impl Experiment {
             if (1..points.len()).contains(&copies) {
                 self.baseline.get_or_insert("replicate".to_owned());
             }
-            self.figures = self.usual_figures(&tables, &points);
+            self.figures = self.usual_figures(
+                &Layout::of(&tables, &points, self.baseline.as_deref(), None),
+                &points,
+                &FIGURES,
+            );
             entry.disks.get_or_insert_default();
         }
         entry
@@ -62,11 +72,62 @@ impl Experiment {
             .try_for_each(|(claim, number)| self.complete_claim(claim, number, &points))
     }
 
-    fn usual_figures(&self, tables: &[Values], points: &[Parameters]) -> Vec<FigureSpec> {
-        let Layout { x, is_continuous, series, facet } =
-            Layout::of(tables, points, self.baseline.as_deref());
+    /// The figures of `--x` and `--metric` for its own among `trials`; none if it has no trial.
+    #[doc(hidden)]
+    pub fn asked_figures<'a>(
+        &self,
+        trials: impl Iterator<Item = &'a Trial>,
+        x: Option<&str>,
+        metrics: &[Metric],
+    ) -> Result<Vec<FigureSpec>, String> {
+        let own = trials.filter(|trial| trial.experiment == self.id);
+        let points =
+            Vec::from_iter(own.map(|trial| Parameters { seed: 0, ..trial.config.typed() }));
+        if points.is_empty() {
+            return Ok(Vec::new());
+        }
+        let x = x.map(|name| varied(name, &points)).transpose()?;
+        let is_number =
+            |metric: &Metric| metric.latency().is_none_or(|of| of.1 != Statistic::Whole);
+        if let Some(metric) = metrics
+            .iter()
+            .find(|of| !is_number(of) || !points.iter().any(|point| point.records(of)))
+        {
+            return Err(format!(
+                "--metric {metric}: these trials have no such number; try throughput or all_p99"
+            ));
+        }
+        let layout = Layout::of(
+            &self.combinations().unwrap_or_default(),
+            &points,
+            self.baseline.as_deref(),
+            x.as_deref(),
+        );
+        let texts = Vec::from_iter(metrics.iter().map(|of| (of.to_string(), of.what())));
+        let asked = Vec::from_iter(texts.iter().map(|(name, words)| (&**name, &**words, &**name)));
+        let mut figures =
+            self.usual_figures(&layout, &points, if asked.is_empty() { &FIGURES } else { &asked });
+        for figure in &mut figures {
+            figure.id += &format!("-by-{}", layout.x.replace('_', "-"));
+            figure.title.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+        }
+        Ok(figures)
+    }
+
+    fn usual_figures(
+        &self,
+        layout: &Layout,
+        points: &[Parameters],
+        wanted: &[(&str, &str, &str)],
+    ) -> Vec<FigureSpec> {
+        let Layout { x, is_continuous, series, facet } = layout;
+        let x_label = match x.as_str() {
+            "k" => Some("data shards k"),
+            "m" => Some("parity shards m"),
+            _ => None,
+        };
         let stem = self.id.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-        let kind = if is_continuous { "lines" } else { "bars" };
+        let kind = if *is_continuous { "lines" } else { "bars" };
         let width = if facet.is_some() { "text" } else { "column" };
         let figure = |(name, title, y): (&str, &str, &str)| {
             let y_label = match name {
@@ -86,7 +147,8 @@ impl Experiment {
                 (title, y)
             };
             let block = json!({
-                "id": format!("{stem}-{name}"), "title": title, "kind": kind, "x": x, "y": y,
+                "id": format!("{stem}-{name}").replace(['_', '.'], "-"), "title": title,
+                "kind": kind, "x": x, "y": y, "x_label": x_label,
                 "series": series, "facet": facet, "ratio": name == GAIN, "width": width,
                 "y_label": y_label,
             });
@@ -101,9 +163,12 @@ impl Experiment {
         let is_wanted = |name| match name {
             GAIN => self.baseline.is_some(),
             SENT => policies.len() > 1,
+            "get-p50" | "get-p99" | "put-p50" | "put-p99" => {
+                points.iter().any(|of| of.put_share().fract() > 0.0)
+            }
             _ => true,
         };
-        let all = FIGURES.into_iter().filter(|one| is_wanted(one.0)).map(figure);
+        let all = wanted.iter().copied().filter(|one| is_wanted(one.0)).map(figure);
         all.filter(|figure| points.iter().any(|point| point.records(&figure.y))).collect()
     }
 
@@ -144,63 +209,5 @@ impl Experiment {
             }
         }
         Ok(())
-    }
-}
-
-/// The places of the varying parameters in a figure. The systems that are compared are the series, the
-/// first of their conditions is on x, and the second gives panels. Further ones join the series.
-struct Layout {
-    x: String,
-    is_continuous: bool,
-    series: Vec<String>,
-    facet: Option<String>,
-}
-
-impl Layout {
-    fn of(tables: &[Values], points: &[Parameters], baseline: Option<&str>) -> Self {
-        let all = Vec::from_iter(points.iter().map(Parameters::by_name));
-        let count = |keys: &[&str]| {
-            let rows =
-                all.iter().map(|one| Vec::from_iter(keys.iter().map(|key| one[*key].to_string())));
-            BTreeSet::from_iter(rows).len()
-        };
-        let is_written = |key: &str| tables.iter().any(|table| table.contains_key(key));
-        // A rate of 0 stands for no limit, which has no place among the numbers.
-        let is_continuous = |key: &str| {
-            let is_zero_plain = Parameter::named(key).zero.is_none();
-            all.iter().all(|one| one[key].is_number() && (is_zero_plain || one[key] != 0.0))
-        };
-        let is_baseline =
-            |key: &str| baseline.is_some_and(|name| all.iter().any(|one| one[key] == name));
-        let names = parameter_names();
-        let counts = BTreeMap::from_iter(names.iter().map(|key| (key.as_str(), count(&[key]))));
-        let mut varying = Vec::from_iter(counts.keys().copied().filter(|key| counts[key] > 1));
-        varying.sort_by_key(|key| (!is_written(key), !is_continuous(key), Reverse(counts[key])));
-        let size = if is_written("nodes") && !is_written("code") && counts["nodes"] > 1 {
-            "nodes"
-        } else {
-            "code"
-        };
-        let (mut shown, mut conditions) = (vec!["policy", "code"], Vec::new());
-        for key in varying {
-            // What follows from the other parameters, as the nodes from the code, is not shown.
-            let with_it = [&shown[..], &[key]].concat();
-            if count(&with_it) > count(&shown) || is_baseline(key) && !shown.contains(&key) {
-                conditions
-                    .extend((!Parameters::is_compared(key) && !is_baseline(key)).then_some(key));
-                shown = with_it;
-            }
-        }
-        let is_one_system = count(&["policy", "code"]) == 1;
-        let other = shown.get(2).filter(|_| is_one_system);
-        let (x, facet) =
-            (*conditions.first().or(other).unwrap_or(&size), conditions.get(1).copied());
-        shown.retain(|key| *key != x && Some(*key) != facet && (x, *key) != ("nodes", "code"));
-        Self {
-            x: x.to_owned(),
-            is_continuous: is_continuous(x),
-            series: shown.into_iter().map(str::to_owned).collect(),
-            facet: facet.map(str::to_owned),
-        }
     }
 }

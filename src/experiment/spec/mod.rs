@@ -13,6 +13,7 @@ pub mod folder;
 mod ignored;
 #[doc(hidden)]
 pub mod kept;
+mod layout;
 pub(super) mod limits;
 pub mod overrides;
 mod points;

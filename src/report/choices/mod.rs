@@ -45,6 +45,14 @@ const NUMBERS: [(&str, &str, Ordering); 10] = [
     ("yearly_loss", "loss a year", Less),
 ];
 
+/// The latencies of reads and writes, which readers see where a load has both.
+const APART: [(&str, &str, &str, f64); 4] = [
+    ("get_p50_ms", "get p50", "get", 50.0),
+    ("get_p99_ms", "get p99", "get", 99.0),
+    ("put_p50_ms", "put p50", "put", 50.0),
+    ("put_p99_ms", "put p99", "put", 99.0),
+];
+
 /// One configuration under one set of conditions.
 struct Row<'a> {
     trials: Vec<&'a TrialResult>,
@@ -205,6 +213,14 @@ fn table(
             ("source", ""),
             ("notes", ""),
         ]);
+    let apart = |row: &Row<'_>| {
+        APART.map(|(.., kind, percent)| {
+            Some(Metric::percentile(kind, percent).estimate(&row.trials)?.median)
+        })
+    };
+    let is_mixed = rows.iter().any(|row| matches!(apart(row), [Some(_), _, Some(_), _]));
+    let names =
+        names.chain(APART.map(|(name, heading, ..)| (name, if is_mixed { heading } else { "" })));
     let columns = names.map(|(name, heading)| Column {
         name: name.to_owned(),
         heading: heading.replace('_', " "),
@@ -246,6 +262,7 @@ fn table(
             text(Some(if row.trials[0].provenance.simulated { "simulated" } else { "measured" })),
             Field::Text(notes.join("; ")),
         ]);
+        fields.extend(apart(row).map(number));
         fields
     };
     Table { columns: columns.collect(), rows: rows.iter().map(fields).collect() }

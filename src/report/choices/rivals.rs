@@ -18,8 +18,8 @@ const FIGURE: &str = "e23-rivals";
 /// The measured panels: column, name, label of the axis, metric, one-way delay and share of reads.
 const MEASURED: [(&str, &str, &str, &str, f64, f64); 6] = [
     ("puts_per_s", "puts a second", "throughput", "throughput", 0.0, 0.0),
-    ("put_at_1_ms_ms", "put (ms), RTT 1 ms", "median", "put_p50", 0.5, 0.0),
-    ("put_at_20_ms_ms", "put (ms), RTT 20 ms", "median", "put_p50", 10.0, 0.0),
+    ("put_at_1_ms_ms", "ms/put at RTT 1 ms", "median", "put_p50", 0.5, 0.0),
+    ("put_at_20_ms_ms", "ms/put at RTT 20 ms", "median", "put_p50", 10.0, 0.0),
     ("reads_per_s", "reads a second", "throughput", "throughput", 0.0, 1.0),
     ("sent_per_user_byte", "traffic B/B", "bytes sent per byte", "wire_per_user_byte", 0.0, 0.0),
     ("disk_per_user_byte", "disk B/B", "bytes kept per byte", "records_after_load", 0.0, 0.0),
@@ -117,7 +117,7 @@ pub(super) fn table(experiment: &Experiment, results: &[TrialResult]) -> Option<
         fields
     };
     let rows = data.series_names().into_iter().map(row).collect();
-    let notes = vec![
+    let mut notes = vec![
         "A put's time is the median of one client, at that round trip (RTT) between nodes. \
          Reads are linearizable, go to any node, and mostly miss the cache. \
          Traffic is what all nodes send."
@@ -125,9 +125,28 @@ pub(super) fn table(experiment: &Experiment, results: &[TrialResult]) -> Option<
         loss_note(DiskFailures::default()),
         format!("Method: {}.", note(&data)),
     ];
+    notes.splice(..0, facets.iter().filter_map(short_of_links));
     Some(Choices {
         experiment: experiment.id.clone(),
         table: Table { columns: columns.collect(), rows },
         notes,
     })
+}
+
+/// Names the systems whose throughput the links did not limit, so that a larger machine may raise it.
+fn short_of_links(Facet { name, data, .. }: &Facet) -> Option<String> {
+    let (Plot::Points(points), Metric::Throughput) = (&data.plot, &data.metric) else {
+        return None;
+    };
+    let each = points.series.iter().filter_map(|line| {
+        let limit = line
+            .points
+            .first()?
+            .notes
+            .iter()
+            .find_map(|note| note.strip_prefix(crate::remarks::LIMITED_BY))?;
+        (!limit.ends_with("link")).then(|| format!("{} by {limit}", line.name))
+    });
+    let each = each.reduce(|all, one| format!("{all}, {one}"))?;
+    Some(format!("In {name}, these did not fill their links, but were limited otherwise: {each}."))
 }

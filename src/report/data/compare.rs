@@ -44,9 +44,9 @@ impl<'g, 'a> Comparison<'g, 'a> {
             })
         });
         let spots: Vec<(Spot<'g, 'a>, ParameterValues)> = spots.collect();
-        let shown: Vec<&str> = spec.series.iter().chain([&spec.x]).map(String::as_str).collect();
-        let is_along_x =
-            ["code", "nodes"].contains(&spec.x.as_str()) || grid.xs.iter().any(|x| x == name);
+        let x = if ["k", "m"].contains(&&*spec.x) { "code" } else { &spec.x };
+        let shown: Vec<&str> = spec.series.iter().map(String::as_str).chain([x]).collect();
+        let is_along_x = ["code", "nodes"].contains(&x) || grid.xs.iter().any(|x| x == name);
         for (own, parameters) in &spots {
             // Simulated series are compared with simulated ones, unless the figure compares targets.
             let near = spots.iter().filter(|(other, _)| {
@@ -135,7 +135,19 @@ impl<'g, 'a> Comparison<'g, 'a> {
             } else {
                 "on as many nodes"
             };
-            return format!("{plain} {alike}");
+            let config = |spot: &Spot<'_, 'a>| Some(&spot.trials.values().next()?.trial.config);
+            let sizes = self
+                .pairs
+                .iter()
+                .filter_map(|[own, base]| Some((config(base)?.nodes, &config(own)?.code)));
+            let each = BTreeSet::from_iter(sizes)
+                .into_iter()
+                .map(|(nodes, code)| format!("{nodes} for {code}"));
+            return format!(
+                "{plain} {alike}{}{})",
+                crate::caption::NAMELY,
+                Vec::from_iter(each).join(", ")
+            );
         }
         let names: BTreeSet<&String> = bases().map(|base| &base.group.shown).collect();
         let is_a_series = self.pairs.iter().all(|[own, base]| own.group.key != base.group.key);

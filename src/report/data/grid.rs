@@ -67,7 +67,7 @@ pub(super) struct Group<'a> {
 impl<'a> Row<'a> {
     /// The row of a result.
     pub fn of(result: &'a TrialResult) -> Self {
-        Self { result, parameters: result.trial.config.parameters().into() }
+        Self { result, parameters: result.trial.config.typed().for_figures().into() }
     }
 
     /// A parameter's value; null when there is none of that name.

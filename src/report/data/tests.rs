@@ -263,5 +263,5 @@ fn the_answer_on_offered_load_names_the_highest_that_was_served() {
     let data = figure(&experiment("x = 'offered_ops_per_s'\ny = 'put_p99'"), &all);
     let said = crate::findings::answer(&data);
     assert!(said.contains("coded 3+2 serves 600 op/s at a put latency p99 of 2.1"), "{said}");
-    assert!(said.ends_with(" ms, but not 5000 op/s."), "{said}");
+    assert!(said.ends_with(" ms (2 trials), but not 5000 op/s."), "{said}");
 }

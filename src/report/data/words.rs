@@ -25,7 +25,7 @@ pub(super) fn place_text(key: &str, value: &Value) -> String {
 }
 
 /// A parameter's value as the name of a panel, which has no axis to say what a bare number means.
-pub(crate) fn panel_text(key: &str, value: &Value) -> String {
+pub(super) fn panel_text(key: &str, value: &Value) -> String {
     let text = place_text(key, value);
     match value.as_f64() {
         Some(share) if key == "read_share" => format!("{} % reads", (share * 1e4).round() / 100.0),
@@ -41,6 +41,17 @@ pub(crate) fn panel_text(key: &str, value: &Value) -> String {
         }
         Some(_) | None => text,
     }
+}
+
+/// A number with the words that say what it is, such as `1 % loss`; None for a name.
+pub(crate) fn condition(key: &str, value: &Value) -> Option<String> {
+    let number = value.as_f64()?;
+    let phrase = Parameter::named(key).caption_text(value).filter(|_| key != "read_share");
+    let phrase = phrase
+        .unwrap_or_else(|| panel_text(key, value))
+        .replace(" between nodes", "")
+        .replace('_', " ");
+    Some(if key == "rate_mbit" && number > 0.0 { format!("links of {phrase}") } else { phrase })
 }
 
 /// `5 copies` for the code `1+4`; None for a code that is no replication.
@@ -73,13 +84,19 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
         Some(_) | None => return None,
     };
     let rest = keys.iter().zip(values).filter(|(key, _)| !said.contains(&key.as_str()));
+    let rest =
+        rest.filter(|(key, _)| code.is_none() || !["k", "m", "copies"].contains(&key.as_str()));
     // Copies use no coding library.
     let rest = rest.filter(|(key, value)| {
         *key != "backend"
             || copies(&first.code).is_none()
             || **value != TrialConfig::default().backend
     });
-    let rest = rest.map(|(key, value)| parameter_text(key, value)).filter(|part| !part.is_empty());
+    let rest =
+        rest.map(|(key, value)| {
+            if value.is_number() { panel_text(key, value) } else { parameter_text(key, value) }
+        })
+        .filter(|part| !part.is_empty());
     Some(rest.fold(system, |name, part| {
         format!("{name}{}{part}", if part.starts_with('+') { " " } else { ", " })
     }))

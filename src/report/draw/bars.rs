@@ -14,9 +14,9 @@ use crate::caption::number_text;
 use crate::data::{FigureData, Point, Points, Series, Stack, StackedBars};
 use crate::metric::Unit;
 use distkv_experiment::figure_spec::AxisSpec;
-use plotters::prelude::Text;
+use plotters::prelude::{PathElement, Text};
 use plotters::style::text_anchor::{HPos, VPos};
-use plotters::style::{BLACK, FontTransform};
+use plotters::style::{BLACK, Color as _, FontTransform, WHITE};
 
 /// Share of a category's width that its bars fill.
 const FILLED: f64 = 0.8;
@@ -59,6 +59,7 @@ pub(super) fn part<'a>(
                 let look =
                     by_place.as_ref().and_then(|all| all.get(place_of(point))).unwrap_or(&look);
                 marks::bar(area, one, two, *look, fill_of(point, *look))?;
+                mark_clipped(area, panel, (one.0, two.0), point.y.median)?;
                 let middle = i32::midpoint(one.0, two.0);
                 inline_svg::point(area, (middle, two.1))?;
                 let cap = ((two.0 - one.0) / 3).min(28);
@@ -73,6 +74,28 @@ pub(super) fn part<'a>(
         draw_bounds(area, panel, (points, shared), FILLED / 2.0)
     };
     (entries, SheetPart::new(x_axis(data, points), y, 0, body))
+}
+
+/// Breaks a bar at each end where the axis cuts it off.
+fn mark_clipped(
+    area: &Area<'_>,
+    panel: &Panel<'_>,
+    (left, right): (i32, i32),
+    value: f64,
+) -> Drawn {
+    let floor = panel.y.scale.floor();
+    let ends = [
+        (value > floor && !panel.y.holds(value), panel.top + 90),
+        (floor > 0.0, panel.bottom - 60),
+    ];
+    for (_, y) in ends.into_iter().filter(|end| end.0) {
+        let slash = |shift: i32| [(left - 12, y + 22 + shift), (right + 12, y - 22 + shift)];
+        area.draw(&PathElement::new(slash(0), WHITE.stroke_width(36)))?;
+        for shift in [-20, 20] {
+            area.draw(&PathElement::new(slash(shift), BLACK.stroke_width(8)))?;
+        }
+    }
+    Ok(())
 }
 
 /// The look of each bar, if there is one series and every name on x has a look of its own.
@@ -196,6 +219,7 @@ fn draw_stack(
         }
         from = to;
     }
+    mark_clipped(area, panel, (panel.x_at(left), panel.x_at(right)), from)?;
     let mut top = panel.y_at(from);
     inline_svg::series(area, None)?;
     inline_svg::point(area, (middle, top))?;

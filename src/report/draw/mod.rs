@@ -15,9 +15,12 @@ mod scale;
 mod sheet;
 mod style;
 mod surface;
+mod theme;
 mod timelines;
 
-use super::caption::{footnote, panels, what};
+pub(crate) use theme::Theme;
+
+use super::caption::{baseline, footnote, panels, what, y_words};
 use super::data::{FigureData, Plot};
 use super::figure::FigureError;
 use legend::Entry;
@@ -26,7 +29,7 @@ use plotters::coord::Shift;
 use plotters::drawing::{DrawingArea, DrawingAreaErrorKind};
 use plotters::prelude::SVGBackend;
 use resvg::usvg;
-use sheet::{Sheet, SheetPart, room};
+use sheet::{Format, Sheet, SheetPart};
 use std::sync::{Arc, OnceLock};
 use style::{FAMILY, FONT};
 
@@ -48,31 +51,54 @@ pub use crate::old_names::draw::*;
 
 /// Draws the figure in every format.
 pub fn draw(data: &FigureData) -> Result<Drawing, FigureError> {
-    finished(data, data.adjusted.bare)
+    alone(data).draw(data, data.adjusted.bare)
 }
 
 /// The figure as SVG for `report.html`, in the colours of the page and without a fixed size.
 pub fn for_page(data: &FigureData) -> Result<String, FigureError> {
-    Ok(inline_svg::inline(&sheet(data, data.adjusted.bare)?))
+    alone(data).for_page(data)
 }
 
 /// Same as [`draw`], without title and footnote, which the caption beside the figure contains.
 pub fn draw_bare(data: &FigureData) -> Result<Drawing, FigureError> {
-    finished(data, true)
+    alone(data).draw(data, true)
 }
 
-fn finished(data: &FigureData, is_bare: bool) -> Result<Drawing, FigureError> {
-    let failed = |reason: String| FigureError::Draw { id: data.id.clone(), reason };
-    convert(&sheet(data, is_bare)?).map_err(failed)
+fn alone(data: &FigureData) -> Theme {
+    Theme::of(std::slice::from_ref(data))
+}
+
+impl Theme {
+    pub fn draw(&self, data: &FigureData, is_bare: bool) -> Result<Drawing, FigureError> {
+        let failed = |reason: String| FigureError::Draw { id: data.id.clone(), reason };
+        convert(&self.inked(sheet(data, is_bare, self)?)).map_err(failed)
+    }
+
+    pub fn for_page(&self, data: &FigureData) -> Result<String, FigureError> {
+        Ok(inline_svg::inline(&sheet(data, data.adjusted.bare, self)?))
+    }
+
+    /// A line about the letters of `figures` that the font lacks, if there are any.
+    pub fn lacking_letters(&self, figures: &[FigureData]) -> Option<String> {
+        let each = figures
+            .iter()
+            .filter_map(|data| Some((&*data.id, style::lacking(&sheet(data, false, self).ok()?))));
+        let (ids, letters): (Vec<_>, String) = each.filter(|one| !one.1.is_empty()).unzip();
+        let (ids, letters) = (ids.join(", "), style::lacking(&letters));
+        (!ids.is_empty()).then(|| {
+            format!("{ids}: the font lacks '{letters}', so boxes are drawn; use other letters")
+        })
+    }
 }
 
 /// The figure as SVG with text as text.
-fn sheet(data: &FigureData, is_bare: bool) -> Result<String, FigureError> {
+fn sheet(data: &FigureData, is_bare: bool, theme: &Theme) -> Result<String, FigureError> {
     let failed = |reason: String| FigureError::Draw { id: data.id.clone(), reason };
     style::load_font().map_err(failed)?;
     let all = panels(data);
-    let room = room(data.adjusted.width, all.len());
-    let shared: Vec<Shared> = all.iter().map(|one| Shared::of(data, one, room)).collect();
+    let format = Format::of(data.adjusted.width, theme.size_cm);
+    let room = format.room(all.len());
+    let shared: Vec<Shared> = all.iter().map(|one| Shared::of(data, one, room, theme)).collect();
     let (mut legend, mut parts) = (Vec::<Entry>::new(), Vec::new());
     for (one, shared) in all.iter().zip(&shared) {
         let (entries, part) = part(one, shared);
@@ -83,9 +109,22 @@ fn sheet(data: &FigureData, is_bare: bool) -> Result<String, FigureError> {
         }
         parts.extend(part);
     }
+    let has_one_baseline = all.iter().all(|one| baseline(one) == baseline(data));
+    if data.adjusted.ratio && has_one_baseline {
+        legend.push(Entry { sample: legend::Sample::Contour, name: baseline(data).to_owned() });
+    }
     if let Plot::Facets(facets) = &data.plot {
         for ((part, facet), letter) in parts.iter_mut().zip(facets).zip('a'..) {
-            part.name = format!("({letter}) {}", facet.name);
+            let said = data
+                .adjusted
+                .facet
+                .as_ref()
+                .and_then(|key| crate::data::words::condition(key, &facet.value));
+            part.name = format!("({letter}) {}", said.as_ref().unwrap_or(&facet.name));
+            if data.adjusted.ratio && !has_one_baseline {
+                part.name += &format!(", over {}", baseline(&facet.data));
+                part.y.label = y_words(data).0;
+            }
             if data.has_several_metrics() {
                 part.y.label.clear();
             }
@@ -97,7 +136,7 @@ fn sheet(data: &FigureData, is_bare: bool) -> Result<String, FigureError> {
         legend,
         parts,
         note: said(footnote(data)),
-        width: data.adjusted.width,
+        format,
     };
     sheet.draw().map_err(failed)
 }

@@ -20,14 +20,14 @@ pub(super) struct Shared {
 
 impl Shared {
     /// The properties for the panel `one` of the figure `data`, which is `room` wide.
-    pub fn of(data: &FigureData, one: &FigureData, room: i32) -> Self {
+    pub fn of(data: &FigureData, one: &FigureData, room: i32, theme: &super::Theme) -> Self {
         let all = panels(data);
-        let mut named: Vec<(String, (String, bool))> = Vec::new();
+        let mut looks: Vec<(String, Look)> = Vec::new();
         let mut bounds: Vec<String> = Vec::new();
         for panel in &all {
-            for (name, stands_for, simulated) in names(panel) {
-                if named.iter().all(|known| known.0 != name) {
-                    named.push((name, (stands_for, simulated)));
+            for (name, _, simulated) in names(panel) {
+                if looks.iter().all(|known| known.0 != name) {
+                    looks.push((name.clone(), theme.look(&name, simulated)));
                 }
             }
             if let Plot::Points(points) = &panel.plot {
@@ -35,8 +35,7 @@ impl Shared {
                 bounds.extend(new.filter(|name| !bounds.contains(name)).collect::<Vec<_>>());
             }
         }
-        let of: Vec<(&str, bool)> = named.iter().map(|(_, of)| (of.0.as_str(), of.1)).collect();
-        let looks = named.iter().map(|known| known.0.clone()).zip(looks(&of)).collect();
+
         let whole: Vec<f64> = all.iter().flat_map(|panel| ys(panel)).collect();
         Self {
             looks,
@@ -75,8 +74,8 @@ pub(super) fn without_count(name: &str) -> &str {
 }
 
 /// For each series its name in the legend, the parameters behind the name, and true if it is
-/// simulated. The parameters decide the look, so that a renamed series keeps it.
-fn names(data: &FigureData) -> Vec<(String, String, bool)> {
+/// simulated. The parameters decide the colour, so that a renamed series keeps it.
+pub(super) fn names(data: &FigureData) -> Vec<(String, String, bool)> {
     let of = |name: &str, simulated: bool| {
         let name = without_count(name);
         let key = data

@@ -16,6 +16,7 @@ use plotters::style::{BLACK, Color as _, FontTransform, WHITE};
 
 /// Margin of the sheet.
 const EDGE: i32 = 45;
+const PANEL_MIN: i32 = 400;
 const TITLE_LINE: i32 = 140;
 const NOTE_LINE: i32 = 100;
 const TEXT_LINE: i32 = 125;
@@ -47,7 +48,7 @@ pub(super) struct Sheet<'a> {
     pub parts: Vec<SheetPart<'a>>,
     /// Footnote; empty in the same case as the title.
     pub note: String,
-    pub width: Width,
+    pub format: Format,
 }
 
 /// The rectangle that the axes span.
@@ -61,8 +62,11 @@ pub(super) struct Panel<'a> {
 }
 
 /// Sizes that depend on where a figure is shown, in units of the sheet.
-struct Format {
+#[derive(Clone, Copy)]
+pub(super) struct Format {
     width: i32,
+    /// The height of the whole sheet, if that is given.
+    height: Option<i32>,
     panel_height: i32,
     /// Largest number of panels side by side.
     columns: usize,
@@ -134,14 +138,22 @@ impl Panel<'_> {
 }
 
 impl Format {
-    const fn of(width: Width) -> Self {
+    /// The format for this place, with the sizes in centimetres that are given. Text keeps its size.
+    pub fn of(width: Width, size_cm: [Option<f64>; 2]) -> Self {
         let (width, panel_height, columns, inches_per_unit) = match width {
             Width::Column => (3330, 1500, 2, 0.001),
             Width::Text => (7000, 1700, 4, 0.001),
             // Ten inches wide, with text of 17 points.
             Width::Slide => (4400, 1700, 2, 10.0 / 4400.0),
         };
-        Self { width, panel_height, columns, inches_per_unit }
+        let [given, height] = size_cm.map(|cm| Some(to_units(cm? / 2.54 / inches_per_unit)));
+        let columns = given.map_or(columns, |width| usize::try_from(width / 1600).unwrap_or(1));
+        Self { width: given.unwrap_or(width), height, panel_height, columns, inches_per_unit }
+    }
+
+    /// The approximate width of a panel if there are `panels` of them.
+    pub fn room(&self, panels: usize) -> i32 {
+        self.cells(panels).1 - 580
     }
 
     /// The number of columns, and the width of each, for this number of panels.
@@ -151,15 +163,16 @@ impl Format {
     }
 }
 
-/// The approximate width of a panel if there are `panels` of them.
-pub(super) fn room(width: Width, panels: usize) -> i32 {
-    Format::of(width).cells(panels).1 - 580
-}
-
 impl Sheet<'_> {
     /// The sheet as SVG with text, every part drawn inside its panel.
     pub fn draw(&self) -> Result<String, String> {
-        let format = Format::of(self.width);
+        // Panels side by side are lower, so that each is about as wide as high.
+        let is_low = self.format.cells(self.parts.len()).0 > 1;
+        self.draw_with(self.format.panel_height * if is_low { 4 } else { 5 } / 5)
+    }
+
+    fn draw_with(&self, panel_height: i32) -> Result<String, String> {
+        let format = Format { panel_height, ..self.format };
         let title = wrapped(&self.title, TITLE, format.width - 2 * EDGE);
         let note = wrapped(&self.note, NOTE, format.width - 2 * EDGE);
         let legend = legend::arranged(&self.legend, format.width - 2 * EDGE);
@@ -172,6 +185,20 @@ impl Sheet<'_> {
         let under = last.panel.bottom + under(rows);
         let note_top = under + TEXT_LINE + 35;
         let height = note_top + NOTE_LINE * count(note.len()) + 15;
+        let rows = count(placed.len().div_ceil(format.cells(placed.len()).0));
+        let fitting = panel_height + format.height.map_or(0, |given| (given - height) / rows);
+        if fitting < PANEL_MIN {
+            let least = f64::from(height + rows * (PANEL_MIN - panel_height))
+                * format.inches_per_unit
+                * 2.54;
+            return Err(format!(
+                "its texts leave no room for the plot; give --height {}",
+                least.ceil()
+            ));
+        } else if fitting != panel_height {
+            return self.draw_with(fitting);
+        }
+        let height = format.height.unwrap_or(height);
         let mut svg = String::new();
         {
             let size = (format.width.unsigned_abs(), height.unsigned_abs());
@@ -201,8 +228,7 @@ impl Sheet<'_> {
         let (columns, cell) = format.cells(self.parts.len());
         let width = |tick: &Tick| text_width(&tick.1, TEXT);
         let y_labels = self.parts.iter().flat_map(|part| part.y.ticks.iter().map(width)).max();
-        // Panels side by side are lower, so that each is about as wide as high.
-        let height = if columns > 1 { format.panel_height * 4 / 5 } else { format.panel_height };
+        let height = format.panel_height;
         let (mut placed, mut top) = (Vec::new(), top);
         for row in self.parts.chunks(columns) {
             let lanes = row.iter().map(|part| part.lanes).max().unwrap_or(0);
@@ -253,7 +279,9 @@ impl Placed<'_> {
         self.draw_grid(area)?;
         (self.part.body)(area, panel)?;
         self.draw_frame(area)?;
-        let style = text_style(TEXT, HPos::Center, VPos::Bottom);
+        let fit = f64::from(panel.right - panel.left + 2 * EDGE)
+            / f64::from(text_width(&self.part.name, TEXT).max(1));
+        let style = text_style(TEXT * fit.min(1.0), HPos::Center, VPos::Bottom);
         let middle = i32::midpoint(panel.left, panel.right);
         let at = (middle, panel.top - LANE * self.part.lanes - 30);
         area.draw(&Text::new(self.part.name.clone(), at, style))

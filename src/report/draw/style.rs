@@ -119,39 +119,25 @@ pub(super) struct Look {
 /// The looks of all series of one figure. `names` has the name of each series, and true if the
 /// series is simulated. No two looks are the same.
 pub(super) fn looks(names: &[(&str, bool)]) -> Vec<Look> {
-    let mut taken: Vec<(String, usize, usize)> = Vec::new();
-    let mut shades: Vec<usize> = Vec::new();
-    let mut all = Vec::new();
-    for (name, simulated) in names {
-        let plain = name.trim_end_matches(" (sim)").to_owned();
-        // A simulated series looks like its measured twin.
-        let twin = taken.iter().find(|other| other.0 == plain).map(|other| (other.1, other.2));
-        let (colour, form) = twin.unwrap_or_else(|| {
-            let is_free = |colour: &usize| taken.iter().all(|other| other.1 != *colour);
-            let reserved =
-                |colour: &usize| names.iter().any(|(other, _)| colour_of(other) == Some(*colour));
-            let first_free = (0..PALETTE.len()).find(|colour| is_free(colour) && !reserved(colour));
-            let colour = colour_of(&plain).or(first_free).unwrap_or(taken.len() % PALETTE.len());
-            let forms = (0..SHAPES.len()).map(|step| (colour + step) % SHAPES.len());
-            let is_free = |form: &usize| taken.iter().all(|other| other.2 != *form);
-            let form = forms.clone().find(is_free).unwrap_or(colour);
-            (colour, form)
-        });
-        let twin = taken.iter().position(|other| other.0 == plain);
-        let alike = || taken.iter().zip(&shades).filter(|other| other.0.1 == colour);
-        let shade =
-            twin.map_or_else(|| alike().map(|of| of.1 + 1).max().unwrap_or(0), |at| shades[at]);
-        taken.push((plain, colour, form));
-        shades.push(shade);
-        all.push(Look {
+    let theme = super::Theme::default()
+        .with_names([names.iter().map(|one| (one.0.to_owned(), one.0.to_owned()))]);
+    names.iter().map(|(name, simulated)| theme.look(name, *simulated)).collect()
+}
+
+impl Look {
+    /// The number of colours, and of forms.
+    pub const KINDS: usize = PALETTE.len();
+    pub const SHADES: usize = 3;
+
+    pub fn new(colour: usize, shade: usize, form: usize, simulated: bool) -> Self {
+        Self {
             colour: shaded(PALETTE[colour], shade),
             dash: DASHES[form],
             shape: SHAPES[form],
             pattern: PATTERNS[form],
-            simulated: *simulated,
-        });
+            simulated,
+        }
     }
-    all
 }
 
 /// The first series of a colour has the full colour, the second a darker shade, others a lighter
@@ -170,7 +156,7 @@ pub(super) fn has_look(name: &str) -> bool {
     colour_of(name).is_some()
 }
 
-fn colour_of(name: &str) -> Option<usize> {
+pub(super) fn colour_of(name: &str) -> Option<usize> {
     let has = |known: &&(&str, usize)| name.split([' ', ',']).any(|word| word == known.0);
     COLOURS.iter().find(has).map(|known| known.1)
 }
@@ -178,6 +164,14 @@ fn colour_of(name: &str) -> Option<usize> {
 pub(super) fn text_style(size: f64, horizontal: HPos, vertical: VPos) -> TextStyle<'static> {
     let style = (PLOTTERS_FAMILY, size).into_text_style(&(1, 1));
     style.pos(Pos::new(horizontal, vertical)).color(&BLACK)
+}
+
+/// The letters of `text` that the font lacks, each once.
+pub(super) fn lacking(text: &str) -> String {
+    let Ok(font) = ttf_parser::Face::parse(FONT, 0) else { return String::new() };
+    let lacked =
+        text.chars().filter(|letter| !letter.is_ascii() && font.glyph_index(*letter).is_none());
+    std::collections::BTreeSet::from_iter(lacked).into_iter().collect()
 }
 
 /// Makes the font known to plotters, once.

@@ -144,7 +144,11 @@ fn every_claim_gets_an_answer_and_pairs_go_where_it_is_open() {
         crate::findings::trend(&figure::data_of(&experiments, &results).unwrap()[0]).unwrap(),
         "In throughput, coded 3+2 is worse than 5 copies at 2 KiB."
     );
-    assert!(lines[3].ends_with(") times as fast. [at least 1: near threshold]"), "{text}");
+    assert!(
+        lines[3].contains(" times as fast (95 % interval ")
+            && lines[3].ends_with("). [at least 1: near threshold]"),
+        "{text}"
+    );
     assert_eq!(lines[4], "Claims (holds: 1, does not hold: 1, near threshold: 1)");
     let has = |id: &str| bench.out().join(format!("figures/{id}.svg")).exists();
     assert!(has("gain") && !has("tail"), "the profile names its figures");

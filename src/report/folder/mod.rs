@@ -15,6 +15,7 @@ pub use live::LiveReport;
 use crate::choices::Choices;
 use crate::claims::ClaimsFileError;
 use crate::data::FigureData;
+use crate::draw::Theme;
 use crate::figure::{self, FigureError};
 use crate::page::{self, PageError};
 use crate::paper::{self, PaperError};
@@ -76,6 +77,22 @@ pub struct Wanted {
     pub paper: bool,
     /// Also the folder `histograms`.
     pub hlog: bool,
+    /// The parameter on the x axis. With it or with `metrics`, new figures are drawn, and nothing else.
+    pub x: Option<String>,
+    /// The metrics of these figures.
+    pub metrics: Vec<crate::metric::Metric>,
+    /// The width and the height of the figures in centimetres.
+    pub size_cm: [Option<f64>; 2],
+    /// True for figures in black and white.
+    pub is_grey: bool,
+}
+
+impl Wanted {
+    pub(crate) fn theme(&self, figures: &[FigureData]) -> Theme {
+        let mut theme = Theme::of(figures);
+        (theme.size_cm, theme.is_grey) = (self.size_cm, self.is_grey);
+        theme
+    }
 }
 
 /// What [`RunFolder::draw`] has written.
@@ -128,17 +145,33 @@ impl<'a> RunFolder<'a> {
     /// Draws what is `wanted`. Verdicts that the folder has stay as they are; a whole report in a
     /// folder without any gets them first.
     pub fn draw(&self, wanted: &Wanted) -> Result<Drawn, FolderError> {
-        let (out, is_part) = (wanted.out.as_deref().unwrap_or(self.dir), !wanted.only.is_empty());
+        let is_new = wanted.x.is_some() || !wanted.metrics.is_empty();
+        let (out, is_part) =
+            (wanted.out.as_deref().unwrap_or(self.dir), is_new || !wanted.only.is_empty());
         if !is_part && wanted.out.is_none() && !out.join("claims.json").exists() {
             self.decide()?;
         }
         let Self { defined: Definitions { experiments, catalogue, prices, .. }, results, .. } =
             self;
-        let chosen =
-            &if is_part { selected(experiments, &wanted.only)? } else { self.wanted_experiments() };
-        let figures = figure::draw_all(chosen, results, &out.join("figures"))?;
+        let chosen = if wanted.only.is_empty() {
+            self.wanted_experiments()
+        } else {
+            selected(experiments, &wanted.only)?
+        };
+        let chosen = &if is_new { self.with_asked_figures(chosen, wanted)? } else { chosen };
+        let figures = figure::data_of(chosen, results)?;
+        // A part of the figures keeps the looks of the whole.
+        let whole =
+            is_part.then(|| figure::data_of(&self.wanted_experiments(), results).ok()).flatten();
+        let theme = wanted.theme(whole.as_ref().unwrap_or(&figures)).with(&figures);
+        figure::write_all(&figures, &out.join("figures"), &theme)?;
+        theme.lacking_letters(&figures).inspect(|line| (self.notice)(line));
         figure::unmatched(chosen, results).iter().for_each(|line| (self.notice)(line));
-        if is_part && figures.is_empty() {
+        if is_new && figures.is_empty() {
+            return Err(FolderError::Other(
+                "--metric: no trial has enough values of it".to_owned(),
+            ));
+        } else if is_part && figures.is_empty() {
             let only = wanted.only.join(",");
             return Err(FolderError::Other(format!("--only {only}: there are no results for it")));
         }
@@ -149,10 +182,8 @@ impl<'a> RunFolder<'a> {
             places.push(("histograms", out.join("histograms")));
         }
         if wanted.paper {
-            let main = match is_part && out.join("paper/main.tex").exists() {
-                true => paper::write_figures(out, &figures)?.0,
-                false => paper::write(out, &figures)?,
-            };
+            let has_main = !is_part || !out.join("paper/main.tex").exists();
+            let (main, _) = paper::write_themed(out, &figures, &theme, has_main)?;
             places.push(("paper", main));
             if !is_part {
                 places.push(("appendix", self.write_appendix(out, &figures)?));
@@ -184,6 +215,29 @@ impl<'a> RunFolder<'a> {
         let text =
             answers(LINES_MAX.saturating_sub(warnings.lines().count()))? + &tables + &warnings;
         Ok(Drawn { text, places })
+    }
+
+    /// Those of the `chosen` experiments that can show what is `wanted`, with the figures for it.
+    fn with_asked_figures(
+        &self,
+        chosen: Vec<Experiment>,
+        wanted: &Wanted,
+    ) -> Result<Vec<Experiment>, FolderError> {
+        let (mut able, mut problem) =
+            (Vec::new(), "--only: there are no results for it".to_owned());
+        for one in chosen.into_iter().filter(|one| !one.figures.is_empty()) {
+            match one.asked_figures(
+                self.results.iter().map(|result| &result.trial),
+                wanted.x.as_deref(),
+                &wanted.metrics,
+            ) {
+                Ok(figures) => {
+                    able.extend((!figures.is_empty()).then_some(Experiment { figures, ..one }))
+                }
+                Err(why) => problem = why,
+            }
+        }
+        if able.is_empty() { Err(FolderError::Other(problem)) } else { Ok(able) }
     }
 
     /// The experiments, each with the figures that its runs were asked for.

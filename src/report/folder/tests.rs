@@ -10,6 +10,7 @@ use distkv_experiment::{Plan, Request, Trial, TrialConfig};
 /// A folder with one result for each of `experiments`.
 fn run_of(experiments: &[&str]) -> tempfile::TempDir {
     let run = tempfile::tempdir().unwrap();
+    std::fs::create_dir(run.path().join("definitions")).unwrap();
     std::fs::create_dir(run.path().join("trials")).unwrap();
     for id in experiments {
         sample(id, 0, TrialConfig::default(), 900).write(&run.path().join("trials")).unwrap();

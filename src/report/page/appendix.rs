@@ -55,8 +55,7 @@ pub(crate) fn write(
 ) -> Result<PathBuf, PageError> {
     let Content { run, results, .. } = *content;
     let (state, efforts, shown) = (&RunState::read(run)?, &Efforts::read(run)?, Shown::of(content));
-    let verdicts =
-        claims::read(read_claims(run)?.as_deref(), |row| Some(shown.figure_of(row)?.id.as_str()))?;
+    let verdicts = claims::read(read_claims(run)?.as_deref(), |row| shown.figure_of(row))?;
     let mut verdicts = verdicts.unwrap_or_default();
     verdicts.sort_by_key(|one| catalogue.rank(one.experiment()));
     let trials = |id: &str| results.iter().filter(|one| one.trial.experiment == id).count();
@@ -138,7 +137,7 @@ fn commands(page: &Page<'_>, ran: &[&Experiment], catalogue: &Catalogue) -> Vec<
 impl Appendix<'_> {
     /// The id of the figure that supports a claim, with its number if `main.tex` has it.
     fn figure(&self, claim: &ShownClaim<'_>) -> String {
-        let id = claim.figure.unwrap_or("none");
+        let id = claim.figure.map_or("none", |data| &data.id);
         let place = self.main.iter().position(|data| data.id == id);
         place.map_or_else(|| id.to_owned(), |place| format!("{id} (Fig. {})", place + 1))
     }

@@ -38,16 +38,16 @@ const FIRST: [&str; 12] = [
 
 pub(super) type Row = Map<String, Value>;
 
-/// A decided claim or check, with the id of the figure that shows it.
+/// A decided claim or check, with the figure that shows it.
 pub(super) struct ShownClaim<'a> {
     pub row: Row,
-    pub figure: Option<&'a str>,
+    pub figure: Option<&'a crate::data::FigureData>,
 }
 
 /// Reads all claims; None without a `claims.json`.
 pub(super) fn read<'a>(
     text: Option<&str>,
-    figure_of: impl Fn(&Row) -> Option<&'a str>,
+    figure_of: impl Fn(&Row) -> Option<&'a crate::data::FigureData>,
 ) -> Result<Option<Vec<ShownClaim<'a>>>, ClaimsError> {
     let Some(text) = text else { return Ok(None) };
     let json: Value = serde_json::from_str(text).map_err(|error| ClaimsError(error.to_string()))?;
@@ -93,6 +93,11 @@ impl ShownClaim<'_> {
         self.text(&["id"])
     }
 
+    /// Its name for people, or else its id.
+    pub fn name(&self) -> &str {
+        self.text(&["name", "id"])
+    }
+
     pub fn words(&self) -> &str {
         self.text(&["claim", "text", "statement"])
     }
@@ -103,14 +108,14 @@ impl ShownClaim<'_> {
         let mut ends = ["corrected", "interval"].into_iter().filter_map(|key| self.row.get(key));
         let pairs = self.count("pairs");
         let behind = match ends.find(|ends| !ends.is_null()) {
-            Some(ends) => format!(" ({})", shown(Some(ends))),
+            Some(ends) => format!(" (95 % interval {})", shown(Some(ends))),
             None if pairs == 1 => " (one pair of trials)".to_owned(),
             None if pairs > 1 => format!(" ({pairs} pairs of trials)"),
             None => String::new(),
         };
         let mut sentence = match self.text(&["answer"]) {
             "" => format!("{}; measured: {ratio}{behind}", self.words()),
-            given => given.replace("{}", &(ratio + &behind)),
+            given => given.replace("{}", &ratio) + &behind,
         };
         sentence.extend(
             self.row.get("store").and_then(Value::as_str).map(|store| format!(" ({store})")),
@@ -295,7 +300,8 @@ mod tests {
         let details = "Claimed: a; 9 pairs; no steady state in 2 of 9 pairs; over 5 % of CPU time \
                        stolen in 3 of 9 pairs";
         assert!(
-            text.contains("It is 2.50 (2.40 to 2.60) times as fast.") && text.contains(details)
+            text.contains("It is 2.50 times as fast (95 % interval 2.40 to 2.60).")
+                && text.contains(details)
         );
         let places = ["claim-T2", "environment", "cite", "claim-C1"];
         assert!(places.map(|id| text.find(&format!("id=\"{id}\"")).unwrap()).is_sorted());

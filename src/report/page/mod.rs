@@ -104,9 +104,9 @@ pub(crate) fn write_listed(
     prices: &Prices,
     stated_claims: &Claims,
 ) -> Result<PathBuf, PageError> {
-    let mut drawn = Vec::new();
+    let (mut drawn, theme) = (Vec::new(), draw::Theme::of(figures));
     for data in figures {
-        drawn.push((data, draw::for_page(data)?));
+        drawn.push((data, theme.for_page(data)?));
     }
     let claims = read_claims(run)?;
     let claims = claims.as_deref();
@@ -171,7 +171,7 @@ fn page_of(
     let data: Vec<&FigureData> = content.figures.iter().map(|figure| figure.0).collect();
     let chapters = chapters(content.experiments, catalogue);
     let shown = Shown::of(content);
-    let verdicts = claims::read(content.claims, |row| Some(shown.figure_of(row)?.id.as_str()))?;
+    let verdicts = claims::read(content.claims, |row| shown.figure_of(row))?;
     let has_claims = verdicts.is_some();
     let verdicts = &verdicts.unwrap_or_default();
     let answers = Answered::all((content.experiments, catalogue), &data, verdicts);
@@ -189,7 +189,7 @@ fn page_of(
     let choices = content.experiments.iter().filter_map(|one| {
         let choices = Choices::of(one, catalogue, content.results, content.prices)?;
         let (headings, rows) = choices.texts();
-        Some((one.id.as_str(), Grid::of(headings, rows), choices.notes.join(" ")))
+        Some((one.name(), Grid::of(headings, rows), choices.notes.join(" ")))
     });
     let html = Html {
         run: content.run_name(),
@@ -399,7 +399,11 @@ impl Page<'_> {
         let Content { figures, results, prices, .. } = self.content;
         let own = figures.iter().filter(|(data, _)| data.experiment == experiment.id);
         let shown = own.map(|(data, svg)| {
-            let decides = self.verdicts.iter().filter(|one| one.figure == Some(&data.id)).collect();
+            let decides = self
+                .verdicts
+                .iter()
+                .filter(|one| one.figure.is_some_and(|of| of.id == data.id))
+                .collect();
             Figure { experiment, data, svg, command: self.command(experiment, data), decides }
         });
         let (above, figures): (Vec<_>, Vec<_>) = shown.partition(|one| self.is_leading(one.data));

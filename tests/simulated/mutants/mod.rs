@@ -118,7 +118,7 @@ found_in_simulation! {
     paths_are_trusted: TrustsPaths, "progress", surroundings::narrow, 0, 20;
     places_are_never_given_away: KeepsSilent, "progress", surroundings::replaced, 0, 20;
     a_client_that_moved_is_a_new_one: ForgetsMoved, "progress", surroundings::wandering, 0, 5;
-    a_lease_never_ends: IgnoresLeaseExpiry, "order", scenarios::stale, 200, 600;
+    a_lease_never_ends: IgnoresLeaseExpiry, "order", scenarios::stale, 300, 600;
     grants_are_forgotten_at_a_restart: ForgetsGrants, "order", scenarios::restarts, 0, 60;
     a_leader_leads_after_its_transfer: LeadsAfterTransfer, "order", scenarios::handovers, 0, 100;
     reads_are_not_confirmed: ReadsUnconfirmed, "order", scenarios::stale, 0, 100;

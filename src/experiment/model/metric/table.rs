@@ -149,7 +149,7 @@ metrics! {
     "staleness_ms" as STALENESS_MS, samples(is_eventual).words("age of a stale read")
         .column(0, "staleness_s", 1e3);
     /// Sample: time from a node's return until it holds all its data.
-    "repair_seconds" as REPAIR_SECONDS, samples(is_repair).words("time until level again")
+    "repair_seconds" as REPAIR_SECONDS, samples(is_repair).words("repair time")
         .column(0, "repair_s", 1.0);
     /// Sample: bytes that all other nodes sent for the repair of one, in an idle cluster.
     "repair_bytes" as REPAIR_BYTES, samples(is_repair).words("bytes sent for repair")

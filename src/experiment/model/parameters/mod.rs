@@ -20,6 +20,19 @@ impl Parameters {
         all
     }
 
+    /// [`Self::by_name`] with `k` and `m` of the code, and the number of `copies` if it makes these.
+    #[doc(hidden)]
+    pub fn for_figures(&self) -> Map<String, Value> {
+        let mut all = self.by_name();
+        let [k, m] = self.parsed_code().map_or([0; 2], |code| [code.k(), code.m()]);
+        let copies = if k == 1 { (k + m).to_string() } else { String::new() };
+        all.extend(
+            [("k", k.into()), ("m", m.into()), ("copies", copies.into())]
+                .map(|(key, value)| (key.to_owned(), value)),
+        );
+        all
+    }
+
     /// The fields as a result has them.
     pub(crate) fn fields(&self) -> Map<String, Value> {
         let Value::Object(all) = serde_json::json!(self) else { unreachable!("it is a struct") };

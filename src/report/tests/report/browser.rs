@@ -164,7 +164,7 @@ fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
     assert!(answers[1].contains("<figure id=\"e1-gain\""), "{}", answers[1]);
     assert!(answers[1..].iter().all(|answer| answer.contains("<figure ")));
     assert_eq!(text.matches("<figure ").count(), figures.len());
-    for id in ["E8", "E16", "E18"] {
+    for id in ["ycsb", "load-balancer", "slow-disk"] {
         assert!(text.contains(&format!("<summary>Costs of {id}</summary>")), "{id}");
     }
 }

@@ -91,11 +91,11 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
     let found = findings(&refs);
     assert_eq!(found.len(), 5);
     assert_eq!(found[0].question, "From which size does coding pay?");
-    assert!(found[0].answer.contains(" times the throughput of copies"), "{}", found[0].answer);
+    assert!(found[0].answer.contains(" times that of copies"), "{}", found[0].answer);
     assert_eq!(found[3].figure.id, "e3-disk", "it is marked for the paper");
     for one in &found {
         assert!(one.answer.ends_with('.') && one.answer.contains(char::is_numeric), "{one:?}");
-        assert!(one.answer.len() < 330, "{}", one.answer);
+        assert!(one.answer.split(". ").all(|sentence| sentence.len() < 330), "{}", one.answer);
     }
     // Experiments that were not run have no finding, and others take their place.
     all.retain(|data| ["E7", "E14"].contains(&data.experiment.as_str()));
@@ -173,7 +173,9 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
     let bounds = bounds[0].points.iter().map(|(x, y)| format!("{x} {y:.1}"));
     assert!(bounds.eq(["0 2.0", "1 2.0", "2 3.0", "3 3.2", "4 4.0", "5 4.5", "6 6.2"]));
     // These are single trials, which the sentence says, and no star.
-    assert!(findings(&[&drawn("e1-gain")])[0].answer.contains("(one trial) times"));
+    assert!(
+        findings(&[&drawn("e1-gain")])[0].answer.contains("copies (one trial). With values of")
+    );
     assert!(!distkv_report::draw::for_page(&drawn("e2-break-even")).unwrap().contains('*'));
 }
 
