@@ -76,36 +76,27 @@ impl CapacitySearch {
     }
 }
 
-/// The result of a probe for the load that it offered.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum ProbeVerdict {
-    /// The load holds the objective.
-    Held,
-    /// The load does not hold the objective, for this reason.
-    Over(String),
-    /// The generator was late, and nothing else was wrong. This says nothing about the store.
-    Late(String),
-}
-
-impl ProbeVerdict {
-    /// A load holds if no operation failed, the store kept up with the offered rate, the p99 from
-    /// due time of every kind of operation is within the objective, and the generator was not late.
-    pub(super) fn of(run: &Measurement, load: f64, p99_us: u64, objective_ms: f64) -> Self {
-        let (errors, timeouts) = run.errors_and_timeouts();
-        let failed = errors + timeouts;
-        if failed > 0 {
-            return Self::Over(format!("{failed} operations failed"));
-        }
-        let done = run.count(counter::OPERATIONS);
-        if done == 0 || fell_behind(load, run.seconds, done) {
-            let due = load * run.seconds;
-            return Self::Over(format!("{done} operations of about {due:.0} were done in time"));
-        }
-        if p99_us as f64 > objective_ms * 1e3 {
-            return Self::Over(format!("p99 {p99_us} us, more than {objective_ms} ms"));
-        }
-        run.invalid.first().cloned().map_or(Self::Held, Self::Late)
+/// The reason why a probe did not hold its load; None if it did. A load holds if no operation failed,
+/// the store kept up with the offered rate, and the p99 of every kind of operation is within the
+/// objective. Latency counts from the due time, so a late generator cannot make a load hold.
+pub(super) fn why_over(
+    run: &Measurement,
+    load: f64,
+    p99_us: u64,
+    objective_ms: f64,
+) -> Option<String> {
+    let (errors, timeouts) = run.errors_and_timeouts();
+    let failed = errors + timeouts;
+    if failed > 0 {
+        return Some(format!("{failed} operations failed"));
     }
+    let done = run.count(counter::OPERATIONS);
+    if done == 0 || fell_behind(load, run.seconds, done) {
+        let due = load * run.seconds;
+        return Some(format!("{done} operations of about {due:.0} were done in time"));
+    }
+    (p99_us as f64 > objective_ms * 1e3)
+        .then(|| format!("p99 {p99_us} us, more than {objective_ms} ms"))
 }
 
 /// The load at which a search begins: within half a doubling of `around`, chosen by the trial's
@@ -168,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_generator_is_not_a_store_that_is_over() {
+    fn a_load_holds_by_its_latency_from_the_due_time_however_late_the_generator_was() {
         let late = vec!["the generator was late".to_owned()];
         let of = |operations, errors, invalid: &[String], p99_us| {
             let run = Measurement {
@@ -178,18 +169,17 @@ mod tests {
                 invalid: invalid.to_vec(),
                 ..Measurement::default()
             };
-            ProbeVerdict::of(&run, 100.0, p99_us, 100.0)
+            why_over(&run, 100.0, p99_us, 100.0)
         };
-        assert_eq!(of(100, 0, &[], 99_000), ProbeVerdict::Held);
-        assert_eq!(of(100, 0, &late, 99_000), ProbeVerdict::Late(late[0].clone()));
+        assert_eq!(of(100, 0, &[], 99_000), None);
+        assert_eq!(of(100, 0, &late, 99_000), None);
         for (verdict, why) in [
             (of(100, 0, &late, 101_000), "p99"),
             (of(50, 0, &[], 1000), "of about 100"),
             (of(0, 0, &late, 0), "of about 100"),
             (of(100, 1, &[], 1000), "1 operations failed"),
         ] {
-            let ProbeVerdict::Over(said) = &verdict else { panic!("{why}: {verdict:?}") };
-            assert!(said.contains(why), "{said}");
+            assert!(verdict.as_ref().is_some_and(|said| said.contains(why)), "{why}: {verdict:?}");
         }
     }
 

@@ -147,7 +147,9 @@ fn columns() -> Vec<String> {
 fn experiments() -> Vec<String> {
     let (all, catalogue) = Catalogue::built_in().unwrap();
     let row = |one: &crate::Experiment| {
-        let quick = if one.profile["quick"].repeats == Some(0) { "no" } else { "yes" };
+        let is_left_out =
+            catalogue.get(&one.id)?.is_aside || one.profile["quick"].repeats == Some(0);
+        let quick = if is_left_out { "no" } else { "yes" };
         Some(format!("`{}` | {} | {} | {quick}", one.name(), one.id, catalogue.question(&one.id)?))
     };
     all.iter().filter_map(row).collect()

@@ -9,7 +9,7 @@ mod owed;
 #[cfg(test)]
 mod tests;
 
-use super::capacity::{self, CapacitySearch, ProbeVerdict};
+use super::capacity::{self, CapacitySearch};
 use super::faults::FaultedTarget;
 use super::phase::phase_result;
 use super::turns::Seat;
@@ -255,69 +255,55 @@ impl PlainTrial<'_> {
         let mut search = CapacitySearch::new(first);
         let mut run = Measurement { phase: Phase::Run, ..Measurement::default() };
         let mut records = self.records;
+        // Whether the generator was late at the lowest load that did not hold, and at the highest that did.
+        let mut was_late = [false; 2];
         while let Some(load) = search.next_load() {
-            match self.offer(config, load)? {
-                Ok(held) => {
-                    search.take(load, held.is_some());
-                    if let Some(held) = held {
-                        (run, records) = (held, self.records);
-                    }
-                }
-                Err(late) => {
-                    self.invalid.push(late);
-                    break;
-                }
+            let (probed, did_hold) = self.offer(config, load)?;
+            search.take(load, did_hold);
+            was_late[usize::from(did_hold)] = !probed.invalid.is_empty();
+            if did_hold {
+                (run, records) = (probed, self.records);
             }
         }
         // The space at rest is that after this load, without the inserts of later ones.
         self.records = records;
+        if was_late.contains(&true) {
+            run.numbers.insert(quantity::LATE_SHARE.to_owned(), 1.0);
+        }
         match search.bracket() {
             Ok((held, over)) => {
                 run.numbers.insert(quantity::CAPACITY_OPS_PER_S.to_owned(), held);
                 run.numbers.insert(quantity::CAPACITY_ABOVE_OPS_PER_S.to_owned(), over);
             }
-            // If the generator was late, `invalid` has the reason already.
-            Err(why) if self.invalid.is_empty() => self.invalid.push(why),
-            Err(_) => {}
+            Err(why) => self.invalid.push(why),
         }
         Ok(run)
     }
 
-    /// Offers a load until it holds once or fails `TRIES_PER_LOAD` times, and returns the
-    /// measurement if it held. The inner error says why there is no verdict: the generator was late
-    /// each time.
+    /// Offers a load until it holds once or fails `TRIES_PER_LOAD` times. Returns the last
+    /// measurement, and whether it held.
     fn offer(
         &mut self,
         config: &PhaseConfig,
         load: f64,
-    ) -> Result<Result<Option<Measurement>, String>, TrialError> {
-        let (mut over, mut late) = (0, 0);
-        // One stall of a shared machine must not send the search away from a load that holds.
-        while over < TRIES_PER_LOAD {
+    ) -> Result<(Measurement, bool), TrialError> {
+        let mut tries = 0;
+        loop {
             let seed = self.trial.seed.wrapping_add(self.probes.len() as u64 + 1);
             let offered = Some(OfferedLoad::Constant(load));
             let config = PhaseConfig { seed, offered, ..config.clone() };
             let run = self.with_resources(Phase::Run, &config, false)?;
             let p99s = run.wholes(run.user_timing()).map(|(_, all)| all.value_at_quantile(0.99));
             let p99_us = nearest_count(p99s.max().unwrap_or(0) as f64 / 1e3);
-            let verdict = ProbeVerdict::of(&run, load, p99_us, self.trial.p99_objective_ms);
-            let held = verdict == ProbeVerdict::Held;
-            let reason = match &verdict {
-                ProbeVerdict::Held => String::new(),
-                ProbeVerdict::Over(why) | ProbeVerdict::Late(why) => why.clone(),
-            };
+            let why_over = capacity::why_over(&run, load, p99_us, self.trial.p99_objective_ms);
+            let (held, reason) = (why_over.is_none(), why_over.unwrap_or_default());
             self.probes.push(Probe { load_ops_per_s: load, held, reason, p99_us });
-            match verdict {
-                ProbeVerdict::Held => return Ok(Ok(Some(run))),
-                ProbeVerdict::Over(_) => over += 1,
-                ProbeVerdict::Late(_) if late + 1 < TRIES_WHEN_LATE => late += 1,
-                ProbeVerdict::Late(why) => {
-                    let tries = TRIES_WHEN_LATE;
-                    return Ok(Err(format!("{tries} times at {load:.1} op/s {why}")));
-                }
+            tries += 1;
+            // One stall of a shared machine must not send the search away from a load that holds.
+            if held || tries == TRIES_PER_LOAD {
+                return Ok((run, held));
             }
         }
-        Ok(Ok(None))
     }
 
     /// Counts the elections of a phase that no fault was to cause.
@@ -491,5 +477,3 @@ fn round_time(trial: &Parameters, paced: &Measurement) -> Duration {
 
 /// Failed probes of one load after which the load counts as too high.
 const TRIES_PER_LOAD: u32 = 2;
-/// Probes of one load spoilt by the generator alone, after which the search gives up.
-const TRIES_WHEN_LATE: u32 = 4;
