@@ -27,7 +27,7 @@ pub(super) struct Queueing {
     drain: Option<(Instant, Duration)>,
     /// True if the last drain found a real queue, so that the next one can wait longer.
     has_drained: bool,
-    /// The longest recent queue that stood for two rounds, and the time at which it is forgotten.
+    /// The longest recent queue that stood for two rounds, and the time from which it fades.
     lag: (Duration, Instant),
 }
 
@@ -90,8 +90,18 @@ impl Queueing {
     }
 
     /// The longest queue that stood in the last seconds. A single stall of a process does not count.
+    ///
+    /// It then halves every second. Time-outs follow it, so a sudden end would leave them too short
+    /// for a smaller queue that still stands, or for a heartbeat that was planned before.
     pub fn lag(&self, now: Instant) -> Duration {
-        if now < self.lag.1 { self.lag.0 } else { Duration::ZERO }
+        let (longest, until) = self.lag;
+        if now < until {
+            return longest;
+        }
+        match now.since(until).as_secs() {
+            seconds @ ..FADING_SECONDS => longest / (2 << seconds),
+            _ => Duration::ZERO,
+        }
     }
 
     /// The time for which an acknowledgement may wait for others, because the link is so slow that
@@ -131,3 +141,29 @@ const PERIOD_NANOS: u64 = 2_000_000_000;
 const RESTING_PERIODS: u64 = 8;
 const SLOW: Duration = Duration::from_millis(75);
 const MEMORY: Duration = Duration::from_secs(10);
+const FADING_SECONDS: u64 = 6;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_end_of_a_long_queue_hides_no_shorter_one_that_still_stands() {
+        let (mut path, mut now) = (Queueing::new(), Instant::ZERO);
+        // Returns the least lag after any of these round trips.
+        let mut trips = |count: usize, millis: &[u64]| {
+            let each = millis.iter().cycle().take(count).map(|millis| {
+                let (sent_at, rtt) = (now, Duration::from_millis(*millis));
+                now = now + rtt;
+                path.sample(now, sent_at, rtt);
+                path.lag(now)
+            });
+            each.min().unwrap()
+        };
+        trips(2, &[10]);
+        trips(3, &[310]);
+        let least = trips(300, &[150, 150, 30, 150]);
+        assert!(least >= Duration::from_millis(140), "{least:?}");
+        assert_eq!(trips(1700, &[10]), Duration::ZERO);
+    }
+}

@@ -255,7 +255,7 @@ impl PlainTrial<'_> {
         let mut search = CapacitySearch::new(first);
         let mut run = Measurement { phase: Phase::Run, ..Measurement::default() };
         let mut records = self.records;
-        // Whether the generator was late at the lowest load that did not hold, and at the highest that did.
+        // Whether the generator was late at the load above the capacity, and at the one below.
         let mut was_late = [false; 2];
         while let Some(load) = search.next_load() {
             let (probed, did_hold) = self.offer(config, load)?;
