@@ -6,6 +6,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
 pub mod across;
+mod agreement;
 pub mod answer;
 mod baseline;
 pub mod benchmarks;

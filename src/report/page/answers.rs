@@ -41,7 +41,8 @@ impl<'a> Answered<'a> {
             let text = figures.first().and_then(|data| {
                 if is_told { findings::trend(data) } else { Some(findings::answer(data)) }
             });
-            let text = crate::thesis::findings(own()).or(text);
+            let text =
+                crate::thesis::findings(own()).or(crate::agreement::findings(own())).or(text);
             let question = catalogue.question(&one.id).map(str::to_owned);
             let question = question.unwrap_or_else(|| format!("{}: {}.", one.id, one.title));
             Self { experiment: &one.id, question, text: text.unwrap_or_default(), figures, claims }
