@@ -13,19 +13,38 @@ fn claims() -> Vec<Value> {
     all.into_iter().filter(|one| one["check"] != true).collect()
 }
 
-#[test]
-fn the_page_of_results_quotes_every_claim_and_shows_every_main_figure() {
-    let page = fs::read_to_string("docs/results.md").unwrap();
-    for claim in claims() {
+fn table_of_claims() -> String {
+    let row = |claim: &Value| {
         let [name, threshold, outcome] =
             ["name", "threshold", "outcome"].map(|key| claim[key].as_str().unwrap());
         let [ratio, low, high] = [&claim["ratio"], &claim["corrected"][0], &claim["corrected"][1]]
-            .map(|number| format!("{:.2}", number.as_f64().unwrap()));
+            .map(|number| number.as_f64().map_or("none".to_owned(), |of| format!("{of:.2}")));
         let (pairs, outcome) = (&claim["pairs"], outcome.replace('_', " "));
-        let row =
-            format!("| `{name}` | {threshold} | {ratio} | {low}-{high} | {pairs} | {outcome} |");
-        assert!(page.contains(&row), "docs/results.md lacks {row}");
+        format!("| `{name}` | {threshold} | {ratio} | {low}-{high} | {pairs} | {outcome} |\n")
+    };
+    "| Claim | Threshold | Ratio | Interval | Pairs | Verdict |\n\
+     | --- | --- | ---: | ---: | ---: | --- |\n"
+        .to_owned()
+        + &String::from_iter(claims().iter().map(row))
+}
+
+#[test]
+fn the_published_table_of_claims_is_that_of_the_run() {
+    const PAGE: &str = "docs/results.md";
+    const START: &str = "<!-- generated: verdicts -->\n";
+    let old = fs::read_to_string(PAGE).unwrap();
+    let (before, rest) = old.split_once(START).unwrap();
+    let after = &rest[rest.find("<!-- end -->").unwrap()..];
+    let new = format!("{before}{START}{}\n{after}", table_of_claims());
+    if std::env::var_os("DISTKV_WRITE_SCHEMA").is_some() {
+        return fs::write(PAGE, new).unwrap();
     }
+    assert!(old == new, "{PAGE} is out of date: run this with DISTKV_WRITE_SCHEMA=1");
+}
+
+#[test]
+fn the_page_of_results_shows_every_main_figure() {
+    let page = fs::read_to_string("docs/results.md").unwrap();
     let files = fs::read_dir(format!("{RUN}/figures")).unwrap();
     let files = files.map(|file| file.unwrap().path().display().to_string());
     let figures = Vec::from_iter(files.filter(|file| file.ends_with(".svg")));
