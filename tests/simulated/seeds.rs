@@ -7,7 +7,7 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 /// The number of seeds in every test run. `distkv sim` runs any number.
-const SEEDS: u64 = 60;
+const SEEDS: u64 = 75;
 
 fn pass(seed: u64) -> Totals {
     run(seed, Plant::None, None).unwrap_or_else(|failure| {
