@@ -21,7 +21,7 @@ pub(super) fn marks(results: &[TrialResult]) -> Vec<String> {
     if simulated > 0 {
         marks.push(format!("{simulated} trials simulated"));
     }
-    if machine().any(|one| one.dirty) {
+    if machine().any(|one| one.dirty && commit(one).is_some()) {
         marks.push("built with uncommitted changes".to_owned());
     }
     let build = |one: &Provenance| one.source.clone().unwrap_or_else(|| one.commit.clone());
@@ -32,6 +32,12 @@ pub(super) fn marks(results: &[TrialResult]) -> Vec<String> {
     let warnings = crate::summary::histories(results) + &crate::summary::warnings(results);
     marks.extend(warnings.lines().filter(|line| !line.is_empty()).map(str::to_owned));
     marks
+}
+
+/// The commit of the program. None if its checkout was gone or had changed at the time of the trial;
+/// `dirty` then says nothing about the build.
+fn commit(of: &Provenance) -> Option<&str> {
+    Some(of.commit.as_str()).filter(|commit| *commit != "unknown")
 }
 
 /// The first profile whose points include all of these trials; seeds are ignored.
@@ -58,7 +64,7 @@ pub(super) fn table(results: &[TrialResult]) -> Grid {
         };
         let dirty = if one.dirty { " with uncommitted changes" } else { "" };
         for (name, value) in [
-            ("commit", format!("{}{dirty}", one.commit)),
+            ("commit", commit(one).map(|commit| format!("{commit}{dirty}")).unwrap_or_default()),
             ("source digest", one.source.clone().unwrap_or_default()),
             ("compiler", one.rustc.clone().unwrap_or_default()),
             ("versions", versions.collect::<Vec<_>>().join(", ")),
@@ -99,16 +105,38 @@ pub(super) fn invalid(results: &[TrialResult]) -> Grid {
     Grid::of(["experiment", "trial", "repeat", "parameters", "why"], rows)
 }
 
-/// A BibTeX entry for the program, with the commits that produced the results.
+/// A BibTeX entry for the program, with the builds that produced the results.
 pub(super) fn citation(results: &[TrialResult]) -> String {
-    let commits: BTreeSet<&str> =
-        results.iter().map(|result| result.provenance.commit.as_str()).collect();
-    let commits = commits.into_iter().collect::<Vec<_>>().join(", ");
+    let build = |one: &Provenance| match (commit(one), &one.source) {
+        (None, Some(digest)) => format!("source digest {digest}"),
+        (Some(_), _) | (None, None) => format!("commit {}", one.commit),
+    };
+    let builds = BTreeSet::from_iter(results.iter().map(|result| build(&result.provenance)));
+    let builds = Vec::from_iter(builds).join(", ");
     let year = results.iter().map(|result| result.provenance.started_at.as_str()).max();
     let year = year.and_then(|start| start.split('-').next()).unwrap_or_default();
     format!(
         "@software{{distkv,\n  title = {{DistKV: Multi-Paxos with erasure coding, measured}},\n  \
-         version = {{{}}},\n  year = {{{year}}},\n  note = {{commit {commits}}}\n}}",
+         version = {{{}}},\n  year = {{{year}}},\n  note = {{{builds}}}\n}}",
         env!("CARGO_PKG_VERSION"),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use distkv_experiment::sample::sample;
+
+    #[test]
+    fn a_checkout_that_changed_after_the_build_is_not_taken_for_a_changed_build() {
+        let said = |commit: &str| {
+            let mut results = [sample("X", 0, TrialConfig::default(), 900)];
+            let of = &mut results[0].provenance;
+            (of.commit, of.dirty, of.source) = (commit.to_owned(), true, Some("d1".to_owned()));
+            marks(&results).concat() + &table(&results).rows.concat().concat() + &citation(&results)
+        };
+        let (known, unknown) = (said("c1"), said("unknown"));
+        assert!(known.matches("uncommitted").count() == 2 && known.contains("{commit c1}"));
+        assert!(!unknown.contains("commit") && unknown.contains("{source digest d1}"), "{unknown}");
+    }
 }
