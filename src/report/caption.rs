@@ -224,7 +224,7 @@ pub(crate) fn trials_text(count: usize) -> String {
 /// One sentence that says what the figure shows, from the data alone.
 pub fn sentence(data: &FigureData) -> String {
     let subject = match &panels(data)[0].plot {
-        _ if data.has_several_metrics() => data.title.clone(),
+        _ if data.has_several_metrics() => "By panel".to_owned(),
         Plot::Stacked(bars) => capitalised(&bars.y_label),
         Plot::Points(_)
         | Plot::Timeline(_)

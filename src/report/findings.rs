@@ -11,7 +11,6 @@ use super::metric::Metric;
 use super::stats::Estimate;
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::spec::catalogue::Catalogue;
-use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -120,7 +119,9 @@ fn place_on_x(data: &FigureData, series: &str, text: &str) -> String {
         return String::new();
     };
     let value = axis.values.iter().find(|one| one.0 == text).map(|one| one.1.clone());
-    format!(" {}", place(&axis.key, &value.unwrap_or_default(), text))
+    let place = format!(" {}", place(&axis.key, &value.unwrap_or_default(), text));
+    let is_codec = matches!(data.metric, Metric::EncodeSpeed | Metric::DecodeSpeed);
+    if is_codec { place.replace("values of", "shards of") } else { place }
 }
 
 /// The interval of an estimate in brackets, or the number of its trials if it has none.
@@ -234,29 +235,27 @@ fn over_baseline(data: &FigureData) -> Option<String> {
     }))
 }
 
-/// For each series of a figure over numbers, from where on it is better or worse than its baseline.
-/// None if the intervals show neither for any series.
-pub(crate) fn trend<'a>(data: &'a FigureData) -> Option<String> {
+/// For each series of a figure over numbers, from where on it is above or below its baseline. None if
+/// the intervals show neither for any series.
+pub(crate) fn trend(data: &FigureData) -> Option<String> {
     let Plot::Points(points @ Points { categories: None, .. }) = &data.plot else { return None };
-    let better = if data.metric.more_is_better()? { Ordering::Greater } else { Ordering::Less };
-    let side = |line: &'a Series| {
-        let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == line.name));
+    let text = |Series { name, .. }: &Series| {
+        let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == *name));
         let side = own.last()?.side().filter(|side| side.is_ne() && own.len() > 1)?;
         let range = match own.iter().rposition(|ratio| ratio.side() != Some(side)) {
-            None => "throughout".to_owned(),
-            Some(at) if at + 2 == own.len() => format!("at {}", own[at + 1].x_text),
-            Some(at) => format!("from {} on", own[at + 1].x_text),
+            None => "at every measured point".to_owned(),
+            Some(at) => {
+                let more = if at + 2 == own.len() { "" } else { " or more" };
+                place_on_x(data, name, &own[at + 1].x_text).trim_start().to_owned() + more
+            }
         };
-        Some((&line.name, if side == better { "better" } else { "worse" }, range))
+        let (subject, pronoun) = subject(&data.metric, name);
+        let side = if side.is_gt() { "higher" } else { "lower" };
+        Some(format!("{range}, {subject} {side} than {pronoun} of {}", baseline(data)))
     };
-    let than = format!(" than {}", baseline(data));
     let texts =
-        points.series.iter().filter_map(side).enumerate().map(|(at, (name, side, range))| {
-            format!("{name} is {side}{} {range}", if at == 0 { than.as_str() } else { "" })
-        });
-    let texts = Vec::from_iter(texts).join("; ");
-    (!texts.is_empty() && points.x_key != PERCENTILE)
-        .then(|| format!("In {}, {texts}{}.", what(&data.metric), doubt(data)))
+        joined(points.series.iter().filter_map(text)).filter(|_| points.x_key != PERCENTILE)?;
+    Some(format!("{}{}.", capitalised(&texts), doubt(data)))
 }
 
 fn medians(metric: &Metric, all: &[Distribution]) -> String {

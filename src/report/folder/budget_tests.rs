@@ -142,7 +142,7 @@ fn every_claim_gets_an_answer_and_pairs_go_where_it_is_open() {
     let experiments = Definitions::read(bench.0.path()).unwrap().experiments;
     assert_eq!(
         crate::findings::trend(&figure::data_of(&experiments, &results).unwrap()[0]).unwrap(),
-        "In throughput, coded 3+2 is worse than 5 copies at 2 KiB."
+        "With values of 2 KiB, the throughput of coded 3+2 is lower than that of 5 copies."
     );
     assert!(
         lines[3].contains(" times as fast (95 % interval ")

@@ -134,7 +134,12 @@ impl<'a> Parameter<'a> {
     pub fn caption_text(&self, value: &Value) -> Option<String> {
         let pattern = self.zero.filter(|_| *value == 0.0).map_or(self.caption?, |zero| zero[1]);
         let pattern = pattern.replace("{name}", self.name).replace("{value}", &value.to_string());
-        Some(pattern.replace("{}", &self.value_text(value)))
+        let text = pattern.replace("{}", &self.value_text(value));
+        let plurals = ["1 clients", "1 nodes", "1 records"];
+        Some(match plurals.into_iter().find(|plural| text.starts_with(plural)) {
+            Some(plural) => text.replacen(plural, plural.trim_end_matches('s'), 1),
+            None => text,
+        })
     }
 }
 

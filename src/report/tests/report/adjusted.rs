@@ -105,12 +105,14 @@ fn what_matches_nothing_is_said_with_the_figure_the_key_and_what_there_is() {
     assert!(is_said("figure g-ratio: order: no series is 'raft'; there are 5 copies"), "{said:?}");
     // The built-in figures select nothing in vain, but a profile can have fewer points.
     let experiments = Experiment::built_in().unwrap();
-    let said = unmatched(&experiments, &built_in("paper").1);
-    // rs-paxos bears one failure, and the others return from two.
-    assert!(
-        said.len() == 1 && said[0].contains("no ratio for RS-Paxos 3+2 at returned"),
-        "{said:?}"
-    );
+    let mut paper = built_in("paper").1;
+    assert_eq!(unmatched(&experiments, &paper), [""; 0]);
+    paper.retain(|one| {
+        let config = &one.trial.config;
+        one.trial.experiment != "E19" || config.policy != "replicate" || config.failed_nodes != 1
+    });
+    let said = unmatched(&experiments, &paper);
+    assert!(said.len() == 1 && said[0].contains("no ratio for RS-Paxos 3+2 at 1 and "), "{said:?}");
     let said = unmatched(&experiments, &built_in("quick").1);
     assert!(said.iter().all(|one| one.ends_with("narrower than its file")), "{said:?}");
     let wanted = "figures e7-encode-5-4, e7-decode-5-4: no trial has code = 5+4; there are 3+2";
