@@ -48,7 +48,7 @@ fn the_page_of_results_shows_every_main_figure() {
     let files = fs::read_dir(format!("{RUN}/figures")).unwrap();
     let files = files.map(|file| file.unwrap().path().display().to_string());
     let figures = Vec::from_iter(files.filter(|file| file.ends_with(".svg")));
-    assert!(figures.len() == 17 && figures.iter().all(|file| page.contains(file)), "{figures:?}");
+    assert!(figures.len() == 20 && figures.iter().all(|file| page.contains(file)), "{figures:?}");
     let readme = fs::read_to_string("README.md").unwrap();
     assert!(figures.iter().any(|file| readme.contains(file)), "README.md shows no figure");
 }
@@ -84,8 +84,8 @@ fn the_appendix_has_two_pages_with_the_command_and_a_figure_for_each_claim() {
     for part in ["logical cores", "reproduce --profile paper", "e1-gain (Fig. 1)", "e19-p99"] {
         assert!(text.contains(part), "{part} is not in:\n{text}");
     }
-    // The profile has gained questions since this run, so the command names those that it had.
-    assert!(text.contains("--only value-size,") && !text.contains("rivals"), "{text}");
+    // The folder has moved, so the command names the experiments of which it has copies.
+    assert!(text.contains("--only value-size,") && text.contains("rivals"), "{text}");
     assert!(["unknown", "& none"].iter().all(|part| !text.contains(part)), "{text}");
     assert!(claims().iter().all(|claim| text.contains(claim["name"].as_str().unwrap())));
     let mut latex = Command::new("pdflatex");

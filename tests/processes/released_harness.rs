@@ -1,7 +1,7 @@
 //! Results and library programs of the harness from commit c588f4ba still work.
 //!
 //! That program ran `x.toml` in `tests/released/labelled`. Its results have parameters and a workload
-//! as JSON behind their labels.
+//! as JSON behind their labels. `results-budget` has some trials of the run that it published.
 
 #[path = "../released/labelled/program.rs"]
 mod program;
@@ -19,7 +19,7 @@ fn a_program_with_its_own_launcher_works() {
 
 #[test]
 fn stored_trials_keep_their_ids_when_they_are_written_with_plain_fields() {
-    for (run, count) in [(released("labelled"), 2), ("results/published".into(), 126)] {
+    for (run, count) in [(released("labelled"), 2), (released("results-budget"), 4)] {
         let results = TrialResult::read_all(&run.join("trials")).unwrap();
         assert_eq!(results.iter().filter(|of| of.trial.config.label.contains('\n')).count(), count);
         for TrialResult { id, trial, .. } in results {

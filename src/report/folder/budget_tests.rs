@@ -252,7 +252,9 @@ fn quick_asks_nine_questions_in_thirteen_figures_and_leaves_time_for_its_claims(
 #[test]
 fn committed_runs_keep_their_verdicts_and_end_in_few_lines() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    for name in ["tests/released/results-packed", "results/published"] {
+    for name in
+        ["tests/released/results-packed", "tests/released/results-budget", "results/published"]
+    {
         let (dir, out) = (root.join(name), tempfile::tempdir().unwrap());
         let mut folder = RunFolder::read(&dir, None, |_| true, &|_| ()).unwrap();
         folder.dir = out.path();
@@ -260,10 +262,7 @@ fn committed_runs_keep_their_verdicts_and_end_in_few_lines() {
         let [before, now] = [dir.as_path(), out.path()].map(|dir| {
             let text = std::fs::read_to_string(dir.join("claims.json")).unwrap();
             let rows: Vec<crate::claims::Decided> = serde_json::from_str(&text).unwrap();
-            // Four published pairs of T56 were cut short, and have too few operations for their p99.
-            let rows =
-                rows.into_iter().filter(|row| row.id != "T56" || name != "results/published");
-            BTreeSet::from_iter(rows.map(|row| (row.id, row.verdict, row.pairs)))
+            BTreeSet::from_iter(rows.into_iter().map(|row| (row.id, row.verdict, row.pairs)))
         });
         assert!(before.is_subset(&now), "{name}: {:?}", before.difference(&now));
         let Definitions { experiments, catalogue, .. } = &folder.defined;

@@ -22,6 +22,8 @@ use std::path::{Path, PathBuf};
 #[template(path = "appendix.tex")]
 struct Appendix<'a> {
     marks: Vec<String>,
+    /// The marks that are whole sentences.
+    warnings: Vec<String>,
     machine: Vec<(String, String)>,
     commands: Vec<String>,
     /// Name, question, trials and minutes of each experiment.
@@ -34,7 +36,7 @@ struct Appendix<'a> {
 }
 
 /// The properties of the environment that the appendix names, in its order.
-const MACHINE: [&str; 10] = [
+const MACHINE: [&str; 11] = [
     "CPU",
     "memory",
     "nodes",
@@ -42,6 +44,7 @@ const MACHINE: [&str; 10] = [
     "kernel",
     "compiler",
     "commit",
+    "source digest",
     "versions",
     "other store",
     "day",
@@ -78,10 +81,12 @@ pub(crate) fn write(
         (name.to_owned(), Vec::from_iter(values).join("; "))
     };
     let page = Page { content, state, efforts, answers: Vec::new(), verdicts: &verdicts };
-    let mut marks = environment::marks(results);
+    let (warnings, mut marks): (Vec<_>, Vec<_>) =
+        environment::marks(results).into_iter().partition(|mark| mark.ends_with('.'));
     marks.extend(state.unfinished.as_ref().map(|_| "the run is unfinished".to_owned()));
     let appendix = Appendix {
         marks,
+        warnings,
         machine: MACHINE.map(property).into_iter().filter(|row| !row.1.is_empty()).collect(),
         commands: commands(&page, &ran, catalogue),
         experiments: ran.iter().map(row).collect(),
