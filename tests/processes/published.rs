@@ -20,7 +20,8 @@ fn table_of_claims() -> String {
         let [ratio, low, high] = [&claim["ratio"], &claim["corrected"][0], &claim["corrected"][1]]
             .map(|number| number.as_f64().map_or("none".to_owned(), |of| format!("{of:.2}")));
         let (pairs, outcome) = (&claim["pairs"], outcome.replace('_', " "));
-        format!("| `{name}` | {threshold} | {ratio} | {low}-{high} | {pairs} | {outcome} |\n")
+        let interval = if low == "none" { low } else { format!("{low}-{high}") };
+        format!("| `{name}` | {threshold} | {ratio} | {interval} | {pairs} | {outcome} |\n")
     };
     "| Claim | Threshold | Ratio | Interval | Pairs | Verdict |\n\
      | --- | --- | ---: | ---: | ---: | --- |\n"
