@@ -4,6 +4,7 @@ use super::panels::names;
 use super::style::{Look, colour_of};
 use crate::caption::panels;
 use crate::data::FigureData;
+use distkv_core::types::Code;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
@@ -88,9 +89,12 @@ impl Theme {
     }
 
     pub(super) fn look(&self, name: &str, simulated: bool) -> Look {
-        let own =
-            self.series.iter().find(|known| known.name == plain(name)).cloned().unwrap_or_default();
-        Look::new(own.colour, own.shade, own.form, simulated)
+        let find = |name: &str| self.series.iter().find(|known| known.name == name);
+        let look = |of: &Dressed| Look::new(of.colour, of.shade, of.form, simulated);
+        let own = look(find(plain(name)).unwrap_or(&Dressed::default()));
+        // A configuration keeps its marker under a condition. Dashes and shades tell those apart.
+        let whole = configuration(name).and_then(find);
+        Look { shape: whole.map_or(own.shape, |of| look(of).shape), ..own }
     }
 
     /// A sheet's SVG with the inks of this theme.
@@ -115,6 +119,14 @@ fn plain(name: &str) -> &str {
     name.trim_end_matches(" (sim)")
 }
 
+/// `coded 3+2` for `coded 3+2 on loopback`; None for a name that begins with no code or copies.
+fn configuration(name: &str) -> Option<&str> {
+    let end = name.match_indices([' ', ',']).nth(1)?.0;
+    let (first, second) = name[..end].split_once(' ')?;
+    let is_copies = first.parse::<u8>().is_ok() && second == "copies";
+    (is_copies || second.parse::<Code>().is_ok()).then(|| &name[..end])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -128,5 +140,18 @@ mod tests {
         );
         let shapes = BTreeSet::from_iter(names.map(|name| theme.look(name, false).shape as u8));
         assert_eq!(shapes.len(), names.len());
+    }
+
+    #[test]
+    fn a_configuration_keeps_its_marker_under_a_condition() {
+        let names = ["5 copies", "coded 3+2", "coded 3+2 on loopback", "coded 3+2, lease"];
+        let theme = Theme::default().with_names(
+            [&names[..2], &names[2..]]
+                .map(|all| all.iter().map(|name| ((*name).to_owned(), (*name).to_owned()))),
+        );
+        let [copies, coded, one, other] = names.map(|name| theme.look(name, false));
+        assert_eq!([one.shape, other.shape], [coded.shape; 2]);
+        assert_ne!(copies.shape, coded.shape);
+        assert!(one.dash != other.dash && one.pattern != other.pattern);
     }
 }
