@@ -64,6 +64,15 @@ fn by_catalogue<'a>(catalogue: &Catalogue, figures: &[&'a FigureData]) -> Vec<Fi
     sorted.into_iter().take(COUNT).map(finding).collect()
 }
 
+/// What a figure shows, in whole sentences for its caption.
+pub(crate) fn shown(data: &FigureData) -> String {
+    if data.has_several_metrics() {
+        return sentence(data);
+    }
+    let trend = trend(data).filter(|_| doubt(data).is_empty());
+    trend.map_or_else(|| answer(data), |trend| format!("{trend} {}", answer(data)))
+}
+
 pub(crate) fn answer(data: &FigureData) -> String {
     clauses(data)
         .map_or_else(|| sentence(data), |text| format!("{}{}.", capitalised(&text), doubt(data)))
@@ -97,6 +106,26 @@ fn ends<T>(all: &[T]) -> impl Iterator<Item = &T> {
     all.first().into_iter().chain(all.iter().skip(1).last())
 }
 
+/// The points of a series that a text tells of. Over numbers these are the ends of the axis, where
+/// percentiles begin at the median. Names have no order, so there they are the least and the greatest.
+fn telling<'a, T>(
+    data: &FigureData,
+    all: &'a [T],
+    read: impl Fn(&T) -> (&str, f64),
+) -> impl Iterator<Item = &'a T> {
+    let mut kept = Vec::from_iter(0..all.len());
+    match &data.plot {
+        Plot::Points(points) if points.x_key == PERCENTILE => {
+            kept.drain(..all.iter().position(|one| read(one).0 == "50 %").unwrap_or(0));
+        }
+        Plot::Points(Points { categories: Some(_), .. }) => {
+            kept.sort_by(|a, b| read(&all[*a]).1.total_cmp(&read(&all[*b]).1));
+        }
+        _ => {}
+    }
+    BTreeSet::from_iter(ends(&kept).copied()).into_iter().map(|at| &all[at])
+}
+
 fn joined(sentences: impl Iterator<Item = String>) -> Option<String> {
     sentences.reduce(|all, next| format!("{all}. {}", capitalised(&next)))
 }
@@ -118,6 +147,11 @@ fn place_on_x(data: &FigureData, series: &str, text: &str) -> String {
     else {
         return String::new();
     };
+    let counted = data.adjusted.x.label.as_ref().filter(|_| axis.key == "label");
+    if let Some((counted, count)) = counted.zip(text.parse::<u32>().ok()) {
+        let counted = counted.strip_suffix('s').filter(|_| count == 1).unwrap_or(counted);
+        return format!(" with {count} {counted}");
+    }
     let value = axis.values.iter().find(|one| one.0 == text).map(|one| one.1.clone());
     let place = format!(" {}", place(&axis.key, &value.unwrap_or_default(), text));
     let is_codec = matches!(data.metric, Metric::EncodeSpeed | Metric::DecodeSpeed);
@@ -132,10 +166,10 @@ fn certainty(of: &Estimate, shown: impl Fn(f64) -> String) -> String {
     }
 }
 
-/// The values of each series at both ends of the axis.
+/// The values of each series at its [`telling`] points.
 fn levels(data: &FigureData, points: &Points) -> Option<String> {
     joined(points.series.iter().map(|Series { name, points, .. }| {
-        let values = ends(points).map(|point| {
+        let values = telling(data, points, |of| (&of.x_text, of.y.median)).map(|point| {
             estimate_text(&point.y, data.metric.unit_kind())
                 + &place_on_x(data, name, &point.x_text)
         });
@@ -205,7 +239,7 @@ fn held(data: &FigureData, points: &Points) -> Option<String> {
     joined(points.series.iter().filter_map(text))
 }
 
-/// The ratio to the baseline at both ends of the axis, for the coded series (for all if there is
+/// The ratio to the baseline at the [`telling`] points, for the coded series (for all if there is
 /// none).
 fn over_baseline(data: &FigureData) -> Option<String> {
     let mut names: Vec<&str> = Vec::new();
@@ -221,7 +255,8 @@ fn over_baseline(data: &FigureData) -> Option<String> {
         let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == name));
         let (subject, pronoun) = subject(&data.metric, name);
         let than = baseline(data);
-        let each = ends(&own).enumerate().map(|(at, Ratio { ratio, x_text, .. })| {
+        let told = telling(data, &own, |of| (&of.x_text, of.ratio.median));
+        let each = told.enumerate().map(|(at, Ratio { ratio, x_text, .. })| {
             let (place, factor) = (place_on_x(data, name, x_text), short(ratio.median));
             let text = match at {
                 0 => format!("{subject} {factor} times {pronoun} of {than}"),

@@ -5,10 +5,11 @@
 //! and method of a figure become its caption.
 
 use super::across::Across;
-use super::caption::{note, sentence};
+use super::caption::note;
 use super::data::FigureData;
 use super::draw;
 use super::figure::FigureError;
+use super::findings::shown;
 use super::result::{ResultError, write_atomically};
 use super::table::tex_escaped;
 use distkv_experiment::figure_spec::Width;
@@ -102,9 +103,8 @@ pub(crate) fn fallbacks(all: &str) -> String {
 
 /// The text of `main.tex`, which includes every figure with its caption and its table.
 pub fn main_tex(figures: &[FigureData]) -> String {
-    let words = |data: &FigureData| {
-        [Across::of(data).tex(&data.title), sentence(data), note(data)].concat()
-    };
+    let words =
+        |data: &FigureData| [Across::of(data).tex(&data.title), shown(data), note(data)].concat();
     let mut text = format!(
         "% Written by distkv plot --paper. Compile with: pdflatex main.tex\n\
          \\documentclass[twocolumn]{{article}}\n\\usepackage[T1]{{fontenc}}\n\
@@ -114,9 +114,9 @@ pub fn main_tex(figures: &[FigureData]) -> String {
     );
     for (index, data) in figures.iter().enumerate() {
         let id = &data.id;
-        let says = tex_escaped(&sentence(data));
+        let says = tex_escaped(&shown(data));
         let caption =
-            format!("{}. {says} ({})", tex_escaped(&data.title), tex_escaped(&note(data)));
+            format!("{}. {says} Method: {}.", tex_escaped(&data.title), tex_escaped(&note(data)));
         // The environments with a star span both columns.
         let (star, width) = match data.adjusted.width {
             Width::Column => ("", "\\columnwidth"),

@@ -119,7 +119,7 @@ pub(crate) fn listed(
                 text,
                 "- [{}](figures/{id}.svg): {} Method: {}.",
                 escaped(&data.title),
-                escaped(&sentence(data)),
+                escaped(&findings::shown(data)),
                 escaped(&note(data))
             );
         }

@@ -153,6 +153,10 @@ impl<'g, 'a> Comparison<'g, 'a> {
         let is_a_series = self.pairs.iter().all(|[own, base]| own.group.key != base.group.key);
         match names.first() {
             Some(name) if names.len() == 1 && is_a_series => (*name).clone(),
+            Some(_) | None if plain == "copies" => {
+                let trials = Vec::from_iter(bases().flat_map(|of| of.trials.values().copied()));
+                super::words::legend(&["policy".to_owned()], &[], &trials).unwrap_or(plain)
+            }
             Some(_) | None => plain,
         }
     }

@@ -179,6 +179,28 @@ fn the_break_even_line_is_not_denied_where_it_runs_along_an_axis() {
 }
 
 #[test]
+fn a_caption_of_cases_tells_of_the_worst_wherever_it_stands() {
+    let experiment = experiment(
+        "kind = \"bars\"\nx = \"label\"\nx_label = \"failed nodes\"\ny = \"throughput\"",
+    );
+    let mut all = Vec::new();
+    for (label, share) in [("0", 1.0), ("1", 0.25), ("2", 0.5)] {
+        for mut result in results(&[(1024, 0.0)]) {
+            result.trial.config.label = label.to_owned();
+            if result.trial.config.policy == "craft" {
+                result.phases[1].throughput_ops_per_s *= share;
+            }
+            all.push(result);
+        }
+    }
+    assert_eq!(
+        crate::findings::shown(&figure(&experiment, &all)),
+        "With 0 failed nodes, the throughput of coded 3+2 is 2.00 times that of 5 copies \
+         (2 trials). With 1 failed node, the factor is 0.50 (2 trials)."
+    );
+}
+
+#[test]
 fn an_interval_of_capacities_has_the_bracket_of_each_search_in_it() {
     let experiment = experiment("x = \"value_bytes\"\ny = \"capacity_ops_per_s\"");
     let mut all = results(&[(1024, 0.0)]);

@@ -117,9 +117,12 @@ impl ShownClaim<'_> {
             "" => format!("{}; measured: {ratio}{behind}", self.words()),
             given => given.replace("{}", &ratio) + &behind,
         };
-        sentence.extend(
-            self.row.get("store").and_then(Value::as_str).map(|store| format!(" ({store})")),
-        );
+        if let Some((name, version)) = self.text(&["store"]).split_once(' ') {
+            match sentence.find(name) {
+                Some(at) => sentence.insert_str(at + name.len(), &format!(" {version}")),
+                None => sentence.push_str(&format!(" ({name} {version})")),
+            }
+        }
         sentence.extend(
             self.row.get("beyond_bound").map(|_| format!(" ({})", crate::remarks::BEYOND_BOUND)),
         );

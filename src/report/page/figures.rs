@@ -2,8 +2,9 @@
 
 use super::Grid;
 use super::claims::ShownClaim;
-use crate::caption::{note, sentence};
+use crate::caption::note;
 use crate::data::FigureData;
+use crate::findings::shown;
 use crate::table::Table;
 use askama::Template;
 use distkv_experiment::spec::Experiment;

@@ -91,7 +91,7 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
     let found = findings(&refs);
     assert_eq!(found.len(), 5);
     assert_eq!(found[0].question, "From which size does coding pay?");
-    assert!(found[0].answer.contains(" times that of copies"), "{}", found[0].answer);
+    assert!(found[0].answer.contains(" times that of 5 copies"), "{}", found[0].answer);
     assert_eq!(found[3].figure.id, "e3-disk", "it is marked for the paper");
     for one in &found {
         assert!(one.answer.ends_with('.') && one.answer.contains(char::is_numeric), "{one:?}");
