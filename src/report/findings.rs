@@ -9,6 +9,7 @@ use super::data::words::condition;
 use super::data::{Cell, Distribution, FigureData, Plot, Points, Ratio, Series, Surface, short};
 use super::metric::Metric;
 use super::stats::Estimate;
+use super::thesis::{MEASURED_BY, PREFIX};
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::spec::catalogue::Catalogue;
 use std::collections::BTreeSet;
@@ -134,6 +135,7 @@ fn joined(sentences: impl Iterator<Item = String>) -> Option<String> {
 fn place(key: &str, value: &serde_json::Value, text: &str) -> String {
     match (key, condition(key, value)) {
         (PERCENTILE, _) => format!("at the percentile {text}"),
+        (MEASURED_BY, _) => format!("in {text}"),
         (_, Some(words)) => format!("with {words}"),
         ("label", None) => format!("in the case '{text}'"),
         (_, None) if text.contains(['=', ' ']) => format!("with {text}"),
@@ -188,11 +190,10 @@ fn subject(metric: &Metric, series: &str) -> (String, &'static str) {
 /// The least factor that counts as a gain: a smaller one is not worth a change.
 const GAIN: f64 = 1.1;
 
-/// The ratio at small x with large y and at large x with small y, and the number of places where
-/// the series is ahead.
+/// The greatest and the least ratio, and the number of places where the series is ahead.
 fn over_surface(metric: &Metric, surface: &Surface) -> Option<String> {
-    let at = |x: usize, y: usize| surface.cells.iter().find(|cell| (cell.x, cell.y) == (x, y));
-    let (right, top) = (surface.xs.len().checked_sub(1)?, surface.ys.len().checked_sub(1)?);
+    let mut cells = Vec::from_iter(&surface.cells);
+    cells.sort_by(|a, b| b.ratio.median.total_cmp(&a.ratio.median));
     let text = |cell: &Cell| {
         let (x, y) = (&surface.xs[cell.x].1, &surface.ys[cell.y].1);
         (short(cell.ratio.median), format!("{x} and {y} {}", certainty(&cell.ratio, short)))
@@ -206,8 +207,10 @@ fn over_surface(metric: &Metric, surface: &Surface) -> Option<String> {
         Some(true) | None => is_clear(&cell.ratio) && cell.ratio.median >= GAIN,
     };
     let (ahead, all) = (surface.cells.iter().filter(is_ahead).count(), surface.cells.len());
-    let ((most, there), (least, here)) = (text(at(0, top)?), text(at(right, 0)?));
-    let (series, baseline, what) = (&surface.series, &surface.baseline, what(metric));
+    let ((most, there), (least, here)) = (text(cells.first()?), text(cells.last()?));
+    let [series, baseline] =
+        [&surface.series, &surface.baseline].map(|name| name.trim_start_matches(PREFIX));
+    let what = what(metric);
     Some(format!(
         "{series} has {most} times the {what} of {baseline} at {there}, and {least} times at \
          {here}. It is ahead by a tenth or more at {ahead} of {all} measured places"

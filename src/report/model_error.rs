@@ -32,16 +32,16 @@ pub(super) fn paragraph(results: &[TrialResult]) -> String {
         }
     }
     let model = if said.is_empty() {
-        "no point of this run was measured, too".to_owned()
+        "its error is unknown here, because no simulated point was also measured".to_owned()
     } else {
         format!(
-            "at points that were measured, too, its throughput is {} of theirs",
+            "where a point was also measured, simulated over measured throughput is {}",
             said.join(", ")
         )
     };
     format!(
-        "\nSimulation: {model}. Intervals of simulated points are over seeds alone: \
-         they do not hold that error.\n"
+        "\nSimulation: {model}. The interval of a simulated point covers different seeds, \
+         but not the error of the model.\n"
     )
 }
 
@@ -93,7 +93,7 @@ mod tests {
         let mut results = vec![of(real, 0.0, 1000, 1000), of(real, 200.0, 1000, 1000)];
         assert_eq!(paragraph(&results), "");
         results.push(of(sim, 0.0, 4000, 1000));
-        assert!(paragraph(&results).contains("no point of this run was measured, too"));
+        assert!(paragraph(&results).contains("no simulated point was also measured"));
         results.extend([of(sim, 0.0, 1000, 500), of(sim, 200.0, 1000, 1000)]);
         results.extend([of(real, 200.0, 4000, 1000), of(sim, 200.0, 4000, 2000)]);
         let ratio = |faster: &TrialResult, slower: &TrialResult| {

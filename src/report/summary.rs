@@ -1,7 +1,7 @@
 //! The summary at the end of a run: a table per experiment in Markdown, and a short text for the
 //! terminal.
 
-use super::caption::{doubt, label, note, sentence};
+use super::caption::{doubt, label, note};
 use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
 use super::markdown::text as escaped;
@@ -181,7 +181,7 @@ pub fn brief(figures: &[FigureData]) -> String {
 
 /// A line per figure.
 pub(crate) fn sentences(figures: &[FigureData]) -> String {
-    figures.iter().map(|data| format!("{}: {}\n", data.id, sentence(data))).collect()
+    figures.iter().map(|data| format!("{}: {}\n", data.id, findings::shown(data))).collect()
 }
 
 #[cfg(test)]

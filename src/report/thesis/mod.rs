@@ -12,7 +12,10 @@ use crate::stats::Estimate;
 use distkv_experiment::Experiment;
 
 const ID: &str = "E22";
-const PREFIX: &str = "thesis: ";
+/// It begins the name of a series that the thesis has measured.
+pub(crate) const PREFIX: &str = "thesis: ";
+/// The key of the two panels that show our map and that of the thesis.
+pub(crate) const MEASURED_BY: &str = "measured_by";
 /// The compared systems, in the order of every pair in this module: the policy, and its name.
 const SYSTEMS: [(&str, &str); 2] = [("craft", "coded 2+3"), ("replicate", "5 copies")];
 
@@ -44,7 +47,7 @@ pub(crate) fn add_published(experiments: &[Experiment], figures: &mut [FigureDat
                 |name: &str, data| Facet { value: name.into(), name: name.to_owned(), data };
             data.plot =
                 Plot::Facets(vec![facet("this run", data.clone()), facet("the thesis", theirs)]);
-            data.adjusted.facet = Some("measured_by".to_owned());
+            data.adjusted.facet = Some(MEASURED_BY.to_owned());
         }
     }
 }
