@@ -55,6 +55,22 @@ fn the_page_of_results_shows_every_main_figure() {
 }
 
 #[test]
+fn the_published_table_of_the_kernels_links_follows_from_its_trials() {
+    let dir = tempfile::tempdir().unwrap();
+    let plot = ["plot", "--results", &format!("{RUN}/kernel-links"), "--out"];
+    let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
+    assert_eq!(code, Some(0), "{said}");
+    let page = fs::read_to_string("docs/results.md").unwrap().replace("1,000", "1000");
+    for rate in ["10 Mbit/s", "200 Mbit/s", "1000 Mbit/s"] {
+        let row = page.lines().find_map(|line| line.strip_prefix(&format!("| {rate} | "))).unwrap();
+        for cell in row.trim_end_matches(" |").split(" | ") {
+            let words = cell.replace(" (", &format!(" points at {rate} (ratios of "));
+            assert!(said.contains(&words), "{words} is not in:\n{said}");
+        }
+    }
+}
+
+#[test]
 fn compare_names_the_claim_that_a_run_has_not_reproduced() {
     let dir = tempfile::tempdir().unwrap();
     let compare = |rows: &[Value], options: &[&str]| {
