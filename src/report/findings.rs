@@ -149,10 +149,12 @@ fn place_on_x(data: &FigureData, series: &str, text: &str) -> String {
     else {
         return String::new();
     };
-    let counted = data.adjusted.x.label.as_ref().filter(|_| axis.key == "label");
-    if let Some((counted, count)) = counted.zip(text.parse::<u32>().ok()) {
-        let counted = counted.strip_suffix('s').filter(|_| count == 1).unwrap_or(counted);
-        return format!(" with {count} {counted}");
+    // Cases with numbers as their labels count something, if the name of their axis is a plural.
+    let name = data.adjusted.x.label.as_ref().filter(|_| axis.key == "label");
+    if let (Some(thing), Ok(count)) =
+        (name.and_then(|of| of.strip_suffix('s')), text.parse::<u32>())
+    {
+        return format!(" with {count} {thing}{}", if count == 1 { "" } else { "s" });
     }
     let value = axis.values.iter().find(|one| one.0 == text).map(|one| one.1.clone());
     let place = format!(" {}", place(&axis.key, &value.unwrap_or_default(), text));
