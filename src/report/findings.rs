@@ -115,14 +115,12 @@ fn telling<'a, T>(
     read: impl Fn(&T) -> (&str, f64),
 ) -> impl Iterator<Item = &'a T> {
     let mut kept = Vec::from_iter(0..all.len());
-    match &data.plot {
-        Plot::Points(points) if points.x_key == PERCENTILE => {
+    if let Plot::Points(Points { x_key, categories, .. }) = &data.plot {
+        if x_key == PERCENTILE {
             kept.drain(..all.iter().position(|one| read(one).0 == "50 %").unwrap_or(0));
-        }
-        Plot::Points(Points { categories: Some(_), .. }) => {
+        } else if categories.is_some() {
             kept.sort_by(|a, b| read(&all[*a]).1.total_cmp(&read(&all[*b]).1));
         }
-        _ => {}
     }
     BTreeSet::from_iter(ends(&kept).copied()).into_iter().map(|at| &all[at])
 }
