@@ -107,8 +107,9 @@ fn ends<T>(all: &[T]) -> impl Iterator<Item = &T> {
     all.first().into_iter().chain(all.iter().skip(1).last())
 }
 
-/// The points of a series that a text tells of. Over numbers these are the ends of the axis, where
-/// percentiles begin at the median. Names have no order, so there they are the least and the greatest.
+/// The two points of a series that a sentence quotes. On a numeric axis they are the first and the
+/// last, except that percentiles begin at the median. An axis of names has no order, so there they
+/// are the points with the least and the greatest value.
 fn telling<'a, T>(
     data: &FigureData,
     all: &'a [T],
@@ -147,7 +148,7 @@ fn place_on_x(data: &FigureData, series: &str, text: &str) -> String {
     else {
         return String::new();
     };
-    // Cases with numbers as their labels count something, if the name of their axis is a plural.
+    // The label "2" on an axis that is named "failed nodes" becomes "with 2 failed nodes".
     let name = data.adjusted.x.label.as_ref().filter(|_| axis.key == "label");
     if let (Some(thing), Ok(count)) =
         (name.and_then(|of| of.strip_suffix('s')), text.parse::<u32>())
