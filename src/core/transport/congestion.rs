@@ -5,11 +5,13 @@
 //!   the same queue, so it must stay far below an election timeout however much it could hold. All
 //!   senders see the same delay, and so get equal shares.
 //! - **Loss is congestion if a queue stands, or if it comes in a long run.** The window then shrinks by
-//!   up to three tenths in a round trip, as TCP's does.
-//! - **Other loss is random, unless it is heavy.** Heavy loss may come from a queue that is too short
-//!   to measure. It shrinks the window down to `min_window_datagrams`.
+//!   up to three tenths in a round trip, down to two datagrams, as TCP's does.
+//! - **So is loss that takes only the ends of bursts.** A queue may be too short to measure, but once
+//!   it is full, it drops the rest of a burst. Random loss leaves holes within bursts. One such hole
+//!   ends the suspicion, as does a long time without loss. Until then, bursts are kept short.
+//! - **Other loss is random.** If it is heavy, it shrinks the window down to `min_window_datagrams`.
 //!
-//! Source: TCP Vegas and Swift for the first rule, TCP Westwood for the second.
+//! Source: TCP Vegas and Swift for the first rule, TCP Westwood and RFC 9002 for the second.
 
 use crate::time::{Duration, Instant};
 use crate::transport::config::{ETHERNET_BYTES, TransportConfig};
@@ -25,11 +27,26 @@ pub(super) struct Congestion {
     before_loss_bytes: usize,
     /// The bytes lost in the present round.
     lost_bytes: usize,
+    /// The packets lost at the ends of bursts since the last one that was lost within a burst.
+    tail_losses: usize,
     /// True if the window or its pace has held data back in the present round, and in the last one.
     is_limiting: [bool; 2],
     pub queueing: Queueing,
     /// True between two members. A path to a client may queue [`CLIENT_SHARES`] times as much.
     pub is_between_members: bool,
+}
+
+/// Packets that were found to be lost at the same time.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Losses {
+    pub bytes: usize,
+    pub last_sent_at: Instant,
+    /// The most of them in a row.
+    pub longest_run: usize,
+    /// The number of those with which a burst of several packets ended.
+    pub tail_count: usize,
+    /// True if one is missing before a packet of its burst that arrived, and was no shorter.
+    pub has_hole: bool,
 }
 
 impl Congestion {
@@ -40,6 +57,7 @@ impl Congestion {
             recovery_start: None,
             before_loss_bytes: 0,
             lost_bytes: 0,
+            tail_losses: 0,
             is_limiting: [false; 2],
             queueing: Queueing::new(),
             is_between_members: false,
@@ -57,12 +75,28 @@ impl Congestion {
 
     /// A datagram may be sent while fewer bytes than this are in flight.
     pub fn usable_bytes(&self, now: Instant) -> usize {
-        if self.queueing.is_draining(now) { ETHERNET_BYTES / 2 } else { self.window_bytes }
+        if self.queueing.is_draining(now) {
+            ETHERNET_BYTES / 2
+        } else if self.is_overflowing() {
+            // The last datagram may otherwise exceed the window by most of its length.
+            self.window_bytes - (ETHERNET_BYTES * 3 / 4).min(self.window_bytes / 2)
+        } else {
+            self.window_bytes
+        }
     }
 
     /// The longest datagram that suits the window. On a slow link, a long one is a queue by itself.
     pub fn datagram_bytes(&self) -> usize {
         (1 << (self.window_bytes / 2).ilog2()).max(ETHERNET_BYTES)
+    }
+
+    /// The bytes that a paced sender may send at once.
+    pub fn burst_bytes(&self, config: &TransportConfig) -> usize {
+        if self.is_overflowing() {
+            config.window_of(LEAST_DATAGRAMS)
+        } else {
+            8 * config.datagram_bytes
+        }
     }
 
     /// Notes that a larger window would be used. Only then does it grow.
@@ -103,8 +137,13 @@ impl Congestion {
         let steady = config.window_of(1) * bytes.min(window) / window;
         // A queue too short to measure overflows again where it last did, so that is neared slowly.
         let is_near_loss = window.abs_diff(self.before_loss_bytes) < self.before_loss_bytes / 5;
+        // A few datagrams that mostly wait in a short queue would soon overflow it again.
+        let is_crowded = self.is_overflowing()
+            && window < config.window_of(CROWDED_DATAGRAMS)
+            && queued * 10 > window * 3;
         let growth = match () {
             () if queued >= allowed => 0,
+            () if is_crowded => steady / 8,
             () if queued >= allowed / 8 => steady,
             () if window < self.threshold_bytes => bytes,
             () if is_free && !is_near_loss => steady.max(bytes / 8),
@@ -113,21 +152,17 @@ impl Congestion {
         self.window_bytes = (window + growth).min(config.max_window_bytes);
     }
 
-    /// Handles the loss of `bytes`, with up to `run` packets in a row. The last were sent at `sent_at`.
-    pub fn on_loss(
-        &mut self,
-        now: Instant,
-        (bytes, run): (usize, usize),
-        sent_at: Instant,
-        config: &TransportConfig,
-    ) {
-        if self.is_recovering(sent_at) {
+    /// Handles the packets that one acknowledgement or timer has shown to be lost.
+    pub fn on_loss(&mut self, now: Instant, losses: Losses, config: &TransportConfig) {
+        self.tail_losses =
+            if losses.has_hole { 0 } else { self.tail_losses.saturating_add(losses.tail_count) };
+        if self.is_recovering(losses.last_sent_at) {
             return;
         }
-        self.lost_bytes += bytes;
+        self.lost_bytes += losses.bytes;
         let window = self.window_bytes;
-        let floor = config.window_of(AFTER_LOSS_DATAGRAMS.min(config.min_window_datagrams));
-        let kept = if run >= OVERFLOW_RUN {
+        let floor = config.window_of(LEAST_DATAGRAMS);
+        let kept = if self.is_overflowing() || losses.longest_run >= OVERFLOW_RUN {
             floor
         } else if self.queueing.is_standing() {
             let (queued, _) = self.queued_and_allowed(self.queueing.standing_rtt());
@@ -144,6 +179,11 @@ impl Congestion {
         }
     }
 
+    /// Notes that the path has long lost nothing, so that no queue overflows.
+    pub const fn forget_losses(&mut self) {
+        self.tail_losses = 0;
+    }
+
     /// Undoes the last decrease, because the packet was only late.
     pub fn on_spurious_loss(&mut self) {
         self.window_bytes = self.window_bytes.max(self.before_loss_bytes);
@@ -156,6 +196,7 @@ impl Congestion {
         self.window_bytes =
             self.window_bytes.min(config.window_of(config.initial_window_datagrams));
         (self.threshold_bytes, self.before_loss_bytes) = (usize::MAX, 0);
+        self.forget_losses();
     }
 
     pub fn check_invariants(&self, config: &TransportConfig) {
@@ -165,6 +206,11 @@ impl Congestion {
             "window {} outside {range:?}",
             self.window_bytes
         );
+    }
+
+    /// True if the recent losses look like those of a full queue.
+    pub const fn is_overflowing(&self) -> bool {
+        self.tail_losses >= OVERFLOW_TAILS
     }
 
     fn is_recovering(&self, sent_at: Instant) -> bool {
@@ -192,12 +238,14 @@ fn allowance(delay_us: u64) -> u64 {
 }
 
 const LEAST_DATAGRAMS: usize = 2;
-/// Loss leaves so many datagrams, so that later ones show the next loss before a timeout does.
-const AFTER_LOSS_DATAGRAMS: usize = 8;
+/// Below so many datagrams, one more in each round trip would make a tenth of them overflow.
+const CROWDED_DATAGRAMS: usize = 8;
 /// A client's acknowledgements wait in the leader's queue. With the share of one follower, its values
 /// would come in more slowly than the leader can pass them on.
 const CLIENT_SHARES: u64 = 4;
 /// So many losses in a row are no chance: a queue has overflowed.
 const OVERFLOW_RUN: usize = 6;
+/// Nor are so many losses at the ends of bursts, without one within a burst.
+const OVERFLOW_TAILS: usize = 8;
 /// Loss is heavy if a round loses a few datagrams more than one in so many.
 const HEAVY_LOSS_IN: usize = 32;

@@ -9,7 +9,7 @@
 
 use crate::time::{Duration, Instant};
 use crate::transport::config::TransportConfig;
-use crate::transport::congestion::Congestion;
+use crate::transport::congestion::{Congestion, Losses};
 use crate::transport::delivery_rate::{DeliveryRate, Mark};
 use crate::transport::lossless::Run;
 use crate::transport::mtu::Mtu;
@@ -32,6 +32,8 @@ const PERSISTENT_PTOS: u32 = 5;
 const MAX_REMEMBERED_PACKETS: usize = 4096;
 /// A path counts as lossy for so many packets after a loss.
 const LOSSY_PACKETS: u64 = 256;
+/// So many packets behind a lost one are searched for the rest of its burst.
+const BURST_PACKETS: usize = 64;
 /// A datagram up to this length costs little more than a ping.
 pub(super) const SHORT_BYTES: usize = 400;
 
@@ -53,6 +55,8 @@ struct SentPacket {
     item_count: u32,
     bytes: u32,
     state: PacketState,
+    /// True if it was sent in one burst with the packet before it, which was no longer.
+    follows_at_once: bool,
     mark: Mark,
     /// It carries an acknowledgement of everything received below this number; 0 without one.
     tells_below: u64,
@@ -166,7 +170,10 @@ impl PacketsInFlight {
             self.bytes_in_flight += bytes as usize;
             self.packets_in_flight += 1;
         }
+        let follows_at_once =
+            self.packets.back().is_some_and(|last| last.sent_at == now && last.bytes <= bytes);
         self.packets.push_back(SentPacket {
+            follows_at_once,
             sent_at: now,
             items_start,
             item_count,
@@ -211,6 +218,9 @@ impl PacketsInFlight {
         }
         ack.ranges().for_each(|range| self.run.note(range));
         self.largest_acked = self.largest_acked.max(Some(ack.largest));
+        if !self.is_lossy() {
+            path.congestion.forget_losses();
+        }
         self.detect_losses(now, path, outbox);
         self.pop_resolved(now, path.rtt, path.config);
         AckOutcome { is_progress, is_invalid: false, told }
@@ -368,8 +378,7 @@ impl PacketsInFlight {
         let Some(largest_acked) = self.largest_acked else { return };
         let delay = path.rtt.loss_delay(self.time_eighths);
         let below = usize::try_from(largest_acked.saturating_sub(self.base)).unwrap_or(usize::MAX);
-        let (mut last_lost_sent_at, before_bytes) = (None, self.bytes_in_flight);
-        let (mut run, mut longest_run) = (0, 0);
+        let (mut losses, mut run) = (Losses::default(), 0);
         // On a path that loses packets and has reordered none, any gap is a loss.
         let is_hasty = self.is_lossy() && self.time_eighths == MIN_TIME_EIGHTHS;
         let threshold = if is_hasty { 1 } else { self.packet_threshold };
@@ -383,18 +392,16 @@ impl PacketsInFlight {
             let due = sent_at + delay;
             if self.base + at as u64 + threshold <= largest_acked || due <= now {
                 path.mtu.on_lost(self.base + at as u64, packet.bytes as usize);
+                run += 1;
+                self.note_loss(at, run, &mut losses);
                 self.lose(at, PacketState::Lost, outbox);
                 path.stats.packets_lost += 1;
-                run += 1;
-                longest_run = run.max(longest_run);
-                last_lost_sent_at = last_lost_sent_at.max(Some(sent_at));
             } else {
                 self.loss_time = Some(self.loss_time.map_or(due, |earlier| earlier.min(due)));
             }
         }
-        if let Some(sent_at) = last_lost_sent_at {
-            let lost = (before_bytes - self.bytes_in_flight, longest_run);
-            path.congestion.on_loss(now, lost, sent_at, path.config);
+        if losses.bytes > 0 {
+            path.congestion.on_loss(now, losses, path.config);
             self.lossy_until = self.next_packet_number() + LOSSY_PACKETS;
             // The path may have stopped reordering.
             self.losses_since_late += 1;
@@ -403,6 +410,22 @@ impl PacketsInFlight {
                 self.time_eighths = MIN_TIME_EIGHTHS;
                 self.losses_since_late = 0;
             }
+        }
+    }
+
+    /// Adds the packet `at`, which is the last of `run` lost ones in a row, to `losses`.
+    fn note_loss(&self, at: usize, run: usize, losses: &mut Losses) {
+        let lost = &self.packets[at];
+        losses.bytes += lost.bytes as usize;
+        losses.last_sent_at = losses.last_sent_at.max(lost.sent_at);
+        losses.longest_run = losses.longest_run.max(run);
+        let is_of_burst = |packet: &&SentPacket| packet.sent_at == lost.sent_at;
+        let later = self.packets.range(at + 1..).take(BURST_PACKETS).take_while(is_of_burst);
+        let mut later = later.filter(|next| next.item_count > 0 && next.bytes >= lost.bytes);
+        if later.any(|next| next.state == PacketState::Done) {
+            losses.has_hole = true;
+        } else {
+            losses.tail_count += usize::from(lost.follows_at_once);
         }
     }
 

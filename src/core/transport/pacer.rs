@@ -25,14 +25,14 @@ impl Pacer {
         now: Instant,
         bytes: usize,
         rtt: &Rtt,
-        window_bytes: usize,
+        (window_bytes, burst_bytes): (usize, usize),
         config: &TransportConfig,
     ) {
         if !is_paced(rtt, config) {
             return;
         }
         self.full_at = self.full_at.max(now) + span(rtt, bytes, window_bytes);
-        let burst = span(rtt, 8 * config.datagram_bytes, window_bytes).max(GRANULARITY);
+        let burst = span(rtt, burst_bytes, window_bytes).max(GRANULARITY);
         let debt = self.full_at.since(now);
         if debt > burst {
             self.resume_at = now + (debt - burst).max(PAUSE_MIN);
@@ -63,7 +63,7 @@ mod tests {
             if let Some(until) = pacer.blocked_until(now) {
                 (now, pauses) = (until, pauses + 1);
             }
-            pacer.on_sent(now, 8000, &rtt, 4_000_000, &config);
+            pacer.on_sent(now, 8000, &rtt, (4_000_000, 64_000), &config);
         }
         // 80 MB at 1 GB/s, of which the first millisecond is a burst.
         assert!((78..80).contains(&now.since(Instant::ZERO).as_millis()), "{now:?}");

@@ -37,10 +37,12 @@ impl KernelLinks {
         let visit = Visit::new_namespace()?;
         let mtu = (trial.datagram_bytes + 28).max(1500);
         let limit = |device: &str, mbit: f64| {
-            let (bits, queue) = (mbit * 1e6, trial.queue_bytes);
-            let burst = bucket_bytes(mbit).max(f64::from(mtu + 100));
+            // The kernel puts a whole batch of datagrams into the queue before the bucket passes any.
+            let (bits, bucket) = (mbit * 1e6, bucket_bytes(mbit).max(f64::from(mtu + 100)));
+            let queue = (trial.queue_bytes as f64).max(bucket.min(BATCH_BYTES));
+            let burst = bucket.min(queue);
             run(&format!("ip link set {device} mtu {mtu} up"))?;
-            let bucket = format!("tbf rate {bits:.0}bit burst {burst:.0} limit {queue}");
+            let bucket = format!("tbf rate {bits:.0}bit burst {burst:.0} limit {queue:.0}");
             run(&format!("tc qdisc add dev {device} root {bucket}"))
         };
         if trial.links == LinkModel::Shared {
@@ -94,6 +96,9 @@ impl Drop for Visit {
         move_to(&self.0).expect("the thread has entered this namespace before");
     }
 }
+
+/// The longest batch of datagrams that one system call sends, with the headers of each.
+const BATCH_BYTES: f64 = 69_000.0;
 
 fn present() -> io::Result<File> {
     File::open("/proc/thread-self/ns/net")

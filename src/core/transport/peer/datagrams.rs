@@ -167,6 +167,7 @@ impl Peer {
         let is_doubled = is_lossy
             && (is_resent || bytes <= SHORT_BYTES)
             && !self.outbox.has_unsent()
+            && !self.congestion.is_overflowing()
             && !self.congestion.queueing.is_standing();
         if self.pings.asks(bytes, in_flight, usable_bytes, full_bytes) || is_tail {
             wire::put_ping(out);
@@ -186,7 +187,8 @@ impl Peer {
             self.congestion.note_limiting();
         }
         self.note_wait(now);
-        self.pacer.on_sent(now, bytes, &self.rtt, window_bytes, &shared.config);
+        let burst_bytes = self.congestion.burst_bytes(&shared.config);
+        self.pacer.on_sent(now, bytes, &self.rtt, (window_bytes, burst_bytes), &shared.config);
         self.probes = self.probes.saturating_sub(1);
         is_doubled
     }

@@ -246,6 +246,25 @@ fn ordinary_queues_depose_no_leader_and_nothing_arrives_twice() {
 }
 
 #[test]
+fn short_queues_are_not_flooded() {
+    for model in [LinkModel::Duplex, LinkModel::Shared] {
+        for (rate_mbit, queue_bytes) in [(10.0, 16_000), (200.0, 16_000), (200.0, 64_000)] {
+            for (policy, k) in [(Policy::Replicate, 1), (Policy::Craft, 3)] {
+                let name = format!("{model:?}, {rate_mbit} Mbit/s, queue {queue_bytes}, k={k}");
+                let mut load = PutLoad::new(policy, k, 5, rate_mbit).on(model, queue_bytes);
+                // So many rounds make up for the repeats of the slow start.
+                (load.value_bytes, load.rounds) = (64 << 10, 40);
+                let mut run = PutRun::start(load);
+                let share = run.load.theory().div_duration_f64(run.finish(&name));
+                let leader = &used(&run.cluster)[usize::from(run.elected.node)].transport;
+                let again = leader.bytes_retransmitted as f64 / leader.bytes_sent as f64;
+                assert!(share > 0.75 && again < 0.1, "{name}: {share} of the link, {again} again");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_read_waits_for_shards_that_take_longer_than_any_timeout() {
     let mut load = PutLoad::new(Policy::Craft, 3, 5, 1.0).on(LinkModel::Duplex, 1_500_000);
     (load.config.sessions, load.value_bytes) = (1, 1_000_000);
