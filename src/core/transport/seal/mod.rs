@@ -253,9 +253,9 @@ impl Seal {
         let prologue = self.prologue(key_of);
         let key = key_of.find(&self.config.keys);
         let read = key.map(|key| noise::read_first(&mut self.random, key, &prologue, message));
+        self.strangers.note_handshake(from, !matches!(read, Some(Ok(_))));
         let Some(Ok((handshake, payload))) = read else {
             self.stats.foreign += 1;
-            self.strangers.note(Stranger::OtherKey { from });
             return;
         };
         let (their_number, to, named) = parse_first(&payload);

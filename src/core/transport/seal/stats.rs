@@ -1,5 +1,6 @@
 //! The counters of sealed datagrams, and peers that lack this cluster's keys.
 
+use crate::types::NODES_MAX;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::SocketAddr;
@@ -76,9 +77,23 @@ impl fmt::Display for Stranger {
 pub(super) struct Strangers {
     met: [Option<Stranger>; 2],
     told: [bool; 2],
+    /// The latest senders whose last handshake has failed.
+    suspects: Vec<SocketAddr>,
 }
 
 impl Strangers {
+    /// Notes how a handshake has ended. Damage looks like another key, but a stranger tries again.
+    pub fn note_handshake(&mut self, from: SocketAddr, has_failed: bool) {
+        if !has_failed {
+            self.suspects.retain(|suspect| *suspect != from);
+        } else if self.suspects.contains(&from) {
+            self.note(Stranger::OtherKey { from });
+        } else {
+            self.suspects.truncate(usize::from(NODES_MAX));
+            self.suspects.insert(0, from);
+        }
+    }
+
     pub fn note(&mut self, stranger: Stranger) {
         let kind = match stranger {
             Stranger::Unsealed { .. } => 0,

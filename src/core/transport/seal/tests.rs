@@ -171,7 +171,7 @@ fn a_first_message_is_worth_nothing_elsewhere() {
 fn who_has_not_the_key_gets_no_answer_and_is_named_once() {
     let mut b = seal(B);
     let foreign = Keys::new([8; 32], [9; 32]);
-    for port in [A, C, C + 1] {
+    for port in [A, C, A, C + 1, C] {
         let mut stranger = made(config(port, foreign.clone(), 0));
         stranger.begin(at(1), address(B));
         let first = drain(&mut stranger).remove(0);
@@ -181,7 +181,7 @@ fn who_has_not_the_key_gets_no_answer_and_is_named_once() {
     let mut other = Seal::new(config(C, keys(), 0), 8, 64);
     other.begin(at(1), address(B));
     assert_eq!(hand(&mut b, at(1), C, &drain(&mut other).remove(0)), None);
-    assert_eq!((b.stats().foreign, drain(&mut b)), (4, Vec::new()));
+    assert_eq!((b.stats().foreign, drain(&mut b)), (6, Vec::new()));
     assert_eq!(hand(&mut b, at(1), 32, b"\x5C\xD1 and more"), None);
     let header = wire::Header {
         purpose: wire::Purpose::Hello,
@@ -240,6 +240,8 @@ fn operators_are_told_from_clients_where_they_have_a_key() {
     let mut older = seal(B);
     assert!(says(&mut older, (C, 2), all.for_clients()).1 && older.may_operate(address(C)));
     assert!(!says(&mut older, (C + 1, 2), all.for_operators()).1);
+    assert_eq!(older.take_stranger(), None, "one handshake may have been damaged");
+    assert!(!says(&mut older, (C + 1, 3), all.for_operators()).1);
     assert_eq!(older.take_stranger(), Some(Stranger::OtherKey { from: address(C + 1) }));
 }
 
