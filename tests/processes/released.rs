@@ -1,13 +1,17 @@
-//! Files, data and library programs from the commits 6e9627b and 4a5afaf7 still work.
+//! Files, data and library programs from the commits 6e9627b, 4a5afaf7 and 6f548c75 still work.
 //!
 //! The program of the first made `tests/released`: three stopped nodes with the code 2+1 and an
 //! index snapshot, an export, a history, and a result of the load generator. That of the second made
-//! the nodes in `log-4` with the same rows, and the two programs there were its examples.
+//! the nodes in `log-4` with the same rows, and the two programs there were its examples. That of the
+//! third made the trials and the nodes in `named-policy`, again with these rows. Their logs and index
+//! snapshots name the policy `flexraft`.
 
 #[path = "../released/log-4/blocking.rs"]
 mod blocking;
 #[path = "../released/log-4/local_cluster.rs"]
 mod local_cluster;
+#[path = "../released/named-policy/program.rs"]
+mod named_policy;
 
 use super::start::{PROGRAM, distkv, said, start};
 use distkv::bench::{BenchReport, MemoryTarget, Phase, PhaseConfig, Workload, run_phase};
@@ -15,6 +19,7 @@ use distkv::client::{Client, ClusterTarget};
 use distkv::config::{ClusterConfig, Policy};
 use distkv::experiment::spec::Experiment;
 use distkv::history::{Recorded, read_file};
+use distkv::kv::NodeStatus;
 use distkv::node::launcher::{LocalCluster, loopback_members};
 use distkv::node::tables::read_cluster_file;
 use distkv::report::result::TrialResult;
@@ -39,8 +44,9 @@ pub fn copied(release: &Path, node: u8, into: &Path) -> PathBuf {
 
 #[test]
 fn clusters_of_then_go_on() {
-    goes_on(&released(""));
-    goes_on(&released("log-4"));
+    goes_on(&released(""), "craft");
+    goes_on(&released("log-4"), "craft");
+    goes_on(&released("named-policy"), "flexraft");
 }
 
 #[test]
@@ -49,7 +55,12 @@ fn programs_of_the_second_release_work() {
     local_cluster::main().unwrap();
 }
 
-fn goes_on(release: &Path) {
+#[test]
+fn a_program_of_the_fourth_release_works() {
+    named_policy::main(&released("named-policy/results")).unwrap();
+}
+
+fn goes_on(release: &Path, policy: &str) {
     let dir = tempfile::tempdir().unwrap();
     (0..3).for_each(|node| drop(copied(release, node, dir.path())));
     let text = std::fs::read_to_string(release.join("cluster.toml")).unwrap();
@@ -63,6 +74,9 @@ fn goes_on(release: &Path) {
     assert_eq!(client.get(b"key3").unwrap(), None);
     let written = client.put(b"key3", Bytes::from_static(b"again")).unwrap();
     assert_eq!(client.get(b"key3").unwrap().unwrap().0, written);
+    let leader =
+        NodeStatus::of_leader(client.statuses().unwrap().into_iter().filter_map(|of| of.1));
+    assert_eq!(leader.unwrap().policy, policy);
     assert!(cluster.stop().is_empty());
 }
 
