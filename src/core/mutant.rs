@@ -220,6 +220,8 @@ pub enum LaterMutant {
     CountsUnrepaired,
     /// Rule 25: a follower answers before it has applied the slot that the leader has named.
     ReadsBeforeReadPoint,
+    /// Rule 26: a change takes effect although too few of its members have answered.
+    ChangesWithoutRollCall,
 }
 
 #[cfg(debug_assertions)]

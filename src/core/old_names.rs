@@ -100,6 +100,11 @@ impl Paxos {
         self.propose_policy(now, wanted, wanted.policy.into())
     }
 
+    /// True if too few nodes have disk space for new values, as far as this node knows.
+    pub fn is_space_low(&self) -> bool {
+        self.room() != crate::paxos::Room::Enough
+    }
+
     /// Starts to gather the payload of an applied slot, which [`Self::poll_gathered`] returns. False
     /// if too many gathers are under way.
     pub fn gather_payload(&mut self, now: Instant, slot: Slot) -> bool {

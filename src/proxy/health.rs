@@ -28,7 +28,7 @@ pub async fn answer<S: Store>(proxy: &Proxy<S>, path: &str) -> Option<Response> 
         }
         "/leader" => match leader(proxy).await {
             Some(leader) => Response::text(200, leader),
-            None => Response::text(503, "no node leads\n"),
+            None => Response::text(503, "no leader is known\n"),
         },
         _ => return None,
     })

@@ -25,7 +25,7 @@ fn every_kind_of_fault_is_drawn() {
         .collect();
     // Every name of `Fault::kind` but "membership change", which only scenario files have: the
     // swarm changes members by adding, replacing and removing nodes.
-    assert_eq!(kinds.len(), 56, "{kinds:?}");
+    assert_eq!(kinds.len(), 57, "{kinds:?}");
 }
 
 #[test]

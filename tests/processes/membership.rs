@@ -1,6 +1,7 @@
 //! Members of real clusters are killed, wiped, refused, replaced, added and removed, with the
 //! commands of an operator.
 
+mod dead_ends;
 mod redundancy;
 
 use super::start::{PROGRAM, await_found, await_status, start, told};

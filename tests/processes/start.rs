@@ -65,7 +65,7 @@ pub fn await_found<T, E: Debug>(
 }
 
 /// Waits until it is so.
-pub fn until(what: &str, limit: Duration, is_so: impl Fn() -> bool) {
+pub fn until(what: &str, limit: Duration, mut is_so: impl FnMut() -> bool) {
     await_found(what, limit, || is_so().then_some(()).ok_or("not in time"));
 }
 

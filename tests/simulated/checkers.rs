@@ -52,6 +52,7 @@ const AGREED: &[(&str, &str)] = &[
     ("a connection ended without an answer", "connections"),
     ("no linear order explains key", "search"),
     ("all were level at ", "reads from level nodes"),
+    ("a change ends the service: ", "service after a change"),
     ("no progress: ", "progress"),
     ("no progress with ", "progress"),
 ];

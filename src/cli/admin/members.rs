@@ -1,7 +1,9 @@
 //! Changes of the members by `distkv admin`: the request, and its progress until the end.
 
 use crate::cli::CliError;
-use crate::cli::status::{awaited_members, newcomer_progress, unrebuilt};
+use crate::cli::status::{
+    awaited_members, missing_leader, newcomer_progress, silent_newcomer, unrebuilt,
+};
 use crate::client::{Client, ClientError};
 use crate::config::{ClusterConfig, EpochConfig, Member, NamedPolicy, Policy};
 use crate::kv::{Admin, Finding, Inquiry, NodeStatus, Redundancy, Role};
@@ -25,24 +27,54 @@ pub(super) fn change(
     patience: Duration,
 ) -> Result<(), CliError> {
     let leader = await_leader(client, patience)?;
-    let code = code_after(&leader, wanted)?;
+    let is_repeat = is_in_force(&leader, wanted);
+    let after = if is_repeat { epoch_of(&leader)? } else { epoch_after(client, &leader, wanted)? };
+    let code = after.code;
+    // A repeat is sent too: only the leader can tell a node that has left from one that never was.
     request(
         client,
         Admin::Change { joins: wanted.joins, leaves: wanted.leaves, k: code.k(), m: code.m() },
     )?;
-    println!("{}: started; code of new values afterwards: {code}", sentence(wanted));
+    if is_repeat {
+        println!(
+            "{}: that is so already, and nothing changes; the code is {code}",
+            sentence(wanted)
+        );
+        if wanted
+            .code
+            .as_ref()
+            .map(|text| text.parse())
+            .transpose()?
+            .is_some_and(|of: Code| of != code)
+        {
+            println!("warning: --code has no effect here: 'distkv admin policy' changes the code");
+        }
+    } else {
+        println!("{}: started; code of new values afterwards: {code}", sentence(wanted));
+        warn_of_less_tolerance(&leader, &after, wanted.leaves)?;
+    }
     if wanted.is_watched {
         let leader = watch(client, wanted, NodeId(leader.node), patience)?;
-        if let Some(Finding::Redundancy(of)) = client.inquire(leader, &Inquiry::Redundancy)? {
-            say_weak_values(&of);
-        }
+        redundancy(client, leader)?.iter().for_each(say_weak_values);
     }
-    let staying = leader.members.iter().filter(|member| Some(member.node) != wanted.leaves);
-    let after = wanted.joins.into_iter().chain(staying.map(|member| (member.node, member.address)));
-    for line in new_addresses(file, &after.collect::<Vec<_>>()) {
+    // A successor takes the place of the node that leaves, so later hints agree with earlier ones.
+    let mut joins = wanted.joins.filter(|_| !is_repeat);
+    let mut after = Vec::from_iter(leader.members.iter().filter_map(|member| {
+        let leaves = Some(member.node) == wanted.leaves;
+        if leaves { joins.take() } else { Some((member.node, member.address)) }
+    }));
+    after.extend(joins);
+    for line in new_addresses(file, &after) {
         println!("{line}");
     }
     Ok(())
+}
+
+/// True if the members of `leader` are those that `wanted` asks for.
+fn is_in_force(leader: &NodeStatus, wanted: &MemberChange) -> bool {
+    let is_member = |node: u8| leader.members.iter().any(|member| member.node == node);
+    wanted.joins.is_none_or(|(node, _)| is_member(node))
+        && wanted.leaves.is_none_or(|node| !is_member(node))
 }
 
 /// Sends `admin` to the leader.
@@ -67,13 +99,55 @@ pub(super) fn explained(
     Ok(answer?)
 }
 
+/// What the live values survive, if `leader` can tell.
+pub(super) fn redundancy(
+    client: &mut Client,
+    leader: NodeId,
+) -> Result<Option<Redundancy>, ClientError> {
+    let finding = client.inquire(leader, &Inquiry::Redundancy)?;
+    Ok(if let Some(Finding::Redundancy(of)) = finding { Some(of) } else { None })
+}
+
+/// The members that `leader` does not hear.
+pub(super) fn away(leader: &NodeStatus) -> impl Iterator<Item = NodeId> {
+    let is_member = |node: u8| leader.members.iter().any(|member| member.node == node);
+    leader.peers.iter().filter(move |of| !of.alive && is_member(of.node)).map(|of| NodeId(of.node))
+}
+
+/// Prints a warning if the rules `after` a change tolerate fewer failures than those of `leader`.
+pub(super) fn warn_of_less_tolerance(
+    leader: &NodeStatus,
+    after: &EpochConfig,
+    leaves: Option<u8>,
+) -> Result<(), CliError> {
+    let before = epoch_of(leader)?;
+    let [old, new] = [&before, after].map(|rules| rules.quorums().tolerated);
+    if new < old {
+        let away = away(leader).filter(|node| Some(node.0) != leaves).map(|node| node.to_string());
+        let away = away.collect::<Vec<_>>().join(", ");
+        let used =
+            if away.is_empty() { away } else { format!(", and the absence of {away} counts") };
+        println!("warning: the cluster then tolerates {} instead of {old}{used}", failures(new));
+    } else if after.code.m() == 0 && before.code.m() > 0 {
+        println!("warning: {} has no parity, so one lost disk destroys new values", after.code);
+    }
+    Ok(())
+}
+
+pub(super) fn failures(count: u32) -> String {
+    match count {
+        0 => "no failure".to_owned(),
+        1 => "1 failure".to_owned(),
+        _ => format!("{count} failures"),
+    }
+}
+
 fn say_weak_values(redundancy: &Redundancy) {
     let (count, tolerated) =
         (redundancy.weak_codes().map(|of| of.values).sum::<u64>(), redundancy.tolerated);
     if count > 0 {
-        println!(
-            "{count} older values survive {tolerated} failures only after 'distkv admin recode'"
-        );
+        let tolerated = failures(tolerated);
+        println!("{count} older values survive {tolerated} only after 'distkv admin recode'");
     }
 }
 
@@ -105,6 +179,12 @@ pub(super) fn cancel(client: &mut Client, patience: Duration) -> Result<(), CliE
         return Ok(());
     };
     client.admin(Admin::CancelChange)?;
+    let members = await_leader(client, patience)?.members;
+    if members.iter().map(|of| of.node).ne(leader.members.iter().map(|of| of.node)) {
+        bail!(
+            "the change had ended before it could be cancelled: 'distkv status' shows the members"
+        );
+    }
     match change.joins {
         Some(newcomer) => {
             println!("cancelled; the id {} is spent: a new node needs another", newcomer.node)
@@ -114,18 +194,38 @@ pub(super) fn cancel(client: &mut Client, patience: Duration) -> Result<(), CliE
     Ok(())
 }
 
-/// The code of new values after the change.
-fn code_after(leader: &NodeStatus, wanted: &MemberChange) -> Result<Code, CliError> {
-    let grows = i32::from(wanted.joins.is_some()) - i32::from(wanted.leaves.is_some());
-    let nodes = i32::try_from(leader.members.len()).unwrap_or(i32::MAX) + grows;
-    let nodes = u8::try_from(nodes).unwrap_or(0);
-    let policy = leader.policy.parse::<NamedPolicy>()?.family();
-    let current: Code = leader.code.parse()?;
-    let code = match &wanted.code {
+/// The rules after the change.
+fn epoch_after(
+    client: &mut Client,
+    leader: &NodeStatus,
+    wanted: &MemberChange,
+) -> Result<EpochConfig, CliError> {
+    let current = epoch_of(leader)?;
+    let nodes =
+        current.nodes + u8::from(wanted.joins.is_some()) - u8::from(wanted.leaves.is_some());
+    if nodes == 0 {
+        bail!("a cluster needs a member: add another node first, or stop this one");
+    }
+    let code: Code = match &wanted.code {
         Some(text) => text.parse()?,
-        None => checked_epoch(leader, current.n(), policy, current)?.code_for(nodes)?,
+        // Only the leader knows what an earlier removal took.
+        None => match client.inquire(NodeId(leader.node), &Inquiry::CodeFor { nodes })? {
+            Some(Finding::Code(text)) => text.parse()?,
+            _ => current.code_for(nodes)?,
+        },
     };
-    Ok(checked_epoch(leader, nodes, policy, code)?.code)
+    if wanted.code.is_none() && code.m() == 0 && code != current.code {
+        bail!(
+            "the code {code} has no parity, and tolerates no failure: name it with --code {code} \
+             if you want that"
+        );
+    }
+    checked_epoch(leader, nodes, current.policy, code)
+}
+
+fn epoch_of(leader: &NodeStatus) -> Result<EpochConfig, CliError> {
+    let code: Code = leader.code.parse()?;
+    checked_epoch(leader, code.n(), leader.policy.parse::<NamedPolicy>()?.family(), code)
 }
 
 /// The present epoch with another size, policy and code. It is checked here as well, so that the
@@ -148,7 +248,7 @@ fn watch(
     patience: Duration,
 ) -> Result<NodeId, CliError> {
     let (mut said, mut say_at) = (String::new(), Instant::now());
-    let mut awaited = None;
+    let (mut awaited, mut ask_at) = (None, Instant::now());
     loop {
         // Only the last leader is asked: a question to all nodes waits for the dead ones.
         let still = client.status(led)?.filter(|status| status.role == Role::Leader);
@@ -157,24 +257,25 @@ fn watch(
             None => await_leader(client, patience)?,
         };
         led = NodeId(leader.node);
-        let is_in = |node: u8| leader.members.iter().any(|member| member.node == node);
-        let has_joined = wanted.joins.is_none_or(|(node, _)| is_in(node));
-        let has_left = wanted.leaves.is_none_or(|node| !is_in(node));
-        if leader.change.is_none() && !(has_joined && has_left) {
+        if leader.change.is_none() && !is_in_force(&leader, wanted) {
             bail!("cancelled by somebody else: {}", sentence(wanted));
         }
-        if Instant::now() >= say_at || leader.change.is_none() {
+        let is_done = leader.change.is_none() && leader.settled;
+        if !is_done && (Instant::now() >= say_at || leader.change.is_none()) {
             let line = progress(client, &leader, wanted);
             if line != said {
                 println!("{line}");
                 (said, say_at) = (line, Instant::now() + SAY_AGAIN);
             }
-            let before = std::mem::replace(&mut awaited, awaited_members(&leader));
+        }
+        if Instant::now() >= ask_at {
+            ask_at = Instant::now() + SAY_AGAIN;
+            let before = std::mem::replace(&mut awaited, awaited_members(client, &leader)?);
             if let Some(line) = awaited.as_ref().filter(|_| awaited != before) {
                 println!("{line}");
             }
         }
-        if leader.change.is_none() && leader.settled {
+        if is_done {
             let members: Vec<String> = leader
                 .members
                 .iter()
@@ -191,24 +292,22 @@ fn progress(client: &mut Client, leader: &NodeStatus, wanted: &MemberChange) -> 
     if leader.change.is_none() {
         return "members changed; waiting until enough of them have stored this".to_owned();
     }
-    let Some((node, address)) = wanted.joins else {
-        return "waiting until the remaining members hold enough shards".to_owned();
+    let Some(id) = wanted.joins.map(|(node, _)| NodeId(node)) else {
+        return "waiting until the remaining members have answered and hold enough shards"
+            .to_owned();
     };
-    let newcomer = leader.peers.iter().find(|peer| peer.node == node);
-    let id = NodeId(node);
-    match newcomer {
-        Some(peer) if peer.alive => {
-            // The change goes on even if this client cannot reach the newcomer.
-            let own = client.status(id).ok().flatten();
-            match own.as_ref().filter(|own| own.storage.unrebuilt_count > 0) {
-                Some(own) => unrebuilt(own).trim_end().to_owned(),
-                None => format!("{id} {}", newcomer_progress(leader, id, own.as_ref())),
-            }
-        }
-        Some(_) | None => format!(
-            "{id} does not answer: run 'distkv node' for it with --id {node} and --address \
-             {address}, or cancel the change with 'distkv admin cancel-change'"
+    if let Some(line) = silent_newcomer(leader) {
+        return line;
+    }
+    // The change goes on even if this client cannot reach the newcomer.
+    let own = client.status(id).ok().flatten();
+    match &own {
+        Some(own) if own.storage.unrebuilt_count > 0 => unrebuilt(own).trim_end().to_owned(),
+        Some(own) if own.disk_full => format!(
+            "{id} has a full disk, and cannot take its shards: add space, or cancel the change \
+             with 'distkv admin cancel-change'"
         ),
+        _ => format!("{id} {}", newcomer_progress(leader, id, own.as_ref())),
     }
 }
 
@@ -221,17 +320,22 @@ pub(super) fn await_leader(
     client: &mut Client,
     patience: Duration,
 ) -> Result<NodeStatus, CliError> {
-    let end = Instant::now() + patience;
+    let (began, mut has_said) = (Instant::now(), false);
     loop {
-        if let Some(leader) = leader(client)? {
-            return Ok(leader);
+        let known: Vec<_> = client.statuses()?.into_iter().filter_map(|(_, of)| of).collect();
+        if let Some(leader) = NodeStatus::of_leader(&known) {
+            return Ok(leader.clone());
         }
-        if Instant::now() >= end {
+        let reason = missing_leader(&Vec::from_iter(&known));
+        if began.elapsed() >= patience {
             bail!(
-                "no node has led for {} s: check that enough of the members run ('distkv \
-                 status')",
+                "no leader was found within {} s, because {reason}: check that enough of the \
+                 members run and can be reached ('distkv status')",
                 patience.as_secs()
             );
+        }
+        if began.elapsed() >= SAY_AGAIN && !std::mem::replace(&mut has_said, true) {
+            eprintln!("waiting for a leader: {reason}");
         }
         std::thread::sleep(LOOK_AGAIN);
     }

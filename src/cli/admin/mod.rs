@@ -9,12 +9,13 @@ pub use super::CliError as AdminError;
 use super::quantity::{self, Quantity};
 use crate::client::Client;
 use crate::config::{EpochConfig, NamedPolicy, Policy};
-use crate::kv::{Admin, NodeStatus};
+use crate::kv::{Admin, NodeStatus, Redundancy};
 use crate::node::control::{Direction, LinkState, NetemCommand};
 use crate::node::names;
 use crate::node::tables::read_cluster_file;
 use crate::types::{Code, NodeId};
 use members::MemberChange;
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -103,7 +104,8 @@ pub enum AdminCommand {
 /// Options of every membership change.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ChangeArgs {
-    /// Erasure code of new values after the change [default: unchanged, or the nearest possible one]
+    /// Erasure code of new values after the change [default: the nearest one with parity; a new node
+    /// restores what a removal took]
     #[arg(long, value_name = "K+M")]
     pub code: Option<String>,
     /// Return when the change has started, without waiting for its end
@@ -164,17 +166,22 @@ pub fn run(args: &AdminArgs) -> Result<(), CliError> {
             let leader = members::await_leader(&mut client, patience)?;
             let policy: NamedPolicy = policy.parse()?;
             let wanted = wanted_epoch(&leader, policy.family(), code.as_deref())?;
-            let code = wanted.code;
+            let (code, used) =
+                (wanted.code, members::redundancy(&mut client, NodeId(leader.node))?);
             let admin = Admin::Policy {
                 policy: wanted.policy,
                 k: code.k(),
                 m: code.m(),
                 hybrid_bytes: *hybrid_bytes,
             };
+            if leader.change.is_some() {
+                eprintln!("waiting for the end of the change of members that is under way");
+            }
             let answer = client.change(admin.clone().with_policy(policy));
             let slot = members::explained(&mut client, admin, answer)?;
             println!("policy {policy} with code {code} from slot {} on", slot + 1);
-            if let Some(notice) = older_values(&leader, &wanted)? {
+            members::warn_of_less_tolerance(&leader, &wanted, None)?;
+            if let Some(notice) = older_values(&leader, used, &wanted)? {
                 println!("{notice}");
             }
         }
@@ -183,6 +190,14 @@ pub fn run(args: &AdminArgs) -> Result<(), CliError> {
             let statuses = client.statuses()?;
             if statuses.iter().all(|(node, _)| node.0 != *to) {
                 bail!("the cluster has no node {to}: 'distkv status' lists its nodes");
+            }
+            let leader = NodeStatus::of_leader(statuses.iter().filter_map(|(_, of)| of.as_ref()));
+            if leader.is_some_and(|leader| members::away(leader).any(|node| node.0 == *to))
+                && statuses.iter().any(|(node, status)| node.0 == *to && status.is_none())
+            {
+                bail!(
+                    "n{to} does not answer, and so cannot lead: start it, or choose another node"
+                );
             }
             transfer(&mut client, *to, patience)?;
             println!("{} leads", NodeId(*to));
@@ -226,16 +241,31 @@ fn wanted_epoch(
 }
 
 /// A notice if existing values keep another code, which may tolerate fewer losses than the new one.
-fn older_values(leader: &NodeStatus, wanted: &EpochConfig) -> Result<Option<String>, CliError> {
-    let before: Code = leader.code.parse()?;
-    let (old, new) = (u32::from(before.m()), wanted.quorums().tolerated);
+fn older_values(
+    leader: &NodeStatus,
+    used: Option<Redundancy>,
+    wanted: &EpochConfig,
+) -> Result<Option<String>, CliError> {
+    // An older leader does not say which codes its values have.
+    let of_epoch = || Vec::from_iter((leader.keys > 0).then(|| leader.code.clone()));
+    let used = used.map_or_else(of_epoch, |of| of.codes.into_iter().map(|of| of.code).collect());
+    let mut codes = used.iter().map(|code| code.parse()).collect::<Result<BTreeSet<Code>, _>>()?;
+    // `hybrid` goes on copying short values.
+    let copies_on = wanted.policy == Policy::Hybrid && leader.policy == Policy::Hybrid.name();
+    codes.retain(|code| *code != wanted.code && !(copies_on && code.k() == 1));
+    let Some(old) = codes.iter().map(|code| u32::from(code.m())).min() else { return Ok(None) };
+    let new = wanted.quorums().tolerated;
     let weaker = format!(
-        ": until they are written again, they survive the loss of {old} nodes, not of {new}"
+        ": until they are written again, some survive {} instead of {new}",
+        members::failures(old)
     );
     let weaker = if old < new { &weaker } else { "" };
-    let notice =
-        format!("existing values keep code {before}{weaker}; 'distkv admin recode' rewrites them");
-    Ok((leader.keys > 0 && before != wanted.code).then_some(notice))
+    let has_copies = wanted.policy == Policy::Hybrid && codes.iter().any(|code| code.k() == 1);
+    let but = if has_copies { ", except for short ones, which hybrid copies too" } else { "" };
+    let codes = codes.iter().map(Code::to_string).collect::<Vec<_>>().join(" or ");
+    Ok(Some(format!(
+        "existing values keep code {codes}{weaker}; 'distkv admin recode' rewrites them{but}"
+    )))
 }
 
 /// Hands the leadership to the node `to`, and waits until it leads.

@@ -3,8 +3,11 @@
 //! The leader names them, page by page, so the command keeps no state and can be repeated. Each value
 //! is read, and written by a compare-and-set on the version read. If a client has written or deleted
 //! the key in between, that fails, and nothing is left to do for the key.
+//!
+//! A policy may give a value another code than that of the cluster, as `flexraft` does while a node is
+//! away. So the command succeeds only when the leader names no value any more.
 
-use super::members::await_leader;
+use super::members::{await_leader, away, redundancy};
 use crate::cli::CliError;
 use crate::client::{AsyncClient, Client, ClientOptions, RequestError};
 use crate::config::ClusterConfig;
@@ -40,26 +43,39 @@ pub(super) fn run(
         failed: Vec::new(),
     };
     let mut leader = await_leader(client, patience)?;
+    let (mut told, mut left) = (None, usize::MAX);
     loop {
-        println!(
-            "recoding to {} {}; if this is interrupted, run it again",
-            leader.policy, leader.code
-        );
-        let (epoch, values_before, mut start) = (leader.epoch, work.values, Some(Vec::new()));
-        (work.done_keys, work.failed) = (0, Vec::new());
-        while let Some(from) = start {
-            let page = old_values(client, &mut leader, from, patience)?;
-            runtime.block_on(work.rewrite_page(&page, leader.keys))?;
-            start = page.next;
+        if told.replace(leader.epoch) != Some(leader.epoch) {
+            let NodeStatus { policy, code, .. } = &leader;
+            println!("recoding to {policy} {code}; if this is interrupted, run it again");
+            left = usize::MAX;
         }
+        (work.done_keys, work.failed) = (0, Vec::new());
+        let keys = leader.keys;
+        each_page(client, &mut leader, patience, |page| {
+            runtime.block_on(work.rewrite_page(page, keys))
+        })?;
+        let before = std::mem::take(&mut left);
+        each_page(client, &mut leader, patience, |page| {
+            left += page.keys.len();
+            Ok(())
+        })?;
         leader = await_leader(client, patience)?;
         // Another pass serves a code that was set meanwhile, and what an election has disturbed.
-        if leader.epoch == epoch && (work.failed.is_empty() || work.values == values_before) {
+        let is_in_vain = left >= before || work.failed.is_empty() && away(&leader).next().is_some();
+        if told == Some(leader.epoch) && (left == 0 || is_in_vain) {
             break;
         }
     }
+    if let Some(of) = redundancy(client, NodeId(leader.node))?.filter(|of| !of.codes.is_empty()) {
+        let codes = of.codes.iter().map(|of| format!("{} coded {}", of.values, of.code));
+        println!("values now: {}", codes.collect::<Vec<_>>().join(", "));
+    }
+    if left > 0 && work.failed.is_empty() {
+        bail!("{}", other_code(&leader, left));
+    }
     println!("{} values recoded, {}", work.values, HumanBytes(work.bytes));
-    let Some((_, error)) = work.failed.first() else { return Ok(()) };
+    let Some((_, error)) = work.failed.first().filter(|_| left > 0) else { return Ok(()) };
     for (key, _) in &work.failed {
         eprintln!("not recoded: {}", key.escape_ascii());
     }
@@ -67,6 +83,36 @@ pub(super) fn run(
         "{} values keep their code: {error}; then run 'distkv admin recode' again",
         work.failed.len()
     )
+}
+
+/// Why `count` values that were written again are not stored as a healthy cluster would store them.
+fn other_code(leader: &NodeStatus, count: usize) -> String {
+    let NodeStatus { policy, code, .. } = leader;
+    let away = away(leader).map(|node| node.to_string()).collect::<Vec<_>>().join(", ");
+    let cause = match away.is_empty() {
+        true => "while a node is slow or has a full disk: see 'distkv status'".to_owned(),
+        false => format!("without {away}: start what is stopped, and replace what is lost"),
+    };
+    format!(
+        "{count} values did not get the code {code}, because {policy} chooses another one {cause}; \
+         then run 'distkv admin recode' again"
+    )
+}
+
+/// Calls `visit` for each page of the old values.
+fn each_page(
+    client: &mut Client,
+    leader: &mut NodeStatus,
+    patience: Duration,
+    mut visit: impl FnMut(&KeyPage) -> Result<(), CliError>,
+) -> Result<(), CliError> {
+    let mut start = Some(Vec::new());
+    while let Some(from) = start {
+        let page = old_values(client, leader, from, patience)?;
+        visit(&page)?;
+        start = page.next;
+    }
+    Ok(())
 }
 
 /// Asks for the next old values. If `leader` cannot tell, it is looked for anew.

@@ -1,6 +1,7 @@
 //! `distkv status`: shows the state of every node.
 
 mod redundancy;
+mod waits;
 
 use super::CliError;
 #[doc(hidden)]
@@ -15,6 +16,7 @@ use redundancy::Survey;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
+pub(super) use waits::{awaited_members, missing_leader, newcomer_progress, silent_newcomer};
 
 /// Show the state of every node, and problems with their remedies.
 #[derive(Clone, Debug, clap::Args)]
@@ -86,7 +88,7 @@ pub fn run(args: &StatusArgs) -> Result<(), CliError> {
 /// The reason why the nodes that answer cannot take a write, if there is one.
 fn obstacle(known: &[&NodeStatus]) -> Option<String> {
     let Some(leader) = NodeStatus::of_leader(known.iter().copied()) else {
-        return Some("no node leads".to_owned());
+        return Some(missing_leader(known));
     };
     let needed = quorums(leader)?.working as usize;
     let is_heard = |node: u8| {
@@ -114,28 +116,6 @@ fn quorums(status: &NodeStatus) -> Option<Quorums> {
 /// acknowledged, so the same number bounds absent nodes and lost disks, and their sum.
 pub(super) fn tolerance(failures: u32) -> String {
     format!("{failures} may fail (absent nodes and lost disks together)")
-}
-
-/// The silent members for which the change under way may have to wait (rule M4), with the remedy.
-pub(super) fn awaited_members(leader: &NodeStatus) -> Option<String> {
-    let leaves = leader.change.as_ref()?.leaves;
-    let is_silent = |node: u8| leader.peers.iter().any(|peer| peer.node == node && !peer.alive);
-    let staying =
-        leader.members.iter().map(|member| member.node).filter(|node| Some(*node) != leaves);
-    let silent: Vec<String> =
-        staying.filter(|node| is_silent(*node)).map(|node| NodeId(node).to_string()).collect();
-    let remedy = match leaves.is_some_and(is_silent) {
-        true => {
-            "the change goes on without them when the leader has missed them \
-             for some ten seconds; replace them next"
-        }
-        false => {
-            "if the code needs their shards, the change waits until they return; if they \
-             are lost, run 'distkv admin cancel-change' and replace them first"
-        }
-    };
-    (!silent.is_empty())
-        .then(|| format!("waiting for silent members ({}): {remedy}", silent.join(", ")))
 }
 
 /// A table with a row for each node. `lag` is the distance to the last slot known to be chosen.
@@ -222,7 +202,7 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
             let leaves = change.leaves.map(|node| format!(" {} leaves;", NodeId(node)));
             let (joins, leaves) = (joins.unwrap_or_default(), leaves.unwrap_or_default());
             let _ = writeln!(text, "change:{joins}{leaves} code {} afterwards", change.code);
-            text.extend(awaited_members(leader).map(|line| line + "\n"));
+            text.extend(survey.awaited.iter().map(|lines| format!("{lines}\n")));
         }
     } else if let Some(reason) = leaderless(&known().collect::<Vec<_>>()) {
         let _ = writeln!(text, "{reason}");
@@ -241,6 +221,7 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
             "{node} does not answer: check that it runs, and that UDP datagrams reach it"
         );
     }
+    text.extend(full_disks(&known().collect::<Vec<_>>()));
     for status in known().filter(|status| status.storage.unrebuilt_count > 0) {
         text.push_str(&unrebuilt(status));
     }
@@ -274,11 +255,32 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
     text
 }
 
+/// The members whose disks are full, what that means for puts, and the remedy.
+fn full_disks(known: &[&NodeStatus]) -> Option<String> {
+    let full =
+        known.iter().filter(|status| status.disk_full && status.standing == Standing::Member);
+    let full = full.map(|status| NodeId(status.node).to_string()).collect::<Vec<_>>().join(", ");
+    let leads = NodeStatus::of_leader(known.iter().copied()).is_some();
+    let effect = match obstacle(known).filter(|_| leads) {
+        Some(reason) => format!("puts are refused, because {reason}"),
+        None => "for puts, each counts as a node that has failed".to_owned(),
+    };
+    (!full.is_empty()).then(|| {
+        format!(
+            "full disks ({full}): {effect}; delete keys, add space, or move to bigger machines \
+             with 'distkv admin replace-node'\n"
+        )
+    })
+}
+
 /// Why the nodes that answer have no leader, and the remedy; `None` if they can elect one.
 fn leaderless(known: &[&NodeStatus]) -> Option<String> {
     if known.iter().all(|status| status.ballot == Ballot::ZERO) {
         let reason = "no node leads: a new cluster begins when each of its nodes has been started";
         return Some(reason.to_owned());
+    }
+    if known.iter().any(|status| status.leader.is_some()) {
+        return Some(missing_leader(known));
     }
     let newest = known.iter().max_by_key(|status| status.epoch)?;
     let Quorums { nodes, prepare: needed, .. } = quorums(newest)?;
@@ -314,22 +316,6 @@ pub(super) fn unrebuilt(status: &NodeStatus) -> String {
         NodeId(status.node),
         unrebuilt_keys.join(", "),
     )
-}
-
-/// How far a newcomer is, in words. The leader counts none of its slots until a repair has ended,
-/// so only the newcomer's `own` status shows that work.
-pub(super) fn newcomer_progress(
-    leader: &NodeStatus,
-    id: NodeId,
-    own: Option<&NodeStatus>,
-) -> String {
-    if let Some(NodeStatus { storage, .. }) = own
-        && (storage.restoring.is_some() || storage.repairing.is_some())
-    {
-        return doing(storage);
-    }
-    let held = leader.peers.iter().find(|peer| peer.node == id.0).map_or(0, |peer| peer.durable.0);
-    format!("holds {held} of {} slots", leader.chosen.0)
 }
 
 /// The present work of a node on its snapshot and shards, in words.
@@ -476,6 +462,8 @@ mod tests {
         assert_eq!(obstacle(&[&leader]), None);
         let full = NodeStatus { disk_full: true, ..status(1, Role::Follower, 9) };
         assert!(obstacle(&[&leader, &full]).unwrap().ends_with("there are 1"));
+        let text = remarks(&[(NodeId(0), Some(leader.clone())), (NodeId(1), Some(full))]);
+        assert!(text.contains("full disks (n1): puts are refused"), "{text}");
         let (leader, members) = (None, (0..5).map(member).collect());
         let left = NodeStatus { leader, members, ..status(0, Role::Candidate, 9) };
         let text = remarks(&[(NodeId(0), Some(left.clone())), (NodeId(1), None)]);

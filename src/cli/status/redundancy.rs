@@ -19,6 +19,8 @@ pub(super) struct Survey {
     /// What keeps the cluster from full redundancy, each with its remedy or what is left to do.
     reasons: Vec<String>,
     values_to_repair: BTreeMap<u8, u64>,
+    /// For whom a change of members waits, and why.
+    pub(super) awaited: Option<String>,
 }
 
 impl Survey {
@@ -37,9 +39,12 @@ impl Survey {
             }
         }
         let Some(leader) = NodeStatus::of_leader(known.iter().copied()) else {
-            survey.reasons.push("no node leads".to_owned());
+            survey.reasons.push(super::missing_leader(&known));
             return Ok(survey);
         };
+        let members = super::awaited_members(client, leader)?;
+        let lines = Vec::from_iter(super::silent_newcomer(leader).into_iter().chain(members));
+        survey.awaited = (!lines.is_empty()).then(|| lines.join("\n"));
         if let Some(Finding::Redundancy(told)) =
             client.inquire(NodeId(leader.node), &Inquiry::Redundancy)?
         {
@@ -76,13 +81,11 @@ impl Survey {
                 }
                 let left = match self.values_to_repair.get(&node) {
                     Some(0) | None => "has not confirmed its shards yet".to_owned(),
+                    // Each missed slot counts as a value, also one that a later slot overwrites.
+                    Some(count) if *count > leader.keys => format!("has {count} slots to fetch"),
                     Some(count) => format!("has {count} values left to repair"),
                 };
-                left + if own.disk_full {
-                    ", and a full disk: delete keys or add space"
-                } else {
-                    ""
-                }
+                left + disk_remark(own)
             }
         };
         self.reasons.push(format!("{} {reason}", NodeId(node)));
@@ -136,6 +139,7 @@ pub(super) fn wait(
         if reasons.is_empty() {
             return Ok(None);
         }
+        reasons.extend(survey.awaited.map(|lines| lines.replace('\n', "; ")));
         let missing = reasons.join("; ");
         if limit.is_some_and(|limit| began.elapsed() >= limit) {
             return Ok(Some(missing));
@@ -157,7 +161,12 @@ fn unfinished(leader: &NodeStatus, known: &[&NodeStatus], chosen: Slot) -> Optio
         known.iter().filter(|own| leader.members.iter().any(|of| of.node == own.node));
     let behind = members.find(|own| own.applied < chosen || own.leader != Some(leader.node))?;
     let slots = chosen.0.saturating_sub(behind.applied.0);
-    Some(format!("{} catches up, with {slots} slots to go", NodeId(behind.node)))
+    let disk = disk_remark(behind);
+    Some(format!("{} catches up, with {slots} slots to go{disk}", NodeId(behind.node)))
+}
+
+fn disk_remark(own: &NodeStatus) -> &'static str {
+    if own.disk_full { ", and a full disk: delete keys or add space" } else { "" }
 }
 
 const LOOK_AGAIN: Duration = Duration::from_millis(200);

@@ -106,7 +106,7 @@ impl ClientMachine {
                 self.lose_attempt(now, token);
             }
             let Some(operation) = self.operations.get(&token) else { return };
-            let outcome = operation.outcome_without_answer();
+            let outcome = self.outcome_without_answer(operation);
             return self.end(now, token, Slot::ZERO, outcome);
         }
         let state = operation.state;
@@ -154,6 +154,25 @@ impl ClientMachine {
             }
             OperationState::Waiting => self.try_again(now, token),
         }
+    }
+
+    /// The outcome at the deadline. A write that has waited for its session all the time has the
+    /// reason for which that was not opened.
+    fn outcome_without_answer(&self, operation: &PendingOperation) -> ClientOutcome {
+        let opening = self.sessions[operation.session].opening;
+        let opening = opening.and_then(|token| self.operations.get(&token));
+        let is_unsent = operation.state == OperationState::Queued && !operation.is_uncertain;
+        let Some(opening) = opening.filter(|_| is_unsent) else {
+            return operation.outcome_without_answer();
+        };
+        // A node that has the request and has not refused it takes itself for the leader.
+        if let OperationState::Sent { member, message, .. } = opening.state
+            && self.transport.has_arrived(self.members[member].address, message) == Some(true)
+        {
+            let leader = Some(self.members[member].id.0);
+            return ClientOutcome::Failed(Refusal::NotLeader { leader });
+        }
+        opening.last_refusal.map_or(operation.outcome_without_answer(), ClientOutcome::Failed)
     }
 
     /// Asks another member who leads, if `member` has been silent since `at` and is taken for the

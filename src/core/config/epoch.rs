@@ -53,16 +53,21 @@ impl EpochConfig {
     }
 
     /// The code that a change to `nodes` members takes by default. A wide code grows by data shards
-    /// and shrinks by parity shards, so that every prepare quorum can still rebuild older values.
+    /// and shrinks by parity shards, so that every prepare quorum can still rebuild older values. The
+    /// code of another number of nodes keeps a parity shard, unless there is only one node.
     ///
     /// # Errors
     /// [`ConfigError`] if there is no such code.
     pub fn code_for(&self, nodes: u8) -> Result<Code, ConfigError> {
-        if nodes != self.code.n() && !self.is_wide() {
-            return default_code(self.policy, self.code.k(), nodes);
+        if nodes == self.code.n() {
+            return Ok(self.code);
         }
-        let m = self.code.m().min(nodes.saturating_sub(self.code.k()));
-        Code::new(nodes - m, m)
+        let k = match self.is_wide() {
+            true => nodes - self.code.m().min(nodes.saturating_sub(self.code.k())),
+            false => default_code(self.policy, self.code.k(), nodes)?.k(),
+        };
+        let k = k.min(nodes.saturating_sub(1)).max(1);
+        Code::new(k, nodes.saturating_sub(k))
             .map_err(|error| ConfigError::Value { key: "code", problem: error.to_string() })
     }
 

@@ -5,8 +5,8 @@
 //!
 //! Invariant: a known member list never changes, so neither does the home of a value.
 
-use super::ClusterConfig;
 use super::membership::{Configuration, Seat, read_seats};
+use super::{ClusterConfig, ConfigError, EpochConfig};
 use crate::types::{Code, DecodeError, Epoch, Reader, Shape, ShardSet, Slot, Writer, invalid};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -20,11 +20,13 @@ pub struct Epochs {
     pub current: Configuration,
     /// The slot that started it; zero for the cluster file's.
     pub since: Slot,
-    /// The name of the policy in force, unless it is that of its family. [`Self::write`] omits it.
+    /// The name of the policy in force, if the cluster has used a policy that is not its family's own.
+    /// [`Self::write`] omits it.
     pub(crate) policy_name: Option<String>,
     /// Member lists, by the first epoch that had them. Few, because ids are never reused.
     lists: BTreeMap<Epoch, Arc<[Seat]>>,
-    /// Codes of the values with a payload, by the first epoch of their member list.
+    /// Codes of the values with a payload, and those that a removal ended, by the first epoch of their
+    /// member list.
     shapes: BTreeSet<(Epoch, Code)>,
 }
 
@@ -62,8 +64,9 @@ impl Epochs {
     /// of members have none, and leave the policy as it is.
     pub(crate) fn enter_with(&mut self, slot: Slot, (next, name): (Configuration, Option<String>)) {
         let sets_policy = self.current.change.is_none() && next.change.is_none();
+        let family = self.stored_policy_name().map(|_| next.rules.policy.name().to_owned());
         if self.enter(slot, next) && sets_policy {
-            self.policy_name = name;
+            self.policy_name = name.or(family);
         }
     }
 
@@ -72,6 +75,9 @@ impl Epochs {
     pub fn enter(&mut self, slot: Slot, next: Configuration) -> bool {
         if next.rules.epoch <= self.current.rules.epoch {
             return false;
+        }
+        if next.members.len() < self.current.members.len() {
+            self.note(self.current.rules.epoch, self.current.rules.code);
         }
         if next.members != self.current.members {
             self.lists.insert(next.rules.epoch, Arc::clone(&next.members));
@@ -90,6 +96,22 @@ impl Epochs {
     /// Codes of the values with a payload, by the first epoch of their member list.
     pub fn shapes(&self) -> impl Iterator<Item = (Epoch, Code)> {
         self.shapes.iter().copied()
+    }
+
+    /// The code that a change to `nodes` members takes by default. If the cluster has shrunk from that
+    /// size, a new node undoes what the removal did by default, and else adds a parity shard.
+    pub(crate) fn code_for(&self, nodes: u8) -> Result<Code, ConfigError> {
+        let rules = self.current.rules;
+        let earlier = self.lists.iter().rfind(|(_, list)| list.len() == usize::from(nodes));
+        let Some((earlier, _)) = earlier.filter(|_| nodes == rules.nodes + 1) else {
+            return rules.code_for(nodes);
+        };
+        let with = |code| EpochConfig { nodes, code, ..rules }.checked().ok();
+        let used = self.shapes().filter(|(list, _)| list == earlier).filter_map(|of| with(of.1));
+        used.filter(|before| before.code_for(rules.nodes) == Ok(rules.code))
+            .max_by_key(|before| before.code.k())
+            .or_else(|| with(Code::new(rules.code.k(), rules.code.m() + 1).ok()?))
+            .map_or_else(|| rules.code_for(nodes), |after| Ok(after.code))
     }
 
     /// The home of `id` for values of `epoch`: its place in that epoch's list, or the first place

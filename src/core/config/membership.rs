@@ -418,6 +418,40 @@ mod tests {
         assert_eq!(Epochs::read(&mut Reader::new(bytes)), Ok(epochs));
     }
 
+    /// The codes after each of `steps`, which remove the first member or add one.
+    fn default_codes(policy: Policy, code: &str, steps: &str) -> String {
+        let code: Code = code.parse().unwrap();
+        let rules = EpochConfig { policy, code, nodes: code.n(), ..first(3).rules };
+        let (mut epochs, mut codes) = (Epochs::new(Configuration::of_ranks(rules)), Vec::new());
+        for (step, id) in steps.chars().zip(20..) {
+            let (now, grows) = (epochs.current.clone(), step == '+');
+            let code =
+                epochs.code_for(if grows { now.rules.nodes + 1 } else { now.rules.nodes - 1 });
+            let (joins, leaves) =
+                (newcomer(id).filter(|_| grows), (!grows).then(|| now.members[0].id));
+            let after = now.with_change(Change { joins, leaves, code: code.unwrap() }).unwrap();
+            epochs.enter(Slot(id.into()), after.changed(1));
+            codes.push(epochs.current.rules.code.to_string());
+        }
+        codes.join(" ")
+    }
+
+    #[test]
+    fn a_new_node_restores_what_a_removal_took_and_parity_never_vanishes() {
+        for (policy, code, steps, codes) in [
+            (Policy::Hybrid, "4+1", "-+", "3+1 4+1"),
+            (Policy::Hybrid, "3+2", "--+++", "2+2 2+1 2+2 3+2 3+3"),
+            (Policy::Hybrid, "6+3", "--+++", "6+2 6+1 6+2 6+3 7+3"),
+            (Policy::Hybrid, "2+1", "-+", "1+1 2+1"),
+            (Policy::Craft, "4+0", "+", "4+1"),
+            (Policy::RsPaxos, "3+1", "-+", "2+1 3+1"),
+            (Policy::Crossword, "3+2", "-+", "2+2 3+2"),
+            (Policy::Replicate, "1+2", "-+", "1+1 1+2"),
+        ] {
+            assert_eq!(default_codes(policy, code, steps), codes, "{policy} {code}");
+        }
+    }
+
     #[test]
     fn a_change_to_impossible_rules_is_refused() {
         let mut crossword = first(4);

@@ -25,6 +25,12 @@ pub enum Inquiry {
     Objection(Admin),
     /// Says that the emulated links are new. It needs `allow_control` in `[netem]`.
     ForgetPaths,
+    /// Asks the leader for whom the change of members under way waits, and why.
+    #[doc(hidden)]
+    Obstacle,
+    /// Asks the leader for the default code of a change to so many members.
+    #[doc(hidden)]
+    CodeFor { nodes: u8 },
 }
 
 /// The answer to an [`Inquiry`].
@@ -39,6 +45,9 @@ pub enum Finding {
     Count(u64),
     /// A reason with its remedy.
     Objection(String),
+    /// The code that was asked for, such as `3+2`.
+    #[doc(hidden)]
+    Code(String),
 }
 
 /// What the live values survive, as far as a leader knows (rule 21).

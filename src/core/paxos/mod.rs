@@ -14,6 +14,7 @@ mod candidate;
 mod catch_up;
 mod choice;
 mod coders;
+mod features;
 mod leader;
 mod links;
 mod members;
@@ -28,8 +29,12 @@ pub use acceptor::effects::Ticket;
 pub use candidate::Reach;
 pub use catch_up::gather::Gathered;
 pub use choice::is_chosen;
+pub(crate) use features::{Feature, Features};
 pub(crate) use leader::chain::Route;
+pub(crate) use leader::room::Room;
 pub(crate) use links::Links;
+pub(crate) use members::closing::Obstacle;
+pub(crate) use members::roll_call::{Absentees, RollCall};
 pub(crate) use members::surplus::held_by_all;
 pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
@@ -134,13 +139,15 @@ pub struct Paxos {
     /// For the operator. The replica adds its own, so that all are in one order.
     pub(crate) events: Events,
     is_low: bool,
-    /// True if the disk has no room for another value, even if a quorum depends on it.
-    pub(crate) is_exhausted: bool,
+    pub(crate) last_room: acceptor::last_room::LastRoom,
+    /// No later slot has shards that a leader has sent to this node.
+    last_payload: Slot,
     pub(crate) census: members::redundancy::Census,
-    /// The peers whose programs keep inherited shards (rule M2).
-    pub(crate) heirs: NodeSet,
-    /// The peers whose programs pass values on and give read points (rules 24 and 25).
-    pub(crate) relays: NodeSet,
+    pub(crate) features: features::PeerFeatures,
+    /// The peers that have said that their promises do not count in some slots (rule 13).
+    pub(crate) doubting: NodeSet,
+    /// The peers whose last greeting told of a full disk. A new leader knows no more than that.
+    pub(crate) told_full: NodeSet,
     pub(crate) links: Links,
     /// The highest slot up to which each peer has reported its shards as held.
     once_held: BTreeMap<u8, Slot>,
@@ -207,10 +214,12 @@ impl Paxos {
             is_traced,
             events: Events::default(),
             is_low: false,
-            is_exhausted: false,
+            last_room: Default::default(),
+            last_payload: Slot::ZERO,
             census: Default::default(),
-            heirs: NodeSet::EMPTY,
-            relays: NodeSet::EMPTY,
+            features: Default::default(),
+            doubting: NodeSet::EMPTY,
+            told_full: NodeSet::EMPTY,
             links: Links::default(),
             once_held: BTreeMap::new(),
             repairing: members::Repairing::No,
@@ -236,6 +245,7 @@ impl Paxos {
             late_request_count: 0,
             config,
         };
+        paxos.last_payload = paxos.last();
         paxos.reset_election(now);
         // Every node contacts all others at once. A node that loses its data directory later is
         // then refused by all of them, not only by those that had a reason to talk to it (rule 12).
@@ -406,18 +416,9 @@ impl Paxos {
         self.is_low = is_low;
     }
 
-    /// True if too few nodes have disk space for new values, as far as this node knows.
-    pub fn is_space_low(&self) -> bool {
-        match &self.role {
-            Role::Leader(leader) => {
-                let is_low = |of: &leader::PeerState| of.is_low || !of.is_alive;
-                let low = leader.voters().filter(|(_, peer)| is_low(peer)).count();
-                let low = u32::try_from(low).unwrap_or(u32::MAX);
-                let quorums = leader.rules().quorums();
-                self.is_low || quorums.nodes.saturating_sub(low) < quorums.working
-            }
-            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => self.is_low,
-        }
+    /// If the disk is below its reserve, the last slot that may have shards from a leader.
+    pub(crate) fn full_after(&self) -> Option<Slot> {
+        self.is_low.then_some(self.last_payload)
     }
 
     /// Panics when a relation between fields is broken.

@@ -13,14 +13,14 @@
 //! old copy counts. This holds for each address. A node that has moved must greet again, because
 //! its first greeting is ignored until the old address is silent.
 //!
-//! Greetings also carry the reports of `healing`.
+//! Greetings also carry the features of the program, and the reports of `healing`.
 //!
 //! Older program versions count a greeting as garbage, and need not send one.
 
 use super::Replica;
 use crate::config::Agreed;
 use crate::mutant::{Mutant, Rule, breaks, enforced};
-use crate::paxos::Ticket;
+use crate::paxos::{Feature, Features, Ticket};
 use crate::storage::Recovered;
 use crate::time::{Duration, Instant};
 use crate::transport::MessageId;
@@ -56,10 +56,11 @@ pub(super) struct Greeting {
     wants_answer: bool,
     /// The last slot up to which the sender durably holds its shards. Older programs send none.
     held: Option<Slot>,
-    /// True if `held` covers inherited shards too (rule M2). Older programs do not say so.
-    is_heir: bool,
-    /// True if the sender knows the messages of rules 24 and 25.
-    is_relay: bool,
+    features: Features,
+    /// True if the sender's promises do not count in some slots (rule 13).
+    is_doubting: bool,
+    /// If the sender's disk is full, the last slot that may have shards from a leader.
+    full_after: Option<Slot>,
 }
 
 /// What a node knows of its peers' logs and settings, and tells them of its own.
@@ -135,8 +136,11 @@ impl Greeting {
         to.u8(u8::from(self.wants_answer));
         if let Some(held) = self.held {
             to.u64(held.0);
-            to.u8(u8::from(self.is_heir));
-            to.u8(u8::from(self.is_relay));
+            FLAGS_OF_OLDER.into_iter().for_each(|flag| to.u8(flag));
+            to.u32(self.features.0);
+            to.u8(u8::from(self.is_doubting));
+            to.u8(u8::from(self.full_after.is_some()));
+            self.full_after.into_iter().for_each(|slot| to.u64(slot.0));
         }
         to.finish()
     }
@@ -153,7 +157,7 @@ impl Greeting {
         if sender >= NODES_MAX {
             return Err(invalid("sender", sender));
         }
-        Ok(Self {
+        let mut greeting = Self {
             from: NodeId(sender),
             incarnation: from.u64("incarnation")?,
             boot: from.u64("boot")?,
@@ -166,9 +170,25 @@ impl Greeting {
             settings: from.bytes("settings")?,
             wants_answer: from.u8("wants_answer")? != 0,
             held: from.counter("held").ok().map(Slot),
-            is_heir: from.u8("is_heir").is_ok_and(|flag| flag != 0),
-            is_relay: from.u8("is_relay").is_ok_and(|flag| flag != 0),
-        })
+            features: Features::default(),
+            is_doubting: false,
+            full_after: None,
+        };
+        // Older programs name no features, and are known by where their greetings end.
+        if greeting.held.is_some() {
+            greeting.features = Features::up_to(Feature::WideCodes);
+        }
+        if FLAGS_OF_OLDER.iter().all(|_| from.u8("flag").is_ok()) {
+            greeting.features = Features::up_to(Feature::ReadPoints);
+        }
+        if let Ok(bits) = from.u32("features") {
+            greeting.features = Features(bits);
+            greeting.is_doubting = from.u8("is_doubting")? != 0;
+            let is_full = from.u8("is_full")? != 0;
+            greeting.full_after =
+                is_full.then(|| from.counter("full_after")).transpose()?.map(Slot);
+        }
+        Ok(greeting)
     }
 }
 
@@ -304,8 +324,9 @@ impl Replica {
             settings: settings.into(),
             wants_answer: self.greetings.heard_from.get(&node) != Some(&to),
             held: Some(self.held()),
-            is_heir: true,
-            is_relay: true,
+            features: Features::OWN,
+            is_doubting: !self.paxos.is_sound(),
+            full_after: self.paxos.full_after(),
         };
         match self.transport.send(now, to, &greeting.encode()) {
             Ok(id) if is_start => {
@@ -367,16 +388,10 @@ impl Replica {
         }
         self.compare_settings(node, &greeting.settings);
         let held = greeting.held.filter(|_| !self.greetings.different.contains(node.0));
-        self.hear_held(now, node.0, held);
-        for (able, is_able) in
-            [(&mut self.paxos.heirs, greeting.is_heir), (&mut self.paxos.relays, greeting.is_relay)]
-        {
-            if is_able {
-                able.insert(node.0);
-            } else {
-                able.remove(node.0);
-            }
-        }
+        self.hear_held(now, node.0, held, greeting.full_after);
+        self.paxos.features.note(node.0, greeting.features);
+        self.paxos.doubting.set(node.0, greeting.is_doubting);
+        self.paxos.told_full.set(node.0, greeting.full_after.is_some());
         if greeting.wants_answer {
             self.greet(now, node.0, from, true);
             self.greet(now, node.0, from, false);
@@ -405,6 +420,8 @@ impl Replica {
     }
 }
 
+/// Two bytes by which programs without named features see that a peer has all of theirs.
+const FLAGS_OF_OLDER: [u8; 2] = [1, 1];
 /// Interval between reports. Peers may not know of the progress since the last one.
 const TELL_INTERVAL: Duration = Duration::from_millis(250);
 /// A slot above all others, for a log with a damaged record that may be of any slot.
@@ -414,25 +431,31 @@ const UNKNOWN: Slot = Slot(u64::MAX >> 2);
 mod tests {
     use super::super::testing::{address, first_of_three};
     use super::*;
+    use crate::config::Policy;
+    use crate::kv::Admin;
     use crate::paxos::{Envelope, Message};
 
-    #[test]
-    fn a_node_that_has_moved_is_heard_after_it_has_greeted_from_there() {
-        let (mut now, mut replica) = (Instant::ZERO, first_of_three());
-        let (from, incarnation) = (NodeId(1), 9);
-        let greeting = Greeting {
-            from,
-            incarnation,
+    fn greeting_of(node: u8) -> Greeting {
+        Greeting {
+            from: NodeId(node),
+            incarnation: 9,
             boot: 1,
             life: 1,
             is_start: true,
             reach: LogReach::default(),
             settings: Bytes::new(),
             wants_answer: true,
-            held: None,
-            is_heir: false,
-            is_relay: false,
-        };
+            held: Some(Slot(5)),
+            features: Features::OWN,
+            is_doubting: false,
+            full_after: None,
+        }
+    }
+
+    #[test]
+    fn a_node_that_has_moved_is_heard_after_it_has_greeted_from_there() {
+        let (mut now, mut replica) = (Instant::ZERO, first_of_three());
+        let greeting @ Greeting { from, incarnation, .. } = greeting_of(1);
         assert!(replica.handle_greeting(now, address(1), &greeting));
         let elsewhere = SocketAddr::from(([10, 0, 1, 1], 7000));
         assert!(!replica.handle_greeting(now, elsewhere, &greeting), "it is not silent at home");
@@ -445,34 +468,34 @@ mod tests {
     }
 
     #[test]
-    fn nothing_new_begins_while_a_member_runs_an_older_program_or_is_silent() {
+    fn a_greeting_survives_the_wire_and_what_later_programs_append() {
+        let full = Greeting { is_doubting: true, full_after: Some(Slot(3)), ..greeting_of(1) };
+        for (sent, tail) in [(greeting_of(1), 0), (greeting_of(1), 9), (full, 9)] {
+            let bytes = [sent.encode().concat(), vec![7; tail]].concat();
+            assert_eq!(Greeting::decode(bytes.into()), Ok(sent));
+        }
+    }
+
+    #[test]
+    fn nothing_new_begins_while_a_member_runs_an_older_program_or_has_never_greeted() {
         let (now, mut replica) = (Instant::ZERO, first_of_three());
-        let greet = |replica: &mut Replica, node: u8, held: Option<Slot>| {
-            let (from, reach, settings) = (NodeId(node), LogReach::default(), Bytes::new());
-            let sent = Greeting {
-                from,
-                incarnation: 9,
-                boot: 1,
-                life: 1,
-                is_start: false,
-                reach,
-                settings,
-                wants_answer: false,
-                held,
-                is_heir: held.is_some(),
-                is_relay: held.is_some(),
-            };
-            let greeting = Greeting::decode(sent.encode().concat().into()).unwrap();
-            assert_eq!(greeting, sent);
+        let wide = Admin::Policy { policy: Policy::Hybrid, k: 3, m: 0, hybrid_bytes: None };
+        // Older programs end their greetings so many bytes earlier.
+        let mut greet = |node: u8, cut: usize| {
+            let bytes = Bytes::from(greeting_of(node).encode().concat());
+            let greeting = Greeting::decode(bytes.slice(..bytes.len() - cut)).unwrap();
             assert!(replica.handle_greeting(now, address(node), &greeting));
-            replica.without_reports(now, NodeSet::first(3)).is_empty()
+            [
+                replica.misunderstanding(&wide).is_none(),
+                replica.unknown_policy("flexraft").is_none(),
+                replica.paxos.features.with(Feature::FullDiskReports).contains(node),
+            ]
         };
-        assert!(!greet(&mut replica, 1, Some(Slot(5))));
-        assert!(!greet(&mut replica, 2, None));
-        assert!(greet(&mut replica, 2, Some(Slot::ZERO)));
-        assert!(
-            !replica.without_reports(now + Duration::from_secs(60), NodeSet::first(3)).is_empty()
-        );
-        assert!(!greet(&mut replica, 2, None), "it was downgraded");
+        assert_eq!(greet(1, 0), [false, false, true]);
+        assert_eq!(greet(2, 16), [false, false, false]);
+        assert_eq!(greet(2, 8), [true, false, false]);
+        assert_eq!(greet(2, 6), [true, true, false]);
+        assert_eq!(greet(2, 0), [true, true, true]);
+        assert_eq!(greet(2, 16), [false, false, false], "it was downgraded");
     }
 }

@@ -10,13 +10,13 @@ use super::Replica;
 use crate::paxos::held_by_all;
 use crate::storage::StoredValue;
 use crate::time::{Duration, Instant};
-use crate::types::{NodeSet, ShardSet, Slot};
+use crate::types::{ShardSet, Slot};
 use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Healing {
-    /// The latest report of each peer, with the time at which it expires.
-    reports: BTreeMap<u8, (Slot, Instant)>,
+    /// The latest report of each peer.
+    reports: BTreeMap<u8, Report>,
     /// The lowest report of all members and the newcomer.
     pub(super) held_by_all: Slot,
     report_at: Instant,
@@ -24,6 +24,14 @@ pub(super) struct Healing {
     /// The weight of the values that were applied since `busy_at`.
     applied_bytes: u64,
     busy_at: Instant,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Report {
+    held: Slot,
+    /// If the peer's disk is full, the last slot that may have shards from a leader.
+    pub(super) full_after: Option<Slot>,
+    expires_at: Instant,
 }
 
 impl Healing {
@@ -35,8 +43,8 @@ impl Healing {
         self.applied_bytes += SLOT_BYTES + u64::from(payload_bytes);
     }
 
-    fn report(&self, now: Instant, node: u8) -> Option<Slot> {
-        self.reports.get(&node).filter(|(_, until)| now < *until).map(|(held, _)| *held)
+    fn report(&self, now: Instant, node: u8) -> Option<Report> {
+        self.reports.get(&node).copied().filter(|report| now < report.expires_at)
     }
 }
 
@@ -47,10 +55,19 @@ impl Replica {
     }
 
     /// Handles the report in a greeting, or its absence.
-    pub(super) fn hear_held(&mut self, now: Instant, node: u8, held: Option<Slot>) {
+    pub(super) fn hear_held(
+        &mut self,
+        now: Instant,
+        node: u8,
+        held: Option<Slot>,
+        full_after: Option<Slot>,
+    ) {
         self.paxos.hear_held(node, held.unwrap_or_default());
+        let expires_at = now + REPORT_LASTS;
         match held {
-            Some(held) => self.healing.reports.insert(node, (held, now + REPORT_LASTS)),
+            Some(held) => {
+                self.healing.reports.insert(node, Report { held, full_after, expires_at })
+            }
             None => self.healing.reports.remove(&node),
         };
         self.count_reports(now);
@@ -77,19 +94,13 @@ impl Replica {
 
     fn count_reports(&mut self, now: Instant) {
         if let Some(leaves) = self.paxos.replaced() {
-            self.check_shared_values(now, self.healing.report(now, leaves).is_none());
+            self.check_shared_values(now, self.healing.report(now, leaves));
         }
         let reported = |node: u8| match node == self.config.node.0 {
             true => self.held(),
-            false => self.healing.report(now, node).unwrap_or(Slot::ZERO),
+            false => self.healing.report(now, node).map_or(Slot::ZERO, |report| report.held),
         };
         self.healing.held_by_all = held_by_all(&self.paxos.applied_epochs().current, reported);
-    }
-
-    /// Those of `nodes` that send no reports. They may run a program that knows no wide codes.
-    pub(super) fn without_reports(&self, now: Instant, nodes: NodeSet) -> NodeSet {
-        let others = nodes.iter().filter(|node| *node != self.config.node.0);
-        others.filter(|node| self.healing.report(now, *node).is_none()).collect()
     }
 
     /// True if the cluster works, and so little is written that cleaning delays hardly anybody.

@@ -5,7 +5,7 @@ use super::writes::Caller;
 use crate::kv::{CodeUse, Entry, Finding, Inquiry, KeyPage, Outcome, Redundancy};
 use crate::paxos::MemberStanding;
 use crate::time::Instant;
-use crate::types::{NodeSet, pack};
+use crate::types::{Code, NodeSet, pack};
 use std::collections::BTreeMap;
 
 impl Replica {
@@ -35,6 +35,13 @@ impl Replica {
         Some(Redundancy { survived, tolerated, counted, codes: codes.collect() })
     }
 
+    /// The code that a change to `nodes` members takes by default, if there is one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn code_for(&self, nodes: u8) -> Option<Code> {
+        self.paxos.applied_epochs().code_for(nodes).ok()
+    }
+
     /// Forgets the congestion windows, because a harness has replaced the emulated links.
     #[doc(hidden)]
     pub fn forget_paths(&mut self) {
@@ -59,6 +66,10 @@ impl Replica {
             Inquiry::Redundancy => self.redundancy().map(Finding::Redundancy),
             Inquiry::ValuesToRepair => Some(Finding::Count(self.values_to_repair())),
             Inquiry::Objection(admin) => self.objection(now, admin).map(Finding::Objection),
+            Inquiry::Obstacle => self.obstacle(now).map(Finding::Objection),
+            Inquiry::CodeFor { nodes } => {
+                self.code_for(*nodes).map(|code| Finding::Code(code.to_string()))
+            }
         }
     }
 

@@ -390,7 +390,7 @@ impl Replica {
     }
 
     /// Handles that the free disk space fell below the reserve, or rose above it again.
-    pub fn handle_space(&mut self, _now: Instant, is_low: bool) {
+    pub fn handle_space(&mut self, now: Instant, is_low: bool) {
         if is_low && !self.is_low {
             // Garbage is dropped now instead of after the next snapshot. A full disk accepts no
             // writes, so that snapshot may never become due.
@@ -405,14 +405,14 @@ impl Replica {
             (false, false) | (true, true) => {}
         }
         self.paxos.handle_space(is_low);
+        self.paxos.leave_full_disk(now);
     }
 
     /// Handles the free space of the disk. The last part of the reserve is kept for deletes and for
     /// cleaning.
     pub(crate) fn handle_free_bytes(&mut self, free_bytes: Option<u64>, reserve_bytes: u64) {
         self.free_bytes = free_bytes;
-        let least = (reserve_bytes / 4).min(LAST_RESERVE_BYTES);
-        self.paxos.is_exhausted = free_bytes.is_some_and(|free| free < least);
+        self.paxos.last_room.note_free(free_bytes, reserve_bytes);
     }
 
     /// Handles every timer that is due.
@@ -527,7 +527,8 @@ impl Replica {
         self.take_in_restored(now);
         self.continue_repairs(now);
         self.advance_shares(now);
-        self.paxos.handle_repair(self.snapshots.is_repair_outstanding());
+        let is_unchecked = self.unchecked_values().is_some();
+        self.paxos.handle_repair(self.snapshots.is_repair_outstanding() || is_unchecked);
         let led = (self.paxos.role() == RoleName::Leader).then(|| self.paxos.promised());
         if led != self.led {
             self.led = led;
@@ -535,6 +536,7 @@ impl Replica {
             self.drop_unconfirmed(now);
         }
         self.advance_reads(now);
+        self.advance_roll_call(now);
         self.propose_waiting(now);
         self.advance_snapshots(now);
     }
@@ -583,5 +585,3 @@ const BATCH_RECORDS: usize = 256;
 pub(crate) const BATCH_BYTES: usize = 1 << 20;
 /// So many answers take a client about a millisecond.
 const BATCH_ANSWERS: usize = 128;
-/// Room for the longest value, and for what comes between two looks at the free space.
-const LAST_RESERVE_BYTES: u64 = 48 << 20;

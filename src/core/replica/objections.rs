@@ -1,12 +1,13 @@
-//! Why a leader refuses an operator's request: one reason, and the next command.
+//! Why a leader refuses an operator's request or lets it wait: the reason, and the next command.
 //!
 //! A refusal has no room for words, so a command asks for them afterwards.
 
 use super::Replica;
 use crate::config::{Change, ChangeError, Configuration, EpochConfig, NamedPolicy, Policy, Seat};
 use crate::kv::Admin;
+use crate::paxos::{Absentees, Feature, Obstacle};
 use crate::time::Instant;
-use crate::types::{NODES_MAX, NodeId, NodeSet};
+use crate::types::{Code, NODES_MAX, NodeId, NodeSet};
 
 impl Replica {
     /// The reason for which this leader has just refused `admin`, if that still holds.
@@ -15,35 +16,82 @@ impl Replica {
         if let Admin::Transfer { to } = admin {
             return Some(format!(
                 "n{to} cannot lead now: run 'distkv status' to see that it is a member that has \
-                 caught up, or choose another node"
+                 caught up and has disk space, or choose another node"
             ));
         }
         if admin.code().is_some() && current.change.is_some() {
             return Some(UNDER_WAY.to_owned());
         }
-        self.misunderstanding(now, admin).or_else(|| {
+        self.misunderstanding(admin).or_else(|| {
             let change = change_of(admin)?;
             match current.with_change(change) {
-                Ok(begun) => self.weakening(&begun),
+                Ok(begun) => self.weakening(&begun).or_else(|| self.obstacle(now)),
                 Err(error) => misfit(current, &change, &error),
             }
         })
     }
 
+    /// For whom the change of members under way waits and why, with a line for each reason.
+    pub(super) fn obstacle(&self, now: Instant) -> Option<String> {
+        let after = self.paxos.configuration().changed(0).rules.quorums();
+        let cancel = ", or run 'distkv admin cancel-change' and replace them first";
+        // The absent members, the reason for the wait, and what the operator can do for each kind.
+        let (absent, reason, other_way) = match self.paxos.obstacle(now)? {
+            Obstacle::Quorum(absent) => {
+                let (working, nodes) = (after.working, after.nodes);
+                (
+                    absent,
+                    format!("the cluster will need {working} of its {nodes} members"),
+                    Some(cancel),
+                )
+            }
+            Obstacle::Shards(absent) => {
+                (absent, "the values need their shards".into(), Some(cancel))
+            }
+            Obstacle::Unsettled(absent) => {
+                (absent, "too few members have stored the last change".into(), Some(""))
+            }
+            Obstacle::Delay(absent) => (absent, DELAY.to_owned(), None),
+            Obstacle::OlderProgram(absent) => (absent, OLDER_PROGRAM.to_owned(), None),
+        };
+        let remedy = |step: &str| {
+            other_way.map_or(reason.clone(), |other| format!("{reason}; {step}{other}"))
+        };
+        let reasons = [
+            (absent.silent, "silent members", remedy("start them")),
+            (absent.full, "members with a full disk", remedy("delete keys or add space")),
+            (absent.damaged, "members with a damaged log", remedy("see 'distkv status'")),
+            (
+                absent.behind,
+                "members that catch up",
+                "'distkv status' shows their progress".to_owned(),
+            ),
+        ];
+        let lines = reasons.into_iter().filter(|(nodes, ..)| !nodes.is_empty());
+        let lines =
+            lines.map(|(of, who, what)| format!("waiting for {who} ({}): {what}", names(of)));
+        Some(lines.collect::<Vec<_>>().join("\n")).filter(|text| !text.is_empty())
+    }
+
     /// Names the members that stay and may be unable to read the entry for `admin`, if there are any.
-    pub(super) fn misunderstanding(&self, now: Instant, admin: &Admin) -> Option<String> {
+    pub(super) fn misunderstanding(&self, admin: &Admin) -> Option<String> {
         let (current, code, change) = (self.paxos.configuration(), admin.code()?, change_of(admin));
         let leaves = change.and_then(|change| change.leaves);
         let staying: NodeSet =
             current.ids().iter().filter(|id| Some(NodeId(*id)) != leaves).collect();
         let policy =
             if let Admin::Policy { policy, .. } = admin { *policy } else { current.rules.policy };
-        let is_wide = EpochConfig { policy, nodes: code.n(), code, ..current.rules }.is_wide();
-        let unheard = self.without_reports(now, staying);
-        if let Some(node) = unheard.iter().next().filter(|_| is_wide && !current.rules.is_wide()) {
+        let wide = |policy, code: Code| {
+            EpochConfig { policy, nodes: code.n(), code, ..current.rules }.is_wide()
+        };
+        let mut earlier = self.paxos.applied_epochs().shapes();
+        let is_used = earlier.any(|(_, code)| wide(Policy::Hybrid, code));
+        if wide(policy, code)
+            && !current.rules.is_wide()
+            && let Some(node) = self.unfit(Feature::WideCodes, is_used, staying)
+        {
             return Some(format!(
-                "n{node} has not said that its program knows wide codes such as {code}: start it \
-                 with this program, run 'distkv status --wait', and try again"
+                "n{node} has not said that its program knows wide codes such as {code}: {UPGRADE}"
             ));
         }
         let address = change?.joins?.address;
@@ -51,7 +99,7 @@ impl Replica {
             current.members.iter().any(|seat| Some(seat.id) == leaves && seat.address == address);
         let node = self
             .paxos
-            .older_programs()
+            .answering_without(Feature::ReusedAddresses)
             .intersection(staying)
             .iter()
             .next()
@@ -64,14 +112,24 @@ impl Replica {
 
     /// Names a node that cannot take the policy `name`, if there is one.
     pub(super) fn unknown_policy(&self, name: &str) -> Option<String> {
-        let own = self.config.node.0;
-        let older =
-            self.paxos.configuration().ids().without(self.paxos.heirs).iter().find(|id| *id != own);
-        let node = name.parse::<NamedPolicy>().map_or(Some(own), |_| older)?;
-        Some(format!(
-            "n{node} has not said that it can take the policy {name}: start it with this program, \
-             run 'distkv status --wait', and try again"
-        ))
+        let is_used = self.paxos.applied_epochs().policy_name.is_some()
+            || self.config.cluster.named_policy().own_name().is_some();
+        let node = match name.parse::<NamedPolicy>() {
+            Ok(_) => {
+                self.unfit(Feature::NamedPolicies, is_used, self.paxos.configuration().ids())?
+            }
+            Err(_) => self.config.node.0,
+        };
+        Some(format!("n{node} has not said that it can take the policy {name}: {UPGRADE}"))
+    }
+
+    /// One of `members` that bars `feature`. If the cluster has used it before, a silent one does not.
+    fn unfit(&self, feature: Feature, is_used: bool, members: NodeSet) -> Option<u8> {
+        let unfit = match is_used {
+            true => members.intersection(self.paxos.answering_without(feature)),
+            false => members.without(self.paxos.features.with(feature)),
+        };
+        unfit.iter().find(|node| *node != self.config.node.0)
     }
 
     /// Names the values that would lose by the change in `begun`, if there are any.
@@ -93,10 +151,40 @@ impl Replica {
         };
         Some(format!(
             "not safe: values coded {code} could not be read from every {} of the {} members that \
-             would be left; first run {remedy}",
+             would be left; first run {remedy}, or keep the code with 'distkv admin replace-node'",
             quorums.prepare, quorums.nodes
         ))
     }
+}
+
+/// The reason for which the `absent` members bar the configuration `after` (rule 26).
+pub(super) fn too_few(after: &Configuration, absent: Absentees) -> String {
+    let reasons = [
+        (
+            absent.silent,
+            "no answer from",
+            "start what is stopped, and replace what is lost with 'distkv admin replace-node'",
+        ),
+        (absent.full, "a full disk at", "delete keys or add space"),
+        (absent.damaged, "a damaged log at", "'distkv status' says how that ends"),
+    ];
+    let (mut able, mut text) = (after.ids(), String::new());
+    for (nodes, what, remedy) in reasons.into_iter().filter(|(nodes, ..)| !nodes.is_empty()) {
+        able = able.without(nodes);
+        text += &format!(" There is {what} {}: {remedy}.", names(nodes));
+    }
+    let quorums = after.rules.quorums();
+    format!(
+        "not safe: the cluster would stop, because it would need {} of its {} members, and only {} \
+         can serve.{text} Then try again",
+        quorums.working,
+        quorums.nodes,
+        able.count()
+    )
+}
+
+fn names(nodes: NodeSet) -> String {
+    nodes.iter().map(|node| NodeId(node).to_string()).collect::<Vec<_>>().join(", ")
 }
 
 /// The change of members that `admin` asks for, if it is one with a valid code.
@@ -142,3 +230,9 @@ fn misfit(current: &Configuration, change: &Change, error: &ChangeError) -> Opti
 
 const UNDER_WAY: &str = "another change of the members is under way: wait for its end with \
     'distkv status --wait', or give it up with 'distkv admin cancel-change'";
+const UPGRADE: &str = "start it with this program, or run 'distkv admin replace-node' if it is \
+    lost; then run 'distkv status --wait', and try again";
+const DELAY: &str = "the change goes on without them once the node that leaves has been silent or \
+    full for some ten seconds; replace them next";
+const OLDER_PROGRAM: &str = "the node that leaves or its successor runs an older program; upgrade \
+    both, and the change goes on without them";

@@ -6,6 +6,7 @@
 //! held. Invariant: every slot in the census holds the current value of a key.
 
 use super::Replica;
+use super::healing::Report;
 use crate::kv::Execution;
 use crate::paxos::MemberStanding;
 use crate::time::Instant;
@@ -17,6 +18,8 @@ pub(super) struct Shares {
     was_unnamed: bool,
     /// The last slot that the member which this node replaces may have accepted beside it.
     shared_until: Option<Slot>,
+    /// The same, once that member takes no more shards, and else zero.
+    stopped_at: Slot,
     /// The last of these slots that was handed to the scrub.
     checked_until: Slot,
 }
@@ -71,24 +74,34 @@ impl Replica {
         }
     }
 
-    /// Once the member that this node replaces is silent, gathers again what both have accepted from
-    /// a leader. That member may have got further shards which did not reach this node.
-    pub(super) fn check_shared_values(&mut self, now: Instant, is_silent: bool) {
+    /// Once the member that this node replaces has no `report` or a full disk, gathers again what both
+    /// have accepted from a leader. That member may have got further shards which did not reach this
+    /// node.
+    pub(super) fn check_shared_values(&mut self, now: Instant, report: Option<Report>) {
         if self.paxos.standing() != MemberStanding::Newcomer {
             return;
         }
         let shares = &mut self.shares;
-        let shared = shares.shared_until.filter(|_| is_silent).unwrap_or(self.paxos.last());
+        let shared = shares.shared_until.filter(|_| report.is_none()).unwrap_or(self.paxos.last());
         shares.shared_until = Some(shared);
-        let after = shares.checked_until.max(self.paxos.applied_epochs().since);
-        let until = shared.min(self.state.applied());
-        if is_silent && until > after {
-            shares.checked_until = until;
+        let stopped_at = report.map_or(Some(shared), |report| report.full_after);
+        shares.stopped_at = stopped_at.unwrap_or_default();
+        if let Some((after, until)) = self.unchecked_values() {
+            self.shares.checked_until = until;
             let coded = self.paxos.census.live.slots(|(_, code)| code.k() > 1);
             let is_owed =
                 |slot: &Slot| *slot > after && *slot <= until && self.paxos.may_stand_in(*slot);
             self.owe(now, coded.filter(is_owed).collect());
         }
+    }
+
+    /// The applied slots that [`Self::check_shared_values`] has yet to look at, after the first and up
+    /// to the second. While there are any, a newcomer does not report its shards as durable.
+    pub(super) fn unchecked_values(&self) -> Option<(Slot, Slot)> {
+        let after = self.shares.checked_until.max(self.paxos.applied_epochs().since);
+        let until = self.shares.stopped_at.min(self.state.applied());
+        (until > after && self.paxos.standing() == MemberStanding::Newcomer)
+            .then_some((after, until))
     }
 
     pub(super) fn counted_values(&self) -> u64 {

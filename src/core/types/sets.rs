@@ -117,6 +117,13 @@ bit_set! {
     ShardSet
 }
 
+impl NodeSet {
+    /// Adds or removes `node`.
+    pub(crate) const fn set(&mut self, node: u8, is_member: bool) {
+        if is_member { self.insert(node) } else { self.remove(node) }
+    }
+}
+
 const _: () = assert!(NODES_MAX as u32 <= u64::BITS, "a set is one mask");
 
 #[cfg(test)]

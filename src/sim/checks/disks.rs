@@ -114,7 +114,7 @@ impl World {
             .collect();
         let lost = configuration.ids().without(held.keys().map(|id| id.0).collect());
         let quorums = configuration.rules.quorums();
-        let spare = self.scenario.nodes_to_spare().min(quorums.nodes - quorums.prepare);
+        let spare = self.nodes_to_spare().min(quorums.nodes - quorums.prepare);
         if let Some(spare) = spare.checked_sub(lost.count()) {
             self.check_survival(&live, &held, spare)?;
         }

@@ -18,6 +18,7 @@ impl World {
     pub(super) fn check_agreement(&mut self, rank: usize) -> Result<(), String> {
         let id = self.nodes[rank].id;
         while let Some(executed) = self.nodes[rank].poll_executed() {
+            self.check_service(&executed.meta)?;
             self.executed.note(id, executed)?;
         }
         let Some(replica) = self.nodes[rank].replica() else { return Ok(()) };

@@ -57,6 +57,11 @@ impl DamageRecord {
         self.tolerated = self.tolerated.saturating_sub(1);
     }
 
+    /// Rules out all further damage.
+    pub(super) const fn tolerate_nothing(&mut self) {
+        self.tolerated = 0;
+    }
+
     pub(crate) fn is_untouched(&self) -> bool {
         self.lost.is_empty() && self.doubt_from.is_empty()
     }

@@ -53,7 +53,7 @@ impl World {
         if !self.can_lose() || !is_there(&self.nodes[rank]) || !self.is_met_by_all(rank, id) {
             return;
         }
-        if is_replaced && !self.can_replace(rank) {
+        if self.is_short() || is_replaced && !self.can_replace(rank) {
             return;
         }
         self.book_loss();

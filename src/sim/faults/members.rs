@@ -5,6 +5,9 @@
 //! the change is under way or impossible; the change is done when the leader reports it as settled.
 //! A change that is no longer wanted is cancelled. The operator sees only what `distkv status`
 //! would show of the leader, and nodes learn of a change only through the log.
+//!
+//! A machine is lost only if every change that was asked for before tolerates that. Afterwards the
+//! operator may ask for anything, and the leader must refuse what would end the service (rule 26).
 
 use crate::world::node::SimNode;
 use crate::world::{NEVER, World};
@@ -14,7 +17,7 @@ use distkv_core::kv::{Admin, Outcome, Refusal};
 use distkv_core::paxos::MemberStanding;
 use distkv_core::replica::Replica;
 use distkv_core::time::{Duration, Instant};
-use distkv_core::types::{Epoch, NodeId};
+use distkv_core::types::{Code, Content, Epoch, NodeId, ValueMeta};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The planned changes of the members.
@@ -23,8 +26,10 @@ pub(crate) struct Plans {
     /// The first one is under way.
     waiting: VecDeque<Plan>,
     look_at: Instant,
-    /// Number of machines that may still be lost for good in this run.
-    losses_left: u32,
+    /// Number of machines and directories that were lost for good in this run.
+    lost_count: u32,
+    /// True once the operator has named a code that the scenario does not foresee.
+    is_reckless: bool,
     /// Number of finished changes.
     pub(super) done: u64,
 }
@@ -37,8 +42,8 @@ struct Plan {
     leaves: Option<usize>,
     /// True if the node that leaves is stopped after the change.
     is_stopped: bool,
-    /// True if a leader has reported it as under way.
-    is_begun: bool,
+    /// The time at which a leader first reported it as under way.
+    begun_at: Option<Instant>,
     /// True while a request has no answer yet.
     is_asked: bool,
     /// The epoch that the last request was made for.
@@ -62,10 +67,21 @@ pub(super) struct ChangeRequest {
     pub(super) is_stopped: bool,
 }
 
+impl Plan {
+    fn replaces_lost(&self, nodes: &[SimNode]) -> bool {
+        self.joins.is_some() && self.leaves.is_some_and(|rank| nodes[rank].is_lost())
+    }
+}
+
 impl Plans {
-    /// `losses_left` is the number of machines that the cluster can do without.
-    pub(crate) fn new(losses_left: u32) -> Self {
-        Self { waiting: VecDeque::new(), look_at: NEVER, losses_left, done: 0 }
+    pub(crate) const fn new() -> Self {
+        Self {
+            waiting: VecDeque::new(),
+            look_at: NEVER,
+            lost_count: 0,
+            is_reckless: false,
+            done: 0,
+        }
     }
 
     /// The time at which [`World::look_at_members`] has something to do.
@@ -84,6 +100,7 @@ impl Plans {
         plan.is_refused = match outcome {
             ClientOutcome::Failed(refusal) => is_final(*refusal),
             ClientOutcome::Done(Outcome::Refused(refusal)) => is_final(*refusal),
+            ClientOutcome::Done(Outcome::Controlled { .. }) => true,
             ClientOutcome::Done(_) | ClientOutcome::Unknown => false,
         };
     }
@@ -94,38 +111,81 @@ impl World {
     pub(super) fn plan_change(&mut self, kind: &'static str, wanted: ChangeRequest) {
         let ChangeRequest { joins, leaves, is_lost, is_stopped } = wanted;
         let is_full = joins && self.nodes.len() >= NODES_MAX;
-        let is_busy = self.plans.waiting.len() >= PLANS_MAX || self.is_short();
+        let is_busy = self.plans.waiting.len() >= PLANS_MAX;
         if is_full || is_busy || !self.may_leave(leaves, joins) {
             return;
         }
-        // This operator would wait for a lost newcomer for ever, where a real one cancels the change.
-        let is_newcomer = self.plans.waiting.iter().any(|plan| plan.joins == leaves);
-        if is_lost && let Some(rank) = leaves.filter(|_| self.can_lose() && !is_newcomer) {
-            self.book_loss();
-            let id = self.nodes[rank].id;
-            self.say(|| format!("{id} is gone for good"));
-            self.nodes[rank].is_gone = true;
-            self.nodes[rank].stop(true);
-            self.touch(rank);
+        if is_lost && let Some(rank) = leaves {
+            self.lose_machine(rank);
         }
         self.push_plan(kind, joins, leaves, is_stopped);
     }
 
+    /// Loses a machine for good. False if the cluster or the operator cannot do without it.
+    pub(super) fn lose_machine(&mut self, rank: usize) -> bool {
+        // This operator would wait for a lost newcomer for ever, where a real one cancels the change.
+        let is_newcomer = self.plans.waiting.iter().any(|plan| plan.joins == Some(rank));
+        let is_needed = is_newcomer || !self.may_leave(Some(rank), true);
+        if is_needed || self.nodes[rank].is_lost() || !self.can_lose() {
+            return false;
+        }
+        self.book_loss();
+        let id = self.nodes[rank].id;
+        self.say(|| format!("{id} is gone for good"));
+        self.nodes[rank].is_gone = true;
+        self.nodes[rank].stop(true);
+        self.touch(rank);
+        true
+    }
+
     /// True if a machine or a directory may be lost for good now. It takes the place of damage that
-    /// the cluster could tolerate. After a loss, no other change can be closed if every home shard
-    /// is needed (docs/operating.md), so replacements of lost nodes come first.
+    /// the cluster could tolerate.
     pub(super) fn can_lose(&self) -> bool {
         let is_of_loss = |plan: &Plan| plan.leaves.is_some_and(|rank| self.nodes[rank].is_lost());
-        self.plans.losses_left > 0
+        self.plans.lost_count < self.scenario.nodes_to_spare_until(self.now.since(Instant::ZERO))
+            && !self.plans.is_reckless
             && self.has_begun()
             && self.plans.waiting.iter().all(is_of_loss)
             && self.damaged.is_untouched()
-            && !self.is_short()
     }
 
     pub(super) fn book_loss(&mut self) {
-        self.plans.losses_left -= 1;
+        self.plans.lost_count += 1;
         self.damaged.tolerate_one_less();
+    }
+
+    /// The number of nodes that every configuration of this run can do without.
+    pub(crate) fn nodes_to_spare(&self) -> u32 {
+        if self.plans.is_reckless { 0 } else { self.scenario.nodes_to_spare() }
+    }
+
+    /// True if the operator may name any code now. Nothing is damaged or lost from then on.
+    fn turns_reckless(&mut self) -> bool {
+        let is_possible = self.is_short() && self.damaged.is_untouched();
+        if is_possible {
+            self.plans.is_reckless = true;
+            self.damaged.tolerate_nothing();
+        }
+        is_possible
+    }
+
+    /// Checks that the members which are not lost can serve under the configuration in `meta`.
+    pub(crate) fn check_service(&self, meta: &ValueMeta) -> Result<(), String> {
+        let is_new = meta.content() == Content::Configuration
+            && self.executed.meta(meta.slot()).is_none()
+            && !self.is_beyond_recovery;
+        let Some(Ok(next)) = is_new.then(|| Configuration::decode(meta.header.clone())) else {
+            return Ok(());
+        };
+        let is_left = |node: &&SimNode| next.is_member(node.id.0) && !node.is_lost();
+        let (left, needed) =
+            (self.nodes.iter().filter(is_left).count(), next.rules.quorums().working);
+        if left >= needed as usize {
+            return Ok(());
+        }
+        Err(format!(
+            "a change ends the service: it needs {needed} members, and {left} are left: {next:?}"
+        ))
     }
 
     /// True if a new machine can replace the node of `rank`.
@@ -146,7 +206,7 @@ impl World {
             joins,
             leaves,
             is_stopped,
-            is_begun: false,
+            begun_at: None,
             is_asked: false,
             asked_in: Epoch(0),
             is_refused: false,
@@ -163,25 +223,29 @@ impl World {
         plan.is_unwanted |= plan.leaves.is_none_or(|rank| !self.nodes[rank].is_lost());
     }
 
-    /// The request with the id in place of the rank, and a code that fits the present number of
-    /// members.
-    pub(super) fn fitted(&self, admin: &Admin) -> Admin {
-        if let Admin::Transfer { to } = admin {
-            return Admin::Transfer { to: self.nodes[self.rank(usize::from(*to))].id.0 };
-        }
-        let Admin::Policy { policy, k, hybrid_bytes, .. } = *admin else { return admin.clone() };
+    /// Sends a request with the id in place of the rank, and with a code that fits the present number
+    /// of members.
+    pub(super) fn ask_fitted(&mut self, admin: &Admin) {
         let first = self.scenario.cluster.members.len();
         let count = self.leader().map_or(first, |leader| leader.configuration().members.len());
         let nodes = u8::try_from(count).unwrap_or(u8::MAX);
-        if admin.code().is_some_and(|code| code.n() == nodes) {
-            return admin.clone();
+        let mut admin = admin.clone();
+        match &mut admin {
+            Admin::Transfer { to } => *to = self.nodes[self.rank(usize::from(*to))].id.0,
+            Admin::Policy { policy, k, m, .. } if k.saturating_add(*m) != nodes => {
+                if self.turns_reckless() {
+                    (*k, *m) = (nodes.min(*k), nodes.saturating_sub(*k));
+                } else if let Ok(code) = default_code(*policy, *k, nodes) {
+                    (*k, *m) = (code.k(), code.m());
+                }
+            }
+            Admin::Policy { .. } | Admin::Change { .. } | Admin::CancelChange => {}
         }
-        let Ok(code) = default_code(policy, k, nodes) else { return admin.clone() };
-        Admin::Policy { policy, k: code.k(), m: code.m(), hybrid_bytes }
+        self.operator.ask(self.now, admin);
     }
 
-    /// True if a lost machine cannot be replaced. Then no other change could be closed, either.
-    fn is_short(&self) -> bool {
+    /// True if a member is lost, and nobody plans to replace or remove it.
+    pub(super) fn is_short(&self) -> bool {
         let planned = |rank: usize| self.plans.waiting.iter().any(|plan| plan.leaves == Some(rank));
         let is_lost =
             |(rank, node): (usize, &SimNode)| node.is_lost() && !node.is_leaving && !planned(rank);
@@ -201,6 +265,7 @@ impl World {
         let is_staying = |other: &usize| {
             *other != rank
                 && !self.nodes[*other].is_leaving
+                && !self.nodes[*other].is_lost()
                 && !is_unsure(*other)
                 && planned().all(|left| left != *other)
         };
@@ -208,7 +273,7 @@ impl World {
         let stay = (0..self.nodes.len()).filter(is_staying).count();
         let found = (0..first).filter(is_staying).count();
         let is_new = !self.nodes[rank].is_leaving && planned().all(|left| left != rank);
-        is_new && found >= 1 && (is_replaced || stay >= MEMBERS_MIN)
+        is_new && found >= 1 && (is_replaced || stay >= MEMBERS_MIN || self.is_short())
     }
 
     /// Starts a new machine with a new id and the first cluster file, and returns its rank.
@@ -250,6 +315,8 @@ impl World {
         self.plans.look_at = self.now + LOOK_INTERVAL;
         let Some(shown) = self.shown() else { return Ok(()) };
         let (configuration, is_settled) = shown;
+        let has_lost_member =
+            self.nodes.iter().any(|node| node.is_lost() && configuration.is_member(node.id.0));
         let Some(plan) = self.plans.waiting.front_mut() else { return Ok(()) };
         let id = |rank: usize| self.nodes[rank].id;
         let has_joined = plan.joins.is_none_or(|rank| configuration.is_member(id(rank).0));
@@ -258,7 +325,14 @@ impl World {
         if let Some(change) = &configuration.change {
             let joins = change.joins.map(|seat| seat.id);
             let is_it = (joins, change.leaves) == (plan.joins.map(id), plan.leaves.map(id));
-            plan.is_begun |= is_it;
+            plan.begun_at = plan.begun_at.or(is_it.then_some(self.now));
+            // Only the replacement of a lost member never has to wait for one.
+            let is_stuck = has_lost_member
+                && !plan.replaces_lost(&self.nodes)
+                && plan.begun_at.is_some_and(|at| self.now.since(at) >= PATIENCE);
+            if is_stuck && !std::mem::replace(&mut plan.is_unwanted, true) {
+                *self.totals.faults.entry("change given up").or_default() += 1;
+            }
             // A late request has begun a change that is no longer wanted.
             if (!is_it || plan.is_unwanted) && !plan.is_asked {
                 plan.is_asked = true;
@@ -270,6 +344,7 @@ impl World {
         let is_lost_member =
             |rank: &usize| self.nodes[*rank].is_lost() && configuration.is_member(id(*rank).0);
         if let Some(rank) = plan.leaves.filter(is_lost_member)
+            && plan.joins.is_some()
             && plan.is_refused
             && plan.asked_in == configuration.rules.epoch
         {
@@ -279,12 +354,13 @@ impl World {
             // The present members had to hold everything before the change was closed (rule 11).
             self.check_held(BTreeMap::new())?;
             self.end_change(plan, true);
-        } else if (plan.is_begun || plan.is_refused || plan.is_unwanted)
+        } else if (plan.begun_at.is_some() || plan.is_refused || plan.is_unwanted)
             && is_quiet
             && !plan.is_asked
         {
             self.end_change(plan, false);
-        } else if !plan.is_asked && is_quiet && !plan.is_begun && self.is_wanted_now(&plan) {
+        } else if !plan.is_asked && is_quiet && plan.begun_at.is_none() && self.is_wanted_now(&plan)
+        {
             self.ask_for(plan, &configuration);
         }
         Ok(())
@@ -299,7 +375,14 @@ impl World {
         let grown = now.members.len() + usize::from(plan.joins.is_some());
         let nodes = grown - usize::from(plan.leaves.is_some());
         let nodes = u8::try_from(nodes).unwrap_or(u8::MAX);
-        let Ok(code) = now.rules.code_for(nodes) else { return self.end_change(plan, false) };
+        let Some(mut code) = self.leader().and_then(|leader| leader.code_for(nodes)) else {
+            return self.end_change(plan, false);
+        };
+        let may_choose = self.is_short() && !plan.replaces_lost(&self.nodes);
+        if may_choose && self.rng.chance(0.4) && self.turns_reckless() {
+            let k = u8::try_from(self.rng.range(1, nodes.into())).unwrap_or(1);
+            code = Code::new(k, nodes - k).unwrap_or(code);
+        }
         let id = |rank: usize| self.nodes[rank].id.0;
         let change = Admin::Change {
             joins: plan.joins.map(|rank| (id(rank), self.nodes[rank].address)),
@@ -331,11 +414,7 @@ impl World {
         if is_done && let Some(rank) = leaves {
             self.nodes[rank].is_leaving = true;
         }
-        let mut gone: Vec<usize> = gone.into_iter().collect();
-        if self.is_short() {
-            gone.extend(self.plans.waiting.drain(..).filter_map(|plan| plan.joins));
-        }
-        for rank in gone {
+        if let Some(rank) = gone {
             self.nodes[rank].is_gone = true;
             self.nodes[rank].is_leaving = true;
             self.nodes[rank].stop(false);
@@ -392,9 +471,11 @@ const fn is_final(refusal: Refusal) -> bool {
 }
 
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
+/// The time after which the operator cancels a change that may wait for a lost member.
+const PATIENCE: Duration = Duration::from_secs(18);
 /// The most changes that wait at a time.
 const PLANS_MAX: usize = 4;
-/// The smallest size of a cluster after a removal.
+/// The smallest size of a cluster after a removal, unless a member is lost.
 const MEMBERS_MIN: usize = 3;
 /// The most machines in a run; their addresses differ in one byte.
 pub(crate) const NODES_MAX: usize = 18;

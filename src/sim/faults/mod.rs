@@ -123,6 +123,11 @@ impl World {
         // Drawn ranks may belong to machines that do not exist yet.
         let at = fault.node().map_or(0, |node| self.rank(node));
         match fault.clone() {
+            Fault::Crash { .. } if fault.is_for_good() => {
+                if self.lose_machine(at) {
+                    self.totals.note_effect(kind);
+                }
+            }
             Fault::Crash { down, .. } | Fault::PowerCut { down, .. } => {
                 self.note_if_up(at, kind);
                 self.stop(at, matches!(fault, Fault::PowerCut { .. }), down);
@@ -184,7 +189,7 @@ impl World {
                 self.lose_directory(kind, at, down, is_replaced);
             }
             Fault::CancelChange {} => self.unwant_change(),
-            Fault::Operator(admin) => self.operator.ask(self.now, self.fitted(&admin)),
+            Fault::Operator(admin) => self.ask_fitted(&admin),
             Fault::AddNode {} => {
                 self.plan_change(kind, ChangeRequest { joins: true, ..ChangeRequest::default() })
             }

@@ -194,6 +194,7 @@ impl World {
         };
         let mut others = self.nodes.iter().enumerate().filter(|(other, _)| *other != rank);
         let is_possible = self.can_lose()
+            && !self.is_short()
             && self.nodes[rank].is_up()
             && !self.nodes[rank].is_lost()
             && others.all(|(_, other)| knows(other));

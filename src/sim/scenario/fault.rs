@@ -10,6 +10,8 @@ use distkv_core::kv::Admin;
 use distkv_core::time::Duration;
 use serde::{Deserialize, Serialize};
 
+const YEAR: Duration = Duration::from_secs(365 * 86_400);
+
 /// A fault, with its parameters and its length.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -18,7 +20,8 @@ use serde::{Deserialize, Serialize};
     reason = "`node` is a rank, `down` the time until a restart, `span` the length"
 )]
 pub enum Fault {
-    /// The process dies. Its writes stay with the operating system.
+    /// The process dies. Its writes stay with the operating system. If it is `down` for a year or
+    /// more, its machine is lost for good, provided that the cluster can do without it.
     Crash {
         node: usize,
         #[serde(with = "micros", rename = "down_us")]
@@ -345,9 +348,19 @@ impl Fault {
         }
     }
 
+    /// The loss of a machine that nobody replaces at once.
+    pub(crate) const fn loss_of(node: usize) -> Self {
+        Self::Crash { node, down: YEAR }
+    }
+
+    pub(crate) const fn is_for_good(&self) -> bool {
+        matches!(self, Self::Crash { down, .. } if down.as_secs() >= YEAR.as_secs())
+    }
+
     /// The name of its kind, for the totals.
     pub const fn kind(&self) -> &'static str {
         match self {
+            Self::Crash { .. } if self.is_for_good() => "machine lost",
             Self::Crash { .. } => "crash",
             Self::PowerCut { .. } => "power cut",
             Self::PowerCutAll { .. } => "power cut of all",

@@ -227,10 +227,15 @@ impl Scenario {
     /// Number of nodes that may lack their record of a slot while everything can still be rebuilt,
     /// under any policy of the run.
     pub(super) fn nodes_to_spare(&self) -> u32 {
+        self.nodes_to_spare_until(Duration::MAX)
+    }
+
+    /// The same, if only the changes count that the operator has asked for until `end`.
+    pub(super) fn nodes_to_spare_until(&self, end: Duration) -> u32 {
         let first = self.cluster.epoch();
         let mut rules = vec![first];
         let (mut fewest, mut most) = (first.nodes, first.nodes);
-        for (_, fault) in &self.faults {
+        for (_, fault) in self.faults.iter().filter(|(at, _)| *at <= end) {
             if let Fault::Operator(admin @ Admin::Policy { policy, .. }) = fault
                 && let Some(code) = admin.code()
             {

@@ -109,6 +109,7 @@ pub(super) fn scenario(seed: u64, scenario: &mut Scenario) {
     paths(&mut Rng::new(seed ^ 0xA7_45), scenario);
     widened(&mut Rng::new(seed ^ 0x31_DE4), scenario);
     losses(&mut Rng::new(seed ^ 0x10_55E5), scenario);
+    bold(&mut Rng::new(seed ^ 0xB0_1D09), scenario);
     places(&mut Rng::new(seed ^ 0x9_1ACE5), scenario);
     around(&mut Rng::new(seed ^ 0xA_4E3), scenario);
     settings(&mut Rng::new(seed ^ 0x5E7_7145), scenario);
@@ -162,12 +163,42 @@ fn losses(rng: &mut Rng, scenario: &mut Scenario) {
     scenario.cluster.limits.gathers = scenario.cluster.limits.gathers.max(4);
 }
 
+/// Machines are lost for good, and the operator then asks for any changes, safe or not.
+fn bold(rng: &mut Rng, scenario: &mut Scenario) {
+    let (nodes, spare) = (scenario.cluster.code.n(), scenario.cluster.quorums().tolerated);
+    if spare == 0 || !rng.chance(0.15) {
+        return;
+    }
+    let (lost_at, first) = (Duration::from_millis(rng.range(900, 2000)), pick(rng, nodes.into()));
+    for node in (first..).take(1 + pick(rng, spare.into())) {
+        scenario.faults.push((lost_at, Fault::loss_of(node % usize::from(nodes))));
+    }
+    for _ in 0..rng.range(2, 6) {
+        let (node, is_stopped) = (pick(rng, nodes.into()), rng.chance(0.5));
+        let change = match rng.below(8) {
+            0..3 => {
+                let policy = Policy::ALL[pick(rng, Policy::ALL.len() as u64)];
+                let k = u8::try_from(rng.range(1, nodes.into())).unwrap_or(1);
+                Fault::Operator(Admin::Policy { policy, k, m: nodes - k, hybrid_bytes: None })
+            }
+            3..6 => Fault::RemoveNode { node, is_stopped },
+            6 => Fault::ReplaceNode { node, is_lost: false, is_stopped },
+            _ => Fault::AddNode {},
+        };
+        // Half of the requests come before the leader has noticed the loss.
+        let latest_ms = if rng.chance(0.5) { 100 } else { 1800 };
+        scenario.faults.push((lost_at + Duration::from_millis(rng.range(1, latest_ms)), change));
+    }
+    scenario.cluster.limits.gathers = scenario.cluster.limits.gathers.max(4);
+}
+
 /// A cluster grows and shrinks, and a lost machine is replaced while another node is away for
 /// longer than a change waits. Many keys are written rarely, so that values outlive the changes.
 fn maintenance(rng: &mut Rng, scenario: &mut Scenario) {
     let nodes = scenario.cluster.members.len();
     if !(4..=9).contains(&nodes)
         || scenario.cluster.durability_mode() == Durability::Memory
+        || scenario.faults.iter().any(|(_, fault)| fault.is_for_good())
         || !rng.chance(0.2)
     {
         return;
@@ -326,6 +357,7 @@ fn places(rng: &mut Rng, scenario: &mut Scenario) {
 fn changes_machines(scenario: &Scenario) -> bool {
     scenario.faults.iter().any(|(_, fault)| {
         fault.is_of_members()
+            || fault.is_for_good()
             || matches!(fault, Fault::LoseDirectory { .. } | Fault::CancelChange {})
     })
 }

@@ -186,7 +186,7 @@ impl World {
             clients_due: vec![Instant::ZERO; clients.len()],
             clients,
             operator,
-            plans: Plans::new(scenario.nodes_to_spare()),
+            plans: Plans::new(),
             lost: Vec::new(),
             by_address,
             netem,

@@ -74,10 +74,14 @@ pub enum ClientError {
 /// The meaning of a refusal, and its remedy.
 pub(super) fn refusal_text(refusal: Refusal) -> &'static str {
     match refusal {
-        Refusal::NotLeader { .. } => {
-            "no node leads the cluster: check that a majority of its nodes run ('distkv status'), \
-             and that key_file is set if they have one; a new cluster begins when each of its \
-             nodes has been started once"
+        Refusal::NotLeader { leader: None } => {
+            "no leader was found: check that a majority of the cluster's nodes run and can be reached \
+             ('distkv status'), and that key_file is set if they have one; a new cluster begins when \
+             each of its nodes has been started once"
+        }
+        Refusal::NotLeader { leader: Some(_) } => {
+            "the leader has not answered in time, and nothing was done: 'distkv status' shows nodes \
+             that are away or have a full disk"
         }
         Refusal::Busy => "the cluster is busy: try again later",
         Refusal::SessionUnknown => "the cluster has forgotten this client's session: try again",

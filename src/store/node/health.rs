@@ -80,7 +80,7 @@ fn about(
         "/ready" if leader.is_some() => Response::text(200, "ready\n"),
         _ => match leader {
             Some(leader) => Response::text(503, format!("n{leader} leads\n")),
-            None => Response::text(503, "no node leads\n"),
+            None => Response::text(503, "no leader is known\n"),
         },
     }
 }

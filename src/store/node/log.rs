@@ -5,8 +5,6 @@ use crate::system::FileDisk;
 use distkv_core::config::ClusterConfig;
 use distkv_core::storage::{Disk as _, Durability, Log, Recovered};
 use distkv_core::types::NodeId;
-use rustix::fs::{FallocateFlags, fallocate};
-use std::fs::File;
 use std::path::Path;
 use thiserror::Error;
 
@@ -39,28 +37,9 @@ pub(super) fn open(
         let file = "/proc/sys/kernel/random/boot_id";
         return Err(format!("durability os must read {file}: allow that, or choose sync"));
     }
-    let is_stored = options.durability != Durability::Memory;
-    let free_bytes = disk.free_bytes().ok().flatten().unwrap_or(u64::MAX);
-    // Errors with the ballast are ignored: without it, only a start on a full disk fails.
-    let ballast = dir.join(BALLAST);
-    if free_bytes < BALLAST_BYTES {
-        let _ = std::fs::remove_file(&ballast);
-    }
-    let opened = Log::open_brief(disk, options, super::process::random_u64())
-        .map_err(|error| error.to_string())?;
-    if is_stored
-        && free_bytes > 16 * BALLAST_BYTES
-        && let Ok(file) = File::create_new(ballast)
-    {
-        let _ = fallocate(file, FallocateFlags::empty(), 0, BALLAST_BYTES);
-    }
-    Ok(opened)
+    super::ballast::drop_if_full(dir);
+    Log::open_brief(disk, options, super::process::random_u64()).map_err(|error| error.to_string())
 }
-
-/// A file that a start on a full disk deletes. Its space suffices for the identity, a short segment
-/// and the first steps of cleaning.
-const BALLAST: &str = "ballast";
-const BALLAST_BYTES: u64 = 512 << 10;
 
 #[cfg(test)]
 mod tests {

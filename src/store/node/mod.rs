@@ -4,6 +4,7 @@
 //! [`ThreadCluster`] runs nodes on threads of this process. The protocol is in
 //! [`distkv_core::replica`]; this module adds only the socket, the log, the clock and the signals.
 
+mod ballast;
 mod health;
 pub mod launcher;
 mod local_proxy;

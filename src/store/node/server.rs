@@ -28,7 +28,7 @@ use distkv_core::resources::NodeResources;
 use distkv_core::storage::LogError;
 use distkv_core::time::{Duration, Instant};
 use distkv_core::transport::Transmit;
-use distkv_core::types::{Bytes, NodeId};
+use distkv_core::types::{Bytes, Durability, NodeId};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -338,6 +338,9 @@ impl Server {
         if now >= self.files_due {
             self.files_due = now + SPACE_CHECK_INTERVAL;
             self.check_files()?;
+            if self.options.cluster.durability_mode() != Durability::Memory {
+                super::ballast::make_if_missing(&self.options.data_dir);
+            }
         }
         self.run_driver().map_err(|error| self.log_error(&error))?;
         while let Some(Event { level, text, .. }) = self.driver.replica.poll_event() {

@@ -13,7 +13,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 
-fn client_of(cluster: &LocalCluster) -> Client {
+pub(super) fn client_of(cluster: &LocalCluster) -> Client {
     Client::new(cluster.cluster(), LIMIT).unwrap()
 }
 
@@ -27,7 +27,7 @@ fn waited(cluster: &LocalCluster, limit: &str) -> (Option<i32>, String) {
 }
 
 /// Waits for full redundancy, which must be `failures`, and returns the codes in use.
-fn await_full(cluster: &LocalCluster, failures: u32) -> Vec<String> {
+pub(super) fn await_full(cluster: &LocalCluster, failures: u32) -> Vec<String> {
     let (code, text) = waited(cluster, "100");
     assert_eq!(code, Some(0), "{text}");
     let codes = await_survived(cluster, failures)["codes"].as_array().unwrap().clone();
@@ -41,12 +41,12 @@ fn await_survived(cluster: &LocalCluster, failures: u32) -> serde_json::Value {
     })
 }
 
-fn add(cluster: &mut LocalCluster, id: u8) {
+pub(super) fn add(cluster: &mut LocalCluster, id: u8) {
     let address = cluster.start_newcomer(NodeId(id)).unwrap().to_string();
     done(cluster, &["add-node", "--id", &id.to_string(), "--address", &address]);
 }
 
-fn remove(cluster: &mut LocalCluster, id: u8) {
+pub(super) fn remove(cluster: &mut LocalCluster, id: u8) {
     done(cluster, &["remove-node", "--id", &id.to_string()]);
     cluster.kill(NodeId(id)).unwrap();
 }

@@ -86,7 +86,7 @@ found_in_simulation! {
     an_accept_for_an_applied_slot_is_taken: AcceptsApplied, "progress", scenarios::churn, 0, 30;
     a_gather_ends_with_any_id: GathersAnyId, "one value per slot", scenarios::churn, 0, 60;
     an_epoch_is_in_force_too_early: EpochBeforeApplied, "one value per slot",
-        scenarios::epochs, 0, 80;
+        scenarios::epochs, 80, 120;
     a_change_is_closed_unready: ClosesUnready, "enough shards", scenarios::members, 80, 60;
     a_lost_directory_is_taken_for_the_old_one: AcceptsLostIdentity, "one value per slot",
         scenarios::amnesia, 0, 20;
@@ -287,7 +287,8 @@ const SECOND_LINE: &[Stated] = &[(Mutant::ClosesByOldAlone, "script", "one value
 /// Mutant, place, scenarios and checker.
 type Later = (LaterMutant, &'static str, fn(u64) -> Scenario, &'static str);
 
-const LATER: [Later; 5] = [
+const LATER: [Later; 6] = [
+    (LaterMutant::ChangesWithoutRollCall, "bold", scenarios::bold, "service after a change"),
     (LaterMutant::ReadsBeforeReadPoint, "churn", scenarios::churn, "order"),
     (LaterMutant::DropsEarly, "outage", scenarios::outage, "enough shards"),
     (
@@ -305,6 +306,12 @@ fn later_mutants_are_found() {
     for (mutant, _, draw, found_by) in LATER {
         hunt(&mutant, found_by, &simulated(draw), 0, 60);
     }
+}
+
+#[test]
+fn a_change_of_the_code_needs_the_roll_call_as_one_of_members_does() {
+    let run = simulated(scenarios::bold);
+    hunt(&LaterMutant::ChangesWithoutRollCall, "service after a change", &run, 1, 1);
 }
 
 /// README.md must have a row for each mutant and place, with the rule and the checker.

@@ -55,6 +55,22 @@ pub fn slow_return(seed: u64) -> Scenario {
     scenario
 }
 
+/// A machine is lost for good. Before the leader has noticed that, the operator asks for a change that
+/// needs the machine.
+pub fn bold(seed: u64) -> Scenario {
+    let mut scenario = quick(&mut Rng::new(seed), 3, Policy::Replicate);
+    let change = match seed % 2 {
+        0 => Fault::RemoveNode { node: 1, is_stopped: true },
+        _ => {
+            Fault::Operator(Admin::Policy { policy: Policy::Craft, k: 3, m: 0, hybrid_bytes: None })
+        }
+    };
+    let lost = Fault::Crash { node: 2, down: Duration::from_secs(365 * 86_400) };
+    scenario.faults =
+        vec![(Duration::from_millis(1000), lost), (Duration::from_millis(1001), change)];
+    scenario
+}
+
 /// Five nodes store many keys coded 3+2, and the first is `down` for a while.
 fn away(seed: u64, policy: Policy, down: Duration) -> Scenario {
     let mut scenario = quick(&mut Rng::new(seed), 5, policy);

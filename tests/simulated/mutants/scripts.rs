@@ -86,6 +86,28 @@ pub fn pass_until(
     }
 }
 
+/// A heartbeat of `leader` reaches `node`, and the answer reaches the leader, before any of this is
+/// durable.
+pub fn answer_early(cluster: &mut Cluster, leader: u8, node: u8) {
+    for _ in 0..20 {
+        cluster.flights.clear();
+        cluster.tick_for(&[leader], 25);
+        carry(cluster, leader, node, is_heartbeat);
+        let answers = take(cluster, node, leader, is_reply);
+        if !answers.is_empty() {
+            return answers.into_iter().for_each(|flight| cluster.deliver(flight));
+        }
+    }
+    panic!("{leader} sends no heartbeat");
+}
+
+/// `node` answers a heartbeat of `leader`, as a roll call needs it (rule 26), and then loses power
+/// before it has stored anything of that.
+pub fn answer_and_forget(cluster: &mut Cluster, leader: u8, node: u8) {
+    answer_early(cluster, leader, node);
+    restart(cluster, node);
+}
+
 /// Cuts the power of a node, and starts it again.
 pub fn restart(cluster: &mut Cluster, node: u8) {
     cluster.crash(node);

@@ -3,29 +3,14 @@
 
 use super::cluster::{Cluster, Flight};
 use super::scripts::{
-    apart, carry, elect_but, hand, is_accept, is_heartbeat, is_reply, pass_until, restart, take,
-    three,
+    answer_and_forget, answer_early, apart, elect_but, hand, is_accept, is_reply, pass_until,
+    restart, take, three,
 };
 use super::scripts_members::{
     ask, begin, brings, exchange, goes_by, is_promise, says_level, tells_of,
 };
 use distkv::config::Policy;
 use distkv::paxos::{ChangeAnswer, Message};
-
-/// A heartbeat of `leader` reaches `node`, and the answer reaches the leader, before any of this is
-/// durable.
-fn answer_early(cluster: &mut Cluster, leader: u8, node: u8) {
-    for _ in 0..20 {
-        cluster.flights.clear();
-        cluster.tick_for(&[leader], 25);
-        carry(cluster, leader, node, is_heartbeat);
-        let answers = take(cluster, node, leader, is_reply);
-        if !answers.is_empty() {
-            return answers.into_iter().for_each(|flight| cluster.deliver(flight));
-        }
-    }
-    panic!("{leader} sends no heartbeat");
-}
 
 /// True if the message names members or brings chosen values.
 fn is_news(message: &Message) -> bool {
@@ -44,7 +29,7 @@ fn is_news(message: &Message) -> bool {
 /// behind another value in the entry's slot, on its way to `a` alone. It overtakes what `a` holds.
 ///
 /// `c`, `a` and `d` each lose power with something not stored: what `c` has proposed, and that `a`
-/// and `d` have answered a heartbeat (`a` that of `c`, `d` that of `b`).
+/// and `d` have answered a heartbeat (`a` that of `c`, `d` those of `b`).
 pub fn the_end_of_a_change_misses_the_new() {
     let (mut cluster, [a, b, c]) = three();
     let d = cluster.add_node();
@@ -61,8 +46,12 @@ pub fn the_end_of_a_change_misses_the_new() {
     assert_eq!(late.len(), 2, "on the way to a");
     [a, b, c].into_iter().for_each(|node| restart(&mut cluster, node));
     elect_but(&mut cluster, &[b], apart(&[b, c])).unwrap();
-    answer_early(&mut cluster, b, d);
-    restart(&mut cluster, d);
+    for _ in 0..4 {
+        if !goes_by(&cluster, b, &[a, b, d]) {
+            answer_and_forget(&mut cluster, b, d);
+            cluster.pass_for(&[b], 25, apart(&[b, c]));
+        }
+    }
     pass_until(&mut cluster, 100, &[b], apart(&[b, c]), |cluster| goes_by(cluster, b, &[a, b, d]));
     if !goes_by(&cluster, b, &[a, b, d]) {
         return cluster.pass(4000, |_| false);
@@ -90,8 +79,8 @@ pub fn the_end_of_a_change_misses_the_new() {
 /// by the new list with `a`, and has a value chosen. What `c` proposed behind the entry's slot
 /// overtakes it at `a`, and is what the next leader finds.
 ///
-/// `c` and `a` lose power once: `c` with what it had proposed not stored, `a` having answered a
-/// heartbeat of `c` and not stored that.
+/// `c` and `a` lose power: `c` with what it had proposed not stored, `a` having answered heartbeats of
+/// `c` and `b` and not stored that.
 pub fn what_is_behind_the_end_is_overtaken() {
     let mut config = Cluster::config(Policy::Replicate, 1, 5);
     config.limits.in_flight_slots = 8;
@@ -121,6 +110,13 @@ pub fn what_is_behind_the_end_is_overtaken() {
     assert!(late.iter().any(|flight| brings(flight, second.slot)), "on the way to a");
     [a, c].into_iter().for_each(|node| restart(&mut cluster, node));
     let members = [a, b, c, f];
+    elect_but(&mut cluster, &[b], apart(&near)).unwrap();
+    for _ in 0..4 {
+        if !goes_by(&cluster, b, &members) {
+            answer_and_forget(&mut cluster, b, a);
+            cluster.pass_for(&[b], 25, apart(&near));
+        }
+    }
     for (awake, with) in [(b, &near[..]), (a, &[a, g])] {
         let has_heard = |cluster: &Cluster| goes_by(cluster, awake, &members);
         pass_until(&mut cluster, 200, &[awake], apart(with), has_heard);

@@ -2,7 +2,9 @@
 //! control every message.
 
 use super::cluster::{Cluster, Flight};
-use super::scripts::{apart, carry, elect_but, hand, is_accept, is_reply, pass_until, take, three};
+use super::scripts::{
+    answer_and_forget, apart, carry, elect_but, hand, is_accept, is_reply, pass_until, take, three,
+};
 use distkv::config::{EpochConfig, Policy};
 use distkv::paxos::{ChangeAnswer, Message, RoleName};
 use distkv::types::{Code, NodeSet, Slot, ValueId};
@@ -314,6 +316,9 @@ fn an_entry_is_heard_below(
         // Whom a hears no more from asks who the members are.
         let awake = if is_entered(cluster, a) { &near[..] } else { &[a] };
         cluster.pass_for(awake, 25, apart(&near));
+        if cluster.configuration(a).change.is_some() && cluster.leader() == Some(a) {
+            answer_and_forget(cluster, a, z);
+        }
         propose(cluster);
     }
     assert!(is_entered(cluster, f), "three of five are enough for the entry");

@@ -7,6 +7,7 @@
 pub(super) mod barred;
 pub(super) mod doubts;
 pub(super) mod effects;
+pub(super) mod last_room;
 pub(super) mod promising;
 
 use super::message::{Ack, Message, ShardedValue};
@@ -313,10 +314,6 @@ impl Paxos {
             self.refuse(ballot, || format!("{slot}: too far above {applied}"));
             return None;
         }
-        if self.is_exhausted && meta.payload_bytes > 0 && ballot.owner() != self.node {
-            self.refuse(ballot, || format!("{slot}: the disk is full"));
-            return None;
-        }
         // This node has just made the shards of its own proposals and their digests. Only a list of
         // digests may come from an earlier leader.
         let is_own = ballot.owner() == self.node && meta.protection.shards.is_none();
@@ -354,6 +351,15 @@ impl Paxos {
             if entry.ballot == ballot && shards.is_empty() {
                 return Some(Ack { id: meta.id, held });
             }
+        }
+        let bytes: usize = shards.iter().map(|shard| shard.bytes.len()).sum();
+        if meta.payload_bytes > 0 {
+            if ballot.owner() != self.node && !self.last_room.admits(ballot, meta.id, bytes as u64)
+            {
+                self.refuse(ballot, || format!("{slot}: the disk is full"));
+                return None;
+            }
+            self.last_payload = self.last_payload.max(slot);
         }
         // Rule 2: the node keeps its earlier shards beside the new ones.
         for shard in &shards {

@@ -243,9 +243,14 @@ impl Paxos {
         self.elections.campaigns += 1;
         self.promise(ballot);
         self.effects.hold(Effect::Prepare { ballot });
-        let promises = BTreeMap::new();
-        self.role =
-            Role::Candidate(Candidacy { ballot, attempt: 1, is_asking: false, released, promises });
+        self.role = Role::Candidate(Candidacy {
+            ballot,
+            attempt: 1,
+            is_asking: false,
+            released,
+            withdrawal: None,
+            promises: BTreeMap::new(),
+        });
     }
 
     /// Asks for promises, once the candidate's ballot is durable.

@@ -21,8 +21,40 @@ pub(in crate::paxos) struct Candidacy {
     pub(super) is_asking: bool,
     /// The ballot whose leader has released its lease.
     pub(super) released: Ballot,
+    pub(in crate::paxos) withdrawal: Option<Withdrawal>,
     /// The promises, by id of the acceptor.
     pub(in crate::paxos) promises: BTreeMap<u8, Collected>,
+}
+
+/// A leadership that this process has ended to give up its open puts (rule 27).
+#[derive(Clone, Copy, Debug)]
+pub(in crate::paxos) struct Withdrawal {
+    pub(in crate::paxos) ballot: Ballot,
+    /// That leader has told nobody of a choice behind this slot.
+    pub(in crate::paxos) commit: Slot,
+}
+
+impl Withdrawal {
+    /// True if `meta` is a put that the leadership has made, and has not committed.
+    pub(in crate::paxos) fn covers(self, meta: &ValueMeta) -> bool {
+        meta.payload_bytes > 0 && meta.id.origin == self.ballot && meta.slot() > self.commit
+    }
+
+    /// Replaces these puts by no-ops, unless a promise shows that another leader may have chosen them.
+    fn apply(self, promises: &BTreeMap<u8, Collected>, proposals: &mut [SlotDecision]) {
+        let is_later = |entry: &PromiseEntry| match entry {
+            PromiseEntry::Accepted { ballot, .. } => *ballot > self.ballot,
+            PromiseEntry::Faulty { .. } | PromiseEntry::AllFaulty => false,
+        };
+        if promises.values().flat_map(Collected::entries).any(is_later) {
+            return;
+        }
+        for proposal in proposals {
+            if matches!(proposal, SlotDecision::Value { meta, .. } if self.covers(meta)) {
+                *proposal = SlotDecision::NoOp;
+            }
+        }
+    }
 }
 
 /// The pages of one acceptor's promise.
@@ -307,6 +339,9 @@ impl Paxos {
                 self.trace(|| format!("candidate {ballot}: promises do not decide yet"));
             }
             Decision::Lead { applied, configuration, mut proposals } => {
+                if let Some(withdrawal) = candidacy.withdrawal {
+                    withdrawal.apply(&candidacy.promises, &mut proposals);
+                }
                 // Slots gathered meanwhile are chosen, so nothing is proposed there (rule 5).
                 let gathered = self.acceptor.applied.0.saturating_sub(applied.0);
                 let gathered = usize::try_from(gathered).unwrap_or(usize::MAX);

@@ -8,7 +8,6 @@
 //! grant is not stored: after a restart a node refuses every Prepare for one whole lease, because
 //! it cannot name the leader that it granted to.
 
-use super::PeerState;
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::message::Message;
 use crate::paxos::{Paxos, Role};
@@ -99,20 +98,6 @@ impl Paxos {
         leader.transfer = Some((to, until));
         leader.is_heartbeat_due = true;
         true
-    }
-
-    /// Hands over if this disk is full and enough other nodes have space. A leader without space
-    /// refuses every put.
-    pub(super) fn leave_full_disk(&mut self, now: Instant) {
-        let Role::Leader(leader) = &self.role else { return };
-        let own = self.own;
-        let has_room =
-            |(node, peer): &(u8, &PeerState)| *node != own && peer.is_able() && !peer.is_low;
-        let others = leader.voters().filter(has_room).count();
-        let is_enough = others >= leader.rules().quorums().working as usize;
-        if self.is_low && is_enough && leader.transfer.is_none() {
-            self.hand_over(now);
-        }
     }
 
     /// Hands over while this node lacks what was chosen before it led, if another member has applied

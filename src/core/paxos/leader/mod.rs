@@ -12,6 +12,7 @@ mod lateness;
 pub(super) mod lease;
 pub(super) mod proposal;
 pub(super) mod propose;
+pub(super) mod room;
 mod sending;
 
 pub(super) use sending::{PATIENCE_RESENDS, Resend};
@@ -68,6 +69,8 @@ pub(super) struct Leader {
     pub(super) heartbeats: HeartbeatTimes,
     /// The applied slot, and since when it lacks chosen slots that no live peer has applied.
     pub(super) lacking_since: Option<(Slot, Instant)>,
+    /// The commit, and since when the put behind it has lacked room.
+    stuck_since: Option<(Slot, Instant)>,
     chain: chain::Chain,
     lateness: lateness::Lateness,
 }
@@ -82,12 +85,16 @@ pub(super) struct PeerState {
     pub(super) has_spoken: bool,
     /// True if it has spoken, and was heard within the election timeout.
     pub(super) is_alive: bool,
+    /// True if it has not spoken yet, and this leadership is younger than an election timeout.
+    is_awaited: bool,
     /// True if it is so far behind that it refuses new proposals (`accept_ahead_slots`).
     pub(super) is_behind: bool,
     pub(super) applied: Slot,
     /// The last slot up to which its shards are durable.
     pub(super) durable: Slot,
     pub(super) is_low: bool,
+    /// The last time at which it said that it has room, or acknowledged a payload.
+    pub(super) had_room_at: Instant,
     /// True if it is sent nothing, because its disk is full and the others suffice (rule 22).
     is_spared: bool,
     pub(super) confirmed: u64,
@@ -169,13 +176,6 @@ impl Leader {
         peers.filter(|(node, _)| self.configuration.is_member(*node))
     }
 
-    /// True if the members with disk space can choose what is proposed. A configuration may need the
-    /// quorum of other members too.
-    fn can_spare_full_disks(&self) -> bool {
-        let with_room = self.voters().filter(|(_, peer)| peer.is_able() && !peer.is_low);
-        self.barrier.is_none() && with_room.count() >= self.rules().quorums().working as usize
-    }
-
     /// Enlarges the assignments in flight as far as the nodes alive need it. True if any has grown.
     fn grow_assignments(&mut self) -> bool {
         let input = self.policy_input();
@@ -241,10 +241,12 @@ impl PeerState {
             heard: now,
             has_spoken,
             is_alive: has_spoken,
+            is_awaited: !has_spoken,
             is_behind: false,
             applied,
             durable: Slot::ZERO,
             is_low: false,
+            had_room_at: now,
             is_spared: false,
             confirmed: 0,
             told: Slot::ZERO,
@@ -291,6 +293,9 @@ impl Paxos {
             let Some(proposal) = in_flight.get_mut(ack.slot()) else { continue };
             if proposal.meta.id != ack.id || proposal.is_chosen {
                 continue;
+            }
+            if proposal.meta.payload_bytes > 0 {
+                peer.had_room_at = now;
             }
             proposal.acks.add(from, ack.held);
             proposal.is_chosen = proposal.is_chosen_in(configuration);
@@ -400,6 +405,9 @@ impl Paxos {
             leader.heartbeats.push(sequence, now, self.config.timing.lease());
         }
         peer.is_low = is_low;
+        if !is_low {
+            peer.had_room_at = now;
+        }
         leader.note_confirmers(now, self.own);
         self.handle_accepted(now, from, ballot, applied, &[]);
     }
@@ -449,6 +457,7 @@ impl Paxos {
             let was_able = peer.is_able();
             peer.is_spared = peer.is_low && can_spare;
             peer.is_alive = is_heard(*node, peer) && peer.has_spoken;
+            peer.is_awaited = is_heard(*node, peer) && !peer.has_spoken;
             if *node != own {
                 peer.update_behind(commit, ahead_slots);
             }
@@ -477,6 +486,7 @@ impl Paxos {
         self.mark_durable();
         self.leave_full_disk(now);
         self.leave_if_behind(now);
+        self.withdraw_without_room(now);
     }
 
     /// When [`Self::tick_leader`] is due.

@@ -20,7 +20,7 @@ use crate::paxos::assignment::{due, grown, leader_copy};
 use crate::paxos::candidate::promises::SlotDecision;
 use crate::paxos::members::closing::{Closing, CommitHistory};
 use crate::paxos::message::ShardedValue;
-use crate::paxos::{Paxos, Role};
+use crate::paxos::{Feature, Paxos, Role};
 use crate::time::Instant;
 use crate::types::{
     Ballot, Bytes, NODES_MAX, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
@@ -42,8 +42,10 @@ impl Paxos {
         let peers = configuration.seats().map(|seat| {
             let applied = applied_by.get(&seat.id.0).copied().unwrap_or_default();
             let has_spoken = seat.id.0 == own || applied_by.contains_key(&seat.id.0);
-            (seat.id.0, PeerState::new(now, applied, has_spoken))
+            let is_low = self.told_full.contains(seat.id.0);
+            (seat.id.0, PeerState { is_low, ..PeerState::new(now, applied, has_spoken) })
         });
+        let peers = peers.collect();
         let next_slot = Slot(applied.0 + 1 + count as u64);
         self.acceptor.hear_chosen(applied);
         self.leader = Some(ballot);
@@ -55,7 +57,7 @@ impl Paxos {
             commit: applied,
             in_flight: InFlight::default(),
             recovered_until: Slot(next_slot.0 - 1),
-            peers: peers.collect(),
+            peers,
             sequence: 0,
             is_heartbeat_due: true,
             heartbeat_at: now,
@@ -71,6 +73,7 @@ impl Paxos {
             entered_at: now,
             heartbeats: HeartbeatTimes::default(),
             lacking_since: None,
+            stuck_since: None,
             chain: Chain::default(),
             lateness: Lateness::default(),
         }));
@@ -241,7 +244,8 @@ impl Paxos {
         if is_relayed {
             // A node that has answered a heartbeat follows this ballot.
             let able = peers.iter().filter(|(_, peer)| is_able(peer) && peer.confirmed > 0);
-            let able = able.map(|(node, _)| *node).collect::<NodeSet>().intersection(self.relays);
+            let able: NodeSet = able.map(|(node, _)| *node).collect();
+            let able = able.intersection(self.features.with(Feature::RelayedValues));
             let value = ShardedValue { meta: meta.clone(), shards: shards[..1].to_vec() };
             served = served.union(chain.send(now, value, able, home));
         }

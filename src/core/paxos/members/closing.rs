@@ -10,10 +10,11 @@
 //! A newcomer that is slower than the clients would never keep up. After a while it is therefore
 //! enough that it lacks few slots. Clients then wait half of the time, in which it catches up.
 
-use crate::config::Configuration;
+use super::roll_call::{Absentees, RollCall};
+use crate::config::{Change, Configuration};
 use crate::mutant::{Rule, enforced};
 use crate::paxos::leader::Leader;
-use crate::paxos::{Paxos, Role};
+use crate::paxos::{Feature, Paxos, Role};
 use crate::time::{Duration, Instant};
 use crate::types::{Bytes, NodeSet, Slot};
 
@@ -22,8 +23,24 @@ use crate::types::{Bytes, NodeSet, Slot};
 pub(in crate::paxos) enum Closing {
     /// The quiet phase does not begin before this time.
     NotBefore(Instant),
-    /// Nothing new is proposed until all nodes that are needed are level, or until this time.
-    Quiet { until: Instant },
+    /// Nothing new is proposed until all nodes that are needed have answered and are level, or until
+    /// this time.
+    Quiet { until: Instant, call: RollCall },
+}
+
+/// The members for which a change waits, other than its newcomer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    /// Too few members-to-be can serve (rule 26).
+    Quorum(Absentees),
+    /// The values need the shards of these members (rule M4).
+    Shards(Absentees),
+    /// The same, but only until the member that leaves has been silent or full for long enough.
+    Delay(Absentees),
+    /// The member that leaves is full too, and it or the newcomer runs a program that cannot use that.
+    OlderProgram(Absentees),
+    /// The last change has closed, and too few members have stored that (rule M7).
+    Unsettled(Absentees),
 }
 
 /// The leader's commit at two earlier times.
@@ -67,28 +84,32 @@ impl Paxos {
                 let is_patient = now.since(leader.entered_at) < election * PATIENCE_ELECTIONS;
                 let near = Slot(leader.commit.0.saturating_sub(self.near_slots()));
                 let enough = if is_patient { leader.commit_history.older } else { near };
-                if !self.is_ready(now, leader, &after, enough) {
-                    return;
-                }
-                if change.leaves == Some(self.node) {
+                let is_ready = self.is_ready(now, leader, &after, enough)
+                    && self.shortfall(&after, self.level(leader, Slot::ZERO)).is_none();
+                // Only another leader can tell for how long this node's disk has been full.
+                if change.leaves == Some(self.node) && (is_ready || self.is_low) {
                     return self.hand_over(now);
                 }
-                let Role::Leader(leader) = &mut self.role else { return };
-                leader.closing = Closing::Quiet { until: now + quiet };
-                leader.is_heartbeat_due = true;
+                if is_ready
+                    && let Some(call) = self.call_roll()
+                    && let Role::Leader(leader) = &mut self.role
+                {
+                    leader.closing = Closing::Quiet { until: now + quiet, call };
+                }
             }
-            Closing::Quiet { until } => {
+            Closing::Quiet { until, call } => {
                 let commit = leader.commit;
                 let is_quiet = commit.next() == leader.next_slot
                     && self.acceptor.applied == commit
-                    && self.is_ready(now, leader, &after, commit);
+                    && self.is_ready(now, leader, &after, commit)
+                    && self.shortfall(&after, self.answered(call)).is_none();
                 self.mark_durable();
                 let Role::Leader(leader) = &mut self.role else { return };
                 if is_quiet {
                     leader.closing = Closing::NotBefore(now);
                     self.propose_next(now, after.encode(), &Bytes::new());
                 } else if commit.next() < leader.next_slot {
-                    leader.closing = Closing::Quiet { until: now + quiet };
+                    leader.closing = Closing::Quiet { until: now + quiet, call };
                 } else if now >= until {
                     leader.closing = Closing::NotBefore(now + election);
                 }
@@ -101,24 +122,88 @@ impl Paxos {
         (self.limits().in_flight_slots as u64).max(NEAR_SLOTS_MIN)
     }
 
+    /// What a change of members waits for, as far as this leader sees, apart from its newcomer.
+    pub(crate) fn obstacle(&self, now: Instant) -> Option<Obstacle> {
+        let Role::Leader(leader) = &self.role else { return None };
+        let after = leader.configuration.changed(0);
+        let newcomer = after.ids().without(leader.configuration.ids());
+        let heard = self.level(leader, Slot::ZERO).union(newcomer);
+        let outside = |level: NodeSet| {
+            let (silent, lacking) = (after.ids().without(heard), after.ids().without(level));
+            let full = lacking.without(silent).intersection(self.full_members());
+            let behind = lacking.without(silent.union(full));
+            Absentees { silent, full, behind, ..Absentees::default() }
+        };
+        let Some(Change { joins, leaves, .. }) = leader.configuration.change else {
+            let absent = outside(self.level(leader, self.acceptor.epochs.since));
+            return (!self.is_settled()).then_some(Obstacle::Unsettled(absent));
+        };
+        if let Some(absent) = self.shortfall(&after, heard) {
+            return Some(Obstacle::Quorum(absent));
+        }
+        let level = self.level(leader, leader.commit_history.older).union(newcomer);
+        let suffice = |excused| self.suffice(leader, &after, level, excused);
+        let is_full =
+            leaves.is_some_and(|id| joins.is_some() && self.full_members().contains(id.0));
+        if suffice(self.excused(now, leader, self.lost_after())) {
+            None
+        } else if suffice(self.excused(now, leader, Duration::ZERO)) {
+            Some(Obstacle::Delay(outside(level)))
+        } else if is_full && suffice(self.full_members()) {
+            let is_heard =
+                leader.peers.iter().any(|(id, of)| newcomer.contains(*id) && of.confirmed > 0);
+            is_heard.then(|| Obstacle::OlderProgram(outside(level)))
+        } else {
+            Some(Obstacle::Shards(outside(level)))
+        }
+    }
+
     /// True if the newcomer and enough others durably hold their shards up to `slot`.
     fn is_ready(&self, now: Instant, leader: &Leader, after: &Configuration, slot: Slot) -> bool {
         let level = self.level(leader, slot);
-        let silence = LOST_AFTER.max(self.config.timing.election() * PATIENCE_ELECTIONS);
-        let lost =
-            leader.voters().filter(|(_, peer)| !peer.is_alive && now.since(peer.heard) >= silence);
-        let mut excused = excused(&leader.configuration, lost.map(|(node, _)| node).collect());
-        if !excused.is_empty() {
-            // A member with a full disk may lack its shards for as long as a lost one.
-            let full = leader.voters().filter(|(_, peer)| peer.is_low).map(|(node, _)| node);
-            excused = excused.union(full.collect());
-        }
         let newcomer = leader.configuration.newcomer();
         let is_ready = newcomer.is_none_or(|seat| level.contains(seat.id.0))
-            && (excused.is_empty()
-                || level.intersection(after.ids()).count() >= after.rules.quorums().prepare)
-            && self.lacking(&leader.configuration, after, level.union(excused)).is_none();
+            && self.suffice(leader, after, level, self.excused(now, leader, self.lost_after()));
         enforced(Rule::ClosesWhenReady, is_ready)
+    }
+
+    /// True if the shards of the `level` nodes let the change close without the `excused` members.
+    fn suffice(
+        &self,
+        leader: &Leader,
+        after: &Configuration,
+        level: NodeSet,
+        excused: NodeSet,
+    ) -> bool {
+        (excused.is_empty()
+            || level.intersection(after.ids()).count() >= after.rules.quorums().prepare)
+            && self.lacking(&leader.configuration, after, level.union(excused)).is_none()
+    }
+
+    /// The silent and the full members, if the one that leaves has taken no shards for `span`.
+    fn excused(&self, now: Instant, leader: &Leader, span: Duration) -> NodeSet {
+        let lost = leader.voters().filter(|(_, of)| !of.is_alive && now.since(of.heard) >= span);
+        let mut lost: NodeSet = lost.map(|(node, _)| node).collect();
+        // A newcomer restores the surplus of a full member as it does that of a lost one.
+        if let Some(Change { joins: Some(joins), leaves: Some(leaves), .. }) =
+            leader.configuration.change
+            && leader
+                .peers
+                .get(&leaves.0)
+                .is_some_and(|of| of.is_low && now.since(of.had_room_at) >= span)
+            && [joins.id, leaves]
+                .iter()
+                .all(|id| self.features.with(Feature::FullDiskReports).contains(id.0))
+        {
+            lost.insert(leaves.0);
+        }
+        let excused = excused(&leader.configuration, lost);
+        // A member with a full disk may lack its shards for as long as a lost one.
+        if excused.is_empty() { excused } else { excused.union(self.full_members()) }
+    }
+
+    fn lost_after(&self) -> Duration {
+        LOST_AFTER.max(self.config.timing.election() * PATIENCE_ELECTIONS)
     }
 }
 

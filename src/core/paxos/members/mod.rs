@@ -12,6 +12,7 @@
 
 pub(super) mod closing;
 pub(super) mod redundancy;
+pub(super) mod roll_call;
 pub(super) mod surplus;
 
 use super::acceptor::effects::Effect;

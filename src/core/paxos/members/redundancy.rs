@@ -8,7 +8,7 @@ use crate::config::{Configuration, Epochs};
 use crate::mutant::LaterMutant;
 use crate::paxos::choice::is_chosen;
 use crate::paxos::leader::Leader;
-use crate::paxos::{Paxos, Role};
+use crate::paxos::{Feature, Paxos, Role};
 use crate::types::{Code, NodeSet, Shape, ShardSet, Slot, SlotGroups};
 
 /// The live values by their shapes. The replica keeps it, because it knows which values live.
@@ -93,11 +93,11 @@ impl Paxos {
         })
     }
 
-    /// The members that answer this leader, but do not say that they keep inherited shards.
-    pub(crate) fn older_programs(&self) -> NodeSet {
+    /// The members that answer this leader, and whose programs lack `feature`.
+    pub(crate) fn answering_without(&self, feature: Feature) -> NodeSet {
         let Role::Leader(leader) = &self.role else { return NodeSet::EMPTY };
         let heard = leader.peers.iter().filter(|(_, peer)| peer.is_alive && peer.confirmed > 0);
-        heard.map(|(id, _)| *id).collect::<NodeSet>().without(self.heirs)
+        heard.map(|(id, _)| *id).collect::<NodeSet>().without(self.features.with(feature))
     }
 
     fn informed_leader(&self) -> Option<&Leader> {
@@ -121,7 +121,7 @@ impl Paxos {
         (epoch, _): Shape,
         level: NodeSet,
     ) -> Vec<Vec<u8>> {
-        let older = self.older_programs();
+        let older = self.answering_without(Feature::InheritedShards);
         let of = |id: u8| {
             let count = if older.contains(id) { 1 } else { usize::MAX };
             epochs.places(epoch, id).take(count).filter(|_| level.contains(id)).collect()

@@ -46,7 +46,8 @@ pub(super) struct Awaited {
 impl Replica {
     /// True if this follower can get read points, and has a state to serve them from.
     pub(super) fn can_ask_leader(&self) -> bool {
-        self.paxos.leader().is_some_and(|leader| self.paxos.relays.contains(leader.0))
+        let able = self.paxos.features.with(crate::paxos::Feature::ReadPoints);
+        self.paxos.leader().is_some_and(|leader| able.contains(leader.0))
             && self.state.applied() >= self.paxos.floor()
     }
 

@@ -1,16 +1,16 @@
 //! Client requests: refused, answered from stored results, proposed, or queued.
 
+mod changes;
 #[cfg(test)]
 mod tests;
 
-use super::objections::change_of;
 use super::{Executed, Output, Replica};
-use crate::config::{ChangeError, EpochConfig, Limits, NamedPolicy};
+use crate::config::Limits;
 use crate::kv::{
     Admin, Applied, Bounds, Command, Execution, Inquiry, Op, Operation, Outcome, Refusal, Request,
     Response,
 };
-use crate::paxos::{ChangeAnswer, RoleName, SlotWindow};
+use crate::paxos::{RoleName, Room, SlotWindow};
 use crate::time::{Duration, Instant};
 use crate::transport::HEAD_BYTES;
 use crate::types::{Bytes, ReadFrom, Slot, ValueId, ValueMeta, pack};
@@ -55,6 +55,8 @@ pub(super) struct Writes {
     waiting_bytes: usize,
     /// The bytes of the waiting values that needed a turn. Only these hold back further turns.
     long_bytes: usize,
+    /// The operator's change that waits for its roll call.
+    change: Option<changes::Asked>,
     /// Payload proposed, and writes answered, since the driver last took an output.
     pub(super) proposed_bytes: usize,
     pub(super) answered_count: usize,
@@ -104,10 +106,10 @@ impl Replica {
             Op::Get { .. } | Op::Scan { .. } => {
                 self.handle_read_request(now, caller, request, from)
             }
-            Op::Admin(admin) => self.handle_admin(now, caller, admin, None),
+            Op::Admin(admin) => self.handle_admin(now, caller, admin.clone(), None),
             Op::Control { command } => {
                 if let Some((admin, name)) = Admin::decode_named(command) {
-                    return self.handle_admin(now, caller, &admin, Some(&name));
+                    return self.handle_admin(now, caller, admin, Some(name));
                 }
                 let caller = ControlCaller(caller);
                 self.controls.push_back(Output::Control { caller, command: command.clone() });
@@ -165,19 +167,8 @@ impl Replica {
         if self.state.is_anothers(name.0, name.1) {
             return self.refuse(now, caller, Refusal::SessionUnknown);
         }
-        let takes_space = match &request.op {
-            Op::Put { .. } | Op::CompareAndSet { .. } => true,
-            Op::OpenSession
-            | Op::Delete { .. }
-            | Op::CompareAndDelete { .. }
-            | Op::Get { .. }
-            | Op::Scan { .. }
-            | Op::Status
-            | Op::Admin(_)
-            | Op::Control { .. } => false,
-        };
-        if takes_space && self.paxos.is_space_low() {
-            return self.refuse(now, caller, Refusal::DiskFull);
+        if let Some(refusal) = self.lack_of_room().filter(|_| is_put(&request.op)) {
+            return self.refuse(now, caller, refusal);
         }
         let value_bytes = request.op.value_bytes();
         if self.writes.waiting.is_empty() && self.paxos.can_propose(value_bytes) {
@@ -194,6 +185,15 @@ impl Replica {
         writes.waiting_bytes += value_bytes;
         writes.long_bytes += long_bytes(value_bytes);
         writes.waiting.push_back(Waiting { arrived: now, caller, request });
+    }
+
+    /// Why the disks cannot take a put now, if they cannot. Deletes are always taken.
+    fn lack_of_room(&self) -> Option<Refusal> {
+        match self.paxos.room() {
+            Room::Enough => None,
+            Room::Soon => Some(Refusal::Busy),
+            Room::Lacking => Some(Refusal::DiskFull),
+        }
     }
 
     fn propose(&mut self, now: Instant, waiting: Waiting) {
@@ -234,99 +234,25 @@ impl Replica {
         Bounds { sessions: fitted(limits.sessions), session_window: fitted(limits.session_window) }
     }
 
-    /// Handles a change that an operator asks for. Only the leader does so.
-    fn handle_admin(
-        &mut self,
-        now: Instant,
-        caller: Caller,
-        admin: &Admin,
-        policy_name: Option<&str>,
-    ) {
-        if self.paxos.role() != RoleName::Leader {
-            let leader = self.paxos.leader().map(|node| node.0);
-            return self.refuse(now, caller, Refusal::NotLeader { leader });
-        }
-        if let Some(reason) = policy_name.and_then(|name| self.unknown_policy(name)) {
-            return self.decline(now, caller, reason);
-        }
-        if self.misunderstanding(now, admin).is_some() {
-            return self.refuse(now, caller, Refusal::Unsafe);
-        }
-        match admin {
-            Admin::Policy { policy, hybrid_bytes, .. } => {
-                let current = self.paxos.epoch();
-                let hybrid_bytes = hybrid_bytes.unwrap_or(current.hybrid_bytes);
-                let wanted = admin.code().and_then(|code| {
-                    EpochConfig { policy: *policy, code, hybrid_bytes, ..current }.checked().ok()
-                });
-                let Some(wanted) = wanted else {
-                    return self.refuse(now, caller, Refusal::Unsafe);
-                };
-                match self.paxos.propose_policy(now, wanted, NamedPolicy::of(*policy, policy_name))
-                {
-                    Some(id) => {
-                        let payload = Bytes::new();
-                        self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
-                    }
-                    None => self.refuse(now, caller, Refusal::Busy),
-                }
-            }
-            Admin::Change { .. } => {
-                let Some(change) = change_of(admin) else {
-                    return self.refuse(now, caller, Refusal::Unsafe);
-                };
-                let begun = self.paxos.begin_change(now, change);
-                self.answer_change(now, caller, begun);
-            }
-            Admin::CancelChange => {
-                let begun = self.paxos.cancel_change(now);
-                self.answer_change(now, caller, begun);
-            }
-            Admin::Transfer { to } => {
-                if self.paxos.transfer(now, *to) {
-                    self.reply(now, caller, self.state.applied(), Outcome::Done);
-                } else {
-                    self.refuse(now, caller, Refusal::Unavailable);
-                }
-            }
-        }
-    }
-
-    /// Answers the request for a change of members.
-    fn answer_change(&mut self, now: Instant, caller: Caller, begun: ChangeAnswer) {
-        let refusal = match begun {
-            ChangeAnswer::Proposed(id) => {
-                let payload = Bytes::new();
-                self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
-                return;
-            }
-            ChangeAnswer::Known => {
-                return self.reply(now, caller, self.state.applied(), Outcome::Done);
-            }
-            ChangeAnswer::NotYet => Refusal::Busy,
-            ChangeAnswer::Unsafe(_) | ChangeAnswer::Refused(ChangeError::Unsafe(_)) => {
-                Refusal::Unsafe
-            }
-            ChangeAnswer::Refused(ChangeError::UnderWay) => Refusal::ChangeUnderWay,
-            ChangeAnswer::Refused(ChangeError::IdUsed | ChangeError::AddressUsed) => {
-                Refusal::IdUsed
-            }
-            ChangeAnswer::Refused(ChangeError::NotMember) => Refusal::NotMember,
-        };
-        self.refuse(now, caller, refusal);
-    }
-
     /// Proposes waiting writes while there is room, and lets clients send more.
     pub(super) fn propose_waiting(&mut self, now: Instant) {
+        let lack_of_room = self.writes.waiting.front().and_then(|_| self.lack_of_room());
         while let Some(waiting) = self.writes.waiting.front() {
             let value_bytes = waiting.request.op.value_bytes();
-            if !self.paxos.can_propose(value_bytes) {
+            let refusal = lack_of_room.filter(|_| is_put(&waiting.request.op));
+            if refusal.is_none() && !self.paxos.can_propose(value_bytes) {
                 break;
             }
             if let Some(waiting) = self.writes.waiting.pop_front() {
                 self.writes.waiting_bytes -= value_bytes;
                 self.writes.long_bytes -= long_bytes(value_bytes);
-                self.propose(now, waiting);
+                match refusal {
+                    Some(refusal) => {
+                        self.writes.known.remove(&waiting.caller.name());
+                        self.refuse(now, waiting.caller, refusal);
+                    }
+                    None => self.propose(now, waiting),
+                }
             }
         }
         // The other half is for short values, the last turn, and what comes out of turn.
@@ -377,8 +303,9 @@ impl Replica {
         let writes = std::mem::take(&mut self.writes);
         self.stages.clear();
         let leader = self.paxos.leader().map(|node| node.0);
-        for waiting in writes.waiting {
-            self.refuse(now, waiting.caller, Refusal::NotLeader { leader });
+        let waiting = writes.waiting.into_iter().map(|waiting| waiting.caller);
+        for caller in waiting.chain(writes.change.map(|asked| asked.caller)) {
+            self.refuse(now, caller, Refusal::NotLeader { leader });
         }
     }
 
@@ -432,6 +359,10 @@ impl Writes {
 const NO_OPERATOR: &str = "only operators change this cluster, and your key file has no \
      operators' key: have one made with 'distkv keys --operator-of cluster.keys operator.keys' \
      where the nodes' key file is, and name it in your cluster file (key_file)";
+
+const fn is_put(op: &Op) -> bool {
+    matches!(op, Op::Put { .. } | Op::CompareAndSet { .. })
+}
 
 const fn long_bytes(value_bytes: usize) -> usize {
     if value_bytes > HEAD_BYTES as usize { value_bytes } else { 0 }

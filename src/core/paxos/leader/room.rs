@@ -1,0 +1,96 @@
+//! What a leader does when disks are full (rules 22 and 27).
+//!
+//! It admits a put only if enough members have room, and hands over if only its own disk lacks it.
+//! A put that was admitted may still come to depend on a full disk, because another member fails.
+//! The leader then withdraws it, so that the deletes behind it can be chosen.
+
+use super::{Leader, PeerState};
+use crate::paxos::candidate::promises::Withdrawal;
+use crate::paxos::{Paxos, Role};
+use crate::time::Instant;
+use crate::types::NodeSet;
+
+/// Whether the disks have room for a put.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Room {
+    Enough,
+    /// This node is about to hand over, or has just been elected and has not heard all members yet.
+    Soon,
+    Lacking,
+}
+
+impl Leader {
+    /// True if the members with disk space can choose what is proposed. A configuration may need the
+    /// quorum of other members too.
+    pub(super) fn can_spare_full_disks(&self) -> bool {
+        let with_room = self.voters().filter(|(_, peer)| peer.is_able() && !peer.is_low);
+        self.barrier.is_none() && with_room.count() >= self.rules().quorums().working as usize
+    }
+}
+
+impl Paxos {
+    /// Whether enough nodes have disk space for new values, as far as this node knows.
+    pub(crate) fn room(&self) -> Room {
+        let full = self.full_members();
+        if full.is_empty() {
+            return Room::Enough;
+        }
+        let Role::Leader(leader) = &self.role else { return Room::Lacking };
+        let suffice = |counts: fn(&PeerState) -> bool| {
+            let with_room = leader.voters().filter(|(id, of)| !full.contains(*id) && counts(of));
+            with_room.count() >= leader.rules().quorums().working as usize
+        };
+        if !self.is_low && suffice(|peer| peer.is_alive) {
+            Room::Enough
+        } else if suffice(|peer| peer.is_alive || peer.is_awaited) {
+            Room::Soon
+        } else {
+            Room::Lacking
+        }
+    }
+
+    /// The nodes whose disks are below their reserve. Only a leader knows that of others.
+    pub(in crate::paxos) fn full_members(&self) -> NodeSet {
+        let own = if self.is_low { NodeSet::one(self.own) } else { NodeSet::EMPTY };
+        let Role::Leader(leader) = &self.role else { return own };
+        own.union(leader.voters().filter(|(_, peer)| peer.is_low).map(|(node, _)| node).collect())
+    }
+
+    /// Hands over if this disk is full and enough other nodes have space.
+    pub(crate) fn leave_full_disk(&mut self, now: Instant) {
+        let Role::Leader(leader) = &self.role else { return };
+        let own = self.own;
+        let has_room =
+            |(node, peer): &(u8, &PeerState)| *node != own && peer.is_able() && !peer.is_low;
+        let others = leader.voters().filter(has_room).count();
+        let is_enough = others >= leader.rules().quorums().working as usize;
+        if self.is_low && is_enough && leader.transfer.is_none() {
+            self.hand_over(now);
+        }
+    }
+
+    /// Campaigns again without its open puts, if the first of them has lacked room for an election
+    /// timeout. A value of an earlier ballot may have been answered, and must stay (rule 27).
+    pub(super) fn withdraw_without_room(&mut self, now: Instant) {
+        let patience = self.config.timing.election() + self.grace();
+        let lacks_room = self.room() == Room::Lacking;
+        let Role::Leader(leader) = &mut self.role else { return };
+        let (ballot, commit) = (leader.ballot, leader.commit);
+        let withdrawal = Withdrawal { ballot, commit };
+        let first = leader.in_flight.get(commit.next());
+        if !lacks_room || !first.is_some_and(|first| withdrawal.covers(&first.meta)) {
+            leader.stuck_since = None;
+            return;
+        }
+        let (_, since) =
+            leader.stuck_since.filter(|(at, _)| *at == commit).unwrap_or((commit, now));
+        leader.stuck_since = Some((commit, since));
+        if now.since(since) >= patience {
+            self.step_down(now, "withdraws puts for which too few disks have room");
+            self.campaign(self.next_ballot(), ballot);
+            if let Role::Candidate(candidacy) = &mut self.role {
+                candidacy.withdrawal = Some(withdrawal);
+            }
+        }
+    }
+}
