@@ -185,7 +185,7 @@ impl ClientMachine {
         }
     }
 
-    /// True if the request waits for its turn, or its node is taking it in over a full link.
+    /// True if the request waits for a send grant, or its node is taking it in over a full link.
     fn is_on_its_way(&self, now: Instant, state: OperationState) -> bool {
         let OperationState::Sent { member, message, .. } = state else { return false };
         let peer = self.members[member].address;

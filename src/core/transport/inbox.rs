@@ -75,7 +75,7 @@ pub(super) struct Inbox {
     partial: BTreeMap<u64, Partial>,
     /// The reassembly charge of these messages at their full lengths.
     partial_bytes: u64,
-    /// Whether the peer should wait for a turn, and whether the last acknowledgement said so.
+    /// Whether the peer should wait for a send grant, and whether the last acknowledgement said so.
     is_paused: bool,
     has_told_pause: bool,
     unacked_count: usize,
@@ -285,7 +285,7 @@ impl Inbox {
         self.partial.contains_key(&id)
     }
 
-    /// The id and length of the oldest incomplete message that needs a turn.
+    /// The id and length of the oldest incomplete message that needs a send grant.
     pub fn first_long(&self) -> Option<(u64, usize)> {
         let (id, partial) = self.partial.iter().find(|(_, partial)| partial.total > HEAD_BYTES)?;
         Some((*id, partial.total as usize))

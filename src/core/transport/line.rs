@@ -1,28 +1,28 @@
-//! The line in which clients wait for their turn to send a node a long message.
+//! The line in which clients wait for a grant to send a node a long message.
 //!
 //! Congestion windows have a floor, so hundreds of senders would overflow the node's socket, and
 //! the node would refuse most values after they have arrived. Instead it tells them to pause, by a
 //! receive window of 0. A paused sender sends only the head of a long message, which gives it a
 //! place in the line. Members and short messages never wait.
 //!
-//! Invariant: turns are given in the order of the line, and only while those that count leave room.
-//! A turn counts for a short time, so slow or dead senders hold nobody up for long. A lost
-//! acknowledgement costs only time: a paused sender keeps asking. Bytes out of turn are accepted.
+//! Invariant: grants are given in the order of the line, and only while those that count leave room.
+//! A grant counts for a short time, so slow or dead senders hold nobody up for long. A lost
+//! acknowledgement costs only time: a paused sender keeps asking. Bytes without a grant are accepted.
 
 use super::Transport;
 use crate::time::{Duration, Instant};
 use std::collections::VecDeque;
 
-/// The head of a message, which needs no turn. A message with more bytes is long.
+/// The head of a message, which needs no grant. A message with more bytes is long.
 pub(crate) const HEAD_BYTES: u32 = 16_000;
 /// After so long, a paused sender sends a few more bytes, to learn whether it must still wait.
 pub(super) const ASK_INTERVAL: Duration = Duration::from_millis(400);
-/// A turn counts for so long at most. Its sender may then go on beside the others.
-pub(super) const TURN_TIME: Duration = Duration::from_millis(100);
+/// A grant counts for so long at most. Its sender may then go on beside the others.
+pub(super) const GRANT_TIME: Duration = Duration::from_millis(100);
 /// The first windows of so many clients fill a socket of 8 MiB.
 const CROWD_CLIENTS: usize = 16;
 /// One sender begins while another ends.
-const TURNS_MIN: usize = 2;
+const GRANTS_MIN: usize = 2;
 /// Loss is heavy if more than one in so many packets of a sample is missing.
 const HEAVY_LOSS_IN: u64 = 16;
 const SAMPLE_PACKETS: u64 = 256;
@@ -34,49 +34,49 @@ pub(super) enum Standing {
     New,
     Outside,
     Waiting,
-    /// The peer has its turn until this message is complete or given up.
+    /// The peer has a grant until this message is complete or given up.
     Sending {
         id: u64,
     },
 }
 
 #[derive(Debug)]
-struct Turn {
+struct Grant {
     peer: usize,
     bytes: usize,
     counts_until: Instant,
 }
 
-/// The peers that wait or have their turn, by their places in the table.
+/// The peers that wait or have a grant, by their places in the table.
 #[derive(Debug, Default)]
 pub(super) struct Line {
     /// `None` in a transport that lets nobody wait.
     room_bytes: Option<usize>,
     waiting: VecDeque<usize>,
-    /// The turns that count, the oldest first, and their total size.
-    turns: VecDeque<Turn>,
-    turn_bytes: usize,
-    /// The most turns that may count; `None` until the clients lose many packets.
-    turns_max: Option<usize>,
+    /// The grants that count, the oldest first, and their total size.
+    grants: VecDeque<Grant>,
+    grant_bytes: usize,
+    /// The most grants that may count; `None` until the clients lose many packets.
+    grants_max: Option<usize>,
     /// The packets that clients have sent since the last sample, and those that have arrived.
     sent_count: u64,
     arrived_count: u64,
 }
 
 impl Line {
-    /// When a turn may become free without any datagram.
+    /// When a grant may become free without any datagram.
     pub fn deadline(&self) -> Option<Instant> {
-        self.waiting.front().and(self.turns.front()).map(|turn| turn.counts_until)
+        self.waiting.front().and(self.grants.front()).map(|grant| grant.counts_until)
     }
 
     /// Forgets a peer that leaves the table.
     pub fn remove(&mut self, peer: usize) {
         self.waiting.retain(|waiting| *waiting != peer);
-        self.end_turn(peer);
+        self.end_grant(peer);
     }
 
     /// Counts a packet that has arrived and shows that `sent` more were sent. Heavy loss means that
-    /// the socket or the network overflows, so there are fewer turns, and otherwise more.
+    /// the socket or the network overflows, so there are fewer grants, and otherwise more.
     fn count_packet(&mut self, sent: u64) {
         self.sent_count = self.sent_count.saturating_add(sent);
         self.arrived_count += 1;
@@ -84,19 +84,19 @@ impl Line {
             return;
         }
         let lost_count = self.sent_count.saturating_sub(self.arrived_count);
-        self.turns_max = if lost_count > self.sent_count / HEAVY_LOSS_IN {
-            let used = self.turns.len().min(self.turns_max.unwrap_or(usize::MAX));
-            Some((used / 2).max(TURNS_MIN))
+        self.grants_max = if lost_count > self.sent_count / HEAVY_LOSS_IN {
+            let used = self.grants.len().min(self.grants_max.unwrap_or(usize::MAX));
+            Some((used / 2).max(GRANTS_MIN))
         } else {
-            self.turns_max.and_then(|most| most.checked_add(1))
+            self.grants_max.and_then(|most| most.checked_add(1))
         };
         (self.sent_count, self.arrived_count) = (0, 0);
     }
 
-    fn end_turn(&mut self, peer: usize) {
-        let rank = self.turns.iter().position(|turn| turn.peer == peer);
-        if let Some(turn) = rank.and_then(|rank| self.turns.remove(rank)) {
-            self.turn_bytes -= turn.bytes;
+    fn end_grant(&mut self, peer: usize) {
+        let rank = self.grants.iter().position(|grant| grant.peer == peer);
+        if let Some(grant) = rank.and_then(|rank| self.grants.remove(rank)) {
+            self.grant_bytes -= grant.bytes;
         }
     }
 }
@@ -106,19 +106,19 @@ impl Transport {
     /// of each datagram are handled, since they change the room.
     pub(crate) fn admit(&mut self, now: Instant, room_bytes: usize) {
         self.line.room_bytes = Some(room_bytes);
-        self.give_turns(now);
+        self.give_grants(now);
     }
 
     pub(crate) fn has_crowd(&self) -> bool {
         self.peer_count() > self.members.len() + CROWD_CLIENTS
     }
 
-    pub(super) fn give_turns(&mut self, now: Instant) {
+    pub(super) fn give_grants(&mut self, now: Instant) {
         while self.line.deadline().is_some_and(|deadline| deadline <= now) {
-            self.line.end_turn(self.line.turns[0].peer);
+            self.line.end_grant(self.line.grants[0].peer);
         }
-        while self.line.room_bytes.is_some_and(|room| self.line.turn_bytes < room)
-            && self.line.turns_max.is_none_or(|most| self.line.turns.len() < most)
+        while self.line.room_bytes.is_some_and(|room| self.line.grant_bytes < room)
+            && self.line.grants_max.is_none_or(|most| self.line.grants.len() < most)
             && let Some(at) = self.line.waiting.pop_front()
         {
             let Some(peer) = self.peers[at].as_deref_mut() else { continue };
@@ -128,8 +128,12 @@ impl Transport {
             peer.inbox.set_paused(false);
             // A sender that has stopped asking is probably gone.
             if now.since(peer.last_part) <= 2 * ASK_INTERVAL {
-                self.line.turns.push_back(Turn { peer: at, bytes, counts_until: now + TURN_TIME });
-                self.line.turn_bytes += bytes;
+                self.line.grants.push_back(Grant {
+                    peer: at,
+                    bytes,
+                    counts_until: now + GRANT_TIME,
+                });
+                self.line.grant_bytes += bytes;
             }
             self.mark_ready(at);
         }
@@ -145,7 +149,7 @@ impl Transport {
         match peer.standing {
             Standing::Sending { id } if peer.inbox.has_partial(id) => return,
             Standing::Sending { .. } => {
-                line.end_turn(at);
+                line.end_grant(at);
                 peer.standing = Standing::Outside;
             }
             // A peer keeps its place if it gives a message up. Otherwise, a line that is longer
@@ -177,13 +181,17 @@ impl Transport {
     }
 
     pub(super) fn check_line(&self) {
-        let Line { waiting, turns, turn_bytes, .. } = &self.line;
+        let Line { waiting, grants, grant_bytes, .. } = &self.line;
         let standing = |at: usize| self.peers[at].as_deref().map(|peer| peer.standing);
         let waits = |at: &usize| standing(*at) == Some(Standing::Waiting);
         assert!(waiting.iter().all(waits), "a peer in the line does not wait");
         assert_eq!((0..self.peers.len()).filter(waits).count(), waiting.len(), "peers that wait");
-        let sends = |turn: &Turn| matches!(standing(turn.peer), Some(Standing::Sending { .. }));
-        assert!(turns.iter().all(sends), "a turn without a sender");
-        assert_eq!(turns.iter().map(|turn| turn.bytes).sum::<usize>(), *turn_bytes, "turn bytes");
+        let sends = |grant: &Grant| matches!(standing(grant.peer), Some(Standing::Sending { .. }));
+        assert!(grants.iter().all(sends), "a grant without a sender");
+        assert_eq!(
+            grants.iter().map(|grant| grant.bytes).sum::<usize>(),
+            *grant_bytes,
+            "grant bytes"
+        );
     }
 }

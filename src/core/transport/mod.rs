@@ -386,7 +386,7 @@ impl Transport {
 
     /// Handles every timer that is due.
     pub fn handle_timeout(&mut self, now: Instant) {
-        self.give_turns(now);
+        self.give_grants(now);
         while let Some(&(deadline, at)) = self.timers.first()
             && deadline <= now
         {

@@ -48,7 +48,7 @@ pub(super) struct Outbox {
     /// Reassembly charge of large messages that are partly sent or not completely acknowledged.
     started_bytes: u64,
     peer_window_bytes: u64,
-    /// The peer has said that long messages must wait for a turn.
+    /// The peer has said that long messages must wait for a send grant.
     is_paused: bool,
     announced_floor: u64,
     /// Longer messages are sent in fragments.
@@ -152,7 +152,7 @@ impl Outbox {
     }
 
     /// Allows one more byte or lost range, whose acknowledgement will have the present window.
-    pub fn ask_for_turn(&mut self) {
+    pub fn ask_for_grant(&mut self) {
         if let Some(message) = self.large.front().copied().and_then(|id| self.message(id)) {
             message.head_end = message.head_end.max(message.next_offset + 1);
         }

@@ -239,7 +239,7 @@ impl Peer {
         self.mtu.handle_timeout(now);
         if self.ask_at().is_some_and(|at| at <= now) {
             self.last_progress = now;
-            self.outbox.ask_for_turn();
+            self.outbox.ask_for_grant();
         }
         let mut path = PathState {
             rtt: &mut self.rtt,
@@ -315,7 +315,7 @@ impl Peer {
         (self.is_unreachable && self.in_flight.pto_count > 0).then_some(self.last_heard)
     }
 
-    /// When to ask for a turn again; `None` unless messages wait for nothing else.
+    /// When to ask for a send grant again; `None` unless messages wait for nothing else.
     fn ask_at(&self) -> Option<Instant> {
         let waits = self.outbox.is_paused() && self.in_flight.is_empty() && !self.outbox.is_empty();
         waits.then(|| self.last_progress + ASK_INTERVAL)
@@ -412,7 +412,7 @@ impl Peer {
             self.window_packet = number;
             self.note_wait(now);
             if self.outbox.is_paused() && ack.window_bytes > 0 {
-                // The pace and the timeouts of an overload would waste the turn.
+                // The pace and the timeouts of an overload would waste the grant.
                 self.rtt.forget_queue();
             }
             self.outbox.set_peer_window(ack.window_bytes);

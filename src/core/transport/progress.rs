@@ -35,7 +35,7 @@ impl Transport {
         self.peer(to).is_some_and(is_going)
     }
 
-    /// True if the message has not arrived, and `to` answers but has said to wait for a turn.
+    /// True if the message has not arrived, and `to` answers but has said to wait for a send grant.
     pub(crate) fn is_in_line(&self, to: SocketAddr, id: MessageId) -> bool {
         self.peer(to).is_some_and(|peer| {
             peer.outbox.is_paused() && peer.outbox.has(id.0) && peer.in_flight.pto_count == 0

@@ -277,7 +277,7 @@ fn bounds(rng: &mut Rng, scenario: &mut Scenario) {
     limits.value_bytes = usize::try_from(scenario.value_bytes_max).unwrap_or(usize::MAX);
     limits.page_bytes = limits.page_bytes.min(limits.value_bytes);
     if limits.value_bytes > 12_000 {
-        // Such values need a turn, and the leader then has only one.
+        // Such values need a send grant, and the leader then has only one.
         limits.waiting_bytes = limits.waiting_bytes.min(limits.value_bytes);
     }
 }

@@ -53,7 +53,7 @@ pub(super) struct Writes {
     /// Accepted writes that are not yet proposed, because the window is full.
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
-    /// The bytes of the waiting values that needed a turn. Only these hold back further turns.
+    /// The bytes of the waiting values that needed a send grant. Only these hold back further grants.
     long_bytes: usize,
     /// The operator's change that waits for its roll call.
     change: Option<changes::Asked>,
@@ -255,7 +255,7 @@ impl Replica {
                 }
             }
         }
-        // The other half is for short values, the last turn, and what comes out of turn.
+        // The other half is for short values, the last grant, and what comes without a grant.
         let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
         self.transport.admit(now, half.saturating_sub(self.writes.long_bytes));
     }

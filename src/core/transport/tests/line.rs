@@ -1,7 +1,7 @@
 //! Many clients that send long messages to one node.
 
 use super::*;
-use crate::transport::line::{ASK_INTERVAL, TURN_TIME};
+use crate::transport::line::{ASK_INTERVAL, GRANT_TIME};
 
 const LONG: usize = 300_000;
 
@@ -64,7 +64,7 @@ fn clients_wait_with_little_traffic_and_memory_and_are_served_in_order() {
     assert!(stats.bytes_received < most_bytes as u64, "{stats:?}");
     assert_eq!(stats.refused_datagrams, 0);
     assert!(network.events.values().all(Vec::is_empty), "nothing arrives, nobody is unreachable");
-    admit(&mut network, 1, TURN_TIME);
+    admit(&mut network, 1, GRANT_TIME);
     assert_eq!(arrived(&network), (0..30).collect::<Vec<u8>>());
     check_exactly_once(network.messages(A), &[LONG; 30]);
 }
@@ -76,7 +76,7 @@ fn members_and_short_messages_do_not_wait() {
     network.send(CLIENT, A, message(7, 100));
     network.send(CLIENT + 2, A, message(8, HEAD_BYTES as usize));
     network.send(B, A, message(9, LONG));
-    network.run_for(TURN_TIME);
+    network.run_for(GRANT_TIME);
     assert_eq!(arrived(&network), [7, 8, 9]);
 }
 
@@ -86,39 +86,39 @@ fn a_client_keeps_its_place_for_its_next_message_unless_it_leaves() {
     let ids = line_up(&mut network, 3);
     network.node(CLIENT).cancel(address(A), ids[0]);
     network.node(CLIENT + 1).leave();
-    network.run_for(TURN_TIME);
+    network.run_for(GRANT_TIME);
     network.send(CLIENT, A, message(7, LONG));
-    network.run_for(TURN_TIME);
-    admit(&mut network, 1, TURN_TIME / 2);
+    network.run_for(GRANT_TIME);
+    admit(&mut network, 1, GRANT_TIME / 2);
     assert_eq!(arrived(&network), [7, 2]);
 }
 
 #[test]
-fn a_dead_client_holds_up_the_line_for_one_turn_or_not_at_all_if_it_has_stopped_asking() {
-    for (dead_for, costs) in [(Duration::ZERO, TURN_TIME), (3 * ASK_INTERVAL, Duration::ZERO)] {
+fn a_dead_client_holds_up_the_line_for_one_grant_or_not_at_all_if_it_has_stopped_asking() {
+    for (dead_for, costs) in [(Duration::ZERO, GRANT_TIME), (3 * ASK_INTERVAL, Duration::ZERO)] {
         let mut network = crowd_nearby(2);
         line_up(&mut network, 2);
         network.nodes.remove(&address(CLIENT));
         network.run_for(dead_for);
         admit(&mut network, 1, costs);
         assert_eq!(network.message_count(A), 0);
-        network.run_for(TURN_TIME / 4);
+        network.run_for(GRANT_TIME / 4);
         assert_eq!(arrived(&network), [1]);
     }
 }
 
 #[test]
-fn a_waiting_client_learns_of_a_turn_that_was_lost_and_of_a_dead_node() {
+fn a_waiting_client_learns_of_a_grant_that_was_lost_and_of_a_dead_node() {
     let mut network = crowd_nearby(2);
     line_up(&mut network, 2);
     network.path_bytes = 0;
     admit(&mut network, 1, Duration::ZERO);
     network.path_bytes = usize::MAX;
-    admit(&mut network, 0, ASK_INTERVAL + TURN_TIME);
+    admit(&mut network, 0, ASK_INTERVAL + GRANT_TIME);
     assert_eq!(arrived(&network), [0]);
     // The next question is due after 300 ms, and only then is an answer owed.
     network.nodes.remove(&address(A));
-    for (span, count) in [(ASK_INTERVAL + TURN_TIME, 0), (ASK_INTERVAL, 1)] {
+    for (span, count) in [(ASK_INTERVAL + GRANT_TIME, 0), (ASK_INTERVAL, 1)] {
         network.run_for(span);
         assert_eq!(
             network.count(CLIENT + 1, &TransportEvent::Unreachable { peer: address(A) }),
@@ -128,7 +128,7 @@ fn a_waiting_client_learns_of_a_turn_that_was_lost_and_of_a_dead_node() {
 }
 
 #[test]
-fn heavy_loss_leaves_two_turns_and_good_samples_bring_back_more() {
+fn heavy_loss_leaves_two_grants_and_good_samples_bring_back_more() {
     let mut network = crowd_nearby(40);
     let ids = line_up(&mut network, 40);
     for number in 0..600 {
@@ -146,19 +146,19 @@ fn heavy_loss_leaves_two_turns_and_good_samples_bring_back_more() {
         (CLIENT..).zip(&ids).filter(sends).count()
     };
     assert_eq!(senders(&network), 2);
-    network.run_until(TURN_TIME, |network| senders(network) > 5);
+    network.run_until(GRANT_TIME, |network| senders(network) > 5);
 }
 
 #[test]
-fn lost_bytes_wait_for_the_turn_too() {
+fn lost_bytes_wait_for_the_grant_too() {
     let mut network = crowd_nearby(1);
     network.path_bytes = 0;
     network.send(CLIENT, A, message(0, 80_000));
     network.settle();
     network.path_bytes = usize::MAX;
-    network.run_for(TURN_TIME);
+    network.run_for(GRANT_TIME);
     assert!(network.node(A).stats().bytes_received < 2 * u64::from(HEAD_BYTES));
-    admit(&mut network, 1, TURN_TIME);
+    admit(&mut network, 1, GRANT_TIME);
     check_exactly_once(network.messages(A), &[80_000]);
 }
 
@@ -196,7 +196,7 @@ fn heads_leave_room_to_complete_a_message() {
     for number in 0..20 {
         network.send(CLIENT + 20 + number, A, message(number.into(), LONG));
     }
-    network.run_for(TURN_TIME);
+    network.run_for(GRANT_TIME);
     admit(&mut network, 1, Duration::from_secs(25));
     check_exactly_once(network.messages(A), &[LONG; 20]);
 }
@@ -207,7 +207,7 @@ fn the_window_that_was_told_last_counts_in_any_order_of_arrival() {
     let id = line_up(&mut network, 1)[0];
     network.send(CLIENT, A, message(1, 8));
     network.run_for(Duration::from_micros(200));
-    // A pause, a turn, and a message without a window.
+    // A pause, a grant, and a message without a window.
     let now = network.now;
     let sent = [0, 1, 1].map(|room_bytes| {
         network.node(A).admit(now, room_bytes);
@@ -225,9 +225,9 @@ fn the_window_that_was_told_last_counts_in_any_order_of_arrival() {
 fn time_in_the_line_is_not_silence_of_the_node() {
     let mut network = crowd_nearby(1);
     line_up(&mut network, 1);
-    network.run_for(ASK_INTERVAL - TURN_TIME);
+    network.run_for(ASK_INTERVAL - GRANT_TIME);
     network.path_bytes = 0;
     network.send(CLIENT, A, message(1, 8));
-    network.run_for(TURN_TIME);
+    network.run_for(GRANT_TIME);
     assert_eq!(network.count(CLIENT, &TransportEvent::Unreachable { peer: address(A) }), 0);
 }
