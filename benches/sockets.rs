@@ -50,7 +50,7 @@ impl Side {
     }
 
     /// Receives and sends all waiting datagrams. Returns the number of messages received.
-    fn turn(&mut self) -> u64 {
+    fn run_iteration(&mut self) -> u64 {
         let Self { socket, transport, clock, .. } = self;
         let now = clock.now();
         socket.recv_batch(|from, bytes| transport.handle_datagram(now, from, bytes));
@@ -110,10 +110,10 @@ fn by_transport(sender: &mut Side, receiver: &Receiver, message: &Bytes, count: 
         let sent = sender.transport.send(now, receiver.address, std::slice::from_ref(message));
         sent.expect("the queue holds one round");
     }
-    sender.turn();
+    sender.run_iteration();
     while receiver.arrived.load(Ordering::Acquire) < until {
         sender.sleep(Duration::from_micros(200));
-        sender.turn();
+        sender.run_iteration();
     }
 }
 
@@ -166,7 +166,7 @@ fn benchmark(criterion: &mut Criterion) {
         let round_bytes = bytes * count;
         group.throughput(Throughput::Bytes(round_bytes as u64));
         group.bench_function(BenchmarkId::new("transport", &parameter), |bencher| {
-            let receiver = Receiver::start(Side::new(1), Side::turn);
+            let receiver = Receiver::start(Side::new(1), Side::run_iteration);
             let (mut sender, message) = (Side::new(2), Bytes::from(vec![7; bytes]));
             bencher.iter(|| by_transport(&mut sender, &receiver, &message, count));
         });

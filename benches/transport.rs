@@ -25,7 +25,7 @@ impl Pair {
     }
 
     /// Delivers all datagrams that both have to send. Returns the number of messages that arrived.
-    fn turn(&mut self) -> usize {
+    fn run_iteration(&mut self) -> usize {
         let mut arrived = 0;
         for from in [0, 1] {
             self.now = self.now + Duration::from_micros(10);
@@ -51,7 +51,7 @@ impl Pair {
         }
         let mut missing = count;
         while missing > 0 {
-            missing -= self.turn();
+            missing -= self.run_iteration();
         }
     }
 }

@@ -1,9 +1,9 @@
 //! The loop of a node around its machine, on any disk and network: what ships is what is simulated.
 //!
-//! A turn does what the replica asks, and begins a sync of the records that were appended. While that
-//! sync runs, more turns may follow; their records wait for the next sync. Messages that tell of
-//! unsynced state stay inside the replica until the sync has ended (rule 9). After a failed write or
-//! sync the driver must be dropped.
+//! A loop iteration ([`NodeDriver::turn`]) does what the replica asks, and begins a sync of the
+//! records that were appended. While that sync runs, more iterations may follow; their records wait
+//! for the next sync. Messages that tell of unsynced state stay inside the replica until the sync
+//! has ended (rule 9). After a failed write or sync the driver must be dropped.
 
 use crate::config::SyncThread;
 use crate::netem::CardRoom;
@@ -44,7 +44,7 @@ pub struct NodeDriverConfig {
 /// Drives a replica with its log.
 #[derive(Debug)]
 pub struct NodeDriver<D> {
-    /// The machine. Datagrams and timers go to it directly, before a turn.
+    /// The machine. Datagrams and timers go to it directly, before an iteration.
     pub replica: Replica,
     /// Where the machine's records are kept.
     pub log: Log<D>,
@@ -76,7 +76,7 @@ pub struct NodeDriver<D> {
 }
 
 impl<D: Disk> NodeDriver<D> {
-    /// A driver that looks at the free space in its first turn.
+    /// A driver that looks at the free space in its first iteration.
     #[must_use]
     pub const fn new(
         replica: Replica,
@@ -205,7 +205,7 @@ impl<D: Disk> NodeDriver<D> {
         bytes < BYTES_MIN && (values < VALUES_MIN || may_wait && is_quick)
     }
 
-    /// Waits for the sync that runs, and tells the replica; another turn sends what it held back.
+    /// Waits for the sync that runs, and tells the replica; another iteration sends what it held back.
     /// The clock is read after the wait, or the sync would count as time of what follows it.
     ///
     /// # Errors
@@ -220,7 +220,7 @@ impl<D: Disk> NodeDriver<D> {
         Ok(())
     }
 
-    /// When the next turn is due, unless something arrives or a sync ends before.
+    /// When the next iteration is due, unless something arrives or a sync ends before.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
         let upkeep_at = self.has_upkeep.then_some(self.upkeep_at);

@@ -36,7 +36,7 @@ pub struct NodeResources {
     /// Number of datagrams sent.
     #[serde(default)]
     pub datagrams_sent: u64,
-    /// Turns of the process's loop: how often it woke to work.
+    /// Iterations of the process's loop: how often it woke to work.
     #[serde(default)]
     pub turns: u64,
     /// Bytes received from the network.

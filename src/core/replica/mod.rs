@@ -476,7 +476,7 @@ impl Replica {
         if let Some((ticket, records)) = self.batch.take() {
             return Some(Output::Persist { ticket, records });
         }
-        self.reads.end_turn();
+        self.reads.end_iteration();
         // These reads follow the records: the scrub would take a record that is not written yet for
         // lost.
         self.scrub.poll_read().map(|slot| self.read(slot, LogReader::Scrub))

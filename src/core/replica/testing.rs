@@ -64,7 +64,7 @@ pub(super) fn member_of(cluster: ClusterConfig, id: u8) -> Replica {
     let config = ReplicaConfig {
         cluster: Arc::new(cluster),
         node: NodeId(id),
-        // Tests look at what one turn sends, without acknowledgements.
+        // Tests look at what one loop iteration sends, without acknowledgements.
         transport: TransportConfig { initial_window_datagrams: 400, ..TransportConfig::default() },
         seal: None,
         is_traced: false,

@@ -1,4 +1,4 @@
-//! The costs of work in virtual time: CPU of a node's turn, wake-ups, syncs, the wire.
+//! The costs of work in virtual time: CPU of a node's loop iteration, wake-ups, syncs, the wire.
 //!
 //! The model is linear and has few numbers on purpose. Each is fitted to or measured on a real
 //! machine (`experiment::calibrate`), none is tuned by hand. It influences no protocol step.
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Costs {
-    /// CPU of a turn of the loop without its work, in microseconds.
+    /// CPU of a loop iteration without its work, in microseconds.
     pub turn_us: f64,
     /// CPU per datagram sent, in microseconds. It includes the receiving of one.
     pub datagram_us: f64,
@@ -81,7 +81,7 @@ impl Default for Costs {
 }
 
 impl Costs {
-    pub(super) fn turn(&self, work: Work) -> Duration {
+    pub(super) fn iteration(&self, work: Work) -> Duration {
         let micros = self.turn_us
             + self.datagram_us * work.datagrams_sent as f64
             + self.sync_cpu_us * work.syncs as f64

@@ -1,5 +1,5 @@
 //! Measures a cluster in virtual time. Replicas, logs, transport and client machine are the real
-//! ones, and each turn, sync and datagram has a cost.
+//! ones, and each loop iteration, sync and datagram has a cost.
 //!
 //! It measures speed; it injects no faults and checks no history, which is the work of the seeds. A
 //! node handles everything that has arrived when its thread gets a core, as a real one does, so
@@ -69,7 +69,7 @@ pub struct TimedConfig {
 pub struct NodeUsage {
     /// CPU time.
     pub cpu: Duration,
-    /// Turns of its loop.
+    /// Iterations of its loop.
     pub turns: u64,
     /// Counters of its transport.
     pub transport: TransportStats,
@@ -104,7 +104,7 @@ struct TimedNode {
     /// Bytes written since the last sync began.
     unsynced_bytes: u64,
     cpu: Duration,
-    turns: u64,
+    iterations: u64,
 }
 
 struct TimedClient {
@@ -172,7 +172,7 @@ impl TimedCluster {
                 busy_until: Instant::ZERO,
                 unsynced_bytes: 0,
                 cpu: Duration::ZERO,
-                turns: 0,
+                iterations: 0,
             });
         }
         let mut client = ClientConfig::new(
@@ -278,7 +278,7 @@ impl TimedCluster {
         let timed = self.nodes.iter().find(|timed| timed.node.id == node)?;
         Some(NodeUsage {
             cpu: timed.cpu,
-            turns: timed.turns,
+            turns: timed.iterations,
             transport: timed.node.replica()?.transport_stats(),
             log: timed.node.log_usage()?,
         })
@@ -287,7 +287,7 @@ impl TimedCluster {
     /// The resources that each running node has used, as a trial measures them.
     pub fn resources(&self) -> Vec<NodeResources> {
         let used = |timed: &TimedNode| {
-            let (cpu_seconds, turns) = (timed.cpu.as_secs_f64(), timed.turns);
+            let (cpu_seconds, turns) = (timed.cpu.as_secs_f64(), timed.iterations);
             // A deposed leader that is paused or cut off still believes that it leads.
             let leader = self.leader() == Some(timed.node.id);
             Some(NodeResources { leader, cpu_seconds, turns, ..timed.node.resources()? })
@@ -445,13 +445,13 @@ impl TimedCluster {
         Ok(())
     }
 
-    /// Counts the cost of a turn, and sends its datagrams at its end.
+    /// Counts the cost of a loop iteration, and sends its datagrams at its end.
     fn charge(&mut self, rank: usize, output: StepOutput) {
         let costs = self.config.costs;
         let is_durable = self.config.cluster.durability_mode() == Durability::Sync;
         let timed = &mut self.nodes[rank];
         let sent: usize = output.transmits.iter().map(|transmit| transmit.contents.len()).sum();
-        let span = costs.turn(Work {
+        let span = costs.iteration(Work {
             datagrams_sent: output.transmits.iter().map(|one| one.datagrams().len() as u64).sum(),
             network_bytes: output.received.1 + sent as u64,
             disk_bytes: output.appended_bytes,
@@ -462,7 +462,7 @@ impl TimedCluster {
         let end = machine.compute(self.now, span);
         timed.busy_until = end;
         timed.cpu += span;
-        timed.turns += 1;
+        timed.iterations += 1;
         timed.unsynced_bytes += output.appended_bytes;
         if output.has_sync {
             let bytes = std::mem::take(&mut timed.unsynced_bytes);
@@ -501,9 +501,9 @@ impl TimedCluster {
         let work = std::mem::take(&mut client.work);
         let mut end = now;
         if is_shared && work.operations > 0 {
-            // The cost of an operation includes its datagrams, its turn and its bytes.
+            // The cost of an operation includes its datagrams, its loop iteration and its bytes.
             let costs = Costs { turn_us: 0.0, ..self.config.costs };
-            let span = costs.turn(work);
+            let span = costs.iteration(work);
             client.cpu += span;
             end = self.machines[0].compute(now, span);
         }

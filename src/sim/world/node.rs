@@ -364,7 +364,7 @@ impl SimNode {
         Some(self.paused_until.map_or(at, |until| at.max(until)))
     }
 
-    /// Runs one turn of the driver's loop. `room` is the room in its network card.
+    /// Runs one iteration of the driver's loop. `room` is the room in its network card.
     pub(crate) fn step(&mut self, world: Instant, room: CardRoom) -> Result<StepOutput, String> {
         let mut output = StepOutput::default();
         if self.paused_until.is_some_and(|until| world < until) {
@@ -372,14 +372,14 @@ impl SimNode {
         }
         let (paused_until, due) = (self.paused_until.take(), self.timeout());
         output.is_late = paused_until.zip(due).is_some_and(|(until, at)| at < until);
-        match self.turn(world, room, &mut output) {
+        match self.run_iteration(world, room, &mut output) {
             Ok(()) => {}
             Err(error) => output.death = Some(self.death_of(&StorageError::Log(error))?),
         }
         Ok(output)
     }
 
-    fn turn(
+    fn run_iteration(
         &mut self,
         world: Instant,
         room: CardRoom,

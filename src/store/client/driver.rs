@@ -267,7 +267,7 @@ impl ClientIo {
         let deadline = self.clock.instant(deadline);
         let mut by_others = pin!(woken);
         loop {
-            self.turn();
+            self.run_iteration();
             let mut is_any = false;
             while let Some(completion) = self.machine.poll_completion() {
                 handle(completion);
@@ -294,7 +294,7 @@ impl ClientIo {
     }
 
     /// Sends, then receives, so that no new request waits behind answers that have arrived.
-    fn turn(&mut self) {
+    fn run_iteration(&mut self) {
         self.send(self.clock.now());
         let now = self.clock.now();
         let (machine, cut) = (&mut self.machine, &self.cut);
@@ -353,7 +353,7 @@ mod tests {
 
     impl Node {
         /// Handles a datagram, if one arrives, and answers the reads in it.
-        fn turn(&mut self) {
+        fn run_iteration(&mut self) {
             let mut buffer = [0; 65_536];
             let Ok((bytes, from)) = self.socket.recv_from(&mut buffer) else { return };
             let now = self.clock.now();
@@ -404,7 +404,7 @@ mod tests {
                 let soon = Instant::now() + Duration::from_millis(1);
                 driver.wait(soon, |completion| outcomes.push(completion.outcome)).unwrap();
                 if outcomes.len() < count {
-                    node.turn();
+                    node.run_iteration();
                 }
             }
         }
@@ -415,7 +415,7 @@ mod tests {
             if node.unacknowledged() == 0 {
                 return;
             }
-            node.turn();
+            node.run_iteration();
         }
         panic!("the node would send its answer again and again");
     }

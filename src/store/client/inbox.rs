@@ -81,7 +81,7 @@ struct Caller {
     _permit: Option<Permit>,
 }
 
-/// Statistics of the machine after its last turn.
+/// Statistics of the machine after its last loop iteration.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MachineState {
     pub(super) counters: ClientStats,
@@ -179,7 +179,7 @@ impl Inbox {
         let _ = self.tell(|unread| unread.is_closed = true);
     }
 
-    /// Adds to the unread input. Wakes the machine's task if that makes a turn worthwhile.
+    /// Adds to the unread input. Wakes the machine's task if that makes a loop iteration worthwhile.
     fn tell(&self, add: impl FnOnce(&mut Unread)) -> Result<(), RequestError> {
         let mut unread = lock(&self.unread);
         if unread.is_closed {
@@ -352,14 +352,14 @@ impl Drop for InboxReader {
 /// for events.
 async fn let_others_run() {
     let mut has_yielded = false;
-    let turn = poll_fn(|context| {
+    let yielded = poll_fn(|context| {
         if std::mem::replace(&mut has_yielded, true) {
             return Poll::Ready(());
         }
         context.waker().wake_by_ref();
         Poll::Pending
     });
-    turn.await;
+    yielded.await;
 }
 
 /// Answers the caller. True if it asked for a write.
@@ -382,7 +382,7 @@ pub(super) fn answer_of(completion: Completion) -> Result<Answer, RequestError> 
     }
 }
 
-/// Longer than a turn of the machine ever waits.
+/// Longer than an iteration of the machine's loop ever waits.
 const FAR: Duration = Duration::from_secs(3600);
 
 /// Locks and ignores poisoning: the data behind these locks is consistent at any time.

@@ -6,6 +6,7 @@
 
 mod ballast;
 mod health;
+mod iterations;
 pub mod launcher;
 mod local_proxy;
 mod log;
@@ -14,7 +15,6 @@ mod report;
 mod server;
 mod settings;
 mod threads;
-mod turns;
 
 pub use crate::old_names::node::*;
 pub use crate::system::{clock, control, keys, names, process, socket, tables, timer};

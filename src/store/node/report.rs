@@ -27,7 +27,7 @@ pub struct NodeReport {
     pub cpu_seconds: f64,
     /// Peak resident set size, in bytes.
     pub peak_rss_bytes: u64,
-    /// Turns of the node's loop.
+    /// Iterations of the node's loop.
     #[serde(default)]
     pub turns: u64,
     /// Datagrams sent.

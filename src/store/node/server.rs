@@ -1,12 +1,13 @@
 //! One node: a loop that feeds the [`NodeDriver`] with datagrams, timers and orders of operators.
 //!
-//! A turn handles the waiting datagrams and due timers, then lets the driver do the resulting work.
-//! The loop blocks during a small sync. A large sync runs on another thread, while the loop handles
-//! further requests. A failed write or sync stops the node (rule 9).
+//! An iteration handles the waiting datagrams and due timers, then lets the driver do the resulting
+//! work. The loop blocks during a small sync. A large sync runs on another thread, while the loop
+//! handles further requests. A failed write or sync stops the node (rule 9).
 
 use super::clock::{self, Clock};
 use super::control::NetemControl;
 use super::health::{self, Question};
+use super::iterations::{IterationEnd, Iterations};
 use super::keys::{KeyFileError, seal_config};
 use super::log::{self, LogFailure};
 use super::names::Lookups;
@@ -17,7 +18,6 @@ use super::settings;
 use super::socket::{NodeSocket, SocketConfig, SocketError};
 use super::tables::{self, TableError};
 use super::timer::Timer;
-use super::turns::{TurnEnd, Turns};
 use crate::system::FileDisk;
 use distkv_core::config::ClusterConfig;
 use distkv_core::driver::{Network, NodeDriver, NodeDriverConfig};
@@ -127,7 +127,7 @@ struct Server {
     control: NetemControl,
     lookups: Lookups,
     reports_written: u64,
-    turns: Turns,
+    iterations: Iterations,
     /// When the log's files are next looked for.
     files_due: Instant,
 }
@@ -249,7 +249,7 @@ impl Server {
             questions,
             control,
             reports_written: 0,
-            turns: Turns::default(),
+            iterations: Iterations::default(),
             files_due: now,
         })
     }
@@ -257,8 +257,8 @@ impl Server {
     async fn serve(mut self) -> Result<(), NodeError> {
         let mut began = self.clock.now();
         loop {
-            self.turn()?;
-            self.count_turn(began);
+            self.run_iteration()?;
+            self.count_iteration(began);
             let wake = self.wait().await?;
             began = self.clock.now();
             match wake {
@@ -276,8 +276,8 @@ impl Server {
                 Wake::Stop => {
                     // Writes that the present sync covers are still answered.
                     self.end_sync()?;
-                    self.turn()?;
-                    self.count_turn(began);
+                    self.run_iteration()?;
+                    self.count_iteration(began);
                     self.check_files()?;
                     if let Err(error) = self.driver.log.make_durable() {
                         tracing::error!("{}: {error}", self.options.node);
@@ -290,9 +290,9 @@ impl Server {
         }
     }
 
-    fn count_turn(&mut self, began: Instant) {
+    fn count_iteration(&mut self, began: Instant) {
         let (now, disk) = (self.clock.now(), self.driver.log.disk_mut());
-        self.turns.count(TurnEnd {
+        self.iterations.count(IterationEnd {
             now,
             worked: now.since(began).saturating_sub(std::mem::take(&mut disk.waited)),
             long_syncs: disk.long_syncs,
@@ -309,7 +309,7 @@ impl Server {
     }
 
     /// Handles the waiting input, and does all work that results from it.
-    fn turn(&mut self) -> Result<(), NodeError> {
+    fn run_iteration(&mut self) -> Result<(), NodeError> {
         let node = self.options.node;
         // More sockets cost system calls in every round, so only a crowd gets them.
         if self.driver.replica.has_crowd() {
@@ -320,7 +320,7 @@ impl Server {
             netem.set_nodes(self.driver.replica.member_addresses());
         }
         // The clock is read after each datagram is received, so that none is judged by a time from
-        // before a pause. Input behind a full batch waits for the next turn.
+        // before a pause. Input behind a full batch waits for the next iteration.
         let (clock, replica, control) = (self.clock, &mut self.driver.replica, &self.control);
         self.socket.recv_while(|from, bytes| {
             if !control.is_cut_from(from) {
@@ -429,7 +429,7 @@ impl Server {
         let mut all = self.driver.replica.counters();
         let dropped = self.socket.stats().datagrams_dropped;
         all.push(("dropped_datagrams", dropped, "Datagrams that the system did not take."));
-        all.extend(self.turns.counters());
+        all.extend(self.iterations.counters());
         all
     }
 
@@ -437,7 +437,7 @@ impl Server {
         let counts = self.counters().into_iter().map(|(name, count, _)| (name.to_owned(), count));
         let (now, replica) = (self.clock.now(), &self.driver.replica);
         let ProcessUsage { cpu_seconds, peak_rss_bytes, .. } = process::usage(None);
-        let (turns, counts) = (self.turns.total, counts.collect());
+        let (turns, counts) = (self.iterations.total, counts.collect());
         let resources =
             NodeResources { cpu_seconds, peak_rss_bytes, turns, counts, ..self.driver.resources() };
         let (digest_slot, digest) = replica.state_digest();

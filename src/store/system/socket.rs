@@ -242,7 +242,7 @@ impl NodeSocket {
     }
 
     fn recv_from_kernel(&mut self, mut f: impl FnMut(SocketAddr, &[u8]) -> bool) -> usize {
-        // Calls on empty sockets must not use up the bound, or every turn would repeat them.
+        // Calls on empty sockets must not use up the bound, or every loop iteration would repeat them.
         let (mut count, mut rounds_left) =
             (0, self.config.max_recv_rounds + self.inputs.added_count());
         'rounds: loop {
@@ -292,7 +292,7 @@ impl NodeSocket {
             self.stats.recv_calls += 1;
             self.unread = 0..found;
             // If not all buffers were used, nothing is left. After much, the sender may have more
-            // under way: what joins this turn shares its sync.
+            // under way: what joins this loop iteration shares its sync.
             let bytes: usize = self.received[..found].iter().map(|meta| meta.len).sum();
             found == RECV_BUFFERS || bytes >= MANY_BYTES
         })

@@ -223,8 +223,8 @@ fn what_no_acceptor_could_have_accepted_is_not_recovered() {
 
 #[test]
 fn an_accept_that_comes_again_while_the_disk_is_busy_is_written_once() {
-    // The driver reads nothing while it syncs, so only what one turn takes in (`max_recv_rounds`)
-    // waits for a sync.
+    // The driver reads nothing while it syncs, so only what one loop iteration takes in
+    // (`max_recv_rounds`) waits for a sync.
     let mut cluster = Cluster::new(Policy::Replicate, 1, 3);
     let leader = cluster.elect();
     cluster.pass(200, |_| false);

@@ -1,4 +1,4 @@
-//! Reads whose shards are asked for before they are confirmed. The replica takes turns with a
+//! Reads whose shards are asked for before they are confirmed. The replica alternates with a
 //! cluster of protocol machines, whose messages the tests can lose.
 
 #[path = "../../paxos/tests/cluster.rs"]
@@ -61,8 +61,8 @@ impl Leader {
         Outcome::Value { version, value }
     }
 
-    /// Gives the replica the leading machine for one turn, and returns its answers.
-    fn turn(&mut self, act: impl FnOnce(&mut Replica, Instant)) -> Vec<Outcome> {
+    /// Gives the replica the leading machine for one iteration, and returns its answers.
+    fn run_iteration(&mut self, act: impl FnOnce(&mut Replica, Instant)) -> Vec<Outcome> {
         let now = self.cluster.now;
         std::mem::swap(&mut self.replica.paxos, self.cluster.paxos_mut(self.id));
         act(&mut self.replica, now);
@@ -82,7 +82,7 @@ impl Leader {
         let read = Read { mode, ..Read::default() };
         let op = Op::Get { key: Bytes::from_static(KEY) };
         let request = Request { session: 0, sequence: 1, answered_below: 0, read, op };
-        self.turn(|replica, now| {
+        self.run_iteration(|replica, now| {
             replica.handle_request(now, address(9), request, crate::types::ReadFrom::Leader)
         })
     }
@@ -112,10 +112,10 @@ fn a_read_asks_for_shards_on_arrival_and_is_answered_once_it_is_confirmed() {
     assert!(leader.get().is_empty());
     assert!(leader.has_asked(), "the read must ask for shards at once");
     leader.cluster.settle(is_confirmation);
-    assert!(leader.turn(|_, _| {}).is_empty(), "the read is not confirmed yet");
+    assert!(leader.run_iteration(|_, _| {}).is_empty(), "the read is not confirmed yet");
     // The read must be answered without any more shards.
     leader.cluster.pass(100, is_fetch);
-    assert_eq!(leader.turn(|_, _| {}), [value]);
+    assert_eq!(leader.run_iteration(|_, _| {}), [value]);
 }
 
 #[test]
@@ -125,11 +125,11 @@ fn a_value_that_is_overwritten_before_the_confirmation_is_no_answer() {
         leader.put(1);
         assert!(leader.get().is_empty());
         leader.cluster.settle(|flight| is_confirmation(flight) || !is_gathered && is_fetch(flight));
-        assert!(leader.turn(|_, _| {}).is_empty());
+        assert!(leader.run_iteration(|_, _| {}).is_empty());
         let value = leader.put(2);
-        assert!(leader.turn(|_, _| {}).is_empty(), "the new value is not here yet");
+        assert!(leader.run_iteration(|_, _| {}).is_empty(), "the new value is not here yet");
         leader.cluster.settle(|_| false);
-        assert_eq!(leader.turn(|_, _| {}), [value]);
+        assert_eq!(leader.run_iteration(|_, _| {}), [value]);
     }
 }
 
@@ -138,7 +138,7 @@ fn a_gather_ends_with_its_unconfirmed_read_and_leaves_the_last_place_free() {
     let mut leader = Leader::new();
     leader.put(1);
     leader.get();
-    leader.turn(|replica, now| replica.drop_unconfirmed(now));
+    leader.run_iteration(|replica, now| replica.drop_unconfirmed(now));
     assert!(leader.replica.reads.open.is_empty());
     leader.cluster.flights.clear();
     // A gather that went on would ask again by then.
@@ -155,13 +155,13 @@ fn a_read_is_served_although_its_gather_was_given_up_before_the_confirmation() {
     let give_up_at = leader.replica.read_give_up_at(leader.cluster.now);
     leader.get();
     leader.cluster.now = give_up_at;
-    let refused = leader.turn(|replica, now| replica.tick_reads(now));
+    let refused = leader.run_iteration(|replica, now| replica.tick_reads(now));
     assert!(refused.is_empty(), "it can still be confirmed");
     assert!(leader.replica.reads.open.is_empty(), "the gather goes on");
     leader.cluster.settle(|_| false);
-    assert!(leader.turn(|_, _| {}).is_empty(), "the value must be gathered anew");
+    assert!(leader.run_iteration(|_, _| {}).is_empty(), "the value must be gathered anew");
     leader.cluster.settle(|_| false);
-    assert_eq!(leader.turn(|_, _| {}), [value]);
+    assert_eq!(leader.run_iteration(|_, _| {}), [value]);
 }
 
 #[test]
@@ -182,12 +182,12 @@ fn early_gathers_leave_half_of_the_requests_and_bytes_to_confirmed_reads() {
 }
 
 #[test]
-fn no_early_gather_passes_a_read_that_waits_for_a_turn() {
+fn no_early_gather_passes_a_read_that_waits_for_an_iteration() {
     let mut leader = Leader::new();
     leader.put(1);
     let caller = super::Caller { address: address(9), session: 0, sequence: 1 };
     let op = Op::Get { key: Bytes::from_static(KEY) };
-    leader.turn(|replica, now| {
+    leader.run_iteration(|replica, now| {
         replica.hold_read(now, caller, op.clone(), READ_BYTES);
         assert_eq!(replica.open_early(now, caller, &op), None);
     });
@@ -205,32 +205,32 @@ fn a_confirmed_read_takes_the_bytes_of_early_ones_and_these_are_served_anew() {
     }
     assert_eq!(leader.replica.reads.open.len(), 2, "the early one must be closed");
     leader.cluster.settle(is_confirmation);
-    assert_eq!(leader.turn(|_, _| {}), [value.clone(), value.clone()]);
+    assert_eq!(leader.run_iteration(|_, _| {}), [value.clone(), value.clone()]);
     leader.cluster.pass(100, |_| false);
-    assert!(leader.turn(|_, _| {}).is_empty(), "the value must be gathered anew");
+    assert!(leader.run_iteration(|_, _| {}).is_empty(), "the value must be gathered anew");
     leader.cluster.settle(|_| false);
-    assert_eq!(leader.turn(|_, _| {}), [value]);
+    assert_eq!(leader.run_iteration(|_, _| {}), [value]);
 }
 
 #[test]
 fn a_read_is_refused_when_another_node_leads_before_its_confirmation() {
     let mut leader = Leader::new();
     leader.put(1);
-    // In this turn the replica's own machine, which does not lead, sends all that it has to send.
-    leader.turn(|_, _| {});
-    leader.turn(|replica, now| {
+    // In this iteration the replica's own machine, which does not lead, sends all that it has to send.
+    leader.run_iteration(|_, _| {});
+    leader.run_iteration(|replica, now| {
         // A replica without any answer from a peer would bar the machine from leading.
         let answer = Message::Nack { promised: replica.promised() };
         replica.hear_of_admission(now, NodeId(1), &answer);
         replica.advance(now);
     });
     leader.get();
-    assert!(leader.turn(|replica, now| replica.advance(now)).is_empty(), "it still leads");
+    assert!(leader.run_iteration(|replica, now| replica.advance(now)).is_empty(), "it still leads");
     let old = leader.id;
     leader.cluster.pass(3000, |flight| [flight.from, flight.to].contains(&old));
     leader.cluster.pass(200, |_| false);
     let next = leader.cluster.elect();
     let refused = Outcome::Refused(Refusal::NotLeader { leader: Some(next) });
-    assert_eq!(leader.turn(|replica, now| replica.advance(now)), [refused]);
+    assert_eq!(leader.run_iteration(|replica, now| replica.advance(now)), [refused]);
     assert!(leader.replica.reads.open.is_empty(), "the gather goes on");
 }

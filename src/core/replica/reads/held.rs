@@ -1,8 +1,8 @@
-//! Confirmed reads that wait, in order, for memory or for the node's next turn.
+//! Confirmed reads that wait, in order, for memory or for the node's next loop iteration.
 //!
-//! A few bytes ask for a long answer. A turn that served all such reads would send for so long that
-//! it took in no write, and followers would elect another leader. If reads were refused instead,
-//! the growing pauses of their retries would let newer ones pass them for seconds.
+//! A few bytes ask for a long answer. An iteration that served all such reads would send for so long
+//! that it took in no write, and followers would elect another leader. If reads were refused
+//! instead, the growing pauses of their retries would let newer ones pass them for seconds.
 //!
 //! Rule: a held read keeps no version, and is served on the state of that later time. This state is
 //! no older than the confirmed one, and has only chosen writes, so each read mode keeps its promise.
@@ -27,13 +27,13 @@ impl Replica {
         self.reads.held.push_back(Held { caller, op, bytes, refuse_at });
     }
 
-    /// Serves the held reads that fit this turn, and refuses those that have waited too long.
+    /// Serves the held reads that fit this iteration, and refuses those that have waited too long.
     pub(super) fn serve_held(&mut self, now: Instant) {
         while let Some(held) = self.reads.held.pop_front_if(|held| held.refuse_at <= now) {
             self.refuse(now, held.caller, Refusal::Busy);
         }
-        while self.reads.turn_bytes < TURN_BYTES
-            && self.reads.is_turn_awaited(&self.config.cluster.limits)
+        while self.reads.iteration_bytes < ITERATION_BYTES
+            && self.reads.awaits_iteration(&self.config.cluster.limits)
             && let Some(first) = self.reads.held.pop_front()
         {
             // The others stand aside, or the first would queue behind them.
@@ -48,37 +48,37 @@ impl Replica {
 }
 
 impl Reads {
-    /// The size of the longest answer that this turn may still begin.
-    pub(super) fn turn_room(&self, limits: &Limits) -> usize {
-        let is_open = self.turn_bytes < TURN_BYTES && !self.is_turn_awaited(limits);
+    /// The size of the longest answer that this iteration may still begin.
+    pub(super) fn iteration_room(&self, limits: &Limits) -> usize {
+        let is_open = self.iteration_bytes < ITERATION_BYTES && !self.awaits_iteration(limits);
         if is_open { usize::MAX } else { SHORT_BYTES_MAX }
     }
 
-    /// Counts an answer of `bytes` for this turn. False if it must wait for a later one.
-    pub(super) fn join_turn(&mut self, bytes: usize, limits: &Limits) -> bool {
-        let joins = bytes <= self.turn_room(limits);
+    /// Counts an answer of `bytes` for this iteration. False if it must wait for a later one.
+    pub(super) fn join_iteration(&mut self, bytes: usize, limits: &Limits) -> bool {
+        let joins = bytes <= self.iteration_room(limits);
         if joins && bytes > SHORT_BYTES_MAX {
-            self.turn_bytes += bytes;
+            self.iteration_bytes += bytes;
         }
         joins
     }
 
     /// Notes that the driver has taken all outputs.
-    pub(in crate::replica) const fn end_turn(&mut self) {
-        self.turn_bytes = 0;
+    pub(in crate::replica) const fn end_iteration(&mut self) {
+        self.iteration_bytes = 0;
     }
 
     pub(super) fn held_timeout(&self, limits: &Limits) -> Option<Instant> {
         let first = self.held.front()?;
-        Some(if self.is_turn_awaited(limits) { Instant::ZERO } else { first.refuse_at })
+        Some(if self.awaits_iteration(limits) { Instant::ZERO } else { first.refuse_at })
     }
 
-    pub(super) fn is_turn_awaited(&self, limits: &Limits) -> bool {
+    pub(super) fn awaits_iteration(&self, limits: &Limits) -> bool {
         self.held.front().is_some_and(|first| self.has_room(first.bytes, limits))
     }
 }
 
-/// A turn begins as many bytes of long answers as it proposes, so neither starves the other.
-const TURN_BYTES: usize = crate::replica::BATCH_BYTES;
-/// Answers of about one datagram never wait for a turn.
+/// An iteration begins as many bytes of long answers as it proposes, so neither starves the other.
+const ITERATION_BYTES: usize = crate::replica::BATCH_BYTES;
+/// Answers of about one datagram never wait for an iteration.
 const SHORT_BYTES_MAX: usize = 8 << 10;

@@ -36,8 +36,8 @@ pub(super) struct Reads {
     points: points::ReadPoints,
     /// Confirmed reads that are not yet served, oldest first.
     held: VecDeque<held::Held>,
-    /// Size of the long answers that this turn has begun.
-    turn_bytes: usize,
+    /// Size of the long answers that this loop iteration has begun.
+    iteration_bytes: usize,
     /// Reads that have their versions and wait for values. Some are in `unconfirmed`, too.
     open: BTreeMap<u64, OpenRead>,
     /// Size of the answers to the open reads.
@@ -194,7 +194,7 @@ impl Replica {
             && reads.by_slot.len() < limits.gathers / 2
             && reads.open_bytes <= limits.in_flight_bytes / 2
             && reads.open_bytes + bytes <= limits.reading_bytes / 2
-            && !reads.is_turn_awaited(limits);
+            && !reads.awaits_iteration(limits);
         if !has_room || entry.payload_bytes == 0 || self.cache.holds(entry.version) {
             return None;
         }
@@ -227,7 +227,7 @@ impl Replica {
                     return self.reply(now, caller, self.state.applied(), Outcome::NotFound);
                 };
                 let bytes = row_bytes(key, entry);
-                if !self.reads.join_turn(bytes, &self.config.cluster.limits) {
+                if !self.reads.join_iteration(bytes, &self.config.cluster.limits) {
                     return self.hold_read(now, caller, op, bytes);
                 }
                 let row = OpenRow::new(key.clone(), entry, &mut self.cache);
@@ -240,7 +240,7 @@ impl Replica {
             Op::Scan { start, limit } => {
                 let limits = &self.config.cluster.limits;
                 let rows_max = (*limit).min(limits.scan_rows) as usize;
-                let (mut bytes, room) = (0, self.reads.turn_room(limits));
+                let (mut bytes, room) = (0, self.reads.iteration_room(limits));
                 let mut found = Vec::new();
                 for (key, entry) in self.state.range(start).take(rows_max) {
                     // A reply is one message, so it ends early rather than exceed the longest
@@ -255,7 +255,7 @@ impl Replica {
                     }
                     found.push((key, entry));
                 }
-                if !self.reads.join_turn(bytes, limits) {
+                if !self.reads.join_iteration(bytes, limits) {
                     return self.hold_read(now, caller, op, bytes);
                 }
                 let cache = &mut self.cache;

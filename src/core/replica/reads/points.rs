@@ -1,7 +1,7 @@
 //! Read points, by which followers answer linearizable reads (rule 25).
 //!
-//! A follower asks once in a turn for all reads that have arrived in it. The leader treats the question
-//! like a read of its own, and answers with the slot in place of a value.
+//! A follower asks once in a loop iteration for all reads that have arrived in it. The leader treats
+//! the question like a read of its own, and answers with the slot in place of a value.
 //!
 //! Invariant: a read gets its slot only from the answer to a question that this process has sent after
 //! the read's arrival.

@@ -52,7 +52,7 @@ fn open_slots(replica: &Replica) -> Vec<u64> {
     replica.reads.open.values().map(|open| open.rows[0].version.0).collect()
 }
 
-fn end_turn(replica: &mut Replica) {
+fn end_iteration(replica: &mut Replica) {
     while replica.poll_output(Instant::ZERO).is_some() {}
 }
 
@@ -64,7 +64,7 @@ fn advance(replica: &mut Replica, now: Instant) {
 }
 
 #[test]
-fn long_answers_are_begun_in_order_and_a_few_in_each_turn() {
+fn long_answers_are_begun_in_order_and_a_few_in_each_iteration() {
     let mut replica = first_of_three();
     put_values(&mut replica, 9, 600_000);
     overwrite(&mut replica, 9, 100);
@@ -74,8 +74,8 @@ fn long_answers_are_begun_in_order_and_a_few_in_each_turn() {
     advance(&mut replica, Instant::ZERO);
     assert_eq!(open_slots(&replica), [2, 3, 10]);
 
-    end_turn(&mut replica);
-    assert_eq!(replica.reads_timeout(), Some(Instant::ZERO), "the next turn needs no input");
+    end_iteration(&mut replica);
+    assert_eq!(replica.reads_timeout(), Some(Instant::ZERO), "the next iteration needs no input");
     assert!(!get(&mut replica, 4));
     overwrite(&mut replica, 8, 600_000);
     advance(&mut replica, Instant::ZERO);
@@ -83,14 +83,14 @@ fn long_answers_are_begun_in_order_and_a_few_in_each_turn() {
 }
 
 #[test]
-fn a_scan_that_must_wait_for_a_turn_looks_at_few_rows_and_later_gets_all() {
+fn a_scan_that_must_wait_for_an_iteration_looks_at_few_rows_and_later_gets_all() {
     let mut replica = first_of_three();
     put_values(&mut replica, 9, 5000);
-    assert!(replica.reads.join_turn(1 << 20, &Limits::default()));
+    assert!(replica.reads.join_iteration(1 << 20, &Limits::default()));
     let caller = Caller { address: address(9), session: 1, sequence: 1 };
     replica.serve(Instant::ZERO, caller, Op::Scan { start: key_of(2), limit: 8 }, Instant::ZERO);
     assert_eq!(replica.reads.held[0].bytes / 5000, 2);
-    end_turn(&mut replica);
+    end_iteration(&mut replica);
     advance(&mut replica, Instant::ZERO);
     assert_eq!(replica.reads.open[&0].rows.len(), 8);
 }
@@ -121,7 +121,7 @@ fn held_reads_are_bounded_in_number_and_time_and_let_cached_ones_pass() {
         let request = Request { session: 1, sequence: slot, answered_below: 0, read, op };
         replica.handle_request(Instant::ZERO, address(9), request, crate::types::ReadFrom::Leader);
     }
-    assert!(replica.reads_timeout() > Some(Instant::ZERO), "a turn would find no room");
+    assert!(replica.reads_timeout() > Some(Instant::ZERO), "an iteration would find no room");
     let (mut side, late) = (client_side(), replica.read_give_up_at(Instant::ZERO));
     let mut busy_at = |now| {
         advance(&mut replica, now);
@@ -193,7 +193,7 @@ fn a_read_is_refused_if_its_answer_does_not_fit_the_queue_to_its_client() {
     replica.cache.insert(Slot(2), Bytes::from(vec![0; 10 << 20]));
     // The queue takes six such answers. None of them is sent whole without acknowledgements.
     for _ in 0..8 {
-        replica.reads.end_turn();
+        replica.reads.end_iteration();
         assert!(!get(&mut replica, 2));
     }
     let answers = answers(&mut replica, Instant::ZERO, &mut client_side(), address(9));

@@ -121,9 +121,12 @@ impl PutRun {
                 "{name}: n{node} sent {sent}, {share} x {}",
                 self.load.user_bytes()
             );
-            let turns = after.turns - before.turns;
+            let iterations = after.turns - before.turns;
             let datagrams = after.transport.datagrams_sent + after.transport.datagrams_received;
-            assert!(turns < 10_000 + 2 * datagrams, "{name}: n{node} took {turns} turns");
+            assert!(
+                iterations < 10_000 + 2 * datagrams,
+                "{name}: n{node} took {iterations} iterations"
+            );
         }
     }
 }

@@ -15,7 +15,7 @@ use std::task::{Context, Poll};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 
-/// Each socket may cost a system call in every turn.
+/// Each socket may cost a system call in every loop iteration.
 const COMMON_MAX: usize = 16;
 
 #[derive(Debug)]

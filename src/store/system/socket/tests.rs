@@ -27,7 +27,7 @@ impl End {
     }
 
     /// One round of a driver's loop; waits a little when there is nothing to do.
-    async fn turn(&mut self, origin: std::time::Instant) {
+    async fn run_iteration(&mut self, origin: std::time::Instant) {
         let clock = || Instant::from_nanos(origin.elapsed().as_nanos() as u64 + 1);
         let timers = [self.transport.poll_timeout(), self.socket.poll_timeout()];
         let wait = timers.into_iter().flatten().min().map_or(Duration::MAX, |t| t.since(clock()));
@@ -69,15 +69,15 @@ fn exchange(config: &TransportConfig, link: Option<LinkConfig>) -> (End, End) {
         }
         while b.got.len() < 200 {
             assert!(origin.elapsed() < Duration::from_secs(20), "{} arrived", b.got.len());
-            a.turn(origin).await;
-            b.turn(origin).await;
+            a.run_iteration(origin).await;
+            b.run_iteration(origin).await;
         }
         (a, b)
     })
 }
 
 #[test]
-fn a_turn_takes_in_no_more_than_its_bound() {
+fn an_iteration_takes_in_no_more_than_its_bound() {
     runtime().block_on(async {
         let config = SocketConfig { max_recv_rounds: 2, ..SocketConfig::default() };
         let mut socket = NodeSocket::bind(any(), config, None).unwrap();
@@ -85,14 +85,14 @@ fn a_turn_takes_in_no_more_than_its_bound() {
         for _ in 0..100 {
             sender.send_to(&[7; 9], socket.local_addr()).unwrap();
         }
-        let (mut taken, mut turns) = (0, 0);
+        let (mut taken, mut iterations) = (0, 0);
         while taken < 100 {
             socket.readable().await.unwrap();
             let now = socket.recv_batch(|_, _| {});
-            assert!(now <= 2 * RECV_BUFFERS, "{now} datagrams in one turn");
-            (taken, turns) = (taken + now, turns + 1);
+            assert!(now <= 2 * RECV_BUFFERS, "{now} datagrams in one iteration");
+            (taken, iterations) = (taken + now, iterations + 1);
         }
-        assert!(turns >= 4, "{turns}");
+        assert!(iterations >= 4, "{iterations}");
     });
 }
 
@@ -159,7 +159,7 @@ fn a_datagram_too_long_for_the_path_is_told_to_the_transport() {
 }
 
 #[test]
-fn datagrams_that_a_turn_leaves_wake_the_next_one() {
+fn datagrams_that_an_iteration_leaves_wake_the_next_one() {
     runtime().block_on(async {
         let mut socket = NodeSocket::bind(any(), SocketConfig::default(), None).unwrap();
         let sender = UdpSocket::bind(any()).unwrap();
@@ -231,7 +231,7 @@ fn many_senders_are_spread_over_sockets_only_if_the_system_grants_too_little() {
 }
 
 #[test]
-fn empty_sockets_are_not_read_in_every_turn_however_many_there_are() {
+fn empty_sockets_are_not_read_in_every_iteration_however_many_there_are() {
     runtime().block_on(async {
         let mut socket = NodeSocket::bind(any(), SocketConfig::default(), None).unwrap();
         let members = [(); 20].map(|()| UdpSocket::bind(any()).unwrap());

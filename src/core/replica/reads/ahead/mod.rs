@@ -30,7 +30,7 @@ impl Replica {
     }
 
     /// The slots that are read after the unanswered read. Announcements slow cached reads by a
-    /// tenth, so those of this turn are made only if that read `has_missed_cache`.
+    /// tenth, so those of this loop iteration are made only if that read `has_missed_cache`.
     pub(crate) fn reads_to_announce(&self, has_missed_cache: bool) -> Vec<Slot> {
         match self.read_tickets.back() {
             Some((_, _, LogReader::Scrub)) => self.next_scrub_reads(has_missed_cache),

@@ -18,7 +18,7 @@ enum Step {
     ToClient,
 }
 
-/// The network of one turn, which notes the accesses to `disk` between its datagrams.
+/// The network of one iteration, which notes the accesses to `disk` between its datagrams.
 struct Wire {
     now: Instant,
     disk: SimDisk,
@@ -100,8 +100,8 @@ impl Cluster {
         cluster
     }
 
-    /// Lets node `id` take its turns, and delivers its datagrams.
-    fn turn(&mut self, id: usize) -> Vec<Step> {
+    /// Lets node `id` run its loop, and delivers its datagrams.
+    fn run_iteration(&mut self, id: usize) -> Vec<Step> {
         let (node, now) = (&mut self.nodes[id], self.now);
         let (from, disk) = (address(node.replica.node().0), node.log.disk_mut().clone());
         let mut wire = Wire { now, disk, sent: Vec::new(), steps: Vec::new() };
@@ -124,7 +124,8 @@ impl Cluster {
     fn work(&mut self) -> Vec<Step> {
         let mut all = Vec::new();
         loop {
-            let steps: Vec<Step> = (0..self.nodes.len()).flat_map(|id| self.turn(id)).collect();
+            let steps: Vec<Step> =
+                (0..self.nodes.len()).flat_map(|id| self.run_iteration(id)).collect();
             all.extend(&steps);
             if !steps.contains(&Step::ToPeer) {
                 return all;
@@ -165,8 +166,8 @@ fn reads(steps: &[Step]) -> Vec<u64> {
     steps.iter().filter_map(offset).collect()
 }
 
-/// The steps of a turn that makes its announcements after its first read.
-fn turn(read: &[u64], announced: &[u64]) -> Vec<Step> {
+/// The steps of an iteration that makes its announcements after its first read.
+fn steps_of(read: &[u64], announced: &[u64]) -> Vec<Step> {
     let announced = announced.iter().copied().map(Access::Announced);
     let mut read = read.iter().copied().map(Access::Read);
     read.next().into_iter().chain(announced).chain(read).map(Step::Disk).collect()
@@ -187,13 +188,13 @@ fn a_node_asks_for_the_shards_that_it_lacks_before_it_reads_its_own() {
         let mut cluster = Cluster::with_values(config, 4, value_bytes);
         let id = (cluster.leader + usize::from(!is_at_leader)) % 5;
         (2..=4).for_each(|slot| cluster.get(id, slot, ReadMode::Eventual));
-        let mut steps = cluster.turn(id);
+        let mut steps = cluster.run_iteration(id);
         let own = reads(&steps);
         assert_eq!(own.len(), 3);
         let answer = vec![Step::ToClient; usize::from(lacking == 0)];
-        // For the home of a parity shard, the three holders of data shards take turns.
+        // For the home of a parity shard, the three holders of data shards rotate.
         let peers = if id >= 3 && lacking > 0 { 3 } else { lacking };
-        assert_eq!(steps, [vec![Step::ToPeer; peers], turn(&own, &[]), answer].concat());
+        assert_eq!(steps, [vec![Step::ToPeer; peers], steps_of(&own, &[]), answer].concat());
         steps.extend(cluster.work());
         assert_eq!(reads(&steps).len(), 3 * (1 + lacking), "no shard is read needlessly");
         assert!((2..=4).all(|slot| cluster.nodes[id].replica.cache.holds(Slot(slot))));
@@ -208,7 +209,7 @@ fn reads_are_gathered_at_once_as_far_as_their_bytes_allow() {
         let mut cluster = Cluster::with_values(&config, count + 1, value_bytes);
         let (id, mut slots) = (cluster.leader, 2..count + 2);
         slots.clone().for_each(|slot| cluster.get(id, slot, ReadMode::Eventual));
-        assert_eq!(reads(&cluster.turn(id)).len(), at_once, "{value_bytes} B");
+        assert_eq!(reads(&cluster.run_iteration(id)).len(), at_once, "{value_bytes} B");
         cluster.work();
         cluster.tick();
         assert!(slots.all(|slot| cluster.nodes[id].replica.cache.holds(Slot(slot))));
@@ -221,7 +222,7 @@ fn a_log_in_memory_knows_what_it_lacks_too() {
     for (value_bytes, steps) in [(1000, &[Step::ToClient][..]), (10_000, &[Step::ToPeer; 2])] {
         let mut cluster = Cluster::with_values(&config, 2, value_bytes);
         cluster.get(cluster.leader, 2, ReadMode::Eventual);
-        assert_eq!(cluster.turn(cluster.leader), steps);
+        assert_eq!(cluster.run_iteration(cluster.leader), steps);
     }
 }
 
@@ -240,7 +241,7 @@ fn nothing_piles_up_under_a_driver_that_does_not_ask_ahead() {
 fn a_read_is_confirmed_while_the_leader_reads_its_copy() {
     let mut cluster = Cluster::with_values(&cluster_of(Policy::Replicate, 1, 3), 2, 1000);
     cluster.get(cluster.leader, 2, ReadMode::Linearizable);
-    let steps = cluster.turn(cluster.leader);
+    let steps = cluster.run_iteration(cluster.leader);
     assert!(matches!(steps[..], [Step::ToPeer, Step::ToPeer, Step::Disk(_)]), "{steps:?}");
     assert_eq!(cluster.work(), [Step::ToPeer, Step::ToPeer, Step::ToClient]);
 }
@@ -252,12 +253,12 @@ fn answers_share_a_datagram_although_their_reads_waited_for_each_other() {
     let mut cluster = Cluster::with_values(&config, 101, 10);
     (2..=101).for_each(|slot| cluster.get(0, slot, ReadMode::Eventual));
     let steps = cluster.work();
-    assert_eq!(steps, [turn(&reads(&steps), &[]), vec![Step::ToClient]].concat());
+    assert_eq!(steps, [steps_of(&reads(&steps), &[]), vec![Step::ToClient]].concat());
     assert_eq!(steps.len(), 101);
 }
 
 #[test]
-fn the_other_reads_of_a_turn_are_announced_once_if_the_first_has_missed_the_cache() {
+fn the_other_reads_of_an_iteration_are_announced_once_if_the_first_has_missed_the_cache() {
     for is_uncached in [false, true] {
         let mut cluster = Cluster::alone(11, 100, is_uncached);
         for slot in 2..=11 {
@@ -266,7 +267,7 @@ fn the_other_reads_of_a_turn_are_announced_once_if_the_first_has_missed_the_cach
         let steps = cluster.work();
         let read = reads(&steps);
         assert_eq!(read.len(), 10);
-        assert_eq!(steps, turn(&read, if is_uncached { &read[1..] } else { &[] }));
+        assert_eq!(steps, steps_of(&read, if is_uncached { &read[1..] } else { &[] }));
     }
 }
 
@@ -287,7 +288,7 @@ fn the_scrub_announces_its_next_tick_and_after_a_miss_the_rest_of_this_one() {
                 let (read, next) = (reads(&ticks[at]), reads(&ticks[at + 1]));
                 assert_eq!(next.len(), per_tick);
                 let rest = if is_uncached { &read[1..] } else { &[] };
-                assert_eq!(ticks[at], turn(&read, &[rest, &next].concat()), "{value_bytes} B");
+                assert_eq!(ticks[at], steps_of(&read, &[rest, &next].concat()), "{value_bytes} B");
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Counts of a node's turns: the long ones, and what happens while an index snapshot is under way.
+//! Counts of a node's loop iterations: the long ones, and what happens while an index snapshot is
+//! under way.
 //!
 //! The time without snapshots in the same run is their baseline, because rates differ more between
 //! runs than a snapshot changes them.
@@ -9,20 +10,20 @@ use distkv_core::resources::{NANOS_IN_SNAPSHOTS, WRITES_IN_SNAPSHOTS};
 use distkv_core::time::{Duration, Instant};
 
 #[derive(Debug, Default)]
-pub(super) struct Turns {
+pub(super) struct Iterations {
     pub total: u64,
-    long_turns: Stalls,
+    long_iterations: Stalls,
     long_syncs: Stalls,
-    /// The totals after the last turn, and whether a snapshot was under way then.
+    /// The totals after the last iteration, and whether a snapshot was under way then.
     last: (Totals, bool),
     in_snapshots: Totals,
 }
 
-/// The state of a node after a turn.
+/// The state of a node after an iteration.
 #[derive(Clone, Copy)]
-pub(super) struct TurnEnd {
+pub(super) struct IterationEnd {
     pub now: Instant,
-    /// The duration of the turn without its waits for syncs.
+    /// The duration of the iteration without its waits for syncs.
     pub worked: Duration,
     pub long_syncs: Stalls,
     /// All writes that the node has answered as the leader.
@@ -30,19 +31,19 @@ pub(super) struct TurnEnd {
     pub has_snapshot_work: bool,
 }
 
-/// Nanoseconds, writes, and the syncs and turns over 10 and over 100 ms.
+/// Nanoseconds, writes, and the syncs and iterations over 10 and over 100 ms.
 type Totals = [u64; 4];
 
-impl Turns {
-    pub(super) fn count(&mut self, end: TurnEnd) {
+impl Iterations {
+    pub(super) fn count(&mut self, end: IterationEnd) {
         self.total += 1;
-        self.long_turns.count(end.worked);
+        self.long_iterations.count(end.worked);
         self.long_syncs = end.long_syncs;
         let totals = [
             end.now.as_nanos(),
             end.writes,
-            self.long_syncs.over_10_ms + self.long_turns.over_10_ms,
-            self.long_syncs.over_100_ms + self.long_turns.over_100_ms,
+            self.long_syncs.over_10_ms + self.long_iterations.over_10_ms,
+            self.long_syncs.over_100_ms + self.long_iterations.over_100_ms,
         ];
         let (before, had_work) = std::mem::replace(&mut self.last, (totals, end.has_snapshot_work));
         if had_work || end.has_snapshot_work {
@@ -52,13 +53,17 @@ impl Turns {
     }
 
     pub(super) const fn counters(&self) -> [Counter; 8] {
-        let (syncs, turns) = (self.long_syncs, self.long_turns);
+        let (syncs, iterations) = (self.long_syncs, self.long_iterations);
         let [nanos, writes, over_10_ms, over_100_ms] = self.in_snapshots;
         [
             ("syncs_over_10ms", syncs.over_10_ms, ""),
             ("syncs_over_100ms", syncs.over_100_ms, "Syncs of its log above 100 ms."),
-            ("turns_over_10ms", turns.over_10_ms, ""),
-            ("turns_over_100ms", turns.over_100_ms, "Work above 100 ms at once, without syncs."),
+            ("turns_over_10ms", iterations.over_10_ms, ""),
+            (
+                "turns_over_100ms",
+                iterations.over_100_ms,
+                "Work above 100 ms at once, without syncs.",
+            ),
             (NANOS_IN_SNAPSHOTS, nanos, ""),
             (WRITES_IN_SNAPSHOTS, writes, ""),
             ("stalls_over_10ms_in_snapshots", over_10_ms, ""),
@@ -72,8 +77,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_snapshot_gets_the_stalls_from_its_first_turn_to_its_last() {
-        let (mut turns, mut long_syncs) = (Turns::default(), Stalls::default());
+    fn a_snapshot_gets_the_stalls_from_its_first_iteration_to_its_last() {
+        let (mut iterations, mut long_syncs) = (Iterations::default(), Stalls::default());
         // The milliseconds of work and of a sync, and whether a snapshot is under way afterwards.
         let script =
             [(200, 200, false), (20, 1, true), (1, 200, true), (20, 1, false), (20, 20, false)];
@@ -81,8 +86,14 @@ mod tests {
             long_syncs.count(Duration::from_millis(sync_ms));
             let (now, worked) =
                 (Instant::from_nanos(1000 * number), Duration::from_millis(work_ms));
-            turns.count(TurnEnd { now, worked, long_syncs, writes: 7 * number, has_snapshot_work });
+            iterations.count(IterationEnd {
+                now,
+                worked,
+                long_syncs,
+                writes: 7 * number,
+                has_snapshot_work,
+            });
         }
-        assert_eq!(turns.counters().map(|(_, count, _)| count), [3, 2, 4, 1, 3000, 21, 3, 1]);
+        assert_eq!(iterations.counters().map(|(_, count, _)| count), [3, 2, 4, 1, 3000, 21, 3, 1]);
     }
 }
