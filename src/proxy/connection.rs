@@ -40,7 +40,7 @@ pub async fn serve<S: Store>(
     }
     let mut timer = pin!(sleep_until(client.timeout()));
     loop {
-        // The flag is read here, because a client that never pauses leaves no turn to `stop`.
+        // The flag is read here, because a client that never pauses leaves no time to `stop`.
         if !client.flow.is_stopping() && !matches!(stopping.has_changed(), Ok(false)) {
             client.flow.handle_stop(client.now());
         }
@@ -88,7 +88,7 @@ pub async fn serve<S: Store>(
                     None => {}
                 }
             }
-            () = tokio::task::yield_now(), if stall == Stall::Turn => {}
+            () = tokio::task::yield_now(), if stall == Stall::Yield => {}
         }
     }
     // Closing a socket with unread input would reset the connection and lose the last answers.
@@ -137,8 +137,8 @@ enum Stall {
     Answers,
     /// Memory that others hold.
     Memory,
-    /// The next turn, after the other connections of this thread.
-    Turn,
+    /// The other connections of this thread, which run first.
+    Yield,
 }
 
 impl<S: Store> Client<S> {
@@ -176,14 +176,15 @@ impl<S: Store> Client<S> {
         let wants_input = matches!(stall, Stall::Input | Stall::Answers);
         if wants_input && !has_memory {
             let refusal = self.refusal(self.input.needed_bytes()).filter(|_| stall == Stall::Input);
-            stall = if refusal.is_some() { Stall::Turn } else { Stall::Memory };
+            stall = if refusal.is_some() { Stall::Yield } else { Stall::Memory };
             refusal.into_iter().for_each(|reason| self.input.discard(reason));
         }
         self.starved = (stall == Stall::Memory).then(|| {
             let now = Instant::now();
             (self.starved.map_or(now, |(since, _)| since), now + RETRY_INTERVAL)
         });
-        self.flow.hold_input(matches!(stall, Stall::Memory | Stall::Turn) || self.is_behind(stall));
+        self.flow
+            .hold_input(matches!(stall, Stall::Memory | Stall::Yield) || self.is_behind(stall));
         if self.flow.may_read() {
             self.input.make_room();
         }
@@ -224,7 +225,7 @@ impl<S: Store> Client<S> {
                 }
             }
         }
-        Stall::Turn
+        Stall::Yield
     }
 
     fn bounds(&self) -> Bounds {

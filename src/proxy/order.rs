@@ -18,8 +18,8 @@ pub struct Order {
     commands: Arc<Mutex<Commands>>,
     /// The key of a command that began alone, until it ends or another command begins.
     alone: Option<Bytes>,
-    /// The turn of a command that began alone, once another one has begun.
-    first: Option<Turn>,
+    /// The guard of a command that began alone, once another one has begun.
+    first: Option<OrderGuard>,
 }
 
 #[derive(Debug, Default)]
@@ -31,24 +31,24 @@ struct Commands {
 
 /// The place of one command in the order. Dropping it lets later commands run.
 #[derive(Debug)]
-pub struct Turn {
+pub struct OrderGuard {
     command: u64,
     commands: Arc<Mutex<Commands>>,
 }
 
 impl Order {
     /// Adds the next command; `keys` tells which of its `arguments` are keys. A command on one key
-    /// that `is_alone`, with no other one under way, waits for nothing and gets no turn: the
+    /// that `is_alone`, with no other one under way, waits for nothing and gets no guard: the
     /// caller reports its end with [`Self::end_first`].
-    pub fn next(&mut self, keys: Keys, arguments: &[Bytes], is_alone: bool) -> Option<Turn> {
+    pub fn next(&mut self, keys: Keys, arguments: &[Bytes], is_alone: bool) -> Option<OrderGuard> {
         if is_alone && let Keys::Some { first, step: 0 } = keys {
             self.alone = arguments.get(first).cloned();
             return None;
         }
         if let Some(key) = self.alone.take() {
-            self.first = Some(self.turn(Keys::Some { first: 0, step: 0 }, &[key]));
+            self.first = Some(self.guard(Keys::Some { first: 0, step: 0 }, &[key]));
         }
-        Some(self.turn(keys, arguments))
+        Some(self.guard(keys, arguments))
     }
 
     /// Tells that the first command under way has ended.
@@ -56,18 +56,18 @@ impl Order {
         (self.alone, self.first) = (None, None);
     }
 
-    fn turn(&self, keys: Keys, arguments: &[Bytes]) -> Turn {
+    fn guard(&self, keys: Keys, arguments: &[Bytes]) -> OrderGuard {
         let hashes = keys.of(arguments).map(|key| self.hasher.hash_one(key));
         let hashes = (keys != Keys::All && arguments.len() <= LISTED_MAX).then_some(hashes);
         let command = lock(&self.commands).order.begin(hashes);
-        Turn { command, commands: Arc::clone(&self.commands) }
+        OrderGuard { command, commands: Arc::clone(&self.commands) }
     }
 }
 
-impl Turn {
+impl OrderGuard {
     /// Waits until the earlier commands have ended.
     pub async fn wait(&self) {
-        let turn = poll_fn(|context| {
+        let ready = poll_fn(|context| {
             let mut commands = lock(&self.commands);
             if commands.order.may_run(self.command) {
                 return Poll::Ready(());
@@ -75,11 +75,11 @@ impl Turn {
             commands.waiting.insert(self.command, context.waker().clone());
             Poll::Pending
         });
-        turn.await;
+        ready.await;
     }
 }
 
-impl Drop for Turn {
+impl Drop for OrderGuard {
     fn drop(&mut self) {
         let mut commands = lock(&self.commands);
         for next in commands.order.end(self.command) {
@@ -109,7 +109,7 @@ mod tests {
         const KEY: Keys = Keys::Some { first: 0, step: 0 };
         let [a, b] = ["a", "b"].map(|key| [Bytes::from(key)]);
         let mut order = Order::default();
-        let may_run = |turn: &Turn| turn.wait().now_or_never().is_some();
+        let may_run = |guard: &OrderGuard| guard.wait().now_or_never().is_some();
         assert!(order.next(KEY, &a, true).is_none());
         let same = order.next(KEY, &a, false).unwrap();
         let other = order.next(KEY, &b, false).unwrap();

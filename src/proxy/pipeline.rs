@@ -106,7 +106,7 @@ impl<S: Store> Pipeline<S> {
         (protocol, is_eventual): (Protocol, bool),
         charge: Charge,
     ) {
-        let turn = self.order.next(command.keys, &arguments, self.is_empty());
+        let guard = self.order.next(command.keys, &arguments, self.is_empty());
         let number = self.context.first.load(Ordering::Relaxed) + self.entries.len() as u64;
         let executor = CommandExecutor::new(Arc::clone(&self.context), number, is_eventual);
         let (began, (abort, registration)) = (Instant::now(), AbortHandle::new_pair());
@@ -114,13 +114,13 @@ impl<S: Store> Pipeline<S> {
         self.entries.push_back(Entry { limit: Some((began, abort)), _charge: Some(charge) });
         self.running.push_back(Box::pin(async move {
             let work = async {
-                if let Some(turn) = &turn {
-                    turn.wait().await;
+                if let Some(guard) = &guard {
+                    guard.wait().await;
                 }
                 executor.run(command.verb, arguments).await
             };
             let reply = executor.conclude(Abortable::new(work, registration).await.ok());
-            drop(turn);
+            drop(guard);
             let (metrics, ended) = (&executor.context.proxy.metrics, Instant::now());
             let is_write = matches!(command.verb, Verb::Write(_));
             let times = if is_write { &metrics.writes } else { &metrics.reads };

@@ -53,7 +53,7 @@ impl World {
         let connections = clients.flat_map(|client| client.answered.values_mut());
         for operations in connections.flat_map(BTreeMap::values_mut) {
             // Those of one command were kept in their order.
-            operations.sort_by_key(|(turn, _)| *turn);
+            operations.sort_by_key(|(position, _)| *position);
             for ((_, earlier), (_, later)) in operations.iter().zip(&operations[1..]) {
                 // A write has a slot of its own.
                 if later.slot < earlier.slot + u64::from(later.is_write()) {

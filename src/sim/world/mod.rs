@@ -244,7 +244,7 @@ impl World {
                 config.operation_timeout = Duration::from_millis(rng.range(800, 6000));
                 let session = |index: u64| SimSession {
                     id: id * sessions + if is_balancer { index - index % PIPELINED } else { index },
-                    turn: None,
+                    position: None,
                     current: None,
                     token: None,
                     change: None,
@@ -415,7 +415,7 @@ impl World {
             && client.issued >= self.scenario.operations_per_client
             && client.demands.is_empty();
         for session in client.sessions.iter().filter(|_| !is_finished) {
-            if session.turn.is_none() {
+            if session.position.is_none() {
                 due = due.min(session.next_at);
             }
         }

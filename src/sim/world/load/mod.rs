@@ -51,7 +51,7 @@ impl Client {
 
     /// True if all its demands are served and nothing is under way.
     pub(super) fn is_done(&self) -> bool {
-        self.demands.is_empty() && self.sessions.iter().all(|session| session.turn.is_none())
+        self.demands.is_empty() && self.sessions.iter().all(|session| session.position.is_none())
     }
 }
 
@@ -69,7 +69,7 @@ pub(super) struct SimSession {
     /// The number of its connection in histories. Several sessions of a load balancer share one.
     pub(super) id: u64,
     /// The place of its command in the order of the connection, until the command ends.
-    pub(super) turn: Option<u64>,
+    pub(super) position: Option<u64>,
     /// The operation under way.
     pub(super) current: Option<OpenOperation>,
     /// The machine's token for that operation.
@@ -97,7 +97,7 @@ impl World {
     pub(super) fn issue(&mut self, at: usize) {
         for session in 0..self.clients[at].sessions.len() {
             let waiting = &self.clients[at].sessions[session];
-            if waiting.turn.is_none() && waiting.next_at <= self.now {
+            if waiting.position.is_none() && waiting.next_at <= self.now {
                 self.issue_one((at, session));
             }
         }
@@ -158,7 +158,7 @@ impl World {
         client.stopped_at = None;
         for session in &mut client.sessions {
             // The new machine gives the same tokens again.
-            (session.turn, session.change, session.token) = (None, None, None);
+            (session.position, session.change, session.token) = (None, None, None);
             // The new process knows nothing that the old one has seen.
             session.versions.clear();
             session.seen = Slot::ZERO;

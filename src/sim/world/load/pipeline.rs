@@ -30,9 +30,9 @@ pub(crate) type Answered = BTreeMap<(usize, u64), Vec<(u64, RecordedOperation)>>
 
 impl Connection {
     /// True if the command has been read, and the earlier ones allow it to run.
-    fn may_run(&self, turn: u64, plant: Plant) -> bool {
-        let is_read = self.unread.front().is_none_or(|(first, _)| turn < *first);
-        is_read && (self.order.may_run(turn) || plant == Plant::Overtake)
+    fn may_run(&self, position: u64, plant: Plant) -> bool {
+        let is_read = self.unread.front().is_none_or(|(first, _)| position < *first);
+        is_read && (self.order.may_run(position) || plant == Plant::Overtake)
     }
 }
 
@@ -70,10 +70,10 @@ impl World {
     pub(super) fn begin_command(&mut self, from: SessionPlace, command: Command) {
         let client = &mut self.clients[from.0];
         let connection = client.connection(self.now, from.1);
-        let turn = connection.order.begin(command.1.is_some().then_some([command.0]));
-        connection.waiting.insert(turn, (from.1, command));
-        connection.unread.push_back((turn, self.now));
-        client.sessions[from.1].turn = Some(turn);
+        let position = connection.order.begin(command.1.is_some().then_some([command.0]));
+        connection.waiting.insert(position, (from.1, command));
+        connection.unread.push_back((position, self.now));
+        client.sessions[from.1].position = Some(position);
         self.run_commands(from);
     }
 
@@ -86,9 +86,11 @@ impl World {
                 connection.flow.handle_command();
                 connection.flow.handle_input(self.now, COMMAND_BYTES);
             }
-            let mut turns = connection.waiting.keys().copied();
-            let next = turns.find(|turn| connection.may_run(*turn, self.plant));
-            let Some((at, command)) = next.and_then(|turn| connection.waiting.remove(&turn)) else {
+            let mut positions = connection.waiting.keys().copied();
+            let next = positions.find(|position| connection.may_run(*position, self.plant));
+            let Some((at, command)) =
+                next.and_then(|position| connection.waiting.remove(&position))
+            else {
                 return;
             };
             self.run_command((from.0, at), command);
@@ -112,9 +114,11 @@ impl World {
     pub(super) fn end_command(&mut self, from: SessionPlace) {
         let client = &mut self.clients[from.0];
         let session = &mut client.sessions[from.1];
-        let Some(turn) = session.turn.take_if(|_| session.current.is_none()) else { return };
+        let Some(position) = session.position.take_if(|_| session.current.is_none()) else {
+            return;
+        };
         let Connection { flow, order, .. } = client.connection(self.now, from.1);
-        order.end(turn);
+        order.end(position);
         flow.handle_answer(self.now, COMMAND_BYTES);
         flow.handle_sent(self.now, COMMAND_BYTES, true);
         self.run_commands(from);
@@ -146,7 +150,7 @@ impl World {
             let is_late =
                 |(_, sent_at): &&(u64, Instant)| stopped_at.is_some_and(|at| *sent_at >= at);
             let open =
-                sessions.iter().filter(|session| session.id == *id && session.turn.is_some());
+                sessions.iter().filter(|session| session.id == *id && session.position.is_some());
             if open.count() > unread.iter().filter(is_late).count() {
                 return Err(format!("a connection ended without an answer: {id}, by {cut:?}"));
             }
@@ -164,10 +168,13 @@ impl World {
         let cluster = self.former_clusters.len();
         let client = &mut self.clients[from.0];
         let session = &client.sessions[from.1];
-        let Some(turn) = session.turn else { return };
+        let Some(position) = session.position else { return };
         let answered = client.answered.entry(session.id).or_default();
         for operation in self.history.operations[first..].iter().filter(|op| op.is_served()) {
-            answered.entry((cluster, operation.key)).or_default().push((turn, operation.clone()));
+            answered
+                .entry((cluster, operation.key))
+                .or_default()
+                .push((position, operation.clone()));
         }
     }
 }
