@@ -197,8 +197,8 @@ impl Flow {
         }
         self.check_at = now + self.limits.check_interval();
         let silence = if self.is_quiet() { now.since(self.active_at) } else { Duration::ZERO };
-        let is_its_turn = self.is_sending() && self.running == 0;
-        let is_stuck = is_its_turn && now.since(self.reading_since.0) >= STUCK_MAX;
+        let awaits_client = self.is_sending() && self.running == 0;
+        let is_stuck = awaits_client && now.since(self.reading_since.0) >= STUCK_MAX;
         if is_stuck || holds_memory && silence >= STUCK_MAX {
             return Some(Cut::Slow);
         }

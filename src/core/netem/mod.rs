@@ -395,8 +395,8 @@ impl Link {
     fn draws_loss(&mut self, rng: &mut Rng) -> bool {
         let config = &self.config;
         if config.burst_enter > 0.0 || self.in_burst {
-            let turns = if self.in_burst { config.burst_exit } else { config.burst_enter };
-            self.in_burst ^= rng.chance(turns);
+            let flip_chance = if self.in_burst { config.burst_exit } else { config.burst_enter };
+            self.in_burst ^= rng.chance(flip_chance);
         }
         rng.chance(if self.in_burst { config.burst_loss } else { config.loss })
     }

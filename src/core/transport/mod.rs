@@ -116,7 +116,8 @@ pub struct Transport {
     full_until: Instant,
     /// Peers that may have something to send.
     ready: VecDeque<usize>,
-    turn: u8,
+    /// Counts to four. Urgent peers go first unless it is 0.
+    rotation: u8,
     line: Line,
     timers: BTreeSet<(Instant, usize)>,
     control: VecDeque<(SocketAddr, Vec<u8>)>,
@@ -161,7 +162,7 @@ impl Transport {
             members: Vec::new(),
             full_until: Instant::ZERO,
             ready: VecDeque::new(),
-            turn: 0,
+            rotation: 0,
             line: Line::default(),
             timers: BTreeSet::new(),
             control: VecDeque::new(),

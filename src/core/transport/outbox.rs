@@ -53,7 +53,8 @@ pub(super) struct Outbox {
     announced_floor: u64,
     /// Longer messages are sent in fragments.
     whole_bytes_max: usize,
-    turn: u8,
+    /// Counts to four. Large messages go first when it is 0.
+    rotation: u8,
 }
 
 impl Outbox {
@@ -74,7 +75,7 @@ impl Outbox {
             is_paused: false,
             announced_floor: 0,
             whole_bytes_max: whole_limit(datagram_bytes),
-            turn: 0,
+            rotation: 0,
         }
     }
 
@@ -287,8 +288,8 @@ impl Outbox {
         }
         let retransmitted =
             if has_retransmission { self.fill_retransmissions(out, limit, items) } else { 0 };
-        self.turn = self.turn.wrapping_add(1) % 4;
-        if self.turn == 0 {
+        self.rotation = self.rotation.wrapping_add(1) % 4;
+        if self.rotation == 0 {
             self.fill_large(out, limit, items);
             self.fill_small(out, limit, items);
         } else {

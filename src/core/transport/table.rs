@@ -55,11 +55,11 @@ impl Transport {
         }
     }
 
-    /// Removes the peer whose turn it is from the ready queue.
+    /// Removes the next peer to send to from the ready queue.
     pub(super) fn pop_ready(&mut self, now: Instant, room_bytes: usize) -> Option<usize> {
-        self.turn = self.turn.wrapping_add(1) % 4;
+        self.rotation = self.rotation.wrapping_add(1) % 4;
         // Heartbeats do not wait behind the long answers of many clients.
-        if self.turn > 0 && self.ready.len() > 1 {
+        if self.rotation > 0 && self.ready.len() > 1 {
             let is_urgent = |at: &usize| {
                 self.peers[*at].as_ref().is_some_and(|peer| peer.is_ready && peer.is_urgent(now))
             };

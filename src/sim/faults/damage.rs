@@ -70,8 +70,8 @@ impl DamageRecord {
     pub(crate) fn can_do_without(&self, ranks: &[usize]) -> bool {
         let bit = |rank: usize| u32::try_from(rank).map_or(0, |rank| 1 << rank);
         let missing = ranks.iter().fold(0, |all, rank| all | bit(*rank));
-        let turns = self.doubt_from.values().copied();
-        let slots = self.lost.keys().copied().chain(turns).chain([0]);
+        let doubt_starts = self.doubt_from.values().copied();
+        let slots = self.lost.keys().copied().chain(doubt_starts).chain([0]);
         slots.into_iter().all(|slot| {
             let mut nodes = missing | self.lost.get(&slot).copied().unwrap_or(0);
             for (other, from) in &self.doubt_from {
@@ -205,8 +205,9 @@ impl DamageRecord {
         };
         let in_doubt = doubt_from.into_iter().flat_map(|from| {
             let known = self.lost.range(from..).map(|(slot, _)| *slot);
-            let turns = self.doubt_from.values().copied().filter(move |other| *other >= from);
-            known.chain(turns).chain([from])
+            let doubt_starts =
+                self.doubt_from.values().copied().filter(move |other| *other >= from);
+            known.chain(doubt_starts).chain([from])
         });
         if !is_spare_left || !loss.slots.iter().copied().chain(in_doubt).all(is_enough_left) {
             return false;

@@ -81,8 +81,8 @@ impl Paxos {
             // Data shards need no decoding. Their holders take turns if not all are needed.
             order.sort_by_key(|id| !data_holders.contains(*id));
             let count = data_holders.count();
-            let turn = usize::try_from(slot.0 % u64::from(count.max(1))).unwrap_or(0);
-            order[..count as usize].rotate_left(turn);
+            let rotation = usize::try_from(slot.0 % u64::from(count.max(1))).unwrap_or(0);
+            order[..count as usize].rotate_left(rotation);
         }
         // A repair asks the leader last, because clients depend on the leader. So does catching up
         // under load: a full link of the leader would bring old values no faster than new ones.
