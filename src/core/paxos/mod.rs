@@ -54,7 +54,7 @@ use candidate::Elections;
 use candidate::promises::Candidacy;
 use catch_up::CatchingUp;
 use catch_up::gather::Gathers;
-use catch_up::patience::LastAnswer;
+use catch_up::hedging::LastAnswer;
 use catch_up::restore::Restoring;
 use catch_up::serving::Servings;
 use coders::Coders;
@@ -329,7 +329,7 @@ impl Paxos {
         self.tick_leader(now);
         self.tick_lateness(now);
         self.tick_election(now);
-        self.tick_patience(now);
+        self.tick_hedging(now);
         self.tick_gather(now);
     }
 
@@ -340,7 +340,7 @@ impl Paxos {
             || self.acceptor.commit > self.acceptor.applied
             || self.is_restoring();
         let gathers = is_gathering.then_some(self.catching_up.at);
-        let others = [gathers, self.patience_timeout()];
+        let others = [gathers, self.hedging_timeout()];
         others.into_iter().flatten().fold(role, Instant::min)
     }
 

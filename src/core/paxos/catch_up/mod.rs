@@ -4,7 +4,7 @@
 //! leader has in flight, and goes on without a pause until the leader sends it values again.
 
 pub(super) mod gather;
-pub(super) mod patience;
+pub(super) mod hedging;
 pub(super) mod restore;
 pub(super) mod serving;
 

@@ -112,7 +112,7 @@ impl Paxos {
             asked.push(id);
         }
         if !asked.is_empty() {
-            gather.patience.note_asked(now);
+            gather.hedge.note_asked(now);
         }
         for id in &asked {
             self.wants.entry(*id).or_default().push(Want { slot, is_all, held });

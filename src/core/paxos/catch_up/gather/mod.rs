@@ -10,7 +10,7 @@ mod table;
 
 pub(in crate::paxos) use table::{GatherLoad, Gathers, VALUES_MIN};
 
-use super::patience::Patience;
+use super::hedging::HedgeTimer;
 use crate::mutant::{Rule, enforced};
 use crate::paxos::acceptor::{AcceptedSlot, is_sound};
 use crate::paxos::assignment::{due, wanted};
@@ -40,7 +40,7 @@ pub(in crate::paxos) struct Gather {
     has_asked_givers: bool,
     /// False as long as every giver is a member that has shown one shard to be all that it holds.
     may_have_surplus: bool,
-    pub(super) patience: Patience,
+    pub(super) hedge: HedgeTimer,
     try_again_at: Instant,
     /// The number of repeated requests. Each one waits longer, to spare a slow link.
     tries: u32,
@@ -252,13 +252,13 @@ impl Paxos {
         self.silent.remove(from);
         let sent = entries.iter().map(|value| (value.meta.slot(), true));
         let told = sent.chain(missing.iter().map(|slot| (*slot, false)));
-        let least = self.least_patience();
+        let least = self.least_hedge_delay();
         for (slot, has_shards) in told {
             if let Some(gather) = self.gathers.get_mut(slot) {
                 gather.answered.insert(from);
                 if has_shards {
-                    gather.patience.note_answered(now, least);
-                    self.last_answers.insert(from, gather.patience.answer(now));
+                    gather.hedge.note_answered(now, least);
+                    self.last_answers.insert(from, gather.hedge.answer(now));
                 }
             }
         }
@@ -442,7 +442,7 @@ impl Gather {
     /// The time at which silent peers are given up; `None` if the gather waits for none.
     pub(super) fn gives_up_at(&self) -> Option<Instant> {
         let is_waiting = !self.is_local && !self.unanswered().is_empty() && !self.has_all();
-        self.patience.until.filter(|_| is_waiting)
+        self.hedge.until.filter(|_| is_waiting)
     }
 
     /// True if all shards are here. The gather then waits for this node's place or a configuration.
@@ -469,7 +469,7 @@ impl Gather {
             givers: NodeSet::EMPTY,
             has_asked_givers: false,
             may_have_surplus: false,
-            patience: Patience::new(now),
+            hedge: HedgeTimer::new(now),
             try_again_at: now,
             tries: 0,
             is_local: false,

@@ -1,4 +1,4 @@
-//! Patience: how long a gather waits for silent peers once others have answered.
+//! Hedging: how long a gather waits for silent peers once others have answered.
 //!
 //! The answers that bring shards show how long an answer takes on these links. A peer that takes
 //! more than three times as long, and a little more, is dead or slow. Another peer is then asked,
@@ -14,7 +14,7 @@ use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Patience {
+pub(super) struct HedgeTimer {
     /// The times of the first request and of the last one.
     began_at: Instant,
     asked_at: Instant,
@@ -31,7 +31,7 @@ pub(in crate::paxos) struct LastAnswer {
     asked_at: Instant,
 }
 
-impl Patience {
+impl HedgeTimer {
     pub(super) const fn new(now: Instant) -> Self {
         Self { began_at: now, asked_at: now, lasts: Duration::ZERO, until: None }
     }
@@ -61,12 +61,11 @@ impl Paxos {
     /// later. Peers answer in order, so the answer to a later one shows that the request was lost.
     pub(super) fn is_queued_at_peers(&self, now: Instant, gather: &Gather) -> bool {
         // On a full link, a short answer overtakes a long one.
-        let is_in_order =
-            !self.is_link_full() || now.since(gather.patience.asked_at) > OVERTAKEN_MAX;
+        let is_in_order = !self.is_link_full() || now.since(gather.hedge.asked_at) > OVERTAKEN_MAX;
         let is_queued = |peer: u8| match self.last_answers.get(&peer) {
-            Some(last) if is_in_order && last.asked_at > gather.patience.asked_at => false,
+            Some(last) if is_in_order && last.asked_at > gather.hedge.asked_at => false,
             Some(last) if now.since(last.came_at) < self.config.timing.resend() => true,
-            Some(_) | None => self.is_receiving_answer(peer, gather.patience.asked_at),
+            Some(_) | None => self.is_receiving_answer(peer, gather.hedge.asked_at),
         };
         !gather.unanswered().is_empty() && gather.unanswered().iter().all(is_queued)
     }
@@ -77,19 +76,19 @@ impl Paxos {
     }
 
     /// The least time allowed for an answer, since disks sync and processors are busy.
-    pub(super) fn least_patience(&self) -> Duration {
+    pub(super) fn least_hedge_delay(&self) -> Duration {
         self.config.timing.resend() / RESEND_PART
     }
 
-    /// The time at which [`Self::tick_patience`] is due.
-    pub(in crate::paxos) fn patience_timeout(&self) -> Option<Instant> {
+    /// The time at which [`Self::tick_hedging`] is due.
+    pub(in crate::paxos) fn hedging_timeout(&self) -> Option<Instant> {
         self.gathers.iter().filter_map(|(_, gather)| gather.gives_up_at()).min()
     }
 
     /// Gives up peers whose time has passed, and asks others in their place.
     ///
-    /// Invariant: afterwards no patience ends at or before `now`, or the timer would stay due.
-    pub(in crate::paxos) fn tick_patience(&mut self, now: Instant) {
+    /// Invariant: afterwards no hedge timer ends at or before `now`, or the timer would stay due.
+    pub(in crate::paxos) fn tick_hedging(&mut self, now: Instant) {
         let applied = self.acceptor.applied;
         let is_late = |gather: &Gather| gather.gives_up_at().is_some_and(|at| at <= now);
         let late = self.gathers.iter().filter(|(_, gather)| is_late(gather));
@@ -99,7 +98,7 @@ impl Paxos {
             // If this node's own link is full, other peers would answer no sooner.
             let is_queued = self.is_link_full() && self.are_shards_coming(now, slot);
             let Some(gather) = self.gathers.get_mut(slot) else { continue };
-            gather.patience.until = None;
+            gather.hedge.until = None;
             if is_queued {
                 continue;
             }
