@@ -132,7 +132,7 @@ fn by_datagrams(sender: &mut Side, receiver: &Receiver, segment_bytes: usize, by
             sender.socket.send(now, Transmit { to: receiver.address, segment_bytes, contents });
         }
         sender.socket.flush();
-        for _ in 0..PATIENCE {
+        for _ in 0..POLLS_MAX {
             if receiver.arrived.load(Ordering::Acquire) >= until {
                 return;
             }
@@ -196,7 +196,7 @@ const DATAGRAM_BYTES: usize = 8160;
 /// Maximum number of bytes that one call sends.
 const TRAIN_BYTES: usize = 65_000;
 /// Number of looks at the count of arrivals before lost datagrams are replaced.
-const PATIENCE: usize = 20_000;
+const POLLS_MAX: usize = 20_000;
 
 criterion_group!(benches, benchmark);
 criterion_main!(benches);

@@ -21,7 +21,7 @@ pub async fn answer<S: Store>(proxy: &Proxy<S>, path: &str) -> Option<Response> 
         // no row, because a value may be long, and may have to be collected from other nodes.
         "/ready" => {
             let read = proxy.store.probe(Op::Scan { start: Bytes::new(), limit: 0 });
-            match timeout(PATIENCE, read).await {
+            match timeout(CHECK_TIMEOUT, read).await {
                 Ok(Ok(_)) => Response::text(200, "ready\n"),
                 Ok(Err(_)) | Err(_) => Response::text(503, "the cluster does not answer\n"),
             }
@@ -35,7 +35,7 @@ pub async fn answer<S: Store>(proxy: &Proxy<S>, path: &str) -> Option<Response> 
 }
 
 async fn leader<S: Store>(proxy: &Proxy<S>) -> Option<String> {
-    let answer = timeout(PATIENCE, proxy.store.run(Op::Status)).await.ok()?.ok()?;
+    let answer = timeout(CHECK_TIMEOUT, proxy.store.run(Op::Status)).await.ok()?.ok()?;
     let Outcome::Status(status) = answer.outcome else { return None };
     let NodeStatus { leader, members, .. } = *status;
     let leader = leader?;
@@ -43,7 +43,7 @@ async fn leader<S: Store>(proxy: &Proxy<S>) -> Option<String> {
     Some(member.map_or(format!("n{leader}\n"), |member| format!("n{leader} {}\n", member.address)))
 }
 
-const PATIENCE: Duration = Duration::from_secs(1);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[cfg(test)]
 mod tests {
@@ -67,7 +67,7 @@ mod tests {
         }
 
         fn election_timeout(&self) -> Duration {
-            PATIENCE
+            CHECK_TIMEOUT
         }
 
         fn write_metrics(&self, _: &mut String) {}
@@ -84,7 +84,7 @@ mod tests {
                 max_clients: 1,
                 idle_timeout: None,
                 max_memory_bytes: 1 << 20,
-                patience: PATIENCE,
+                patience: CHECK_TIMEOUT,
                 password: None,
                 tls: None,
                 value_bytes: 1 << 20,

@@ -154,12 +154,12 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// `client` may have `max_outstanding` requests at a time. Others wait for `patience` at most.
+    /// `client` may have `max_outstanding` requests at a time. Others wait for `timeout` at most.
     #[must_use]
-    pub const fn new(client: AsyncClient, max_outstanding: usize, patience: Duration) -> Self {
+    pub const fn new(client: AsyncClient, max_outstanding: usize, timeout: Duration) -> Self {
         // An eighth stays free: each thread of the client has a fixed share of the limit, and the
         // load on the threads is not always even.
-        let permits = Permits::new(max_outstanding - max_outstanding / 8, patience);
+        let permits = Permits::new(max_outstanding - max_outstanding / 8, timeout);
         Self { client, permits }
     }
 }
@@ -198,12 +198,12 @@ impl Store for Cluster {
 #[derive(Debug)]
 struct Permits {
     free: Semaphore,
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl Permits {
-    const fn new(count: usize, patience: Duration) -> Self {
-        Self { free: Semaphore::const_new(count), patience }
+    const fn new(count: usize, timeout: Duration) -> Self {
+        Self { free: Semaphore::const_new(count), timeout }
     }
 
     async fn take(&self) -> Result<SemaphorePermit<'_>, RequestError> {
@@ -211,7 +211,7 @@ impl Permits {
         if let Ok(permit) = self.free.try_acquire() {
             return Ok(permit);
         }
-        let permit = tokio::time::timeout(self.patience, self.free.acquire()).await;
+        let permit = tokio::time::timeout(self.timeout, self.free.acquire()).await;
         permit.ok().and_then(Result::ok).ok_or(RequestError::Overloaded)
     }
 }

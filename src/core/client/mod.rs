@@ -272,7 +272,7 @@ impl ClientMachine {
         self.admit(now, operation.reading(mode, Some(at_least)))
     }
 
-    /// Asks one node for its status and waits for `patience`.
+    /// Asks one node for its status and waits for `timeout`.
     ///
     /// # Errors
     /// [`SubmitError`]; the operation was not started.
@@ -281,12 +281,12 @@ impl ClientMachine {
         now: Instant,
         session_index: usize,
         node: NodeId,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Token, SubmitError> {
         let Some(member) = self.place_of(node) else {
             return Err(SubmitError::NoNode { node });
         };
-        let deadline = now + patience;
+        let deadline = now + timeout;
         self.admit(now, PendingOperation::new(session_index, Op::Status, Some(member), deadline))
     }
 

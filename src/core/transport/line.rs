@@ -153,7 +153,7 @@ impl Transport {
                 peer.standing = Standing::Outside;
             }
             // A peer keeps its place if it gives a message up. Otherwise, a line that is longer
-            // than the senders' patience would let no message arrive.
+            // than the senders' timeout would let no message arrive.
             Standing::Waiting | Standing::New | Standing::Outside => {}
         }
         if peer.standing != Standing::Waiting && peer.inbox.first_long().is_some() {

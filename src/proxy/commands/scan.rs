@@ -102,7 +102,7 @@ impl<S: Store> CommandExecutor<S> {
         let proxy = &self.context.proxy;
         let (metrics, seconds) = (&proxy.metrics, proxy.started.elapsed().as_secs());
         let version = env!("CARGO_PKG_VERSION");
-        let status = tokio::time::timeout(STATUS_PATIENCE, self.status()).await;
+        let status = tokio::time::timeout(STATUS_TIMEOUT, self.status()).await;
         let status = status.ok().and_then(Result::ok);
         let cluster = status.map_or_else(
             || ("leader:none\r\n".to_owned(), String::new()),
@@ -258,7 +258,7 @@ const PAUSE_COST: usize = 1 << 20;
 const PERSISTENCE: &str =
     "loading:0\r\nrdb_bgsave_in_progress:0\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n";
 const RANGE_ROWS: u32 = 100;
-const STATUS_PATIENCE: Duration = Duration::from_secs(1);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 /// The version of Redis that these commands follow.
 const REDIS_VERSION: &str = "7.0.15";
 const OLD_CURSOR: &str =

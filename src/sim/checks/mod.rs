@@ -97,7 +97,7 @@ impl World {
     /// Checks that, once all nodes are level, every answer shows everything written before.
     fn check_level_reads(&self) -> Result<(), String> {
         let SimPhase::Level { applied } = self.phase else { return Ok(()) };
-        let since = self.patience.began();
+        let since = self.phase_timeout.began();
         let reads = self.history.operations.iter().filter(|read| read.invoked >= since);
         match reads.into_iter().find(|read| read.is_served() && read.slot < applied.0) {
             Some(read) => Err(format!("all were level at {applied}, and this came later: {read}")),

@@ -329,7 +329,7 @@ impl World {
             // Only the replacement of a lost member never has to wait for one.
             let is_stuck = has_lost_member
                 && !plan.replaces_lost(&self.nodes)
-                && plan.begun_at.is_some_and(|at| self.now.since(at) >= PATIENCE);
+                && plan.begun_at.is_some_and(|at| self.now.since(at) >= CHANGE_TIMEOUT);
             if is_stuck && !std::mem::replace(&mut plan.is_unwanted, true) {
                 *self.totals.faults.entry("change given up").or_default() += 1;
             }
@@ -472,7 +472,7 @@ const fn is_final(refusal: Refusal) -> bool {
 
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 /// The time after which the operator cancels a change that may wait for a lost member.
-const PATIENCE: Duration = Duration::from_secs(18);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(18);
 /// The most changes that wait at a time.
 const PLANS_MAX: usize = 4;
 /// The smallest size of a cluster after a removal, unless a member is lost.

@@ -38,7 +38,7 @@ use load::{Client, OpenOperation, PIPELINED, SimSession, key_names, local_epoch}
 use node::{NodeConfig, Pace, SEGMENT_BYTES, SimNode};
 use operator::Operator;
 use outsider::Outsider;
-use phase::{Missing, Patience, SimPhase};
+use phase::{Missing, PhaseTimeout, SimPhase};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -96,7 +96,7 @@ pub(super) struct World {
     pub(super) aimed_faults: Vec<Aimed>,
     pub(super) node_states: Vec<Option<NodeState>>,
     pub(super) phase: SimPhase,
-    pub(super) patience: Patience,
+    pub(super) phase_timeout: PhaseTimeout,
     /// Set in the runs that rest before their last reads.
     resting: Option<resting::Resting>,
     pub(super) missing: Vec<Missing>,
@@ -194,7 +194,7 @@ impl World {
             fault_ends: Vec::new(),
             aimed_faults: Vec::new(),
             phase: SimPhase::Faulty,
-            patience: Patience::of(SimPhase::Faulty, Instant::ZERO),
+            phase_timeout: PhaseTimeout::of(SimPhase::Faulty, Instant::ZERO),
             resting: Rng::new(seed ^ 0x2E57).chance(0.25).then(Default::default),
             missing: Vec::new(),
             power_cut_after_write: None,

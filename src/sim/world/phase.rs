@@ -73,13 +73,13 @@ impl Absence {
 
 /// The time limit of a phase.
 #[derive(Debug)]
-pub(crate) struct Patience {
+pub(crate) struct PhaseTimeout {
     began: Instant,
     give_up_at: Instant,
     least_gap: u64,
 }
 
-impl Patience {
+impl PhaseTimeout {
     pub(crate) const fn began(&self) -> Instant {
         self.began
     }
@@ -106,7 +106,7 @@ impl World {
     pub(crate) fn leave_faulty(&mut self) -> Result<(), String> {
         if self.is_beyond_recovery {
             self.phase = SimPhase::Whole { is_last: true };
-            self.patience.give_up_at = self.now + STANDSTILL;
+            self.phase_timeout.give_up_at = self.now + STANDSTILL;
             return Ok(());
         }
         self.check_claims()?;
@@ -127,7 +127,7 @@ impl World {
         match self.phase {
             SimPhase::Short if is_done => {
                 self.check_claims()?;
-                let lasted = self.now.since(self.patience.began);
+                let lasted = self.now.since(self.phase_timeout.began);
                 self.totals.longest_short = self.totals.longest_short.max(lasted);
                 self.become_whole();
             }
@@ -140,7 +140,7 @@ impl World {
                 if self.is_at_rest() && self.resting.is_some() {
                     self.say(|| "the cluster rests".to_owned());
                     self.phase = SimPhase::Resting;
-                    self.patience = Patience::of(self.phase, self.now);
+                    self.phase_timeout = PhaseTimeout::of(self.phase, self.now);
                 } else if self.is_at_rest() {
                     self.read_everywhere();
                 }
@@ -163,7 +163,7 @@ impl World {
         let applied = self.leader().map_or(Slot::ZERO, |leader| leader.state_digest().0);
         self.say(|| format!("all is level at {applied}"));
         self.phase = SimPhase::Level { applied };
-        self.patience = Patience::of(self.phase, self.now);
+        self.phase_timeout = PhaseTimeout::of(self.phase, self.now);
         for at in 0..self.clients.len() {
             self.restart_client(at);
             let keys = 0..self.scenario.key_count;
@@ -173,7 +173,11 @@ impl World {
 
     /// The end of a run whose cluster cannot recover.
     pub(super) fn ends_at(&self) -> Instant {
-        if self.is_beyond_recovery && self.is_healed() { self.patience.give_up_at } else { NEVER }
+        if self.is_beyond_recovery && self.is_healed() {
+            self.phase_timeout.give_up_at
+        } else {
+            NEVER
+        }
     }
 
     /// True if nothing is under way and all nodes have applied the same slots.
@@ -202,7 +206,7 @@ impl World {
             client.demands = demands;
         }
         self.clients_are_due();
-        self.patience = Patience::of(self.phase, self.now);
+        self.phase_timeout = PhaseTimeout::of(self.phase, self.now);
     }
 
     /// Lets as many nodes go missing as the cluster can do without. False if there are none.
@@ -321,14 +325,14 @@ impl World {
     /// Fails if the phase takes too long. A node may take long to catch up, a client may not.
     pub(super) fn check_progress(&mut self) -> Result<(), String> {
         let is_none_due = self.phase == SimPhase::Faulty || self.is_beyond_recovery;
-        if is_none_due || self.now <= self.patience.give_up_at {
+        if is_none_due || self.now <= self.phase_timeout.give_up_at {
             return Ok(());
         }
         let gap = self.gap();
-        let is_nearer = gap < self.patience.least_gap && self.phase != SimPhase::Short;
-        if is_nearer && self.now < self.patience.began + LEVEL_BOUND {
-            self.patience.give_up_at = self.now + LIVENESS_BOUND;
-            self.patience.least_gap = gap;
+        let is_nearer = gap < self.phase_timeout.least_gap && self.phase != SimPhase::Short;
+        if is_nearer && self.now < self.phase_timeout.began + LEVEL_BOUND {
+            self.phase_timeout.give_up_at = self.now + LIVENESS_BOUND;
+            self.phase_timeout.least_gap = gap;
             return Ok(());
         }
         let waiting = self.waiting();

@@ -23,7 +23,7 @@ pub(crate) struct Resting {
 impl World {
     /// Aims crashes at nodes that begin to clean, and returns true when the phase is over.
     pub(super) fn has_rested(&mut self) -> bool {
-        if self.now < self.patience.began() + CRASHES_END {
+        if self.now < self.phase_timeout.began() + CRASHES_END {
             (0..self.nodes.len()).for_each(|rank| self.aim_at_cleaning(rank));
             return false;
         }

@@ -277,9 +277,9 @@ impl Client {
         &mut self,
         nodes: &[NodeId],
     ) -> Result<Vec<(NodeId, Option<NodeStatus>)>, ClientError> {
-        let patience = self.status_timeout;
+        let timeout = self.status_timeout;
         let ask = |&node: &NodeId| {
-            self.start(move |machine, now| machine.submit_status(now, 0, node, patience))
+            self.start(move |machine, now| machine.submit_status(now, 0, node, timeout))
         };
         let asked = nodes.iter().map(ask).collect::<Result<Vec<_>, _>>()?;
         let status = |(node, pending): (&NodeId, PendingAnswer)| match wait_for(pending) {

@@ -115,7 +115,7 @@ impl ClientDriver {
         self.io.machine.submit(self.io.clock.now(), session_index, op)
     }
 
-    /// Asks one node for its status. The operation ends after `patience`.
+    /// Asks one node for its status. The operation ends after `timeout`.
     ///
     /// # Errors
     /// [`SubmitError`] if the window of the session is full, or there is no such node.
@@ -123,9 +123,9 @@ impl ClientDriver {
         &mut self,
         session_index: usize,
         node: NodeId,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Token, SubmitError> {
-        self.io.machine.submit_status(self.io.clock.now(), session_index, node, patience)
+        self.io.machine.submit_status(self.io.clock.now(), session_index, node, timeout)
     }
 
     /// Sends a command to the driver of one node.

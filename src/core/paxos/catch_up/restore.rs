@@ -93,8 +93,8 @@ impl Paxos {
     /// True if a peer is fetching this node's snapshot. Replacing it would make the peer start
     /// again.
     pub fn is_serving_index(&self, now: Instant) -> bool {
-        let patience = self.config.timing.resend() * TRIES_MAX;
-        self.restoring.served_at.is_some_and(|at| now.since(at) < patience)
+        let timeout = self.config.timing.resend() * TRIES_MAX;
+        self.restoring.served_at.is_some_and(|at| now.since(at) < timeout)
     }
 
     /// The slot that the next snapshot must cover for a peer that no log can help any more; zero if

@@ -131,7 +131,7 @@ impl Chain {
         peers: &BTreeMap<u8, PeerState>,
         timing: &Timing,
     ) -> NodeSet {
-        let patience = timing.election() / PATIENCE_PART;
+        let slack = timing.election() / SLACK_PART;
         let (mut late, mut fetched) = (NodeSet::EMPTY, Vec::new());
         for (slot, value) in &mut self.passing {
             let next = value.ahead[0];
@@ -141,13 +141,13 @@ impl Chain {
                     fetched.push((*slot, next));
                     false
                 }
-                Some(_) if value.first_hop.is_some() => now > value.due_at + patience,
+                Some(_) if value.first_hop.is_some() => now > value.due_at + slack,
                 // No time is known for the first hop, but the own transport sees all of it.
                 Some(peer) => {
-                    if peer.under_way_since.is_some_and(|at| at <= value.moved_at + patience) {
+                    if peer.under_way_since.is_some_and(|at| at <= value.moved_at + slack) {
                         value.due_at = now;
                     }
-                    peer.silence > patience || now > value.due_at + timing.election()
+                    peer.silence > slack || now > value.due_at + timing.election()
                 }
             };
             if is_late {
@@ -188,7 +188,7 @@ impl Paxos {
 
 /// A hop may take so many times as long as the first one, and this part of an election timeout more.
 const HOP_TIMES: u32 = 4;
-const PATIENCE_PART: u32 = 6;
+const SLACK_PART: u32 = 6;
 /// The time by which the first hop may exceed [`HOP_TIMES`] a later one.
 const SLOW_HEAD: Duration = Duration::from_millis(60);
 const BYPASS_MAX: Duration = Duration::from_secs(30);

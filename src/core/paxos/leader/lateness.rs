@@ -2,7 +2,7 @@
 //!
 //! A follower is late if a value waits for it that enough others have acknowledged, and its transport
 //! is silent too. It is still sent values, but the others get shards enough to choose them without
-//! it (rule 8). That costs bytes, so each false alarm doubles the patience for a while.
+//! it (rule 8). That costs bytes, so each false alarm doubles the timeout for a while.
 
 use super::{Leader, Resend};
 use crate::config::Timing;
@@ -33,7 +33,7 @@ impl Lateness {
         self.late.remove(node);
     }
 
-    fn patience(&self, now: Instant, least: Duration) -> Duration {
+    fn timeout(&self, now: Instant, least: Duration) -> Duration {
         least * (1 << self.calm_at.since(now).as_secs().div_ceil(ALARM_SECONDS).min(5))
     }
 }
@@ -49,8 +49,8 @@ impl Leader {
         }
         // The other policies fall back on full copies, so that an error costs them more.
         let part = if self.rules().policy.is_adaptive() { 20 } else { 4 };
-        let patience = self.lateness.patience(now, timing.election() / part);
-        let silent = self.voters().filter(|(_, peer)| peer.is_able() && peer.silence >= patience);
+        let timeout = self.lateness.timeout(now, timing.election() / part);
+        let silent = self.voters().filter(|(_, peer)| peer.is_able() && peer.silence >= timeout);
         silent.map(|(node, _)| node).filter(|node| !has_it(*node)).collect()
     }
 }

@@ -15,7 +15,7 @@ pub(super) mod propose;
 pub(super) mod room;
 mod sending;
 
-pub(super) use sending::{PATIENCE_RESENDS, Resend};
+pub(super) use sending::{Resend, TIMEOUT_RESENDS};
 
 use super::acceptor::is_near;
 use super::assignment::grown;
@@ -109,8 +109,8 @@ pub(super) struct PeerState {
 }
 
 impl Leader {
-    /// True if no live peer has the missing chosen slots and `patience` has passed.
-    fn is_lacking(&mut self, now: Instant, own: u8, applied: Slot, patience: Duration) -> bool {
+    /// True if no live peer has the missing chosen slots and `timeout` has passed.
+    fn is_lacking(&mut self, now: Instant, own: u8, applied: Slot, timeout: Duration) -> bool {
         let mut others = self.peers.iter().filter(|(node, _)| **node != own);
         let is_there = others.any(|(_, peer)| peer.is_alive && peer.applied > applied);
         if applied >= self.commit || is_there {
@@ -119,7 +119,7 @@ impl Leader {
         }
         match self.lacking_since {
             Some((at, since)) if at == applied => {
-                !enforced(Rule::WaitForSlotsIsBounded, now.since(since) < patience)
+                !enforced(Rule::WaitForSlotsIsBounded, now.since(since) < timeout)
             }
             Some(_) | None => {
                 self.lacking_since = Some((applied, now));

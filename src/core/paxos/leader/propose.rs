@@ -8,7 +8,7 @@ use super::confirmers::Confirmers;
 use super::lateness::Lateness;
 use super::lease::HeartbeatTimes;
 use super::proposal::{Acks, InFlight, Proposal};
-use super::{Leader, PATIENCE_RESENDS, PeerState, cut, place_of};
+use super::{Leader, PeerState, TIMEOUT_RESENDS, cut, place_of};
 use crate::config::policies::Pick;
 use crate::config::policies::delay_model::DelayModel;
 use crate::config::{Configuration, EpochConfig, NamedPolicy};
@@ -214,7 +214,7 @@ impl Paxos {
 
     fn start(&mut self, now: Instant, meta: ValueMeta, shards: Vec<Shard>, c: u8) {
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
-        let patience = self.config.timing.resend() * PATIENCE_RESENDS;
+        let timeout = self.config.timing.resend() * TIMEOUT_RESENDS;
         let message_bytes = self.limits().message_bytes();
         let is_relayed = meta.code.k() == 1 && meta.payload_bytes > 0 && self.policy().is_relayed();
         let Role::Leader(leader) = &mut self.role else { return };
@@ -269,7 +269,7 @@ impl Paxos {
             also,
             c,
             sent_at: now,
-            send_again_at: now + patience,
+            send_again_at: now + timeout,
             tries: 0,
             is_chosen: false,
         };

@@ -72,7 +72,7 @@ impl Paxos {
     /// Campaigns again without its open puts, if the first of them has lacked room for an election
     /// timeout. A value of an earlier ballot may have been answered, and must stay (rule 27).
     pub(super) fn withdraw_without_room(&mut self, now: Instant) {
-        let patience = self.config.timing.election() + self.grace();
+        let timeout = self.config.timing.election() + self.grace();
         let lacks_room = self.room() == Room::Lacking;
         let Role::Leader(leader) = &mut self.role else { return };
         let (ballot, commit) = (leader.ballot, leader.commit);
@@ -85,7 +85,7 @@ impl Paxos {
         let (_, since) =
             leader.stuck_since.filter(|(at, _)| *at == commit).unwrap_or((commit, now));
         leader.stuck_since = Some((commit, since));
-        if now.since(since) >= patience {
+        if now.since(since) >= timeout {
             self.step_down(now, "withdraws puts for which too few disks have room");
             self.campaign(self.next_ballot(), ballot);
             if let Role::Candidate(candidacy) = &mut self.role {

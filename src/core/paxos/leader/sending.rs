@@ -45,7 +45,7 @@ impl Paxos {
     /// is sent when the node has come near enough ([`Resend::Above`]), whatever time has passed.
     pub(in crate::paxos) fn send_again(&mut self, now: Instant, what: Resend) {
         let resend = self.config.timing.resend();
-        let patience = resend * PATIENCE_RESENDS;
+        let timeout = resend * TIMEOUT_RESENDS;
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
 
         let Role::Leader(leader) = &mut self.role else { return };
@@ -89,11 +89,11 @@ impl Paxos {
             match what {
                 Resend::Overdue => {
                     proposal.tries =
-                        (proposal.tries + u32::from(is_sent)).min(PATIENCE_DOUBLINGS_MAX);
-                    proposal.send_again_at = now + patience * (1 << proposal.tries);
+                        (proposal.tries + u32::from(is_sent)).min(TIMEOUT_DOUBLINGS_MAX);
+                    proposal.send_again_at = now + timeout * (1 << proposal.tries);
                 }
                 Resend::Above(..) if is_sent => {
-                    proposal.send_again_at = proposal.send_again_at.min(now + patience);
+                    proposal.send_again_at = proposal.send_again_at.min(now + timeout);
                 }
                 Resend::Everything | Resend::To(_) | Resend::Above(..) => {}
             }
@@ -172,5 +172,5 @@ fn without_under_way(peers: &BTreeMap<u8, PeerState>, given_at: Instant) -> Node
 
 /// The number of resend times after which an unacknowledged proposal is sent again. The wait then
 /// doubles each time.
-pub(in crate::paxos) const PATIENCE_RESENDS: u32 = 8;
-const PATIENCE_DOUBLINGS_MAX: u32 = 5;
+pub(in crate::paxos) const TIMEOUT_RESENDS: u32 = 8;
+const TIMEOUT_DOUBLINGS_MAX: u32 = 5;

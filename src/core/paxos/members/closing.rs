@@ -81,9 +81,9 @@ impl Paxos {
         match leader.closing {
             Closing::NotBefore(at) if now < at => {}
             Closing::NotBefore(_) => {
-                let is_patient = now.since(leader.entered_at) < election * PATIENCE_ELECTIONS;
+                let must_keep_up = now.since(leader.entered_at) < election * CATCH_UP_ELECTIONS;
                 let near = Slot(leader.commit.0.saturating_sub(self.near_slots()));
-                let enough = if is_patient { leader.commit_history.older } else { near };
+                let enough = if must_keep_up { leader.commit_history.older } else { near };
                 let is_ready = self.is_ready(now, leader, &after, enough)
                     && self.shortfall(&after, self.level(leader, Slot::ZERO)).is_none();
                 // Only another leader can tell for how long this node's disk has been full.
@@ -203,7 +203,7 @@ impl Paxos {
     }
 
     fn lost_after(&self) -> Duration {
-        LOST_AFTER.max(self.config.timing.election() * PATIENCE_ELECTIONS)
+        LOST_AFTER.max(self.config.timing.election() * CATCH_UP_ELECTIONS)
     }
 }
 
@@ -218,7 +218,7 @@ pub(in crate::paxos) fn excused(configuration: &Configuration, lost: NodeSet) ->
 /// A member counts as lost after so long a silence, which a restart rarely takes.
 const LOST_AFTER: Duration = Duration::from_secs(10);
 /// The number of election timeouts after which it is enough to be near.
-const PATIENCE_ELECTIONS: u32 = 16;
+const CATCH_UP_ELECTIONS: u32 = 16;
 /// The least distance that counts as near.
 const NEAR_SLOTS_MIN: u64 = 64;
 /// The number of parts in an election timeout. A node keeps up if it has what was chosen one to two

@@ -1,8 +1,8 @@
 //! Elections under partial connectivity: each shape held long, every policy.
 //!
 //! Law: while one node has links in both directions with as many nodes as a leader needs, some
-//! leader commits at least every [`PATIENCE`]. Campaigns stay few whether or not any node can lead.
-//! A cut link loses messages, or holds them until it is up again as the transport does.
+//! leader commits at least every [`COMMIT_TIMEOUT`]. Campaigns stay few whether or not any node can
+//! lead. A cut link loses messages, or holds them until it is up again as the transport does.
 
 use super::super::{Message, RoleName};
 use super::cluster::{Cluster, Flight};
@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 
 /// The longest time from the beginning of a shape to the first commit, and between two commits: a
 /// leader steps down (one timeout), a follower notices (two at most), and one attempt may fail.
-const PATIENCE: Duration = Duration::from_millis(4000);
+const COMMIT_TIMEOUT: Duration = Duration::from_millis(4000);
 const STEP: Duration = Duration::from_millis(25);
 
 /// What becomes of a message on a link that is down.
@@ -120,7 +120,7 @@ impl LinkTest {
     }
 
     /// Holds a shape, and returns the number of campaigns started meanwhile. With `is_live` a value
-    /// must be chosen at least every [`PATIENCE`].
+    /// must be chosen at least every [`COMMIT_TIMEOUT`].
     fn hold(&mut self, name: &str, span_ms: u64, is_live: bool, up: Up<'_>) -> u64 {
         let campaigns = self.campaigns();
         let mut progress = (self.cluster.chosen.len(), self.cluster.now);
@@ -138,7 +138,7 @@ impl LinkTest {
                 self.longest_wait = self.longest_wait.max(waited);
             }
             assert!(
-                !is_live || waited <= PATIENCE,
+                !is_live || waited <= COMMIT_TIMEOUT,
                 "{name} ({}): nothing chosen for {waited:?} at {} ms: {}",
                 self.what,
                 step * 25,

@@ -20,14 +20,14 @@ fn datagram_bytes(network: &mut TestNetwork) -> usize {
     network.node(A).peer_stats(address(B)).unwrap().datagram_bytes + seal_bytes
 }
 
-/// Sends messages of many lengths. All must arrive within `patience`, and so must later short ones.
-fn check_delivery(network: &mut TestNetwork, patience: Duration) {
+/// Sends messages of many lengths. All must arrive within `timeout`, and so must later short ones.
+fn check_delivery(network: &mut TestNetwork, timeout: Duration) {
     let before = network.message_count(B);
     let sizes = [100, 1190, 1300, 1440, 5000, 8100, 100_000, 10];
     for (number, bytes) in (0..).zip(sizes) {
         network.send(A, B, message(number, bytes));
     }
-    network.run_until(patience, |network| network.message_count(B) == before + sizes.len());
+    network.run_until(timeout, |network| network.message_count(B) == before + sizes.len());
     check_exactly_once(network.messages(B).split_off(before), &sizes);
 }
 

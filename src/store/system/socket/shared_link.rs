@@ -39,7 +39,7 @@ impl SharedLink {
     /// Keeps other nodes off the link, and returns the time at which its queue will be empty. The
     /// wait is bounded, because an experiment may have paused the holder.
     pub(super) fn lock(&self) -> Instant {
-        let deadline = self.clock.now() + PATIENCE;
+        let deadline = self.clock.now() + TIMEOUT;
         while self.file.try_lock().is_err() && self.clock.now() < deadline {
             std::thread::sleep(Duration::from_micros(1));
         }
@@ -66,4 +66,4 @@ impl SharedLink {
 }
 
 const ENTRIES: u64 = 1 << 16;
-const PATIENCE: Duration = Duration::from_millis(5);
+const TIMEOUT: Duration = Duration::from_millis(5);
