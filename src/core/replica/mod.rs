@@ -443,7 +443,7 @@ impl Replica {
         if let Some(read) = self.continue_scrub_reads() {
             return Some(read);
         }
-        self.ask_read_point(now);
+        self.ask_read_index(now);
         while self.batch.is_none() {
             self.resume_promise(now);
             match self.paxos.poll_output(now) {

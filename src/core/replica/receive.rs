@@ -1,7 +1,7 @@
 //! Incoming messages of nodes and requests of clients, each accepted or refused.
 
 use super::greeting::Greeting;
-use super::reads::points;
+use super::reads::read_index;
 use super::writes::Caller;
 use super::{Replica, relay};
 use crate::events::REFUSES_PEER;
@@ -38,7 +38,7 @@ impl Replica {
 
     fn handle_message(&mut self, now: Instant, (from, party): (SocketAddr, Party), bytes: Bytes) {
         let is_taken = match bytes.first() {
-            Some(&(Envelope::KIND | Greeting::KIND | relay::KIND | points::KIND))
+            Some(&(Envelope::KIND | Greeting::KIND | relay::KIND | read_index::KIND))
                 if !enforced(Rule::OnlyMembersSpeakPaxos, party != Party::Client) =>
             {
                 self.false_member_count += 1;
@@ -53,7 +53,7 @@ impl Replica {
                 Err(_) => false,
             },
             Some(&relay::KIND) => self.handle_relayed(now, from, &bytes),
-            Some(&points::KIND) => self.handle_read_point(now, from, &bytes),
+            Some(&read_index::KIND) => self.handle_read_index(now, from, &bytes),
             Some(&Request::KIND) => match Request::decode(bytes) {
                 Ok(request) => {
                     self.answer(now, from, request);

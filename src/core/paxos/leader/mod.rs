@@ -345,8 +345,8 @@ impl Paxos {
     }
 
     /// What a linearizable read must wait for: the heartbeat that confirms this leadership (compare
-    /// [`Self::confirmed_sequence`]), and the slot that must be applied. `None` if this node does
-    /// not lead.
+    /// [`Self::confirmed_sequence`]), and the read index, the slot that must be applied. `None` if
+    /// this node does not lead.
     pub fn read_point(&mut self) -> Option<(u64, Slot)> {
         let Role::Leader(leader) = &mut self.role else { return None };
         leader.confirmers.is_wanted = true;

@@ -5,14 +5,14 @@
 //! be gone on every node. The read is then repeated on a later state.
 //!
 //! Rule: a linearizable read returns the version that its key has once the read is confirmed and
-//! its read point is applied. The value that the key has on arrival is gathered meanwhile, and is
+//! its read index is applied. The value that the key has on arrival is gathered meanwhile, and is
 //! the answer if the version is still the same. Invariant: no read without `served_at` is answered.
 
 pub(super) mod ahead;
 #[cfg(test)]
 mod early_tests;
 mod held;
-pub(super) mod points;
+pub(super) mod read_index;
 #[cfg(test)]
 mod tests;
 
@@ -33,7 +33,7 @@ use std::collections::{BTreeMap, VecDeque};
 pub(super) struct Reads {
     /// Reads that are not yet confirmed, in order of arrival.
     unconfirmed: VecDeque<Unconfirmed>,
-    points: points::ReadPoints,
+    indexes: read_index::ReadIndexes,
     /// Confirmed reads that are not yet served, oldest first.
     held: VecDeque<held::Held>,
     /// Size of the long answers that this loop iteration has begun.
@@ -63,7 +63,7 @@ struct Unconfirmed {
     /// The open read that gathers its value early.
     early: Option<u64>,
     /// Set on a follower, where `slot` is beyond all others until the leader has named it.
-    question: Option<points::Awaited>,
+    question: Option<read_index::Awaited>,
 }
 
 #[derive(Debug)]
@@ -141,7 +141,7 @@ impl Replica {
                 self.reads.unconfirmed.push_back(read);
             }
             None if from == ReadFrom::Any && self.can_ask_leader() => {
-                self.await_read_point(now, caller, op)
+                self.await_read_index(now, caller, op)
             }
             None => {
                 let leader = self.paxos.leader().map(|node| node.0);
@@ -152,7 +152,7 @@ impl Replica {
 
     /// Serves the reads that are confirmed and applied, and starts to gather missing values.
     pub(super) fn advance_reads(&mut self, now: Instant) {
-        self.give_read_points(now);
+        self.give_read_indexes(now);
         if !self.reads.unconfirmed.is_empty() {
             let confirmed = self.paxos.confirmed_sequence();
             let applied = self.state.applied();
@@ -204,7 +204,7 @@ impl Replica {
         Some(id)
     }
 
-    /// Serves a read whose read point is confirmed and applied.
+    /// Serves a read whose read index is confirmed and applied.
     fn serve_confirmed(&mut self, now: Instant, read: Unconfirmed) {
         let give_up_at = self.read_give_up_at(now);
         if let Some(id) = read.early
@@ -356,7 +356,7 @@ impl Replica {
     /// Refuses reads whose values cannot be gathered in time, and repeats those whose versions were
     /// superseded.
     pub(super) fn tick_reads(&mut self, now: Instant) {
-        if self.read_point_timeout().is_some_and(|at| at <= now) {
+        if self.read_index_timeout().is_some_and(|at| at <= now) {
             self.drop_unconfirmed(now);
         }
         if self.reads.tick_at.is_none_or(|at| at > now) {
@@ -411,13 +411,13 @@ impl Replica {
 
     pub(super) fn reads_timeout(&self) -> Option<Instant> {
         let held = self.reads.held_timeout(&self.config.cluster.limits);
-        self.reads.tick_at.into_iter().chain(held).chain(self.read_point_timeout()).min()
+        self.reads.tick_at.into_iter().chain(held).chain(self.read_index_timeout()).min()
     }
 
-    /// Refuses the unconfirmed reads after a change of role, or when no read point comes.
+    /// Refuses the unconfirmed reads after a change of role, or when no read index comes.
     pub(super) fn drop_unconfirmed(&mut self, now: Instant) {
         let leader = self.paxos.leader().map(|node| node.0);
-        self.reads.points.owed.clear();
+        self.reads.indexes.owed.clear();
         for read in std::mem::take(&mut self.reads.unconfirmed) {
             if let Some(id) = read.early {
                 self.close(id);

@@ -1,4 +1,4 @@
-//! Read points, by which followers answer linearizable reads (rule 25).
+//! Read indexes, by which followers answer linearizable reads (rule 25).
 //!
 //! A follower asks once in a loop iteration for all reads that have arrived in it. The leader treats
 //! the question like a read of its own, and answers with the slot in place of a value.
@@ -19,16 +19,16 @@ use std::net::SocketAddr;
 pub(in crate::replica) const KIND: u8 = 7;
 
 #[derive(Debug, Default)]
-pub(super) struct ReadPoints {
+pub(super) struct ReadIndexes {
     /// The number of this node's last question.
     asked: u64,
     /// The questions that this leader owes an answer, each with its heartbeat and its slot.
-    pub(super) owed: VecDeque<(ReadPoint, (u64, Slot))>,
+    pub(super) owed: VecDeque<(ReadIndexMessage, (u64, Slot))>,
 }
 
 /// A question, or with a slot its answer.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct ReadPoint {
+pub(super) struct ReadIndexMessage {
     from: u8,
     incarnation: u64,
     /// The random name of the asking process, and the number of its question.
@@ -44,7 +44,7 @@ pub(super) struct Awaited {
 }
 
 impl Replica {
-    /// True if this follower can get read points, and has a state to serve them from.
+    /// True if this follower can get read indexes, and has a state to serve them from.
     pub(super) fn can_ask_leader(&self) -> bool {
         let able = self.paxos.features.with(crate::paxos::Feature::ReadPoints);
         self.paxos.leader().is_some_and(|leader| able.contains(leader.0))
@@ -52,9 +52,9 @@ impl Replica {
     }
 
     /// Lets a read wait for the answer to the next question.
-    pub(super) fn await_read_point(&mut self, now: Instant, caller: Caller, op: Op) {
+    pub(super) fn await_read_index(&mut self, now: Instant, caller: Caller, op: Op) {
         let give_up_at = now + self.config.cluster.timing.election() + self.paxos.grace();
-        let question = Some(Awaited { number: self.reads.points.asked + 1, give_up_at });
+        let question = Some(Awaited { number: self.reads.indexes.asked + 1, give_up_at });
         let (early, slot) = (self.open_early(now, caller, &op), Slot(u64::MAX));
         self.reads.unconfirmed.push_back(Unconfirmed {
             caller,
@@ -67,39 +67,41 @@ impl Replica {
     }
 
     /// Sends the question that the latest reads wait for, if they do.
-    pub(in crate::replica) fn ask_read_point(&mut self, now: Instant) {
+    pub(in crate::replica) fn ask_read_index(&mut self, now: Instant) {
         if let Some(Awaited { number, .. }) =
             self.reads.unconfirmed.back().and_then(|of| of.question)
-            && number > self.reads.points.asked
+            && number > self.reads.indexes.asked
             && let Some(leader) = self.paxos.leader()
         {
-            self.reads.points.asked = number;
-            self.send_read_point(now, leader.0, (self.greetings.life, number), None);
+            self.reads.indexes.asked = number;
+            self.send_read_index(now, leader.0, (self.greetings.life, number), None);
         }
     }
 
     /// The time at which a follower refers its waiting reads to the leader.
-    pub(super) fn read_point_timeout(&self) -> Option<Instant> {
+    pub(super) fn read_index_timeout(&self) -> Option<Instant> {
         Some(self.reads.unconfirmed.front()?.question?.give_up_at)
     }
 
     /// Handles a question or an answer. Returns false if it is garbage.
-    pub(in crate::replica) fn handle_read_point(
+    pub(in crate::replica) fn handle_read_index(
         &mut self,
         now: Instant,
         from: SocketAddr,
         bytes: &[u8],
     ) -> bool {
-        let Ok(point) = unpack::<ReadPoint>(&bytes[1..], "read point") else { return false };
-        if point.from >= NODES_MAX
-            || !self.hears(now, from, (NodeId(point.from), point.incarnation))
+        let Ok(message) = unpack::<ReadIndexMessage>(&bytes[1..], "read index") else {
+            return false;
+        };
+        if message.from >= NODES_MAX
+            || !self.hears(now, from, (NodeId(message.from), message.incarnation))
         {
             return false;
         }
-        let ((life, number), applied) = (point.question, self.state.applied());
-        match point.slot.map(Slot) {
-            None if self.reads.points.owed.len() < OWED_MAX => {
-                self.reads.points.owed.extend(self.paxos.read_point().map(|at| (point, at)));
+        let ((life, number), applied) = (message.question, self.state.applied());
+        match message.slot.map(Slot) {
+            None if self.reads.indexes.owed.len() < OWED_MAX => {
+                self.reads.indexes.owed.extend(self.paxos.read_point().map(|at| (message, at)));
             }
             Some(slot) if life == self.greetings.life => {
                 let skips = slot > applied && LaterMutant::ReadsBeforeReadPoint.breaks();
@@ -115,26 +117,30 @@ impl Replica {
     }
 
     /// Answers the questions for which this leader could now answer a read.
-    pub(super) fn give_read_points(&mut self, now: Instant) {
+    pub(super) fn give_read_indexes(&mut self, now: Instant) {
         while let Some((asked, (_, slot))) =
-            self.reads.points.owed.pop_front_if(|(_, (sequence, slot))| {
+            self.reads.indexes.owed.pop_front_if(|(_, (sequence, slot))| {
                 *slot <= self.state.applied() && *sequence <= self.paxos.confirmed_sequence()
             })
         {
-            self.send_read_point(now, asked.from, asked.question, Some(slot.0));
+            self.send_read_index(now, asked.from, asked.question, Some(slot.0));
             self.paxos.tell_commit(now);
         }
     }
 
-    fn send_read_point(&mut self, now: Instant, to: u8, question: (u64, u64), slot: Option<u64>) {
-        let point =
-            ReadPoint { from: self.config.node.0, incarnation: self.incarnation, question, slot };
+    fn send_read_index(&mut self, now: Instant, to: u8, question: (u64, u64), slot: Option<u64>) {
+        let message = ReadIndexMessage {
+            from: self.config.node.0,
+            incarnation: self.incarnation,
+            question,
+            slot,
+        };
         if let Some(address) = self.greeted_address(now, to) {
             // Reads whose message finds no room go to the leader after their time.
             let _ = self.transport.send(
                 now,
                 address,
-                &[Bytes::from_static(&[KIND]), pack(&point).into()],
+                &[Bytes::from_static(&[KIND]), pack(&message).into()],
             );
         }
     }
