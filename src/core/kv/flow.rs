@@ -43,13 +43,18 @@ pub struct Flow {
     is_flushed: bool,
     /// The time of the last input, answer, sent byte or stop.
     active_at: Instant,
-    /// The start of the present period in which the client must read or write, and the bytes that
-    /// it has moved in it.
-    reading_since: (Instant, usize),
+    progress: Progress,
     check_at: Instant,
     stopped_at: Option<Instant>,
     /// Bytes read after the wait for a pause had ended.
     late_bytes: usize,
+}
+
+/// The present period in which the client must read or write.
+#[derive(Clone, Copy, Debug)]
+struct Progress {
+    since: Instant,
+    moved_bytes: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,7 +78,7 @@ impl Flow {
             unsent_bytes: 0,
             is_flushed: true,
             active_at: now,
-            reading_since: (now, 0),
+            progress: Progress { since: now, moved_bytes: 0 },
             check_at: now + limits.check_interval(),
             stopped_at: None,
             late_bytes: 0,
@@ -150,7 +155,7 @@ impl Flow {
     /// Handles the end of a command, whose answer of `bytes` now waits to be sent.
     pub fn handle_answer(&mut self, now: Instant, bytes: usize) {
         if !self.is_sending() {
-            self.reading_since = (now, 0);
+            self.progress = Progress { since: now, moved_bytes: 0 };
         }
         self.running -= 1;
         self.unsent_bytes += bytes;
@@ -166,9 +171,9 @@ impl Flow {
 
     fn count_progress(&mut self, now: Instant, bytes: usize) {
         self.active_at = now;
-        self.reading_since.1 += bytes;
-        if self.reading_since.1 >= self.unsent_bytes / READ_PART {
-            self.reading_since = (now, 0);
+        self.progress.moved_bytes += bytes;
+        if self.progress.moved_bytes >= self.unsent_bytes / READ_PART {
+            self.progress = Progress { since: now, moved_bytes: 0 };
         }
     }
 
@@ -198,7 +203,7 @@ impl Flow {
         self.check_at = now + self.limits.check_interval();
         let silence = if self.is_quiet() { now.since(self.active_at) } else { Duration::ZERO };
         let awaits_client = self.is_sending() && self.running == 0;
-        let is_stuck = awaits_client && now.since(self.reading_since.0) >= STUCK_MAX;
+        let is_stuck = awaits_client && now.since(self.progress.since) >= STUCK_MAX;
         if is_stuck || holds_memory && silence >= STUCK_MAX {
             return Some(Cut::Slow);
         }

@@ -15,18 +15,19 @@ pub(super) struct MemoryLog {
     /// Slots with several shards that were not visited yet.
     pub(super) surplus: BTreeSet<Slot>,
     /// Slot of the latest index snapshot, and its parts so far.
-    index: (Slot, Vec<Bytes>),
+    index_slot: Slot,
+    index_parts: Vec<Bytes>,
     payload_bytes: u64,
     max_bytes: u64,
 }
 
 impl MemoryLog {
     pub(super) const fn new(max_bytes: u64) -> Self {
-        let index = (Slot::ZERO, Vec::new());
         Self {
             values: BTreeMap::new(),
             surplus: BTreeSet::new(),
-            index,
+            index_slot: Slot::ZERO,
+            index_parts: Vec::new(),
             payload_bytes: 0,
             max_bytes,
         }
@@ -51,9 +52,9 @@ impl MemoryLog {
                 }
                 Record::Index { slot, part, bytes, .. } => {
                     if *part == 0 {
-                        self.index = (*slot, Vec::new());
+                        (self.index_slot, self.index_parts) = (*slot, Vec::new());
                     }
-                    self.index.1.push(bytes.clone());
+                    self.index_parts.push(bytes.clone());
                 }
                 Record::Promise { .. } | Record::Chosen { .. } | Record::Peer { .. } => {}
             }
@@ -71,9 +72,8 @@ impl MemoryLog {
     }
 
     pub(super) fn read_index_part(&self, slot: Slot, part: u32) -> Option<(u32, Bytes)> {
-        let (latest, parts) = &self.index;
-        let count = u32::try_from(parts.len()).ok()?;
-        (*latest == slot).then_some((count, parts.get(part as usize)?.clone()))
+        let count = u32::try_from(self.index_parts.len()).ok()?;
+        (self.index_slot == slot).then_some((count, self.index_parts.get(part as usize)?.clone()))
     }
 
     pub(super) fn reclaim(&mut self, slots: &[Slot]) {

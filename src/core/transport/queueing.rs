@@ -14,15 +14,12 @@ pub(super) struct Queueing {
     /// The round trip without queues, and the shortest one ever.
     base: Duration,
     least: Duration,
-    /// The start of the present round, and its shortest round trip.
-    round: (Instant, Duration),
+    round: Round,
     /// The shortest round trip of the last round.
     standing: Duration,
-    /// The sum and number of the present round's round trips, and the mean of the last round's.
-    sum: (Duration, u32),
+    /// The mean round trip of the last round.
     mean: Duration,
-    /// The number of the present period, and its shortest round trip.
-    period: (u64, Duration),
+    period: Period,
     /// The end of a drain that is not judged yet, and the queue before it.
     drain: Option<(Instant, Duration)>,
     /// True if the last drain found a real queue, so that the next one can wait longer.
@@ -31,17 +28,38 @@ pub(super) struct Queueing {
     lag: (Duration, Instant),
 }
 
+/// The round trips that were measured in the present round.
+#[derive(Clone, Debug)]
+struct Round {
+    began_at: Instant,
+    min_rtt: Duration,
+    rtt_sum: Duration,
+    rtt_count: u32,
+}
+
+impl Round {
+    const fn new(began_at: Instant) -> Self {
+        Self { began_at, min_rtt: Duration::MAX, rtt_sum: Duration::ZERO, rtt_count: 0 }
+    }
+}
+
+/// The present period of the clock. A drain may begin when it ends.
+#[derive(Clone, Debug)]
+struct Period {
+    number: u64,
+    min_rtt: Duration,
+}
+
 impl Queueing {
     pub const fn new() -> Self {
         Self {
             base: Duration::MAX,
             least: Duration::MAX,
-            round: (Instant::ZERO, Duration::MAX),
+            round: Round::new(Instant::ZERO),
             standing: Duration::ZERO,
-            sum: (Duration::ZERO, 0),
             mean: Duration::ZERO,
             has_drained: false,
-            period: (0, Duration::ZERO),
+            period: Period { number: 0, min_rtt: Duration::ZERO },
             drain: None,
             lag: (Duration::ZERO, Instant::ZERO),
         }
@@ -51,17 +69,19 @@ impl Queueing {
     pub fn sample(&mut self, now: Instant, sent_at: Instant, rtt: Duration) -> bool {
         (self.base, self.least) = (self.base.min(rtt), self.least.min(rtt));
         self.follow_path(now, sent_at, rtt);
-        self.round.1 = self.round.1.min(rtt);
-        self.sum = (self.sum.0 + rtt, self.sum.1 + 1);
-        if sent_at < self.round.0 {
+        self.round.min_rtt = self.round.min_rtt.min(rtt);
+        self.round.rtt_sum += rtt;
+        self.round.rtt_count += 1;
+        if sent_at < self.round.began_at {
             return false;
         }
-        let lag = self.standing.min(self.round.1).saturating_sub(self.least);
+        let lag = self.standing.min(self.round.min_rtt).saturating_sub(self.least);
         if lag >= self.lag(now) * 3 / 4 {
             self.lag = (lag.max(self.lag(now)), now + MEMORY);
         }
-        (self.standing, self.round) = (self.round.1, (now, Duration::MAX));
-        (self.mean, self.sum) = (self.sum.0 / self.sum.1, (Duration::ZERO, 0));
+        self.standing = self.round.min_rtt;
+        self.mean = self.round.rtt_sum / self.round.rtt_count;
+        self.round = Round::new(now);
         true
     }
 
@@ -116,21 +136,21 @@ impl Queueing {
     }
 
     fn follow_path(&mut self, now: Instant, sent_at: Instant, rtt: Duration) {
-        self.period.1 = self.period.1.min(rtt);
-        let (number, shortest) = (now.as_nanos() / PERIOD_NANOS, self.period.1);
+        self.period.min_rtt = self.period.min_rtt.min(rtt);
+        let (number, shortest) = (now.as_nanos() / PERIOD_NANOS, self.period.min_rtt);
         if let Some((_, before)) = self.drain.take_if(|(until, _)| sent_at >= *until) {
             self.has_drained = self.delay_in(shortest) <= before * 3 / 4;
             if !self.has_drained {
                 self.base = shortest;
             }
         }
-        if number != self.period.0 && self.drain.is_none() {
+        if number != self.period.number && self.drain.is_none() {
             let until =
                 Instant::from_nanos(number * PERIOD_NANOS) + shortest.max(self.standing) * 2;
             self.has_drained &= !number.is_multiple_of(RESTING_PERIODS);
             let is_due = self.shows_queue(shortest) && !self.has_drained;
             self.drain = is_due.then(|| (until, self.delay_in(shortest)));
-            self.period = (number, rtt);
+            self.period = Period { number, min_rtt: rtt };
         }
     }
 }

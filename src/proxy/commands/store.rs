@@ -37,7 +37,8 @@ pub struct CommandExecutor<S> {
     /// The memory of values that it has read before that.
     early_charge: Charge,
     /// Number of reads, and the bytes that they returned.
-    reads: (AtomicUsize, AtomicUsize),
+    reads: AtomicUsize,
+    read_bytes: AtomicUsize,
     /// Number of writes that were done, or may be.
     writes: AtomicUsize,
 }
@@ -50,7 +51,8 @@ impl<S: Store> CommandExecutor<S> {
             is_eventual,
             charge: Charge::new(Arc::clone(&context.budget)),
             early_charge: Charge::new(Arc::clone(&context.buffers)),
-            reads: Default::default(),
+            reads: AtomicUsize::new(0),
+            read_bytes: AtomicUsize::new(0),
             writes: AtomicUsize::new(0),
             context,
         }
@@ -73,8 +75,7 @@ impl<S: Store> CommandExecutor<S> {
 
     /// Bytes that the command has read from the store; None if it has made no read.
     pub fn read_bytes(&self) -> Option<usize> {
-        let (count, bytes) = &self.reads;
-        (count.load(Ordering::Relaxed) > 0).then(|| bytes.load(Ordering::Relaxed))
+        (self.reads.load(Ordering::Relaxed) > 0).then(|| self.read_bytes.load(Ordering::Relaxed))
     }
 
     /// The memory of the values that the command has read, which its reply may hold.
@@ -300,8 +301,8 @@ impl<S: Store> CommandExecutor<S> {
             };
             match answer {
                 Ok(answer) => {
-                    self.reads.0.fetch_add(1, Ordering::Relaxed);
-                    self.reads.1.fetch_add(bytes_of(&answer.outcome), Ordering::Relaxed);
+                    self.reads.fetch_add(1, Ordering::Relaxed);
+                    self.read_bytes.fetch_add(bytes_of(&answer.outcome), Ordering::Relaxed);
                     return Ok(self.seen(answer));
                 }
                 Err(

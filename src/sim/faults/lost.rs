@@ -23,14 +23,23 @@ pub(crate) struct LostDirectory {
     reach: Reach,
     /// True if it has reported that it is refused.
     is_known: bool,
-    /// The start of its last report, and the number of reports since then.
-    said: (u64, usize),
+    /// The node's boot count at its last report, and the number of reports since that boot.
+    report_boots: u64,
+    report_count: usize,
 }
 
 impl LostDirectory {
     /// A node that is not replaced.
     pub(super) fn new(rank: usize, kind: &'static str, reach: Reach) -> Self {
-        Self { rank, kind, is_replaced: false, reach, is_known: false, said: (0, 0) }
+        Self {
+            rank,
+            kind,
+            is_replaced: false,
+            reach,
+            is_known: false,
+            report_boots: 0,
+            report_count: 0,
+        }
     }
 
     /// True unless this is the node of `rank` and the operator does not know of its loss yet.
@@ -111,8 +120,8 @@ impl World {
             }
             let lost = &mut self.lost[at];
             let is_first = !std::mem::replace(&mut lost.is_known, true);
-            let count = if lost.said.0 == boots { lost.said.1 + 1 } else { 1 };
-            lost.said = (boots, count);
+            let count = if lost.report_boots == boots { lost.report_count + 1 } else { 1 };
+            (lost.report_boots, lost.report_count) = (boots, count);
             if count >= self.nodes.len() {
                 return Err(format!("{id} says again and again that it is refused"));
             }

@@ -453,7 +453,7 @@ impl TimedCluster {
         let sent: usize = output.transmits.iter().map(|transmit| transmit.contents.len()).sum();
         let span = costs.iteration(Work {
             datagrams_sent: output.transmits.iter().map(|one| one.datagrams().len() as u64).sum(),
-            network_bytes: output.received.1 + sent as u64,
+            network_bytes: output.received_bytes + sent as u64,
             disk_bytes: output.appended_bytes,
             syncs: u64::from(output.has_sync && is_durable),
             ..Work::default()

@@ -110,8 +110,7 @@ struct Running {
 /// The results of a step that concern the caller.
 #[derive(Default)]
 pub(crate) struct StepOutput {
-    /// Datagrams and bytes received.
-    pub(crate) received: (u64, u64),
+    pub(crate) received_bytes: u64,
     pub(crate) appended_bytes: u64,
     pub(crate) has_sync: bool,
     /// True if that sync is one for the disk's thread.
@@ -400,8 +399,7 @@ impl SimNode {
             _ => {}
         }
         while let Some((from, bytes)) = running.inbox.pop_front() {
-            output.received.0 += 1;
-            output.received.1 += bytes.len() as u64;
+            output.received_bytes += bytes.len() as u64;
             running.driver.replica.handle_datagram(now, from, &bytes);
             if running.driver.replica.is_batch_full() {
                 break;
