@@ -278,10 +278,10 @@ mod tests {
         }
         metrics.count(&COMMANDS[0]);
         let text = metrics.text(7);
-        let of = "distkv_proxy_command_duration_seconds_bucket{kind=\"write\",le=";
+        let prefix = "distkv_proxy_command_duration_seconds_bucket{kind=\"write\",le=";
         for (bound, count) in [("0.0001", 2), ("0.00025", 3), ("0.001", 4), ("10", 4), ("+Inf", 5)]
         {
-            assert!(text.contains(&format!("{of}\"{bound}\"}} {count}\n")), "{bound}: {text}");
+            assert!(text.contains(&format!("{prefix}\"{bound}\"}} {count}\n")), "{bound}: {text}");
         }
         assert!(text.contains("distkv_proxy_commands_total{command=\"get\"} 1\n"));
         let mut described: Vec<&str> = text.lines().filter(|l| l.starts_with("# TYPE")).collect();

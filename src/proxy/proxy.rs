@@ -129,15 +129,15 @@ impl<S> CommandContext<S> {
     #[must_use]
     pub fn new(proxy: Arc<Proxy<S>>) -> Arc<Self> {
         let share = proxy.settings.max_memory_bytes / 4;
-        let of = |all: &Arc<Budget>, bytes| Arc::new(Budget::within(Arc::clone(all), bytes));
+        let part_of = |all: &Arc<Budget>, bytes| Arc::new(Budget::within(Arc::clone(all), bytes));
         Arc::new(Self {
             seen: AtomicU64::new(0),
             first: AtomicU64::new(0),
             advanced: Notify::new(),
             served: AtomicU64::new(0),
-            budget: of(&proxy.budget, share),
-            buffers: of(&proxy.buffers, share),
-            window: of(&proxy.windows, WINDOW_BYTES.min(proxy.windows.max())),
+            budget: part_of(&proxy.budget, share),
+            buffers: part_of(&proxy.buffers, share),
+            window: part_of(&proxy.windows, WINDOW_BYTES.min(proxy.windows.max())),
             proxy,
         })
     }

@@ -80,7 +80,7 @@ pub struct Totals {
 impl Totals {
     /// Adds the counts of another run.
     pub fn add(&mut self, other: &Self) {
-        for (sum, of) in [
+        for (sum, counts) in [
             (&mut self.operations, &other.operations),
             (&mut self.outcomes, &other.outcomes),
             (&mut self.faults, &other.faults),
@@ -89,7 +89,7 @@ impl Totals {
             (&mut self.clocks, &other.clocks),
             (&mut self.power_cut_writes, &other.power_cut_writes),
         ] {
-            for (kind, count) in of {
+            for (kind, count) in counts {
                 *sum.entry(kind).or_default() += count;
             }
         }

@@ -189,8 +189,8 @@ fn totals_are_told_by_kind_the_same_as_text_and_as_json() {
     }
     for name in ["operations", "network", "clocks"] {
         let line = text.lines().find(|line| line.starts_with(name)).unwrap();
-        for (kind, of) in json[name].as_object().unwrap() {
-            assert!(line.contains(&format!("{of} {kind}")), "{kind} is not in '{line}'");
+        for (kind, count) in json[name].as_object().unwrap() {
+            assert!(line.contains(&format!("{count} {kind}")), "{kind} is not in '{line}'");
         }
     }
     assert!(text.contains("invariants after ") && text.contains("order of all operations"));

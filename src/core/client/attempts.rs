@@ -317,7 +317,10 @@ impl ClientMachine {
 
     /// Returns the operations that have an attempt in flight to `member`.
     pub(super) fn attempts_at(&self, member: usize) -> Vec<Token> {
-        let there = self.operations.iter().filter(|(_, of)| of.state.member() == Some(member));
+        let there = self
+            .operations
+            .iter()
+            .filter(|(_, operation)| operation.state.member() == Some(member));
         there.map(|(token, _)| *token).collect()
     }
 

@@ -139,7 +139,11 @@ impl ClientMachine {
         if deadline.is_some_and(|deadline| deadline < now + self.config.attempt_timeout) {
             self.cancel_attempt(token);
             self.end(now, token, Slot::ZERO, ClientOutcome::Failed(refusal));
-        } else if self.operations.get(&token).is_some_and(|of| of.state != OperationState::Held) {
+        } else if self
+            .operations
+            .get(&token)
+            .is_some_and(|operation| operation.state != OperationState::Held)
+        {
             // Reads of values that cannot be rebuilt must not keep the others waiting.
             self.free_room(now, token, deadline);
         }

@@ -61,8 +61,9 @@ impl ClientMachine {
     /// Starts the held operations that the nodes have room for.
     fn start_held(&mut self, now: Instant) {
         let timeout = self.config.operation_timeout;
-        while let Some(token) =
-            self.large_writes.start_next(now, timeout, |of| self.operations[&of].op.value_bytes())
+        while let Some(token) = self
+            .large_writes
+            .start_next(now, timeout, |token| self.operations[&token].op.value_bytes())
         {
             self.start(now, token);
         }

@@ -86,10 +86,11 @@ impl Agreed {
     /// The first setting in which this cluster file contradicts `kept`, the table of a data
     /// directory. Between two starts, times may change and limits may rise.
     pub fn misfit(&self, kept: &Self) -> Option<Difference> {
-        self.differences(kept).find(|of| {
-            let is_bound = of.name.starts_with("limits.");
-            let has_risen = || of.here.parse::<u64>().ok() >= of.there.parse::<u64>().ok();
-            !(of.name.starts_with("timing.") || is_bound && has_risen())
+        self.differences(kept).find(|difference| {
+            let is_bound = difference.name.starts_with("limits.");
+            let has_risen =
+                || difference.here.parse::<u64>().ok() >= difference.there.parse::<u64>().ok();
+            !(difference.name.starts_with("timing.") || is_bound && has_risen())
         })
     }
 
@@ -142,7 +143,7 @@ mod tests {
     #[test]
     fn what_must_be_equal_is_compared_by_name() {
         let first = file(("", ""));
-        let name = |of: Option<Difference>| of.map(|of| of.name);
+        let name = |difference: Option<Difference>| difference.map(|difference| difference.name);
         // Each case: a change in the file, the difference between running nodes, the difference to
         // an old directory.
         let cases = [

@@ -227,7 +227,8 @@ impl ClusterConfig {
     /// As [`Self::to_toml`], without the settings that have their default values. The cluster then
     /// gets the defaults of later versions.
     pub fn to_brief_toml(&self) -> String {
-        let table = |of: &Self| of.to_toml().parse::<toml::Table>().expect("it was just written");
+        let table =
+            |config: &Self| config.to_toml().parse::<toml::Table>().expect("it was just written");
         let mut own = table(self);
         let mut defaults =
             table(&Self::unchecked(default_cluster(), self.policy, self.code, Vec::new()));

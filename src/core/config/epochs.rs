@@ -107,7 +107,8 @@ impl Epochs {
             return rules.code_for(nodes);
         };
         let with = |code| EpochConfig { nodes, code, ..rules }.checked().ok();
-        let used = self.shapes().filter(|(list, _)| list == earlier).filter_map(|of| with(of.1));
+        let used =
+            self.shapes().filter(|(list, _)| list == earlier).filter_map(|(_, code)| with(code));
         used.filter(|before| before.code_for(rules.nodes) == Ok(rules.code))
             .max_by_key(|before| before.code.k())
             .or_else(|| with(Code::new(rules.code.k(), rules.code.m() + 1).ok()?))

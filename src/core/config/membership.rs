@@ -113,10 +113,10 @@ impl Configuration {
 
     /// The place of a member, or the future place of the newcomer.
     pub fn place(&self, id: u8) -> Option<u8> {
-        let of = |id: u8| self.members.iter().position(|seat| seat.id.0 == id);
-        let place = of(id).or_else(|| {
+        let position_of = |id: u8| self.members.iter().position(|seat| seat.id.0 == id);
+        let place = position_of(id).or_else(|| {
             let change = self.change.as_ref().filter(|c| c.joins.is_some_and(|j| j.id.0 == id))?;
-            change.leaves.map_or(Some(self.members.len()), |leaves| of(leaves.0))
+            change.leaves.map_or(Some(self.members.len()), |leaves| position_of(leaves.0))
         })?;
         u8::try_from(place).ok()
     }

@@ -79,7 +79,7 @@ pub struct CodeUse {
 impl Redundancy {
     /// The values that only a recoding brings to the present tolerance.
     pub fn weak_codes(&self) -> impl Iterator<Item = &CodeUse> {
-        self.codes.iter().filter(|of| of.survive < self.tolerated)
+        self.codes.iter().filter(|code| code.survive < self.tolerated)
     }
 }
 

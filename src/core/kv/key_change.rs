@@ -101,7 +101,7 @@ pub struct LastChange(Option<(Bytes, Versioned, Instant)>);
 impl LastChange {
     /// Begins a change of `key`. Until one succeeds, nothing is remembered.
     pub fn begin(&mut self, key: &Bytes, now: Instant) -> KeyChange {
-        let last = self.0.take().filter(|(of, _, until)| of == key && now < *until);
+        let last = self.0.take().filter(|(last_key, _, until)| last_key == key && now < *until);
         last.map_or(KeyChange::Begun, |(_, value, _)| KeyChange::Remembered(value))
     }
 

@@ -92,7 +92,7 @@ impl State {
         for _ in 0..keys_max {
             let next = rows.peek().map(|(key, _)| key);
             let removed = unwritten.removed.first_entry();
-            let removed = removed.filter(|of| next.is_none_or(|next| of.key() <= next));
+            let removed = removed.filter(|first| next.is_none_or(|next| first.key() <= next));
             let (key, entry) = if let Some(removed) = removed {
                 let (key, entry) = removed.remove_entry();
                 (key, Some(entry))
@@ -225,20 +225,20 @@ fn read_session(from: &mut Reader) -> Result<Session, DecodeError> {
 }
 
 fn write_applied(to: &mut Writer, applied: Applied) {
-    let (kind, of) = applied.numbers();
+    let (kind, number) = applied.numbers();
     to.u8(kind);
-    to.u64(of);
+    to.u64(number);
 }
 
 fn read_applied(from: &mut Reader) -> Result<Applied, DecodeError> {
-    let (kind, of) = (from.u8("applied")?, from.u64("applied")?);
+    let (kind, number) = (from.u8("applied")?, from.u64("applied")?);
     let applied = match kind {
-        1 => Applied::SessionOpened { session: of },
-        2 => Applied::Written { version: of },
-        3 if of == 0 => Applied::NotFound,
-        4 => Applied::Mismatch { current: of },
-        5 if of == 0 => Applied::SessionUnknown,
-        6 if of == 0 => Applied::Stale,
+        1 => Applied::SessionOpened { session: number },
+        2 => Applied::Written { version: number },
+        3 if number == 0 => Applied::NotFound,
+        4 => Applied::Mismatch { current: number },
+        5 if number == 0 => Applied::SessionUnknown,
+        6 if number == 0 => Applied::Stale,
         other => {
             return Err(DecodeError::Invalid { field: "applied", value: u64::from(other) });
         }
@@ -246,8 +246,8 @@ fn read_applied(from: &mut Reader) -> Result<Applied, DecodeError> {
     Ok(applied)
 }
 
-fn count(of: usize) -> u32 {
-    u32::try_from(of).expect("far fewer keys and sessions than 2^32 fit into memory")
+fn count(length: usize) -> u32 {
+    u32::try_from(length).expect("far fewer keys and sessions than 2^32 fit into memory")
 }
 
 const KEY_BYTES_MIN: usize = 4 + 8 + 4 + 4;

@@ -314,9 +314,9 @@ impl State {
         self.mixed.extend_from_slice(&slot.0.to_le_bytes());
         self.mixed.extend_from_slice(header);
         if let Some(applied) = applied {
-            let (kind, of) = applied.numbers();
+            let (kind, number) = applied.numbers();
             self.mixed.extend_from_slice(&u64::from(kind).to_le_bytes());
-            self.mixed.extend_from_slice(&of.to_le_bytes());
+            self.mixed.extend_from_slice(&number.to_le_bytes());
         }
         self.digest = xxh3_64_with_seed(&self.mixed, self.digest);
     }
@@ -334,7 +334,10 @@ impl State {
             assert!(entry.version <= self.applied, "version ahead");
         }
         assert_eq!(live, self.live_bytes, "live bytes");
-        assert!(self.sessions.values().is_sorted_by_key(|of| of.last_used), "order of sessions");
+        assert!(
+            self.sessions.values().is_sorted_by_key(|session| session.last_used),
+            "order of sessions"
+        );
         for (id, session) in &self.sessions {
             assert!(session.results.len() <= session.window as usize, "window of {id}");
         }

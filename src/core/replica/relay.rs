@@ -44,7 +44,10 @@ impl Replica {
             self.relay(now, rest, Message::Accept { ballot, commit, entries: entries.clone() });
             // The shards of a copied value differ only in their indexes.
             entries.retain(|value| value.meta.code.k() == 1);
-            entries.iter_mut().flat_map(|value| &mut value.shards).for_each(|of| of.index = *home);
+            entries
+                .iter_mut()
+                .flat_map(|value| &mut value.shards)
+                .for_each(|shard| shard.index = *home);
             let accept = Message::Accept { ballot, commit, entries };
             self.paxos.handle_message(now, ballot.owner().0, accept);
         }

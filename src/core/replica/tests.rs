@@ -99,7 +99,8 @@ impl Cluster {
     }
 
     fn leader(&self) -> Option<u8> {
-        let is_leader = |node: &Node| node.running.as_ref().is_some_and(|of| of.0.is_leader());
+        let is_leader =
+            |node: &Node| node.running.as_ref().is_some_and(|running| running.0.is_leader());
         self.nodes.iter().position(is_leader).and_then(|id| u8::try_from(id).ok())
     }
 

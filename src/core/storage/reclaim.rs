@@ -171,9 +171,11 @@ impl<D: Disk> SegmentLog<D> {
         room: FreeSpace,
     ) -> Result<u64, LogError> {
         // All records of the segment may have been dropped since the last step.
-        let open = self.emptying.take().filter(|of| self.segments.contains_key(&of.segment));
+        let open =
+            self.emptying.take().filter(|emptying| self.segments.contains_key(&emptying.segment));
         self.emptying = open.or_else(|| self.emptiest(bound_bytes, room));
-        let segment = self.emptying.as_ref().and_then(|of| self.segments.get(&of.segment));
+        let segment =
+            self.emptying.as_ref().and_then(|emptying| self.segments.get(&emptying.segment));
         if !segment.is_some_and(|segment| self.has_room_for(segment.record_bytes, room)) {
             return Ok(0);
         }

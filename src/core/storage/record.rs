@@ -452,8 +452,8 @@ fn put_accept(head: &mut BytesMut, ballot: Ballot, meta: &ValueMeta, shards: &[S
     }
 }
 
-fn count(of: usize) -> u32 {
-    u32::try_from(of).expect("bounded by record_bytes_max")
+fn count(length: usize) -> u32 {
+    u32::try_from(length).expect("bounded by record_bytes_max")
 }
 
 /// Bytes to be written: small ones are copied together, large ones are kept by reference.

@@ -168,7 +168,7 @@ fn rewrite<D: Disk>(
         // Unreadable bytes are not written, because that might fail, too.
         let mut from = at;
         for lost in read.lost.into_iter().chain(std::iter::once(end..end)) {
-            let place = |of: u64| usize::try_from(of - at).unwrap_or(usize::MAX);
+            let place = |offset: u64| usize::try_from(offset - at).unwrap_or(usize::MAX);
             if from < lost.start {
                 let piece = chunk.slice(place(from)..place(lost.start));
                 log.disk.write_at(&name, from, &[piece])?;

@@ -64,8 +64,10 @@ impl ReplayedValues {
     ) -> (Vec<SettledEntry>, Vec<RecoveredEntry>) {
         // A list that grows leaves its smaller copies behind, which allocators give back late.
         let records = self.pages.values().flatten();
-        let whole =
-            records.clone().filter(|of| matches!(of.value, ReplayedValue::Whole(_))).count();
+        let whole = records
+            .clone()
+            .filter(|record| matches!(record.value, ReplayedValue::Whole(_)))
+            .count();
         let mut settled = Vec::with_capacity(records.count() - whole);
         let mut entries = Vec::with_capacity(whole);
         for mut page in self.pages.into_values() {

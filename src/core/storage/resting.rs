@@ -53,9 +53,10 @@ impl<D: Disk> SegmentLog<D> {
     /// segment be freed. The old copy counts until the new one is whole.
     fn move_snapshot(&mut self, gain_bytes: u64) -> Result<bool, LogError> {
         let Some((slot, places)) = self.index_snapshots.latest() else { return Ok(false) };
-        let is_worth_it = self.segments.range(..self.current).any(|(_, of)| {
-            of.snapshot_bytes > 0
-                && u64::from(of.end) > of.record_bytes + of.snapshot_bytes + gain_bytes
+        let is_worth_it = self.segments.range(..self.current).any(|(_, segment)| {
+            segment.snapshot_bytes > 0
+                && u64::from(segment.end)
+                    > segment.record_bytes + segment.snapshot_bytes + gain_bytes
         });
         if !is_worth_it {
             return Ok(false);

@@ -45,7 +45,8 @@ impl<D: Disk> SegmentLog<D> {
         wanted_bytes: u64,
     ) -> Result<(), LogError> {
         let dead = self.segments.iter().filter(|(_, segment)| segment.is_dead());
-        let mut dead: Vec<(u32, u64)> = dead.map(|(n, of)| (*n, of.allocated_bytes)).collect();
+        let mut dead: Vec<(u32, u64)> =
+            dead.map(|(n, segment)| (*n, segment.allocated_bytes)).collect();
         // Segments die in bursts, and new files are slower than reused ones. So a busy log leaves
         // dead segments to later starts while it is within its bound, or shorter than one longest
         // segment.

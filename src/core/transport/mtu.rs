@@ -130,7 +130,7 @@ impl Mtu {
     pub fn on_ack(&mut self, mut ranges: impl Iterator<Item = (u64, u64)>) {
         let probes = [self.probe, self.late].into_iter().flatten();
         let among =
-            |(start, end)| probes.clone().find(|of| (start..end).contains(&of.packet_number));
+            |(start, end)| probes.clone().find(|probe| (start..end).contains(&probe.packet_number));
         let Some(Probe { bytes, .. }) = ranges.find_map(among) else { return };
         (self.probe, self.late, self.lost_probes, self.lost_count) = (None, None, 0, 0);
         if bytes < self.too_long {

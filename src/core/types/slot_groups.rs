@@ -58,7 +58,8 @@ impl<K: Copy + PartialEq> SlotGroups<K> {
     /// Returns the name of the group that has `slot`.
     pub(crate) fn name_of(&self, slot: Slot) -> Option<K> {
         let (number, bit) = position(slot);
-        let has_it = |group: &&Group<K>| group.words.get(&number).is_some_and(|of| of & bit != 0);
+        let has_it =
+            |group: &&Group<K>| group.words.get(&number).is_some_and(|word| word & bit != 0);
         self.0.iter().rfind(has_it).map(|group| group.name)
     }
 
@@ -100,7 +101,7 @@ mod tests {
             assert_eq!(groups.name_of(slot), twin.get(&slot).copied());
             assert!(groups.slots(|_| true).collect::<BTreeSet<_>>().iter().eq(twin.keys()));
             for (name, count) in groups.counts() {
-                assert_eq!(count, twin.values().filter(|of| **of == name).count() as u64);
+                assert_eq!(count, twin.values().filter(|other| **other == name).count() as u64);
             }
         }
         assert_eq!(groups.counts().count(), 0);

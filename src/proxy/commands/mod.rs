@@ -198,8 +198,10 @@ pub fn look_up(arguments: &[Bytes]) -> Result<&'static Command, Reply> {
     {
         let found = subcommands(command.name).find(|(name, _)| sub.eq_ignore_ascii_case(name));
         let Some((_, found)) = found else {
-            let (sub, of) = (shown(sub), command.name.to_uppercase());
-            return Err(Reply::error(format!("ERR unknown subcommand '{sub}'. Try {of} HELP.")));
+            let (sub, parent) = (shown(sub), command.name.to_uppercase());
+            return Err(Reply::error(format!(
+                "ERR unknown subcommand '{sub}'. Try {parent} HELP."
+            )));
         };
         command = found;
     }
@@ -209,8 +211,8 @@ pub fn look_up(arguments: &[Bytes]) -> Result<&'static Command, Reply> {
 /// The subcommands of `container`, each with its name after the `|`.
 pub fn subcommands(container: &str) -> impl Iterator<Item = (&'static [u8], &'static Command)> {
     COMMANDS.iter().filter_map(move |command| {
-        let (of, name) = command.name.split_once('|')?;
-        (of == container).then_some((name.as_bytes(), command))
+        let (parent, name) = command.name.split_once('|')?;
+        (parent == container).then_some((name.as_bytes(), command))
     })
 }
 

@@ -89,7 +89,9 @@ impl World {
 
     fn said_redundancy(&self) -> Option<(Epoch, NodeSet, u32)> {
         let leader = self.leader()?;
-        leader.redundancy().map(|of| (leader.configuration().rules.epoch, of.counted, of.survived))
+        leader.redundancy().map(|redundancy| {
+            (leader.configuration().rules.epoch, redundancy.counted, redundancy.survived)
+        })
     }
 
     /// Checks that every live value survives the failures that the cluster tolerates beside its lost
@@ -140,7 +142,7 @@ impl World {
     ) -> Result<(), String> {
         for meta in live.iter().filter(|meta| meta.payload_bytes > 0) {
             let shards = held.values().map(|held| match held.get(&meta.slot()) {
-                Some((of, shards)) if of == meta => *shards,
+                Some((stored, shards)) if stored == meta => *shards,
                 Some(_) | None => ShardSet::EMPTY,
             });
             let shards: Vec<ShardSet> = shards.collect();
@@ -198,7 +200,8 @@ impl SimNode {
         }
         let held = self.holds(live, None);
         let is_held = |meta: &ValueMeta| {
-            held.get(&meta.slot()).is_some_and(|(of, shards)| of == meta && !shards.is_empty())
+            held.get(&meta.slot())
+                .is_some_and(|(stored, shards)| stored == meta && !shards.is_empty())
         };
         live.iter().filter(|meta| meta.payload_bytes > 0).all(is_held)
     }

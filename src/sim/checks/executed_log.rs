@@ -141,10 +141,10 @@ impl ExecutedLog {
     pub(super) fn recodings(&self, keys: &[Bytes]) -> Vec<RecordedOperation> {
         let write = |(slot, key, expected): &(u64, Bytes, u64)| {
             let whole = self.slots.get(slot)?.meta.digest;
-            let (digest, _) = self.written.iter().find(|(_, of)| **of == whole)?;
+            let (digest, _) = self.written.iter().find(|(_, written)| **written == whole)?;
             Some(RecordedOperation {
                 client: u64::MAX,
-                key: keys.iter().position(|of| of == key)? as u64,
+                key: keys.iter().position(|other| other == key)? as u64,
                 request: Request::CompareAndSet { expected: *expected, digest: *digest },
                 mode: ReadMode::default(),
                 invoked: Instant::ZERO,

@@ -290,8 +290,8 @@ fn pick<'a>(records: &'a [StoredRecord], rng: &mut Rng) -> Option<(usize, &'a St
     Some((at, &records[at]))
 }
 
-fn index(of: u64) -> usize {
-    usize::try_from(of).unwrap_or(usize::MAX)
+fn index(number: u64) -> usize {
+    usize::try_from(number).unwrap_or(usize::MAX)
 }
 
 /// Number of places that are tried.

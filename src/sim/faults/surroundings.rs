@@ -120,9 +120,14 @@ impl World {
         let kept = Agreed::of(&self.scenario.cluster);
         let misfit = Agreed::of(&other).misfit(&kept).filter(|_| setting.is_kept());
         self.nodes[rank].is_unfit = misfit.is_some();
-        if let Some(of) = misfit {
+        if let Some(difference) = misfit {
             let id = self.nodes[rank].id;
-            self.say(|| format!("{id} stays down: {} is {}, not {}", of.name, of.here, of.there));
+            self.say(|| {
+                format!(
+                    "{id} stays down: {} is {}, not {}",
+                    difference.name, difference.here, difference.there
+                )
+            });
         }
         self.nodes[rank].set_cluster(Arc::new(other));
         self.stop(rank, false, RESTART);

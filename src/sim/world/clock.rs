@@ -80,8 +80,8 @@ fn rate_of(drift_ppm: i64) -> u128 {
     u128::try_from((million + drift_ppm).max(1)).unwrap_or(1)
 }
 
-fn nanos(of: u128) -> Duration {
-    Duration::from_nanos(u64::try_from(of).unwrap_or(u64::MAX))
+fn nanos(count: u128) -> Duration {
+    Duration::from_nanos(u64::try_from(count).unwrap_or(u64::MAX))
 }
 
 const MILLION: u128 = 1_000_000;

@@ -49,7 +49,9 @@ impl World {
         if self.is_healed() && self.plans.is_empty() {
             return;
         }
-        let Some(mut recoding) = self.operator.recoding.take_if(|of| of.asked.is_none()) else {
+        let Some(mut recoding) =
+            self.operator.recoding.take_if(|recoding| recoding.asked.is_none())
+        else {
             return;
         };
         let mut next = None;

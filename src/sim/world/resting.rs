@@ -27,7 +27,8 @@ impl World {
             (0..self.nodes.len()).for_each(|rank| self.aim_at_cleaning(rank));
             return false;
         }
-        let Some(resting) = self.resting.as_mut().filter(|of| of.look_at <= self.now) else {
+        let Some(resting) = self.resting.as_mut().filter(|resting| resting.look_at <= self.now)
+        else {
             return false;
         };
         resting.look_at = self.now + LOOK_INTERVAL;
@@ -37,8 +38,9 @@ impl World {
         }
         let Some(members) = self.final_members().filter(|_| self.is_level()) else { return false };
         // Surplus shards stay while a member is lost, and damaged records until they are found.
-        let is_whole =
-            self.leader().is_some_and(|of| of.configuration().members.len() == members.len());
+        let is_whole = self
+            .leader()
+            .is_some_and(|leader| leader.configuration().members.len() == members.len());
         !is_whole
             || !self.damaged.is_untouched()
             || self.is_redundant() && members.into_iter().all(|rank| self.is_clean(rank))
@@ -49,7 +51,7 @@ impl World {
         // A snapshot precedes the work, because only what it covers is moved.
         let is_due = durability != Durability::Memory
             && node.replica().is_some_and(|own| own.has_snapshot_work());
-        if is_due && self.resting.as_mut().is_some_and(|of| of.armed.insert(rank)) {
+        if is_due && self.resting.as_mut().is_some_and(|resting| resting.armed.insert(rank)) {
             let death =
                 Death { kind: KIND, is_power_cut: durability == Durability::Sync, down: DOWN };
             node.arm(ArmedTrip { after: self.rng.below(24), trip: TripKind::Death, death });
@@ -60,8 +62,13 @@ impl World {
 
     /// True if the leader says that only older codes keep the values from full redundancy.
     fn is_redundant(&self) -> bool {
-        self.leader().and_then(Replica::redundancy).is_some_and(|of| {
-            of.survived == of.codes.iter().map(|code| code.survive).fold(of.tolerated, u32::min)
+        self.leader().and_then(Replica::redundancy).is_some_and(|redundancy| {
+            redundancy.survived
+                == redundancy
+                    .codes
+                    .iter()
+                    .map(|code| code.survive)
+                    .fold(redundancy.tolerated, u32::min)
         })
     }
 
@@ -73,8 +80,11 @@ impl World {
         let (live, has_copies) = (self.executed.live(), self.scenario.cluster.leader_copy);
         let is_founder = rank < self.scenario.cluster.members.len();
         let inherited = |epoch| {
-            let since = self.executed.configurations().filter(|of| of.rules.epoch >= epoch);
-            let changes = since.filter_map(|of| of.change);
+            let since = self
+                .executed
+                .configurations()
+                .filter(|configuration| configuration.rules.epoch >= epoch);
+            let changes = since.filter_map(|configuration| configuration.change);
             changes.filter(|change| change.joins.is_none() && !is_founder).count()
         };
         let allowed =

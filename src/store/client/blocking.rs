@@ -226,7 +226,7 @@ impl Client {
             // The answers may name nodes that the cluster file does not have.
             let is_new = |node: NodeId| statuses.iter().all(|(known, _)| *known != node);
             let known = self.known_nodes()?.into_iter();
-            let new = known.map(|member| (member.id, member.address)).filter(|of| is_new(of.0));
+            let new = known.map(|member| (member.id, member.address)).filter(|(id, _)| is_new(*id));
             let mut next: Vec<(NodeId, SocketAddr)> = new.collect();
             next.extend(other_addresses(&statuses, &tried));
             if next.is_empty() {
@@ -249,7 +249,7 @@ impl Client {
         }
         // Silent nodes that are no longer members are left out.
         let members: Vec<NodeId> =
-            self.visit(|machine, _| machine.members().map(|of| of.id).collect())?;
+            self.visit(|machine, _| machine.members().map(|member| member.id).collect())?;
         statuses.retain(|(node, status)| status.is_some() || members.contains(node));
         Ok(statuses)
     }
@@ -441,8 +441,10 @@ fn other_addresses(
     statuses: &[(NodeId, Option<NodeStatus>)],
     tried: &BTreeSet<(NodeId, SocketAddr)>,
 ) -> Vec<(NodeId, SocketAddr)> {
-    let members =
-        statuses.iter().filter_map(|(_, status)| status.as_ref()).flat_map(|of| &of.members);
+    let members = statuses
+        .iter()
+        .filter_map(|(_, status)| status.as_ref())
+        .flat_map(|status| &status.members);
     let told = members.map(|member| (NodeId(member.node), member.address));
     let untried = told.filter(|place| !tried.contains(place));
     let silent = statuses.iter().filter(|(_, status)| status.is_none());

@@ -99,7 +99,9 @@ impl<'a> Rescue<'a> {
     /// Lists the keys from `start` on. Any node may answer an inquiry, so the answer counts only if
     /// it is as recent as a read before it.
     fn list(&mut self, start: &[u8]) -> Result<KeyPage, ClientError> {
-        let call = |op| self.client.answer(op, Effect::None).map(|of| (of.served_at, of.outcome));
+        let call = |op| {
+            self.client.answer(op, Effect::None).map(|answer| (answer.served_at, answer.outcome))
+        };
         for _ in 0..LIST_ATTEMPTS {
             let (latest, _) = call(Op::Scan { start: Bytes::new(), limit: 0 })?;
             let command = Inquiry::Keys { start: start.to_vec(), limit: u32::MAX }.encode();

@@ -21,16 +21,20 @@ pub(super) fn redundancy(replica: &Replica) -> Vec<Counter> {
         replica.values_to_repair(),
         "Values whose shards it has yet to check or fetch.",
     )];
-    if let Some(of) = replica.redundancy() {
-        let degraded = replica.configuration().ids().without(of.counted).count();
-        let weak = of.weak_codes().map(|code| code.values).sum();
+    if let Some(redundancy) = replica.redundancy() {
+        let degraded = replica.configuration().ids().without(redundancy.counted).count();
+        let weak = redundancy.weak_codes().map(|code| code.values).sum();
         all.extend([
             (
                 "failures_survived",
-                of.survived.into(),
+                redundancy.survived.into(),
                 "Failures that the worst value survives now.",
             ),
-            ("failures_tolerated", of.tolerated.into(), "Failures that the code tolerates."),
+            (
+                "failures_tolerated",
+                redundancy.tolerated.into(),
+                "Failures that the code tolerates.",
+            ),
             ("degraded_members", degraded.into(), "Members that are away or lack shards."),
             ("weak_values", weak, "Values that survive fewer failures until they are recoded."),
         ]);

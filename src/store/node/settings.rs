@@ -46,16 +46,16 @@ pub(super) fn check(dir: &Path, cluster: &ClusterConfig) -> Result<(), String> {
             shell_word(copy.display())
         ));
     };
-    Agreed::of(cluster).misfit(&kept).map_or(Ok(()), |of| Err(refusal(&of)))
+    Agreed::of(cluster).misfit(&kept).map_or(Ok(()), |difference| Err(refusal(&difference)))
 }
 
-fn refusal(of: &Difference) -> String {
+fn refusal(difference: &Difference) -> String {
     format!(
         "{} is {} in the cluster file, and {} where this directory was made: {}",
-        of.name,
-        of.here,
-        of.there,
-        of.remedy()
+        difference.name,
+        difference.here,
+        difference.there,
+        difference.remedy()
     )
 }
 
@@ -74,8 +74,9 @@ pub(super) fn check_met(
     }
     let headers = recovered.entries.iter().map(|entry| entry.meta.header.clone());
     let configurations = headers.filter_map(|header| Configuration::decode(header).ok());
-    let joined: NodeSet =
-        configurations.filter_map(|of| of.newcomer().map(|seat| seat.id.0)).collect();
+    let joined: NodeSet = configurations
+        .filter_map(|configuration| configuration.newcomer().map(|seat| seat.id.0))
+        .collect();
     let met: NodeSet = recovered.peers.keys().map(|peer| peer.0).collect();
     let (founders, named) = (met.without(joined), cluster.nodes());
     // The codes of the first epoch's values tell how many founders there were. Whoever else was met

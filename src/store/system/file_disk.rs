@@ -263,7 +263,9 @@ impl FileDisk {
             Ok(()) | Err(_) => {}
         }
         // A hard-linked copy of the file keeps its contents.
-        if let Some(file) = held.filter(|file| file.metadata().is_ok_and(|of| of.nlink() == 0)) {
+        if let Some(file) =
+            held.filter(|file| file.metadata().is_ok_and(|metadata| metadata.nlink() == 0))
+        {
             self.freeing.take(file);
         }
         Ok(())
@@ -308,7 +310,9 @@ impl Disk for FileDisk {
     fn reuse(&mut self, old: &str, name: &str, bytes: u64) -> Result<(), DiskError> {
         let (from, to) = (self.directory.join(old), self.directory.join(name));
         // A hard-linked copy of the file must keep its contents.
-        let found = fs::metadata(&from).ok().filter(|of| of.nlink() == 1 && of.len() <= bytes);
+        let found = fs::metadata(&from)
+            .ok()
+            .filter(|metadata| metadata.nlink() == 1 && metadata.len() <= bytes);
         let Some(found) = found.filter(|_| !to.exists()) else {
             self.delete(old)?;
             return self.create(name, bytes);

@@ -51,7 +51,7 @@ pub fn own_program() -> std::io::Result<PathBuf> {
     let file = std::env::current_exe()?;
     // A container may see the `/proc` of its host, where this process has another number.
     let pinned = Path::new("/proc").join(std::fs::read_link("/proc/self")?).join("exe");
-    let inode = |path: &Path| path.metadata().ok().map(|of| (of.dev(), of.ino()));
+    let inode = |path: &Path| path.metadata().ok().map(|metadata| (metadata.dev(), metadata.ino()));
     // Under an emulator such as valgrind, the link leads to the emulator.
     Ok(if file.exists() && inode(&file) != inode(&pinned) { file } else { pinned })
 }

@@ -232,7 +232,9 @@ impl NodeSocket {
         if let Some(clock) = self.emulated.as_ref().and_then(|emulated| emulated.clock) {
             self.deliver_due(clock.now());
         }
-        while let Some(arrived) = self.emulated.as_mut().and_then(|of| of.arrived.pop_front()) {
+        while let Some(arrived) =
+            self.emulated.as_mut().and_then(|emulated| emulated.arrived.pop_front())
+        {
             count += 1;
             if !f(arrived.from, &arrived.bytes) {
                 break;

@@ -427,7 +427,7 @@ mod tests {
     fn direct_writes_are_allowed_unless_the_file_says_otherwise() {
         let set = |value: &str| cluster(&format!("[storage]\ndirect_writes = {value}"));
         check(&set("false")).unwrap();
-        let allowed = [cluster(""), set("false")].map(|of| has_direct_writes(&of).unwrap());
+        let allowed = [cluster(""), set("false")].map(|config| has_direct_writes(&config).unwrap());
         assert_eq!(allowed, [true, false]);
         let error = check(&set("0")).unwrap_err().to_string();
         assert!(error.contains("direct_writes = 0 must be true or false"), "{error}");

@@ -14,7 +14,8 @@ use std::path::Path;
 /// True if no directory has this open file any more.
 pub(super) fn is_unlinked(file: &File) -> bool {
     // A question for the file's times would make its next write update them, and cost a sync more.
-    statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::NLINK).is_ok_and(|of| of.stx_nlink == 0)
+    statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::NLINK)
+        .is_ok_and(|status| status.stx_nlink == 0)
 }
 
 /// Those of `expected` that are not in `directory`. Empty if the directory cannot be listed for

@@ -435,10 +435,10 @@ fn idle(rng: &mut Rng) -> (Scenario, u8) {
 }
 
 /// The same with three nodes.
-fn three(mut of: ClusterConfig) -> ClusterConfig {
-    of.members.truncate(3);
-    of.code = Code::new(1, 2).unwrap();
-    of
+fn three(mut config: ClusterConfig) -> ClusterConfig {
+    config.members.truncate(3);
+    config.code = Code::new(1, 2).unwrap();
+    config
 }
 
 /// The ranks of three nodes in any order.
@@ -510,8 +510,8 @@ fn split(rng: &mut Rng, nodes: u8, span: Duration) -> Fault {
     }
 }
 
-pub(super) fn pick<T: Copy>(rng: &mut Rng, of: &[T]) -> T {
-    of[usize::try_from(rng.below(of.len() as u64)).unwrap()]
+pub(super) fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    choices[usize::try_from(rng.below(choices.len() as u64)).unwrap()]
 }
 
 fn millis(span: Duration) -> u64 {

@@ -131,7 +131,7 @@ impl Effects {
     pub(in crate::paxos) fn handle_persisted(&mut self, ticket: Ticket) {
         assert!(ticket <= self.issued, "ticket {ticket:?} was never issued: {:?}", self.issued);
         self.durable = self.durable.max(ticket);
-        while let Some((_, slot)) = self.marks.pop_front_if(|(of, _)| *of <= ticket) {
+        while let Some((_, slot)) = self.marks.pop_front_if(|(marked_in, _)| *marked_in <= ticket) {
             self.durable_mark = self.durable_mark.max(slot);
         }
     }

@@ -184,7 +184,7 @@ impl Paxos {
         // A slot may have several records. If the newest is lost, the log answers with an older
         // one, which must not count (rule 13).
         let entry = self.acceptor.entries().get(slot);
-        let entry = entry.filter(|of| !of.is_chosen || !breaks(Mutant::AnswersOlderOfChosen));
+        let entry = entry.filter(|entry| !entry.is_chosen || !breaks(Mutant::AnswersOlderOfChosen));
         let stored = stored.filter(|stored| {
             let is_newest = entry.is_none_or(|entry| {
                 stored.ballot >= entry.ballot && claimed_by(stored).contains_all(entry.held)

@@ -115,10 +115,10 @@ impl Collected {
     #[cfg(test)]
     pub(in crate::paxos) fn whole(
         applied: Slot,
-        of: Configuration,
+        configuration: Configuration,
         entries: Vec<PromiseEntry>,
     ) -> Self {
-        let (pages, configuration) = ([(0, entries)].into(), Some(of));
+        let (pages, configuration) = ([(0, entries)].into(), Some(configuration));
         Self { pages, page_count: Some(1), applied, configuration, ..Self::default() }
     }
 }
@@ -151,7 +151,8 @@ pub(in crate::paxos) fn decide(promises: &BTreeMap<u8, Collected>) -> Decision {
     let whole = || promises.iter().filter(|(_, promise)| promise.is_complete());
     // Everything up to the highest applied slot is chosen, so nothing is proposed there.
     let furthest = whole().filter_map(|(_, p)| Some((p.applied, p.configuration.as_ref()?)));
-    let Some((applied, first)) = furthest.max_by_key(|(applied, of)| (*applied, of.rules.epoch))
+    let Some((applied, first)) =
+        furthest.max_by_key(|(applied, configuration)| (*applied, configuration.rules.epoch))
     else {
         return Decision::Wait;
     };
@@ -196,7 +197,7 @@ pub(in crate::paxos) fn decide(promises: &BTreeMap<u8, Collected>) -> Decision {
         let mut of_slot = evidence.remove(&slot).unwrap_or_default();
         // Rule 11: behind the entry that starts an epoch, nothing of an older one was ever chosen.
         let is_of_now =
-            |of: &ValueMeta| enforced(Rule::OnlyLatestEpochCounts, of.epoch >= epoch.epoch);
+            |meta: &ValueMeta| enforced(Rule::OnlyLatestEpochCounts, meta.epoch >= epoch.epoch);
         of_slot.accepted.retain(|claim| is_of_now(&claim.value.meta));
         // Rule 13: a faulty promise does not count towards Q1 for that slot.
         if !enforced(Rule::QuorumWithoutFaulty, sound_count >= prepare + of_slot.faulty_count) {

@@ -205,7 +205,9 @@ impl Paxos {
     /// Asks a peer again that has not answered, and gives it up after some tries.
     pub(super) fn tick_restore(&mut self, now: Instant) {
         let (resend, applied) = (self.config.timing.resend(), self.acceptor.applied);
-        let is_coming = |of: &IncomingSnapshot| self.is_receiving_answer(of.from, of.try_again_at);
+        let is_coming = |incoming: &IncomingSnapshot| {
+            self.is_receiving_answer(incoming.from, incoming.try_again_at)
+        };
         let is_coming = self.restoring.incoming.as_ref().is_some_and(is_coming);
         let incoming = self.restoring.incoming.as_mut().filter(|incoming| incoming.slot > applied);
         let Some(incoming) = incoming else {

@@ -72,7 +72,8 @@ impl Chain {
 
     /// Notes that `slot` has reached `node`, and so all followers before it.
     pub(super) fn note_arrived(&mut self, now: Instant, slot: Slot, node: u8) {
-        let before = self.passing.range(..slot).next_back().map_or(now, |(_, of)| of.due_at);
+        let before =
+            self.passing.range(..slot).next_back().map_or(now, |(_, earlier)| earlier.due_at);
         let Some(value) = self.passing.get_mut(&slot) else { return };
         let Some(place) = value.ahead.iter().position(|next| *next == node) else { return };
         let hop = now.since(std::mem::replace(&mut value.moved_at, now));
@@ -180,8 +181,9 @@ impl Paxos {
     pub(crate) fn poll_relayed(&mut self) -> Option<(Route, Message)> {
         let Role::Leader(leader) = &mut self.role else { return None };
         let (route, entries) = leader.chain.outgoing.pop_front()?;
-        let commit =
-            route.iter().fold(leader.commit, |of, [to, _]| leader.chain.commit_for(*to, of));
+        let commit = route
+            .iter()
+            .fold(leader.commit, |commit, [to, _]| leader.chain.commit_for(*to, commit));
         Some((route, Message::Accept { ballot: leader.ballot, commit, entries }))
     }
 }

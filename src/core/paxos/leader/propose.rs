@@ -237,7 +237,7 @@ impl Paxos {
         let ballot = *ballot;
         let epochs = &self.acceptor.epochs;
         let home = |node: u8| place_of(configuration, epochs, meta.epoch, node);
-        let of = |node: u8| due(meta.code, home(node), c, ShardSet::EMPTY);
+        let due_to = |node: u8| due(meta.code, home(node), c, ShardSet::EMPTY);
         let is_able =
             |peer: &PeerState| peer.is_able() && is_near(peer.applied, meta.slot(), ahead_slots);
         let mut served = NodeSet::one(own);
@@ -252,7 +252,7 @@ impl Paxos {
         for (to, peer) in
             peers.iter_mut().filter(|(to, peer)| !served.contains(**to) && is_able(peer))
         {
-            let shards = cut(&shards, of(*to));
+            let shards = cut(&shards, due_to(*to));
             peer.outgoing.push(ShardedValue { meta: meta.clone(), shards });
         }
         if configuration.rules.policy.is_adaptive() {
@@ -261,7 +261,7 @@ impl Paxos {
         }
         // More shards on the leader do no harm: the choice rule counts what each node acknowledged.
         let copy = self.config.leader_copy.then(|| leader_copy(&meta, home(own), message_bytes));
-        let own = cut(&shards, copy.unwrap_or_else(|| of(own)));
+        let own = cut(&shards, copy.unwrap_or_else(|| due_to(own)));
         let proposal = Proposal {
             meta: meta.clone(),
             shards,

@@ -37,7 +37,8 @@ impl Paxos {
         }
         let Role::Leader(leader) = &self.role else { return Room::Lacking };
         let suffice = |counts: fn(&PeerState) -> bool| {
-            let with_room = leader.voters().filter(|(id, of)| !full.contains(*id) && counts(of));
+            let with_room =
+                leader.voters().filter(|(id, peer)| !full.contains(*id) && counts(peer));
             with_room.count() >= leader.rules().quorums().working as usize
         };
         if !self.is_low && suffice(|peer| peer.is_alive) {

@@ -151,7 +151,7 @@ impl Paxos {
             Some(Obstacle::Delay(outside(level)))
         } else if is_full && suffice(self.full_members()) {
             let is_heard =
-                leader.peers.iter().any(|(id, of)| newcomer.contains(*id) && of.confirmed > 0);
+                leader.peers.iter().any(|(id, peer)| newcomer.contains(*id) && peer.confirmed > 0);
             is_heard.then(|| Obstacle::OlderProgram(outside(level)))
         } else {
             Some(Obstacle::Shards(outside(level)))
@@ -182,7 +182,8 @@ impl Paxos {
 
     /// The silent and the full members, if the one that leaves has taken no shards for `span`.
     fn excused(&self, now: Instant, leader: &Leader, span: Duration) -> NodeSet {
-        let lost = leader.voters().filter(|(_, of)| !of.is_alive && now.since(of.heard) >= span);
+        let lost =
+            leader.voters().filter(|(_, peer)| !peer.is_alive && now.since(peer.heard) >= span);
         let mut lost: NodeSet = lost.map(|(node, _)| node).collect();
         // A newcomer restores the surplus of a full member as it does that of a lost one.
         if let Some(Change { joins: Some(joins), leaves: Some(leaves), .. }) =
@@ -190,7 +191,7 @@ impl Paxos {
             && leader
                 .peers
                 .get(&leaves.0)
-                .is_some_and(|of| of.is_low && now.since(of.had_room_at) >= span)
+                .is_some_and(|peer| peer.is_low && now.since(peer.had_room_at) >= span)
             && [joins.id, leaves]
                 .iter()
                 .all(|id| self.features.with(Feature::FullDiskReports).contains(id.0))

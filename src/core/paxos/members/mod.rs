@@ -160,11 +160,11 @@ impl Paxos {
         if of_now.is_some_and(|_| !breaks(Mutant::KeepsAddresses)) {
             return of_now;
         }
-        let of = |known: &Configuration| {
+        let address_in = |known: &Configuration| {
             known.seats().find(|seat| seat.id.0 == id).map(|seat| seat.address)
         };
-        let heard = || self.known.heard.as_ref().and_then(of);
-        self.acceptor.epochs.address(id).or_else(heard).or_else(|| of(self.configuration()))
+        let heard = || self.known.heard.as_ref().and_then(address_in);
+        self.acceptor.epochs.address(id).or_else(heard).or_else(|| address_in(self.configuration()))
     }
 
     /// Notes the present address of the node `id`. It is forgotten when this node restarts.
@@ -322,7 +322,7 @@ impl Paxos {
         let is_member = next.is_member(self.own);
         let Role::Leader(leader) = &mut self.role else { return false };
         let (ballot, commit, sequence) = (leader.ballot, leader.commit, leader.sequence);
-        let prepare = |of: &Configuration| of.rules.quorums().prepare;
+        let prepare = |configuration: &Configuration| configuration.rules.quorums().prepare;
         let is_for_others = next.members != leader.configuration.members
             || prepare(&next) > prepare(&leader.configuration);
         let seats: NodeSet = next.seats().map(|seat| seat.id.0).collect();
@@ -401,7 +401,9 @@ impl Paxos {
             Message::Members { configuration, .. } => {
                 return configuration.seats().any(|seat| seat.id.0 == from);
             }
-            Message::Probe { epoch: of, applied: upto } if (epoch, applied) >= (*of, *upto) => {
+            Message::Probe { epoch: probed, applied: upto }
+                if (epoch, applied) >= (*probed, *upto) =>
+            {
                 return true;
             }
             Message::Probe { .. }

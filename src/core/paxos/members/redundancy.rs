@@ -60,7 +60,10 @@ impl Paxos {
             let old = self.places(&epochs, now, *shape, NodeSet::ALL);
             let new = self.places(&epochs, after, *shape, level);
             let keeps_all = old.len() <= new.len()
-                && old.iter().zip(&new).all(|(old, new)| old.iter().all(|of| new.contains(of)));
+                && old
+                    .iter()
+                    .zip(&new)
+                    .all(|(old, new)| old.iter().all(|place| new.contains(place)));
             !keeps_all
                 && survived(&new, shape.1) < survived(&old, shape.1).min(Some(spare)).max(Some(0))
         };
@@ -122,11 +125,11 @@ impl Paxos {
         level: NodeSet,
     ) -> Vec<Vec<u8>> {
         let older = self.answering_without(Feature::InheritedShards);
-        let of = |id: u8| {
+        let places_of = |id: u8| {
             let count = if older.contains(id) { 1 } else { usize::MAX };
             epochs.places(epoch, id).take(count).filter(|_| level.contains(id)).collect()
         };
-        configuration.members.iter().map(|seat| of(seat.id.0)).collect()
+        configuration.members.iter().map(|seat| places_of(seat.id.0)).collect()
     }
 }
 
@@ -134,8 +137,9 @@ impl Paxos {
 fn survived(places: &[Vec<u8>], code: Code) -> Option<u32> {
     let by = |counted: fn(&[u8]) -> &[u8]| {
         let holders = places.iter().filter(|places| !places.is_empty());
-        let held: Vec<ShardSet> =
-            holders.map(|of| counted(of).iter().map(|place| place % code.n()).collect()).collect();
+        let held: Vec<ShardSet> = holders
+            .map(|holder| counted(holder).iter().map(|place| place % code.n()).collect())
+            .collect();
         let count = u32::try_from(held.len()).ok()?;
         (0..count).take_while(|away| is_chosen(&held, count - away, code.k().into())).last()
     };

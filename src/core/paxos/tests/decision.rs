@@ -116,16 +116,16 @@ fn a_q1_without_the_damaged_decides() {
         damaged
     };
     let damaged = || whole(0, vec![damaged_entry()]);
-    let of = |indexes: &[u8]| whole(0, vec![accepted(1, &v, indexes)]);
+    let holding = |indexes: &[u8]| whole(0, vec![accepted(1, &v, indexes)]);
     // Two of three nodes are a Q1, and saw one shard of two, so nothing was chosen.
-    assert_eq!(kinds(&decide(&[of(&[0]), damaged(), whole(0, vec![])])), vec![None]);
+    assert_eq!(kinds(&decide(&[holding(&[0]), damaged(), whole(0, vec![])])), vec![None]);
     // If they saw two shards, or are no Q1 without the damaged promise, the value may be chosen.
-    assert_eq!(kinds(&decide(&[of(&[0]), damaged(), of(&[2])])), vec![Some(v.id)]);
+    assert_eq!(kinds(&decide(&[holding(&[0]), damaged(), holding(&[2])])), vec![Some(v.id)]);
     let faulty = PromiseEntry::Faulty { slot: Slot(1) };
-    assert_eq!(decide(&[of(&[0]), damaged(), whole(0, vec![faulty])]), Decision::Wait);
+    assert_eq!(decide(&[holding(&[0]), damaged(), whole(0, vec![faulty])]), Decision::Wait);
     // A promise that is faulty in all slots is left out only once, even with damaged shards.
     let blind = whole(0, vec![PromiseEntry::AllFaulty, damaged_entry()]);
-    assert_eq!(kinds(&decide(&[of(&[0]), whole(0, vec![]), blind])), vec![None]);
+    assert_eq!(kinds(&decide(&[holding(&[0]), whole(0, vec![]), blind])), vec![None]);
 }
 
 #[test]

@@ -75,7 +75,7 @@ impl LinkTest {
     }
 
     fn place(&self, rank: u8) -> u8 {
-        u8::try_from(self.ranks.iter().position(|of| *of == rank).unwrap()).unwrap()
+        u8::try_from(self.ranks.iter().position(|other| *other == rank).unwrap()).unwrap()
     }
 
     fn campaigns(&self) -> u64 {
@@ -160,11 +160,11 @@ impl LinkTest {
     }
 
     fn roles(&self) -> String {
-        let of = |rank: &u8| {
+        let describe = |rank: &u8| {
             let paxos = self.cluster.paxos(*rank);
             format!("{:?} {}", paxos.role(), paxos.promised())
         };
-        self.ranks.iter().map(of).collect::<Vec<_>>().join(", ")
+        self.ranks.iter().map(describe).collect::<Vec<_>>().join(", ")
     }
 
     fn working(&self) -> u32 {
@@ -212,8 +212,8 @@ fn shapes(nodes: u8) -> Vec<(&'static str, Shape)> {
         (
             "chain, leader in the middle",
             Box::new(move |_, a, b| {
-                let of = |place: u8| (place + nodes / 2) % nodes;
-                of(a).abs_diff(of(b)) == 1
+                let shifted = |place: u8| (place + nodes / 2) % nodes;
+                shifted(a).abs_diff(shifted(b)) == 1
             }),
         ),
         // Omni-Paxos (EuroSys'23), section 2: all but one node have lost the quorum.
@@ -245,8 +245,8 @@ fn every_shape_lets_somebody_commit_and_ballots_rest() {
     // Each pair of shape and policy has one way to lose messages, so that all ways meet all shapes.
     let ways = [(300, CutMode::Loses), (300, CutMode::Holds), (0, CutMode::Holds)];
     for (number, setup) in setups().into_iter().enumerate() {
-        for (of, (name, up)) in shapes(setup.2).into_iter().enumerate() {
-            let (lease_ms, cut) = ways[(number + of) % ways.len()];
+        for (case, (name, up)) in shapes(setup.2).into_iter().enumerate() {
+            let (lease_ms, cut) = ways[(number + case) % ways.len()];
             let mut test = LinkTest::new(setup, lease_ms, cut, 1 + number as u64);
             let is_live = test.has_hub(&up);
             let campaigns = test.hold(name, 20_000, is_live, &up);
@@ -289,8 +289,8 @@ fn flapping_links_of_one_node_do_not_stop_the_others() {
         // is sent again only after seconds, because the transport is reliable while links come and
         // go.
         for (number, period_ms) in [50, 150, 350, 450, 700, 1100, 2500].into_iter().enumerate() {
-            for (of, (name, up)) in flaps().into_iter().enumerate() {
-                let lease_ms = if (number + of) % 2 == 0 { 300 } else { 0 };
+            for (case, (name, up)) in flaps().into_iter().enumerate() {
+                let lease_ms = if (number + case) % 2 == 0 { 300 } else { 0 };
                 let mut test = LinkTest::new(setup, lease_ms, CutMode::Holds, period_ms);
                 let name = format!("{name} every {period_ms} ms");
                 let up = |t: u64, a: u8, b: u8| up(period_ms, t, a, b);

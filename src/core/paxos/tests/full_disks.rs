@@ -31,8 +31,8 @@ fn a_put_without_room_is_withdrawn_and_the_delete_behind_it_is_chosen() {
     cluster.paxos_mut(leader).told_full.insert(full);
     let ballot = cluster.paxos(leader).promised();
     let is_later_reply = |flight: &Flight| {
-        let Message::HeartbeatReply { ballot: of, .. } = flight.message else { return false };
-        of > ballot
+        let Message::HeartbeatReply { ballot: promised, .. } = flight.message else { return false };
+        promised > ballot
     };
     while cluster.paxos(leader).promised() == ballot || cluster.leader() != Some(leader) {
         cluster.pass(25, is_later_reply);

@@ -39,8 +39,8 @@ fn run(seed: u64) {
     let now = cluster.configuration(leader);
     let applied = cluster.nodes[usize::from(leader)].applied.len();
     for seat in now.members.iter() {
-        let of = cluster.nodes[usize::from(seat.id.0)].applied.len();
-        assert_eq!(of, applied, "seed {seed}: {} is behind", seat.id);
+        let count = cluster.nodes[usize::from(seat.id.0)].applied.len();
+        assert_eq!(count, applied, "seed {seed}: {} is behind", seat.id);
     }
     // Every value with a payload survives the loss of any N - Q1 members.
     check_homes(&cluster, seed, leader);
@@ -89,13 +89,13 @@ pub fn check_homes(cluster: &Cluster, seed: u64, leader: u8) {
             let home =
                 cluster.paxos(leader).applied_epochs().home(meta.epoch, seat.id.0) % meta.code.n();
             let log = &cluster.nodes[usize::from(seat.id.0)].durable;
-            let value = log.values.get(&meta.slot()).filter(|(_, of, _)| of.id == meta.id);
+            let value = log.values.get(&meta.slot()).filter(|(_, stored, _)| stored.id == meta.id);
             let is_there = value.is_some_and(|(_, _, shards)| shards.contains_key(&home));
             assert!(is_there, "seed {seed}: {} lacks its home {home} of {}", seat.id, meta.id);
         }
         let held = now.members.iter().map(|seat| {
             let log = &cluster.nodes[usize::from(seat.id.0)].durable;
-            let value = log.values.get(&meta.slot()).filter(|(_, of, _)| of.id == meta.id);
+            let value = log.values.get(&meta.slot()).filter(|(_, stored, _)| stored.id == meta.id);
             value.map(|(_, _, shards)| shards.keys().copied().collect()).unwrap_or_default()
         });
         let held: Vec<_> = held.collect();

@@ -87,7 +87,7 @@ pub fn an_older_record_does_not_answer_for_a_slot_known_to_be_chosen() {
     let first = cluster.propose(leader, "a", 90).slot;
     let is_lost = move |flight: &Flight| {
         let brings = if let Message::Accept { entries, .. } = &flight.message {
-            entries.iter().any(|of| of.meta.slot() == first)
+            entries.iter().any(|entry| entry.meta.slot() == first)
         } else {
             matches!(flight.message, Message::Shards { .. })
         };
@@ -106,7 +106,7 @@ pub fn an_older_record_does_not_answer_for_a_slot_known_to_be_chosen() {
     cluster.pass_for(&[next], 4000, |flight| {
         if let (true, Message::Promise(promise)) = (flight.from == behind, &flight.message) {
             let is_faulty =
-                |of: &PromiseEntry| matches!(of, PromiseEntry::Faulty { slot } if *slot == second);
+                |entry: &_| matches!(entry, &PromiseEntry::Faulty { slot } if slot == second);
             answer.set(Some(promise.entries.iter().any(is_faulty)));
         }
         is_lost(flight)

@@ -69,7 +69,7 @@ impl Replica {
     /// Sends the question that the latest reads wait for, if they do.
     pub(in crate::replica) fn ask_read_index(&mut self, now: Instant) {
         if let Some(Awaited { number, .. }) =
-            self.reads.unconfirmed.back().and_then(|of| of.question)
+            self.reads.unconfirmed.back().and_then(|read| read.question)
             && number > self.reads.indexes.asked
             && let Some(leader) = self.paxos.leader()
         {
@@ -105,8 +105,9 @@ impl Replica {
             }
             Some(slot) if life == self.greetings.life => {
                 let skips = slot > applied && LaterMutant::ReadsBeforeReadPoint.breaks();
-                let is_covered =
-                    |read: &&mut Unconfirmed| read.question.is_some_and(|of| of.number <= number);
+                let is_covered = |read: &&mut Unconfirmed| {
+                    read.question.is_some_and(|awaited| awaited.number <= number)
+                };
                 for read in self.reads.unconfirmed.iter_mut().take_while(is_covered) {
                     read.slot = read.slot.min(if skips { applied } else { slot });
                 }

@@ -126,7 +126,8 @@ fn held_reads_are_bounded_in_number_and_time_and_let_cached_ones_pass() {
     let mut busy_at = |now| {
         advance(&mut replica, now);
         let all = answers(&mut replica, now, &mut side, address(9)).into_iter();
-        all.map(|of| (of.sequence, of.outcome == Outcome::Refused(Refusal::Busy))).collect()
+        all.map(|answer| (answer.sequence, answer.outcome == Outcome::Refused(Refusal::Busy)))
+            .collect()
     };
     let [first, second]: [BTreeMap<u64, bool>; 2] = [busy_at(Instant::ZERO), busy_at(late)];
     assert_eq!(first, [(4, false), (6, true)].into());

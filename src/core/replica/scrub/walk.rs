@@ -41,7 +41,9 @@ impl Walk {
     /// The values that come next.
     pub(super) fn ahead<'a>(&'a self, state: &'a State) -> Box<dyn Iterator<Item = Entry> + 'a> {
         match self {
-            Self::Keys { last, .. } => Box::new(state.after(last.as_deref()).map(|(_, of)| of)),
+            Self::Keys { last, .. } => {
+                Box::new(state.after(last.as_deref()).map(|(_, entry)| entry))
+            }
             Self::Missed(left) => Box::new(left.iter().map(|(_, entry)| *entry)),
         }
     }

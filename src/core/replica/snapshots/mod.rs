@@ -92,11 +92,12 @@ impl Restored {
         // lost its state has applied nothing and cannot tell, so it keeps everything.)
         let covered = state.applied();
         let later = recovered.entries.iter().map(SettledEntry::from);
-        let held = recovered.settled.iter().copied().chain(later).filter(|of| of.slot <= covered);
+        let held =
+            recovered.settled.iter().copied().chain(later).filter(|entry| entry.slot <= covered);
         // A slot with a current value is kept even if the log holds another value: the scrub
         // restores it.
         let current = state.by_version();
-        let sized = held.clone().map(|of| (of.slot, of.payload_bytes));
+        let sized = held.clone().map(|entry| (entry.slot, entry.payload_bytes));
         snapshots.garbage.add_except(sized, &current);
         let mut is_found = vec![false; current.len()];
         for SettledEntry { slot, fingerprint, .. } in held {
@@ -322,8 +323,8 @@ impl Replica {
         // The log's records of these slots may be useless, and formerly current values may be
         // superseded. Only current values are kept.
         let held = (before.0 + 1..=last.0.min(index.slot.0)).map(|slot| (Slot(slot), 0));
-        let held =
-            held.chain(old.by_version().into_iter().map(|of| (of.version, of.payload_bytes)));
+        let held = held
+            .chain(old.by_version().into_iter().map(|entry| (entry.version, entry.payload_bytes)));
         let current = self.state.by_version();
         let is_kept = |slot: &Slot| *slot <= before && breaks(Mutant::KeepsReplaced);
         snapshots.garbage.add_except(held.filter(|(slot, _)| !is_kept(slot)), &current);

@@ -27,7 +27,8 @@ fn a_disk_that_gets_full_forgets_what_the_last_snapshot_covers() {
     replica.handle_space(Instant::ZERO, true);
     assert!(replica.has_snapshot_work(), "dropping garbage counts");
     let reclaims = replica.snapshots.reclaims.drain(..);
-    let reclaims: Vec<(_, Vec<_>)> = reclaims.map(|(floor, of)| (floor, of.collect())).collect();
+    let reclaims: Vec<(_, Vec<_>)> =
+        reclaims.map(|(floor, slots)| (floor, slots.collect())).collect();
     assert_eq!(reclaims, [(Slot(20), vec![Slot(5)])]);
     assert!(replica.snapshots.garbage.take_up_to(Slot(30)).eq([Slot(25)]));
 }

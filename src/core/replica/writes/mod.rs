@@ -230,7 +230,7 @@ impl Replica {
     /// The limits of the leader that opens a session. The log carries them to the other nodes.
     fn session_bounds(&self) -> Bounds {
         let limits = &self.config.cluster.limits;
-        let fitted = |of: usize| u32::try_from(of).unwrap_or(u32::MAX);
+        let fitted = |limit: usize| u32::try_from(limit).unwrap_or(u32::MAX);
         Bounds { sessions: fitted(limits.sessions), session_window: fitted(limits.session_window) }
     }
 

@@ -120,7 +120,7 @@ fn lived(rng: &mut Rng) -> (SimDisk, Truth, u64) {
         }
         let (_, origin, shards) = truth.get(&slot).copied().unwrap_or((0, round, ShardSet::EMPTY));
         let origin = if rng.chance(0.3) { round } else { origin };
-        let old = if truth.get(&slot).is_some_and(|of| of.1 == origin) {
+        let old = if truth.get(&slot).is_some_and(|known| known.1 == origin) {
             shards
         } else {
             ShardSet::EMPTY

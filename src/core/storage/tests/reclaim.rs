@@ -53,24 +53,30 @@ impl User {
         self.synced = self.last;
     }
 
-    /// Writes the first `parts` of `of` parts of an index snapshot.
-    fn write_snapshot(&mut self, parts: u32, of: u32) {
+    /// Writes the first `parts` of `part_count` parts of an index snapshot.
+    fn write_snapshot(&mut self, parts: u32, part_count: u32) {
         let bytes = snapshot_bytes(&self.live);
-        let length = bytes.len().div_ceil(of as usize).max(1);
+        let length = bytes.len().div_ceil(part_count as usize).max(1);
         let slot = Slot(self.last);
         for (part, chunk) in (0..parts).zip(bytes.chunks(length)) {
             let bytes = Bytes::copy_from_slice(chunk);
             self.log
-                .append(&[Record::Index { slot, part, parts: of, bytes, floor: Slot::ZERO }])
+                .append(&[Record::Index {
+                    slot,
+                    part,
+                    parts: part_count,
+                    bytes,
+                    floor: Slot::ZERO,
+                }])
                 .unwrap();
         }
     }
 
-    fn take_snapshot(&mut self, of: u32) {
+    fn take_snapshot(&mut self, part_count: u32) {
         if snapshot_bytes(&self.live).chunks(1).len() < 64 {
             return;
         }
-        self.write_snapshot(of, of);
+        self.write_snapshot(part_count, part_count);
         self.sync();
         self.snapshot = (self.last, self.live.clone());
     }

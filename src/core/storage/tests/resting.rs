@@ -49,7 +49,7 @@ fn a_power_cut_at_any_point_of_the_work_loses_nothing_and_the_work_goes_on() {
             recovered
                 .entries
                 .iter()
-                .all(|of| of.meta.slot() <= recovered.floor || of.shards.count() == 3)
+                .all(|value| value.meta.slot() <= recovered.floor || value.shards.count() == 3)
         );
         rest(&mut log, 60, dead).unwrap();
         (1..=60)

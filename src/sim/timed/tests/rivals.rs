@@ -77,7 +77,7 @@ impl Loaded {
     /// The bytes that each node has sent.
     fn sent(&self) -> [u64; 5] {
         [0, 1, 2, 3, 4]
-            .map(|id| self.cluster.usage(NodeId(id)).map_or(0, |of| of.transport.bytes_sent))
+            .map(|id| self.cluster.usage(NodeId(id)).map_or(0, |usage| usage.transport.bytes_sent))
     }
 }
 
@@ -102,7 +102,9 @@ fn a_chain_fills_one_link_and_closes_around_any_dead_follower() {
 fn a_followers_death_holds_coded_puts_up_little_longer_than_copies() {
     for place in 1..5 {
         let [copies, coded] = ["replicate", "hybrid"].map(|policy| {
-            Loaded::new(policy, 8, |_| {}).run(None, |of| of.kill(follower(of, place))).1
+            Loaded::new(policy, 8, |_| {})
+                .run(None, |loaded| loaded.kill(follower(loaded, place)))
+                .1
         });
         assert!(coded < copies + Duration::from_millis(80), "{place}: {coded:?} {copies:?}");
     }

@@ -239,8 +239,10 @@ fn ordinary_queues_depose_no_leader_and_nothing_arrives_twice() {
                 assert!(share > 0.85, "{name}: {share} of what the links allow");
                 run.cluster.run_until(run.cluster.now() + Duration::from_secs(10)).unwrap();
                 assert_eq!(leading(&run.cluster).ballot, run.elected.ballot, "{name}");
-                let arrived: u64 =
-                    used(&run.cluster).iter().map(|of| of.transport.message_bytes_received).sum();
+                let arrived: u64 = used(&run.cluster)
+                    .iter()
+                    .map(|usage| usage.transport.message_bytes_received)
+                    .sum();
                 let needed = run.load.user_bytes() * (1.0 + run.load.leader_share());
                 assert!((arrived as f64) < needed * 1.06, "{name}: {arrived} bytes for {needed}");
             }

@@ -13,8 +13,10 @@ impl Paxos {
     /// time has passed; in the end all peers are asked for all that they hold. Returns how many
     /// peers were asked.
     pub(in crate::paxos) fn ask(&mut self, now: Instant, slot: Slot, is_repeated: bool) -> u64 {
-        let shunned =
-            self.gathers.get_mut(slot).is_some_and(|of| std::mem::take(&mut of.shuns_parity));
+        let shunned = self
+            .gathers
+            .get_mut(slot)
+            .is_some_and(|gather| std::mem::take(&mut gather.shuns_parity));
         if shunned && self.try_finish(now, slot) {
             return 0;
         }

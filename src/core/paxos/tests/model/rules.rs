@@ -90,11 +90,11 @@ fn ask(setup: &Setup, prepare: u8, said: Said) -> Outcome {
     let mut prepare = u32::from(prepare);
     distort(setup, &mut prepare, &mut given);
     let epoch = epoch_of(prepare);
-    let of = |(rank, kept): (usize, &Option<Kept>)| {
+    let promise_of = |(rank, kept): (usize, &Option<Kept>)| {
         let node = u8::try_from(rank).unwrap();
         kept.map(|kept| (node, whole(setup, epoch.clone(), rank, kept)))
     };
-    let promises = given.iter().enumerate().filter_map(of).collect();
+    let promises = given.iter().enumerate().filter_map(promise_of).collect();
     match decide(&promises) {
         Decision::Wait => Outcome::Wait,
         Decision::Lead { applied: Slot(1..), .. } => Outcome::Applied,
@@ -193,8 +193,8 @@ fn distort(setup: &Setup, prepare: &mut u32, given: &mut [Option<Kept>; NODES_MA
             given.iter_mut().flatten().for_each(|kept| kept.flags &= !(FAULTY | BLIND));
         }
         Broken::CountsDamageApart => {
-            let count = |of: &dyn Fn(&Kept) -> bool| {
-                u32::try_from(given.iter().flatten().filter(|kept| of(kept)).count()).unwrap()
+            let count = |counts: &dyn Fn(&Kept) -> bool| {
+                u32::try_from(given.iter().flatten().filter(|kept| counts(kept)).count()).unwrap()
             };
             let blind = count(&|kept| kept.has(BLIND));
             let faulty = count(&|kept| kept.has(FAULTY));

@@ -92,10 +92,10 @@ impl Life {
         &self.configurations[if state.is_closed { 2 } else { 0 }]
     }
 
-    fn prepare(&self, of: &Configuration) -> u32 {
+    fn prepare(&self, configuration: &Configuration) -> u32 {
         match self.broken == Broken::PreparesWithMajority {
-            true => u32::from(of.rules.nodes) / 2 + 1,
-            false => of.rules.quorums().prepare,
+            true => u32::from(configuration.rules.nodes) / 2 + 1,
+            false => configuration.rules.quorums().prepare,
         }
     }
 
@@ -117,9 +117,10 @@ impl Life {
     fn may_drop(&self, state: &State) -> bool {
         let reported = state.those(|node| node.has_reported);
         let mut known = self.configurations.iter().take(if state.is_closed { 3 } else { 2 });
-        known.any(|of| {
-            held_by_all(of, |id| Slot(reported.contains(id).into())) == Slot(1)
-                || self.broken == Broken::DropsAtQuorum && reported.count() >= self.prepare(of)
+        known.any(|configuration| {
+            held_by_all(configuration, |id| Slot(reported.contains(id).into())) == Slot(1)
+                || self.broken == Broken::DropsAtQuorum
+                    && reported.count() >= self.prepare(configuration)
         })
     }
 

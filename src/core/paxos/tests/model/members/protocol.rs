@@ -206,8 +206,8 @@ impl Protocol {
     /// while the change is open.
     fn is_seated(&self, term: Term, node: usize) -> bool {
         let node = u8::try_from(node).unwrap();
-        let of = if term.is_new { &self.rules.new } else { &self.rules.old };
-        of.seats().any(|seat| seat.id.0 == node)
+        let configuration = if term.is_new { &self.rules.new } else { &self.rules.old };
+        configuration.seats().any(|seat| seat.id.0 == node)
     }
 
     /// `Paxos::accept`: true if the epoch of the value ended before its slot.
@@ -383,8 +383,8 @@ impl Protocol {
     }
 }
 
-fn count(of: &AtomicU64) {
-    of.fetch_add(1, Ordering::Relaxed);
+fn count(counter: &AtomicU64) {
+    counter.fetch_add(1, Ordering::Relaxed);
 }
 
 fn promise(state: &State, node: usize, ballot: u8) -> State {

@@ -68,10 +68,11 @@ const PLACES: usize = 1 << 18;
 impl Rules {
     pub fn new(setup: &Setup) -> Self {
         let [old, new] = setup.configurations();
-        let counted = [&old, &new].map(|of| match setup.breaks(Broken::CountsStrangers) {
-            true => with_strangers(setup, of),
-            false => of.clone(),
-        });
+        let counted =
+            [&old, &new].map(|configuration| match setup.breaks(Broken::CountsStrangers) {
+                true => with_strangers(setup, configuration),
+                false => configuration.clone(),
+            });
         let closing_by_both = table(&old, Some(&new));
         let (by_old, by_new) = (table(&old, None), table(&new, None));
         let is_by = |broken| setup.breaks(broken);
@@ -111,9 +112,9 @@ impl Rules {
 
     /// True if these promises may decide anything, now or once one tells of the new members.
     pub fn may_decide(&self, nodes: u8) -> bool {
-        self.counted.iter().any(|of| {
-            let counted = NodeSet(u64::from(nodes)).intersection(of.ids());
-            counted.count() >= of.rules.quorums().prepare
+        self.counted.iter().any(|configuration| {
+            let counted = NodeSet(u64::from(nodes)).intersection(configuration.ids());
+            counted.count() >= configuration.rules.quorums().prepare
         })
     }
 
@@ -200,11 +201,11 @@ fn ballot(round: u8) -> Ballot {
 
 fn meta(slot: Slot, id: u8, old: &Configuration, new: &Configuration) -> ValueMeta {
     let is_closing = slot == END && id & CLOSING != 0;
-    let of = if slot == NEXT && id & NEW != 0 { new } else { old };
+    let configuration = if slot == NEXT && id & NEW != 0 { new } else { old };
     let put = || Bytes::from_static(b"put");
     ValueMeta {
         id: ValueId { origin: ballot(id & !FLAG), slot },
-        epoch: of.rules.epoch,
+        epoch: configuration.rules.epoch,
         code: old.rules.copies(),
         payload_bytes: 2,
         digest: Digest(u128::from(id)),
@@ -224,18 +225,19 @@ fn found(proposal: Option<&SlotDecision>) -> Found {
 }
 
 /// The same rules, with every node of the model as a member.
-fn with_strangers(setup: &Setup, of: &Configuration) -> Configuration {
+fn with_strangers(setup: &Setup, configuration: &Configuration) -> Configuration {
     // The seat has an incarnation of its own, so that the lists stay different.
     let seat = |id: u8| Seat { incarnation: 1, ..stranger(id) };
     let nodes = u8::try_from(setup.nodes().len()).unwrap();
-    let strangers = (0..nodes).filter(|id| !of.is_member(*id)).map(seat);
-    let members = of.members.iter().copied().chain(strangers).collect();
-    Configuration { members, ..of.clone() }
+    let strangers = (0..nodes).filter(|id| !configuration.is_member(*id)).map(seat);
+    let members = configuration.members.iter().copied().chain(strangers).collect();
+    Configuration { members, ..configuration.clone() }
 }
 
-/// For each set of acknowledgements, whether the real rule takes a value proposed under `of` for
-/// chosen. `also` is what `Paxos::start` notes of an entry that starts other members.
-fn table(of: &Configuration, also: Option<&Configuration>) -> Vec<bool> {
+/// For each set of acknowledgements, whether the real rule takes a value proposed under
+/// `configuration` for chosen. `also` is what `Paxos::start` notes of an entry that starts other
+/// members.
+fn table(configuration: &Configuration, also: Option<&Configuration>) -> Vec<bool> {
     let also =
         also.map(|next| (std::sync::Arc::clone(&next.members), next.rules.quorums().prepare));
     let chosen = |set: usize| {
@@ -244,7 +246,7 @@ fn table(of: &Configuration, also: Option<&Configuration>) -> Vec<bool> {
             acks.add(node, ShardSet::one(0));
         }
         let proposal = Proposal {
-            meta: meta(NEXT, 1, of, of),
+            meta: meta(NEXT, 1, configuration, configuration),
             shards: Vec::new(),
             acks,
             also: also.clone(),
@@ -254,7 +256,7 @@ fn table(of: &Configuration, also: Option<&Configuration>) -> Vec<bool> {
             tries: 0,
             is_chosen: false,
         };
-        proposal.is_chosen_in(of)
+        proposal.is_chosen_in(configuration)
     };
     (0..1 << NODES).map(chosen).collect()
 }
