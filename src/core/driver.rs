@@ -1,4 +1,4 @@
-//! The loop of a node around its machine, on any disk and network: what ships is what is simulated.
+//! Runs a [`Replica`] on any disk and network, so that real and simulated nodes share the same loop.
 //!
 //! A loop iteration ([`NodeDriver::turn`]) does what the replica asks, and begins a sync of the
 //! records that were appended. While that sync runs, more iterations may follow; their records wait

@@ -1,8 +1,9 @@
-//! How a new client machine gets past dead members.
+//! Finds a live member when a new client's first request goes to a dead one.
 //!
-//! It begins with a random member. If that one acknowledges nothing, the others are asked for their
-//! status, one after another, and the first answer redirects the requests. Until then these stay
-//! where they are, so a distant cluster costs only a few questions.
+//! The client begins with a random member. If that member acknowledges nothing, the client asks the
+//! others for their status, one after another, and the first answer redirects the requests. The
+//! requests are not sent again before that, so a cluster that is only distant costs just a few
+//! status queries.
 
 use super::ClientMachine;
 use crate::time::Instant;

@@ -1,8 +1,9 @@
-//! Requests that have arrived, and whose answers take longer than an attempt usually does.
+//! Decides whether to keep waiting for a request that reached its node but is not answered yet.
 //!
 //! On a slow link, sending such a request again would double the work that it waits for. A node
-//! answers every request unless it loses its leadership or a queue overflows. So the machine asks the
-//! node for its status from time to time, and waits while the node has the same leadership.
+//! answers every request unless it loses its leadership or a queue overflows. So the client asks
+//! the node for its status from time to time, and keeps waiting while the node leads at the same
+//! ballot.
 
 use super::ClientMachine;
 use super::backlog::SMALL_BYTES_MAX;

@@ -1,5 +1,7 @@
-//! The way of an operation to its first attempt. One on a large value may wait for room at the
-//! nodes. A write may then wait for its session to be opened, and for a sequence.
+//! Takes a submitted operation to its first attempt.
+//!
+//! An operation on a large value may first wait in a backlog, until the nodes have room for it. A
+//! write may then wait for its session to be opened, and for a free sequence number.
 
 use super::operation::{OperationState, PendingOperation, Token};
 use super::{ClientMachine, SubmitError};

@@ -1,7 +1,8 @@
-//! The setting `sync_thread`: which syncs a node hands to its disk's thread.
+//! The setting `sync_thread`, which selects the syncs that run on a separate thread.
 //!
-//! The node works on meanwhile, but both threads must be woken. That pays for large or slow syncs.
-//! A leader that has a core for each thread gains from smaller ones too: it goes on answering.
+//! The node can go on working during such a sync, but the hand-over costs a wake-up of each thread.
+//! That pays for large or slow syncs. A leader that has a core for each thread gains from smaller
+//! syncs too, because it goes on answering clients.
 
 use super::ClusterConfig;
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,8 @@
-//! Questions of commands to one node, which change no data and need no operators' key.
+//! Read-only queries that the command line sends to one node. They need no operators' key.
 //!
-//! An inquiry is a command of [`Op::Control`](super::Op::Control). A node that does not know it
-//! answers with an error, whereas it would leave an unknown operation unanswered. The encoding has
-//! no room for more fields, so these types grow by variants at their ends.
+//! An inquiry travels inside [`Op::Control`](super::Op::Control). An older node answers an unknown
+//! inquiry with an error, whereas it would leave an unknown operation unanswered. The encoding does
+//! not allow new fields, so these types grow only by variants at their ends.
 
 use super::Admin;
 use crate::types::{Bytes, NodeSet, pack, unpack};

@@ -1,7 +1,7 @@
-//! The queues that a datagram passes before and after its link.
+//! Emulated network interfaces ("cards"): the queues that a datagram passes before and after its link.
 //!
-//! A real node emulates only its own part of the network. Its peers have done theirs, and clients do
-//! none, so the node also stands in for them.
+//! A real node emulates only its own interface, because each of its peers does the same. Clients
+//! emulate nothing, so the node also does their part.
 
 use super::shaper::Shaper;
 use super::{CardConfig, CardRoom, LinkConfig, LinkModel, Netem, Topology, address_key};

@@ -1,4 +1,4 @@
-//! What the rate of an emulated network limits, and the links of its clients.
+//! Settings of an emulated network: which traffic a rate limit applies to, and the links of clients.
 
 use super::LinkConfig;
 use crate::config::ClusterConfig;

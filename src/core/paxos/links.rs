@@ -1,4 +1,6 @@
-//! How slow links stretch the protocol's times (rule 23). No decision about a value depends on them.
+//! Lengthens the election timeout and the heartbeat interval when links are slow (rule 23).
+//!
+//! This affects only timing. It never changes which value is chosen.
 
 use super::{Paxos, Role};
 use crate::time::Duration;

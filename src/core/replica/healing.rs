@@ -1,10 +1,10 @@
-//! What a node knows before it gives space back: up to which slot all members hold their shards,
-//! and whether the cluster rests.
+//! Decides when a node may free disk space. It tracks the slot up to which all members hold their
+//! shards, and whether the cluster is idle.
 //!
-//! Every node reports that slot for itself, in its greetings. No member needs the superseded values
-//! up to the lowest report, nor the surplus shards of others (rule 2). A report expires, so that
-//! nothing more is dropped while a member is silent. Older programs send no reports, so a cluster
-//! with such a member keeps its surplus.
+//! Every node reports that slot for itself, in its greetings. Up to the lowest report, no member
+//! needs superseded values or the surplus shards of other nodes (rule 2). A report expires, so that
+//! nothing more is dropped while a member is silent. Older versions send no reports, so a cluster
+//! with such a member keeps its surplus shards.
 
 use super::Replica;
 use crate::paxos::held_by_all;

@@ -1,4 +1,4 @@
-//! Answers to the inquiries of commands.
+//! Answers the read-only queries ([`Inquiry`]) that the command line sends to one node.
 
 use super::Replica;
 use super::writes::Caller;

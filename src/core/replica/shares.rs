@@ -1,9 +1,12 @@
-//! The census of the live values, and the shards that this node owes beside its home shards.
+//! Counts the live values by erasure code, and queues for repair the extra shards that a
+//! replacement node takes over from other nodes.
 //!
 //! An index snapshot does not say in which code a value is stored, so each node learns that from
-//! its own records. A replacement owes the shards that it inherits (rule M2) and those with which it
-//! stands in for others (rule M4). The scrub gathers them, and until then the node reports no slot as
-//! held. Invariant: every slot in the census holds the current value of a key.
+//! its own records. A replacement must hold the shards that it inherits (rule M2) and those with
+//! which it stands in for other members (rule M4). The scrub fetches them, and until then the node
+//! reports no slot as held.
+//!
+//! Invariant: every counted slot holds the current value of a key.
 
 use super::Replica;
 use super::healing::Report;

@@ -1,4 +1,4 @@
-//! What the protocol learns of the transport: data in flight to and from other nodes.
+//! Tells the Paxos machine which data the transport still has in flight to and from other nodes.
 //!
 //! The transport is reliable while both sides live. Data in flight is late, but not lost: sending
 //! it again, or fetching it from other nodes, would make a slow link slower.

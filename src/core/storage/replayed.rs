@@ -1,7 +1,7 @@
-//! The records of values that a recovery has met, until it knows which of them count.
+//! Holds the value records that recovery has read, until it knows which of them are still valid.
 //!
-//! A log holds millions of them, so they decide how much memory a start needs. They are kept in
-//! pages that are freed one by one, and settled ones lose their headers.
+//! A log has millions of such records, so they determine how much memory a start needs. They are
+//! kept in pages that are freed one by one. Records of settled slots are kept without their headers.
 
 use super::disk::Disk;
 use super::index::{SlotEntry, ValuePart};

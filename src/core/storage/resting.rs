@@ -1,9 +1,9 @@
-//! Cleaning at rest: while hardly anything is written, the log gives back nearly all its slack.
+//! Frees nearly all unused space of the log while hardly anything is written.
 //!
-//! It deletes the spare, empties segments to a tighter bound than under load, moves an index
-//! snapshot that keeps a segment from being emptied, and ends an open segment that is mostly
-//! unused. The invariants are those of `reclaim`. Each step frees more than it wastes, so the work
-//! ends.
+//! It deletes the spare segment file, and empties segments to a tighter bound than under load. It
+//! also moves an index snapshot that keeps a segment from being emptied, and ends an open segment
+//! that is mostly unused. The invariants are those of `reclaim`. Each step frees more than it
+//! wastes, so the work ends.
 
 use super::disk::Disk;
 use super::error::LogError;

@@ -1,12 +1,12 @@
-//! Ending a segment and starting the next, in the file of a dead one if possible.
+//! Ends a segment and starts the next one, if possible by reusing the file of a dead segment.
 //!
-//! A sync of bytes that a file has never held also writes the file's metadata, and their pages must
-//! be allocated first. So the file of one dead segment is kept as a spare for the next start.
+//! Overwriting a file is cheaper than filling a new one, for which the system must allocate pages
+//! and sync metadata. So the file of one dead segment is kept as a spare for the next segment.
 //!
 //! Invariants: a file becomes the spare only when the durable start of a segment no longer lists
-//! it, because a crash may leave the next segment without a start. Recovery searches what is left of
-//! the old values for records, so only a log with a secret has a spare. A spare does not outlast
-//! the process, or a shortage of space.
+//! it, because a crash may leave the next segment without a start. Only a log with a secret (see
+//! `record`) has a spare, because recovery searches the file's old contents for records, and
+//! clients chose those bytes. A spare does not outlast the process, or a shortage of space.
 
 use super::disk::{Disk, DiskError};
 use super::error::LogError;

@@ -1,7 +1,7 @@
-//! Making written records durable, while the log is used or at once.
+//! Syncs the log, either in one blocking call or in the background while more records are appended.
 //!
-//! One sync runs at a time, because the system reports an error to only one of two syncs. A segment
-//! that ends waits for the running sync.
+//! Only one sync runs at a time, because the system reports an error to only one of two concurrent
+//! syncs. Ending a segment waits for the running sync.
 
 use super::disk::Disk;
 use super::error::LogError;

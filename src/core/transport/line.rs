@@ -1,13 +1,14 @@
-//! The line in which clients wait for a grant to send a node a long message.
+//! Admission control for long messages: clients queue for a grant before they send one to a node.
 //!
-//! Congestion windows have a floor, so hundreds of senders would overflow the node's socket, and
-//! the node would refuse most values after they have arrived. Instead it tells them to pause, by a
-//! receive window of 0. A paused sender sends only the head of a long message, which gives it a
-//! place in the line. Members and short messages never wait.
+//! Congestion windows have a minimum size, so hundreds of senders would overflow the node's socket,
+//! and the node would refuse most values after they have arrived. Instead it tells them to pause,
+//! by a receive window of 0. A paused sender sends only the head of a long message, which gives it
+//! a place in the line. Members and short messages never wait.
 //!
-//! Invariant: grants are given in the order of the line, and only while those that count leave room.
-//! A grant counts for a short time, so slow or dead senders hold nobody up for long. A lost
-//! acknowledgement costs only time: a paused sender keeps asking. Bytes without a grant are accepted.
+//! Invariant: grants are given in the order of the line, and only while the active grants leave
+//! room. A grant counts as active for a short time, so slow or dead senders hold nobody up for
+//! long. A lost acknowledgement costs only time, because a paused sender keeps asking. Bytes that
+//! are sent without a grant are accepted.
 
 use super::Transport;
 use crate::time::{Duration, Instant};

@@ -1,8 +1,9 @@
-//! Whether one direction of a path counts as lossless, so that its acknowledgements may wait long.
+//! Decides whether one direction of a path is free of loss, so that acknowledgements may be delayed.
 //!
-//! Most messages are answered, and the answer carries the acknowledgement. One that leaves earlier
-//! costs the receiver a system call, and the sender a wake-up. But a sender that allows for a long
-//! wait notices a lost packet late, so the first loss shortens both times.
+//! Most messages are answered, and the answer carries the acknowledgement. A separate
+//! acknowledgement costs the receiver a system call, and the sender a wake-up. But a sender that
+//! allows for a long delay notices a lost packet late. So after the first loss, the receiver
+//! acknowledges sooner and the sender waits less long.
 //!
 //! Rule: both ends judge by the newest run of packets that arrived without a gap, which is the
 //! first range of each acknowledgement. The sender hears of it later, and so needs only half the

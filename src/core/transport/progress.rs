@@ -1,4 +1,4 @@
-//! What the user of a transport may ask about messages that are under way.
+//! Queries about messages in flight, such as whether one has been sent or has arrived.
 
 use super::peer::Peer;
 use super::{MessageId, Transport};

@@ -1,9 +1,10 @@
-//! How long packets wait in queues on the path to one peer: the round trip beyond the shortest one.
+//! Estimates the queueing delay on the path to one peer: the round trip minus the shortest one.
 //!
-//! A queue *stands* if no packet of a whole round trip got past it. Bursts and a peer's syncs therefore
-//! do not count. A path that has become longer looks like a queue that never ends. To tell them apart,
-//! the sender drains its own packets from such a queue, and takes a delay that stays for the path's.
-//! Drains begin by the clock, so that the peers behind one link drain together.
+//! A queue *stands* if it delayed every packet for a whole round trip, so bursts and a peer's syncs
+//! do not count. A path that has become longer looks like a queue that never ends. To tell them
+//! apart, the sender lets its own packets drain from the queue. If the delay remains, it becomes
+//! the path's new base delay. Drains begin at fixed times of the clock, so that the peers behind
+//! one link drain together.
 //!
 //! Source: the base delay of TCP Vegas, and the probe for the round trip in BBR.
 

@@ -1,4 +1,4 @@
-//! The text forms of a row of a table, such as a policy or a coding backend.
+//! A macro that displays and serializes a type by its name, as for policies and coding backends.
 
 /// Shows a type by its method `name`, and gives serde the conversions to and from that name.
 macro_rules! known_by_name {

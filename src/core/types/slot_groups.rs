@@ -1,4 +1,4 @@
-//! Slots in a few groups, at about a bit for each slot whose neighbours are there too.
+//! A few disjoint, named sets of slots, stored as bitmaps. Dense sets take about one bit per slot.
 
 use super::Slot;
 use hashbrown::HashMap;

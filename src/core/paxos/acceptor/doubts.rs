@@ -1,4 +1,5 @@
-//! Doubts: the open slots in which this node may have lost what it accepted (rule 13).
+//! Tracks the open slots for which damage to the log may have destroyed an accepted value (rule
+//! 13). Such a slot is "in doubt".
 //!
 //! Invariant: applied slots are not in doubt.
 

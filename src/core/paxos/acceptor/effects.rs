@@ -1,7 +1,7 @@
-//! Durable before answered (rule 9): records on their way to disk, and what waits for them.
+//! Holds back messages until the log records that they depend on are durable (rule 9).
 //!
-//! An effect lets other nodes see state of this node. It waits until every record of that state is
-//! durable.
+//! An effect is an action that shows this node's state to other nodes, such as a promise or an
+//! acknowledgement. It waits until every record of that state is durable.
 
 use crate::mutant::{Rule, enforced};
 use crate::paxos::message::{Ack, Message};

@@ -1,8 +1,9 @@
-//! The last part of a disk's reserve, which is kept for deletes and for cleaning (rule 27).
+//! Decides which values an acceptor still stores when its disk is almost full (rule 27).
 //!
-//! A leader can withdraw its own values, so they get none of it. A recovered value must be chosen
-//! before anything behind it. It is taken if it fits, but only when the leader sends it again, which
-//! shows that the other nodes do not suffice.
+//! The last part of the disk's reserve is kept for deletes and for cleaning the log. A leader can
+//! withdraw its own new values, so they get none of this space. A value that the leader recovered
+//! from an earlier ballot must be chosen before any later slot. The acceptor stores such a value if
+//! it fits, but only when the leader sends it again, which shows that the other nodes do not suffice.
 
 use crate::types::{Ballot, Slot, ValueId};
 

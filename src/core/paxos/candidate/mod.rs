@@ -1,4 +1,4 @@
-//! Who leads: randomised timeouts, pre-vote, candidacy, stepping down.
+//! Leader election: randomised timeouts, pre-vote, candidacy and stepping down.
 //!
 //! Elections decide nothing about what is chosen. A node campaigns only if as many nodes agree as a
 //! leader needs to work, and no node agrees while it hears a live leader. So a node that was cut

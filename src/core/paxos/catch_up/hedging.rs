@@ -1,12 +1,14 @@
-//! Hedging: how long a gather waits for silent peers once others have answered.
+//! Hedged requests: when a peer is slow to send its shards, a gather asks another peer as well.
 //!
-//! The answers that bring shards show how long an answer takes on these links. A peer that takes
-//! more than three times as long, and a little more, is dead or slow. Another peer is then asked,
-//! long before the resend time is over, and the slow one is asked last until it answers. A wrong
-//! guess costs as many extra shards as were missing, or all that the remaining peers hold if those
-//! are fewer. Before any shards have come nothing is known, and the resend time decides: more
-//! requests would only slow down a slow link. For the same reason no request is repeated while its
-//! peers are still answering earlier ones.
+//! The answers that have brought shards show how long an answer takes on these links. A peer that
+//! takes more than three times as long, plus a margin, counts as dead or slow. Another peer is then
+//! asked, long before the resend time is over, and the slow one is asked last until it answers. A
+//! wrong guess costs as many extra shards as were missing, or all that the remaining peers hold if
+//! those are fewer.
+//!
+//! Before the first shards arrive there is no measurement, so only the resend time applies: more
+//! requests would slow down a slow link further. For the same reason, no request is repeated while
+//! its peers are still answering earlier ones.
 
 use super::gather::Gather;
 use crate::paxos::Paxos;

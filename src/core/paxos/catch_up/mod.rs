@@ -1,4 +1,5 @@
-//! Catching up: which chosen slots a node lacks, and when it looks. `gather` fetches them.
+//! Finds the chosen slots that this node lacks, and decides when to fetch them. `gather` does the
+//! fetching.
 //!
 //! Under load a node must gather faster than values are chosen. So it gathers as many at once as a
 //! leader has in flight, and goes on without a pause until the leader sends it values again.

@@ -1,9 +1,9 @@
-//! The nodes that are asked to confirm reads.
+//! Selects the followers that get the heartbeat which confirms the leadership for a read.
 //!
-//! A read needs answers from N - Q1 other nodes, and the work of all further ones is wasted. So
-//! while heartbeats are confirmed quickly, one for reads goes only to the nodes that confirmed the
-//! last. If they are late, it is repeated to all. Periodic heartbeats go to all, and so find the
-//! quickest nodes anew.
+//! A read needs answers from only N - Q1 other nodes, and further answers are wasted work. So while
+//! heartbeats are confirmed quickly, a heartbeat for reads goes only to the nodes that confirmed
+//! the previous one. If they are late, it is sent again to all. Periodic heartbeats always go to
+//! all nodes, which shows anew which ones are the quickest.
 //!
 //! This steers what is sent, never what counts: a heartbeat that is not sent is like a lost one.
 //! Invariants: a read waits at most twice [`QUICK`] before all nodes are asked, and all are then

@@ -1,8 +1,9 @@
-//! Followers that are clearly late, long before an election timeout shows them to be dead.
+//! Detects followers that hold up a value, long before an election timeout shows them to be dead.
 //!
-//! A follower is late if a value waits for it that enough others have acknowledged, and its transport
-//! is silent too. It is still sent values, but the others get shards enough to choose them without
-//! it (rule 8). That costs bytes, so each false alarm doubles the timeout for a while.
+//! A follower is late if a value that enough others have acknowledged still waits for it, and its
+//! transport is silent too. The leader still sends it values, but sends the others enough shards to
+//! choose the values without it (rule 8). That costs bandwidth, so each false alarm doubles the
+//! timeout for a while.
 
 use super::{Leader, Resend};
 use crate::config::Timing;

@@ -1,4 +1,4 @@
-//! Values in flight, each with every node's durable shards, and whether these choose the value.
+//! Tracks each proposed value: which shards each node has acknowledged, and whether it is chosen.
 
 use super::PeerState;
 use crate::config::{Configuration, Limits, Seat};

@@ -1,7 +1,7 @@
-//! Proposing: what phase 1 recovered, new values, configurations.
+//! Proposes the values that phase 1 recovered, new values, and configurations.
 //!
-//! Slots are proposed in order, each once per ballot (rule 6). Behind a configuration nothing is
-//! proposed before it is applied (rule 11).
+//! Slots are proposed in order, each once per ballot (rule 6). After a configuration, the leader
+//! proposes nothing until that configuration is applied (rule 11).
 
 use super::chain::Chain;
 use super::confirmers::Confirmers;

@@ -1,9 +1,10 @@
-//! Surplus shards: which a node may drop (rule 2), and which a newcomer takes over (rule M4).
+//! Decides which extra shards a node may drop (rule 2), and which a new member takes over (rule M4).
 //!
-//! Shards beyond a node's home stand in for members that were away or slow. They are needed for
-//! agreement while a promise may name them, and for durability while a member lacks its own shard.
-//! The first ends at the node's floor, and the second when every member has reported the slot as
-//! held. Reports are facts about disks, so they depend on no leader and no ballot.
+//! Each node has its own "home" shards of a value. It holds surplus shards if it stood in for
+//! members that were away or slow. Agreement needs these as long as a promise may report them,
+//! which ends when the node's floor passes the slot. Durability needs them as long as a member
+//! lacks its own shard, which ends when every member has reported the slot as held. The reports
+//! describe disks, so they depend on no leader and no ballot.
 
 use crate::config::Configuration;
 use crate::mutant::LaterMutant;

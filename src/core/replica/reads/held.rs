@@ -1,8 +1,8 @@
-//! Confirmed reads that wait, in order, for memory or for the node's next loop iteration.
+//! Queues confirmed reads, in order, until there is memory for them or the next loop iteration begins.
 //!
-//! A few bytes ask for a long answer. An iteration that served all such reads would send for so long
-//! that it took in no write, and followers would elect another leader. If reads were refused
-//! instead, the growing pauses of their retries would let newer ones pass them for seconds.
+//! A short request can ask for a long answer. If one iteration served all such reads, the node
+//! would send for so long that it handled no write, and followers would elect another leader. If it
+//! refused them instead, their retries would back off, and newer reads would overtake them for seconds.
 //!
 //! Rule: a held read keeps no version, and is served on the state of that later time. This state is
 //! no older than the confirmed one, and has only chosen writes, so each read mode keeps its promise.

@@ -1,7 +1,8 @@
-//! Read indexes, by which followers answer linearizable reads (rule 25).
+//! Lets followers answer linearizable reads, by asking the leader for a read index (rule 25).
 //!
-//! A follower asks once in a loop iteration for all reads that have arrived in it. The leader treats
-//! the question like a read of its own, and answers with the slot in place of a value.
+//! The read index is the slot that a follower must have applied before it answers. A follower sends
+//! one question for all reads that have arrived in a loop iteration. The leader treats the question
+//! like a read of its own, and answers with the slot in place of a value.
 //!
 //! Invariant: a read gets its slot only from the answer to a question that this process has sent after
 //! the read's arrival.

@@ -1,4 +1,4 @@
-//! The applied slots whose values are not current, and how many of them the log keeps.
+//! Tracks the garbage (applied slots that hold no current value), and decides how much the log keeps.
 //!
 //! The latest garbage stays, so that a node that is a little behind catches up slot by slot. It is
 //! bounded in slots and in bytes: beyond the size of the live values, an index snapshot and a

@@ -1,7 +1,9 @@
-//! The work that goes on while a node waits for a read of its log: that of its disk and its peers.
+//! Keeps the disk and the peers busy while the node blocks on a read of its log.
 //!
-//! A node waits for each read, so the device would otherwise work on one at a time, the peers would
-//! begin after it, and clients would wait for all of them. Nothing here changes what a read returns.
+//! The node reads its log synchronously. So it sends its requests for shards to the peers first,
+//! and tells the disk which reads come next. Otherwise the disk would work on one read at a time,
+//! the peers would begin after it, and clients would wait for all of them. Nothing here changes
+//! what a read returns.
 
 #[cfg(test)]
 mod tests;
