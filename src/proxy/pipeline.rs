@@ -1,11 +1,11 @@
-//! The commands of one connection that are under way: their memory, their time-outs, and the order
-//! of their answers.
+//! Runs the pipelined commands of one connection: it limits their memory and time, and keeps their
+//! answers in order.
 //!
-//! The first command has a budget of its own. Later ones run ahead of it within a window of bytes,
-//! which counts their arguments and what they are expected to read.
-//!
-//! A command's time begins with the command, or when the store last served an earlier one. So a
-//! long pipeline does not fail while it advances, and fails together when the cluster is away.
+//! The first command has a memory budget of its own. Later commands run at the same time within a
+//! window of bytes, which counts their arguments and what they are expected to read. A command's
+//! timeout counts from its start, or from when the store last served an earlier command. So a long
+//! pipeline does not fail while it advances, and all its commands fail together when the cluster is
+//! unreachable.
 
 use crate::budget::Charge;
 use crate::commands::{Command, CommandExecutor, Verb};

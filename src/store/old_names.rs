@@ -1,4 +1,6 @@
-//! Released names and forms, as conversions to the present ones, by the module that offers them.
+//! Keeps released names and types working, by aliases and conversions to the present ones.
+//!
+//! The items are grouped by the module that exports them.
 
 use crate::node::NodeReport;
 use distkv_core::kv::Role;

@@ -1,7 +1,7 @@
-//! Draws what few runs need: unusual sizes, ids, timing and limits, nodes that are not set up
-//! alike, and faults that begin early or last long.
+//! Draws the rare features of a scenario: unusual sizes, ids, timing and limits, nodes with
+//! different settings, and faults that begin early or last long.
 //!
-//! Each is drawn from a generator of its own, so that the other runs do not depend on it.
+//! Each feature has a random generator of its own, so that it does not change the runs without it.
 
 use super::draw::{draw_policy, pick};
 use super::fault::{Damage, Fault, Setting};

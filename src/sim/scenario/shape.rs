@@ -1,4 +1,4 @@
-//! Partitions with other shapes than two sides.
+//! Network partitions that do not split the nodes into two sides, such as a star or a ring.
 
 use serde::{Deserialize, Serialize};
 

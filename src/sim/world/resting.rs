@@ -1,9 +1,9 @@
-//! The rest before the last reads of some runs, in which nodes drop their surplus shards and clean
-//! their logs.
+//! An idle phase before the last reads of some runs, in which nodes drop their surplus shards and
+//! clean their logs.
 //!
-//! Machines lose power in the middle of that work. The phase ends when it is done, so a cluster
-//! that does not heal makes no progress. The reads and checks that follow show that nothing was
-//! lost.
+//! Machines lose power in the middle of that work. The phase ends only when the work is done, so a
+//! cluster that never finishes it fails the check for progress. The reads and checks that follow
+//! show that nothing was lost.
 
 use super::World;
 use super::node::{ArmedTrip, Death, SEGMENT_BYTES};

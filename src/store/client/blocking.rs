@@ -1,5 +1,7 @@
-//! The client of commands: the async client with one session, errors that name the nodes, and
-//! questions to single nodes.
+//! The blocking client that the command line uses.
+//!
+//! It wraps the async client with one session. Its errors name the nodes, and it can also query
+//! single nodes.
 
 use super::answers::{WrongAnswer, found, removed, rows, swapped, written};
 use super::asynchronous::{Answer, AsyncClient, ClientOptions, RequestError};

@@ -1,9 +1,9 @@
-//! Lets writes wait for each other, but not for long.
+//! Delays new writes briefly, so that the client can send them together.
 //!
-//! Callers whose writes were answered together often write again at nearly the same time. Writes that
-//! the leader receives together share its messages and the nodes' syncs; reads gain nothing from that
-//! and never wait. If fewer than two requests came in time, the callers pause between their writes,
-//! and the next answers start no wait.
+//! Callers whose writes were answered together often write again at nearly the same time. Writes
+//! that the leader receives together share its messages and the nodes' syncs. Reads gain nothing
+//! from that and never wait. If fewer than two requests arrive during a delay, the callers
+//! evidently pause between their writes, and the next few answers start no delay.
 
 use std::time::{Duration, Instant};
 

@@ -1,7 +1,7 @@
-//! A file that a start on a full disk deletes. Its space suffices for the identity, a short segment
-//! and the first steps of cleaning.
+//! Reserves a little disk space in a file, which a node deletes if it must start on a full disk.
 //!
-//! Errors are ignored: without the file, only a start on a full disk fails.
+//! The space suffices for the identity file, a short segment and the first steps of cleaning.
+//! Errors are ignored, because without the file only a start on a full disk fails.
 
 use crate::system::free_bytes;
 use rustix::fs::{FallocateFlags, fallocate};

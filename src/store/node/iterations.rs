@@ -1,8 +1,7 @@
-//! Counts of a node's loop iterations: the long ones, and what happens while an index snapshot is
-//! under way.
+//! Counts a node's loop iterations and its stalls, in total and while an index snapshot is under way.
 //!
-//! The time without snapshots in the same run is their baseline, because rates differ more between
-//! runs than a snapshot changes them.
+//! The rest of the same run serves as the baseline for the time in snapshots, because rates differ
+//! more between runs than a snapshot changes them.
 
 use crate::system::stalls::Stalls;
 use distkv_core::replica::Counter;

@@ -1,4 +1,4 @@
-//! Texts from outside within the program's own: in commands, file names, single lines and messages.
+//! Makes text from outside safe to use in shell commands, file names, table rows and error messages.
 
 use std::fmt::Display;
 

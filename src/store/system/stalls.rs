@@ -1,4 +1,5 @@
-//! Counts of long waits, which tell whether a slow request was the disk's or the node's doing.
+//! Counts slow syncs and slow loop iterations, which show whether the disk or the node delayed a
+//! request.
 
 use std::time::Duration;
 

@@ -1,8 +1,9 @@
-//! Notices files of a log that somebody else has deleted, moved or replaced.
+//! Detects that another program has deleted, moved or replaced files of a running node's log.
 //!
-//! Writes to a deleted file succeed as long as it is open, so a node would go on to acknowledge
-//! what its next start cannot find. A start does notice the loss of older segments, because the
-//! newest one lists them. It cannot notice the loss of the newest, which is therefore put back.
+//! Writes to a deleted file succeed as long as it is open, so the node would go on acknowledging
+//! data that its next start cannot find. A start does notice the loss of older segments, because
+//! the newest segment lists them. It cannot notice the loss of the newest segment, so that one is
+//! put back.
 
 use rustix::fs::{AtFlags, StatxFlags, statx};
 use std::collections::BTreeSet;

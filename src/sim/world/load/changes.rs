@@ -1,9 +1,9 @@
-//! Changes that load balancers make for their clients, such as increments.
+//! Simulates the read-modify-write commands of load balancers, such as increments.
 //!
-//! The balancer's own machine decides each step. The new value depends on the old one, or the key
-//! is removed. The client is answered the old value, which is recorded as a read in the state
-//! before the write. So the history fits only if no other write came in between: each answered
-//! change counts once.
+//! The real balancer's state machine decides each step. It computes the new value from the old one,
+//! or removes the key. The client gets the old value, which the history records as a read just
+//! before the write. So the history is valid only if no other write came in between, which shows
+//! that each answered change counts once.
 
 use super::{OpenOperation, SessionPlace, index};
 use crate::world::World;
