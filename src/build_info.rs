@@ -1,16 +1,25 @@
 //! What this program knows of its own build, for the provenance of its results.
 //!
 //! The commit is that of the checkout which the program was built in, if what is there is still what
-//! it was built from.
+//! it was built from. A program with policies of its own also has sources that DistKV does not know,
+//! so its digest covers the program's file.
 
+use crate::config::NamedPolicy;
 use crate::experiment::provenance::Build;
+use crate::node::process::own_program;
 use crate::source;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
+use std::sync::LazyLock;
 
 /// What this program was built from: see [`source::digest`].
 const SOURCE: Option<&str> = option_env!("DISTKV_SOURCE");
+/// The digest of this program's file, which also contains [`SOURCE`].
+static PROGRAM: LazyLock<Option<String>> = LazyLock::new(|| {
+    let bytes = std::fs::read(own_program().ok()?).ok()?;
+    Some(format!("{:016x}", xxhash_rust::xxh3::xxh3_64(&bytes)))
+});
 const LOCK: &str = include_str!("../Cargo.lock");
 const TIMED_CRATES: [&str; 5] =
     ["distkv", "reed-solomon-erasure", "reed-solomon-simd", "rusty_erasure", "crc-fast"];
@@ -18,10 +27,11 @@ const TIMED_CRATES: [&str; 5] =
 /// The commit, sources, compiler and libraries of this build, as results record them.
 pub(crate) fn describe() -> Build {
     let (commit, dirty) = commit();
+    let has_own_policies = NamedPolicy::all().any(NamedPolicy::is_registered);
     Build {
         commit,
-        dirty,
-        source: SOURCE.map(str::to_owned),
+        dirty: dirty || has_own_policies,
+        source: if has_own_policies { PROGRAM.clone() } else { SOURCE.map(str::to_owned) },
         rustc: option_env!("DISTKV_RUSTC").map(str::to_owned),
         crate_versions: crate_versions(LOCK),
     }

@@ -16,6 +16,8 @@
 //! - [`coding`] cuts values into shards and rebuilds them (`examples/codes.rs`).
 //! - `bench::Target` lets the load generator measure a store of your own
 //!   (`examples/own_target.rs`).
+//! - `policy::main` gives a replication policy of your own the whole command line
+//!   (`examples/own-policy`).
 //!
 //! The other modules are the parts that the program `distkv` is made of. What they have released
 //! keeps working, but new programs should begin with the items above.
@@ -75,5 +77,7 @@ mod build_info;
 #[cfg(feature = "edge")]
 #[doc(hidden)]
 pub mod cli;
+#[cfg(feature = "edge")]
+pub mod policy;
 #[cfg(feature = "edge")]
 pub mod source;

@@ -97,7 +97,7 @@ impl Classes {
         };
         let is_coded = shares(config) > 1.0;
         match &self.only_code {
-            _ if config.policy == "chain" => format!("{what}, chain"),
+            _ if config.typed().is_relayed() => format!("{what}, {}", config.policy),
             _ if !is_coded => format!("{what}, full copies"),
             Some(code) => format!("{what}, {code}"),
             None if self.codes_at_one_x > 1 => format!("{what}, {}", config.code),

@@ -8,7 +8,7 @@ use super::CliError;
 pub use super::CliError as StatusError;
 use super::quantity::{self, Quantity};
 use crate::client::Client;
-use crate::config::{NamedPolicy, Quorums};
+use crate::config::{NamedPolicy, Policy, Quorums};
 use crate::kv::{Doubt, NodeStatus, Role, Standing, StorageStatus};
 use crate::node::tables::read_cluster_file;
 use crate::types::{Ballot, NodeId};
@@ -221,6 +221,15 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
             "{node} does not answer: check that it runs, and that UDP datagrams reach it"
         );
     }
+    for (status, name) in known().filter_map(|own| Some((own, lacked_policy(own, known())?))) {
+        let _ = writeln!(
+            text,
+            "{} lacks the policy {name}, and uses {} when it leads: restart it with the program \
+             that has {name}",
+            NodeId(status.node),
+            status.policy
+        );
+    }
     text.extend(full_disks(&known().collect::<Vec<_>>()));
     for status in known().filter(|status| status.storage.unrebuilt_count > 0) {
         text.push_str(&unrebuilt(status));
@@ -253,6 +262,18 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
         );
     }
     text
+}
+
+/// The policy that `others` name for the epoch of `own`, if `own` names only its family.
+fn lacked_policy<'a>(
+    own: &NodeStatus,
+    others: impl Iterator<Item = &'a NodeStatus>,
+) -> Option<&'a str> {
+    let is_family = |name: &str| Policy::ALL.iter().any(|family| family.name() == name);
+    // A leader takes up an epoch before it has applied the entry with the policy's name.
+    let is_level = |other: &&NodeStatus| other.epoch == own.epoch && other.applied <= own.applied;
+    let mut names = others.filter(is_level).map(|other| other.policy.as_str());
+    names.find(|name| !is_family(name)).filter(|_| is_family(&own.policy))
 }
 
 /// The members whose disks are full, what that means for puts, and the remedy.

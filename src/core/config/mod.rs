@@ -13,7 +13,8 @@ mod error;
 mod keys;
 mod limits;
 mod membership;
-pub(crate) mod policies;
+#[doc(hidden)]
+pub mod policies;
 mod policy;
 mod sync_thread;
 

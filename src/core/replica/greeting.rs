@@ -18,7 +18,7 @@
 //! Older program versions count a greeting as garbage, and need not send one.
 
 use super::Replica;
-use crate::config::Agreed;
+use crate::config::{Agreed, NamedPolicy};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::{Feature, Features, Ticket};
 use crate::storage::Recovered;
@@ -61,6 +61,8 @@ pub(super) struct Greeting {
     is_doubting: bool,
     /// If the sender's disk is full, the last slot that may have shards from a leader.
     full_after: Option<Slot>,
+    /// The policies that the sender's program has added to the built-in ones, with spaces between.
+    policies: String,
 }
 
 /// What a node knows of its peers' logs and settings, and tells them of its own.
@@ -82,6 +84,8 @@ pub(super) struct Greetings {
     peers: BTreeMap<u8, PeerProgress>,
     /// Nodes that differ in a setting that must be equal.
     pub(super) different: NodeSet,
+    /// The added policies of each peer that has greeted.
+    policies: BTreeMap<u8, String>,
 }
 
 /// The furthest progress that a peer has reported for its data directory.
@@ -141,6 +145,7 @@ impl Greeting {
             to.u8(u8::from(self.is_doubting));
             to.u8(u8::from(self.full_after.is_some()));
             self.full_after.into_iter().for_each(|slot| to.u64(slot.0));
+            to.small(self.policies.as_bytes());
         }
         to.finish()
     }
@@ -173,6 +178,7 @@ impl Greeting {
             features: Features::default(),
             is_doubting: false,
             full_after: None,
+            policies: String::new(),
         };
         // Older programs name no features, and are known by where their greetings end.
         if greeting.held.is_some() {
@@ -187,6 +193,7 @@ impl Greeting {
             let is_full = from.u8("is_full")? != 0;
             greeting.full_after =
                 is_full.then(|| from.counter("full_after")).transpose()?.map(Slot);
+            greeting.policies = from.text("policies")?;
         }
         Ok(greeting)
     }
@@ -211,7 +218,13 @@ impl Greetings {
             greeted: BTreeMap::new(),
             peers: BTreeMap::new(),
             different: NodeSet::EMPTY,
+            policies: BTreeMap::new(),
         }
+    }
+
+    /// True if `node` has greeted, and its program has not added the policy `name`.
+    pub(super) fn lacks_policy(&self, node: u8, name: &str) -> bool {
+        self.policies.get(&node).is_some_and(|names| names.split(' ').all(|known| known != name))
     }
 
     /// Records that `records` are being written under `ticket`.
@@ -314,6 +327,7 @@ impl Replica {
     /// Sends a greeting. If `is_start`, it holds the settings and what the log held at the start.
     fn greet(&mut self, now: Instant, node: u8, to: SocketAddr, is_start: bool) {
         let settings = if is_start { self.greetings.own.to_text() } else { String::new() };
+        let registered = NamedPolicy::all().filter(|policy| policy.is_registered());
         let greeting = Greeting {
             from: self.config.node,
             incarnation: self.incarnation,
@@ -327,6 +341,7 @@ impl Replica {
             features: Features::OWN,
             is_doubting: !self.paxos.is_sound(),
             full_after: self.paxos.full_after(),
+            policies: registered.map(NamedPolicy::name).collect::<Vec<_>>().join(" "),
         };
         match self.transport.send(now, to, &greeting.encode()) {
             Ok(id) if is_start => {
@@ -390,6 +405,7 @@ impl Replica {
         let held = greeting.held.filter(|_| !self.greetings.different.contains(node.0));
         self.hear_held(now, node.0, held, greeting.full_after);
         self.paxos.features.note(node.0, greeting.features);
+        self.greetings.policies.insert(node.0, greeting.policies.clone());
         self.paxos.doubting.set(node.0, greeting.is_doubting);
         self.paxos.told_full.set(node.0, greeting.full_after.is_some());
         if greeting.wants_answer {
@@ -449,6 +465,7 @@ mod tests {
             features: Features::OWN,
             is_doubting: false,
             full_after: None,
+            policies: String::new(),
         }
     }
 
@@ -469,7 +486,8 @@ mod tests {
 
     #[test]
     fn a_greeting_survives_the_wire_and_what_later_programs_append() {
-        let full = Greeting { is_doubting: true, full_after: Some(Slot(3)), ..greeting_of(1) };
+        let (full_after, policies) = (Some(Slot(3)), "mine yours".to_owned());
+        let full = Greeting { is_doubting: true, full_after, policies, ..greeting_of(1) };
         for (sent, tail) in [(greeting_of(1), 0), (greeting_of(1), 9), (full, 9)] {
             let bytes = [sent.encode().concat(), vec![7; tail]].concat();
             assert_eq!(Greeting::decode(bytes.into()), Ok(sent));
@@ -492,10 +510,10 @@ mod tests {
             ]
         };
         assert_eq!(greet(1, 0), [false, false, true]);
-        assert_eq!(greet(2, 16), [false, false, false]);
-        assert_eq!(greet(2, 8), [true, false, false]);
-        assert_eq!(greet(2, 6), [true, true, false]);
+        assert_eq!(greet(2, 20), [false, false, false]);
+        assert_eq!(greet(2, 12), [true, false, false]);
+        assert_eq!(greet(2, 10), [true, true, false]);
         assert_eq!(greet(2, 0), [true, true, true]);
-        assert_eq!(greet(2, 16), [false, false, false], "it was downgraded");
+        assert_eq!(greet(2, 20), [false, false, false], "it was downgraded");
     }
 }

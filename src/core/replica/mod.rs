@@ -222,6 +222,8 @@ pub struct Replica {
     too_long_from: NodeSet,
     /// True once the operator was told that this node's host name leads elsewhere.
     has_told_name: bool,
+    /// The policy in force, if this program lacks it and has said so.
+    lacked_policy: Option<String>,
     /// True if a repair was outstanding at the last check.
     was_repairing: bool,
     /// The standing of this node at the last check.
@@ -315,6 +317,7 @@ impl Replica {
             notices: VecDeque::new(),
             too_long_from: NodeSet::EMPTY,
             has_told_name: false,
+            lacked_policy: None,
             was_repairing: false,
             stood: paxos::MemberStanding::Member,
             expects: None,
@@ -522,6 +525,7 @@ impl Replica {
         self.judge(now);
         self.advance_healing(now);
         self.notice_standing();
+        self.notice_policy();
         self.notice_repair();
         self.expect_members();
         self.take_in_restored(now);

@@ -2,6 +2,7 @@
 //! and whose messages are too long for it.
 
 use super::Replica;
+use crate::config::NamedPolicy;
 use crate::events::{Event, Level};
 use crate::paxos;
 use crate::storage::Recovered;
@@ -40,6 +41,22 @@ impl Replica {
             }
         };
         self.notices.push_back(text.to_owned());
+    }
+
+    /// Reports it when the log puts a policy in force that this program does not have.
+    pub(super) fn notice_policy(&mut self) {
+        let name = self.paxos.applied_epochs().policy_name.as_deref();
+        let lacked = name.filter(|name| NamedPolicy::find(name).is_none());
+        if lacked != self.lacked_policy.as_deref() {
+            self.lacked_policy = lacked.map(str::to_owned);
+            let family = self.paxos.policy();
+            self.notices.extend(lacked.map(|name| {
+                format!(
+                    "lacks the policy {name}, and would use {family} as the leader: restart it \
+                     with the program that has {name}"
+                )
+            }));
+        }
     }
 
     pub(super) fn notice_repair(&mut self) {

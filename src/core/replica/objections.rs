@@ -114,12 +114,17 @@ impl Replica {
     pub(super) fn unknown_policy(&self, name: &str) -> Option<String> {
         let is_used = self.paxos.applied_epochs().policy_name.is_some()
             || self.config.cluster.named_policy().own_name().is_some();
-        let node = match name.parse::<NamedPolicy>() {
-            Ok(_) => {
-                self.unfit(Feature::NamedPolicies, is_used, self.paxos.configuration().ids())?
-            }
-            Err(_) => self.config.node.0,
+        let members = self.paxos.configuration().ids();
+        let lacking = match NamedPolicy::find(name) {
+            Some(policy) => members
+                .iter()
+                .find(|node| policy.is_registered() && self.greetings.lacks_policy(*node, name)),
+            None => Some(self.config.node.0),
         };
+        if let Some(node) = lacking {
+            return Some(format!("the program of n{node} lacks the policy {name}: {UPGRADE}"));
+        }
+        let node = self.unfit(Feature::NamedPolicies, is_used, members)?;
         Some(format!("n{node} has not said that it can take the policy {name}: {UPGRADE}"))
     }
 

@@ -10,7 +10,7 @@ use crate::model::parameters::PARAMETERS;
 use crate::model::trial::TrialTarget;
 use crate::model::trial::cluster::cluster_config;
 use crate::model::trial::faults::Fault;
-use crate::model::trial::store::{MeasuredStore, NAMES};
+use crate::model::trial::store::{MeasuredStore, STORE_NAMES};
 use crate::systems::floor::FloorPlan;
 use crate::systems::processes::ProcessPlan;
 use crate::systems::simulated::{SimulatedStore, timed_config};
@@ -112,7 +112,7 @@ fn sorts() -> Vec<String> {
     for kind in kinds["oneOf"].as_array().unwrap().iter().map(|variant| &variant["const"]) {
         let offered = if kind == "capacity" { 800 } else { 0 };
         for target in ["processes", "sim"] {
-            all.extend(NAMES.map(|store| {
+            all.extend(STORE_NAMES.map(|store| {
                 format!(
                     "target = '{target}'\nstore = '{store}'\nkind = {kind}\ncommand = 'mine'\n\
                      offered_ops_per_s = {offered}"

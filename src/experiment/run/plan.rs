@@ -66,7 +66,7 @@ impl Plan {
     /// Plans `request`, and writes nothing. Trials for which `decides_claim` holds may get more
     /// repeats. `notice` gets what the user should know beside the plan.
     pub fn new(
-        request: Request,
+        mut request: Request,
         decides_claim: impl Fn(&Trial) -> bool,
         notice: &dyn Fn(&str),
     ) -> Result<Self, PlanError> {
@@ -99,6 +99,8 @@ impl Plan {
         traces.iter().for_each(|line| notice(line));
         let unserved = trials.iter().filter_map(|trial| trial.config.typed().cannot_serve());
         BTreeSet::from_iter(unserved).iter().for_each(|why| notice(&format!("left out: {why}")));
+        // An edit of the user's own policy changes its results, and their baselines go with them.
+        request.fresh |= trials.iter().any(|trial| trial.config.typed().has_registered_policy());
         if let Some(share) = request.share {
             trials = share.of(trials);
         }

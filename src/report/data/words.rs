@@ -72,8 +72,8 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
         _ if !is_ours && (has("policy") || has("store")) => {
             (store_name(trials[0])?, &["policy", "store"])
         }
-        Some(_) if has("policy") && policy == "chain" => {
-            (format!("chain of {}", first.nodes), &["policy", "code"])
+        Some(_) if has("policy") && first.typed().is_relayed() => {
+            (format!("{policy} of {}", first.nodes), &["policy", "code"])
         }
         Some(code) if is_ours && (has("policy") || has("code")) => {
             let kind = if has("policy") { &policy } else { "coded" };

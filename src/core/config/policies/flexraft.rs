@@ -7,5 +7,5 @@ use super::{Pick, PolicyInput};
 
 pub(super) fn pick(input: &PolicyInput<'_>, _payload_bytes: usize) -> Pick {
     let k = input.alive.count().saturating_sub(input.quorums.tolerated);
-    Pick { code: input.code_with(k), c: 1 }
+    input.spread(k, 1)
 }

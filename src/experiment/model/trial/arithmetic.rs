@@ -105,7 +105,9 @@ impl Parameters {
         self.read_mode != ReadMode::Eventual && self.read_from == ReadFrom::Leader
     }
 
-    fn is_relayed(&self) -> bool {
+    /// True if followers pass the values on, so that the leader sends each once.
+    #[doc(hidden)]
+    pub fn is_relayed(&self) -> bool {
         self.policy.parse().is_ok_and(NamedPolicy::is_relayed)
     }
 

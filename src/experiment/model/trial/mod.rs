@@ -23,7 +23,7 @@ pub use front::Front;
 pub use kinds::{
     BaselineBy, ClientSide, PlacementKind, Shaper, TransportKind, TrialKind, TrialTarget,
 };
-pub use store::{CommandLine, StoreKind};
+pub use store::{CommandLine, STORE_NAMES, StoreKind};
 
 use super::spelling::suggestion;
 use distkv_core::coding::NamedBackend;
@@ -92,6 +92,11 @@ impl Parameters {
         }
     }
 
+    /// True if the trial's policy is one that this program has added to the built-in ones.
+    pub(crate) fn has_registered_policy(&self) -> bool {
+        self.policy.parse().is_ok_and(NamedPolicy::is_registered)
+    }
+
     /// Names a value that is none of the names which its parameter takes, and the nearest of these.
     pub(crate) fn name_problem(&self) -> Option<String> {
         let policy = self.policy.parse::<NamedPolicy>().err().filter(|_| self.measures_distkv());
@@ -107,7 +112,7 @@ impl Parameters {
         }
         let lists: [(&str, &str, &[&str]); 3] = [
             ("durability", &self.durability, &Durability::ALL.map(Durability::name)),
-            ("store", &self.store, &store::NAMES),
+            ("store", &self.store, &STORE_NAMES),
             ("distribution", &self.distribution, &["uniform", "zipfian", "zipfian-true"]),
         ];
         // A workload has its own distribution.

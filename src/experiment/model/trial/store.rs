@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The names of all stores.
-pub(crate) const NAMES: [&str; 8] =
+#[doc(hidden)]
+pub const STORE_NAMES: [&str; 8] =
     [DISTKV, "etcd", "redis", "command", "bare", "disk", "bare-new", "disk-new"];
 
 /// The store that a trial measures.

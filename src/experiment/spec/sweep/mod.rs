@@ -46,7 +46,6 @@ const OF_DRAWN_LOADS: [&str; 4] = ["data_bytes", "records_max", "warmup_ms", "du
 const CLUSTER: [&str; 4] = ["policy", "nodes", "code", "backend"];
 pub(super) const FILE: &str = "sweep.toml";
 const COPIES: &str = "replicate";
-const CHAIN: &str = "chain";
 
 impl Sweep {
     /// The text of the experiment file. `notice` gets a line for all that is left out.
@@ -62,7 +61,7 @@ impl Sweep {
         }
         self.choose_codes(&mut asked);
         let is_by_tolerance = self.add_baseline(&mut asked)?;
-        let copies = if asked.baseline.as_deref() == Some(CHAIN) { CHAIN } else { COPIES };
+        let copies = asked.baseline.as_deref().and_then(relayed).unwrap_or(COPIES);
         if let Some(policies) =
             asked.axes.get_mut("policy").filter(|all| is_by_tolerance && all.len() > 1)
         {
@@ -170,7 +169,7 @@ impl Sweep {
         let policies = NamedPolicy::all().map(NamedPolicy::name);
         let backends = NamedBackend::all().map(NamedBackend::name);
         let (key, by) = match name {
-            "copies" | CHAIN => (None, "tolerance"),
+            _ if name == "copies" || relayed(name).is_some() => (None, "tolerance"),
             _ if name.parse::<Code>().is_ok() => (Some("code"), "name"),
             _ if name.parse::<NamedPolicy>().is_ok() => (Some("policy"), "nodes"),
             _ if name.parse::<NamedBackend>().is_ok() => (Some("backend"), "nodes"),
@@ -226,7 +225,7 @@ impl Sweep {
             }
             if point.measures_distkv() && point.parsed_code().is_ok_and(|code| code.k() == 1) {
                 let code = table.contains_key("code").then_some(point.code);
-                let policy = if point.policy == CHAIN { CHAIN } else { COPIES };
+                let policy = relayed(&point.policy).unwrap_or(COPIES);
                 table = as_copies(&table, policy, point.nodes.into());
                 table.extend(code.map(|code| ("code".to_owned(), code.into())));
             }
@@ -240,6 +239,11 @@ impl Sweep {
         }
         Ok(possible)
     }
+}
+
+/// The policy `name`, if it relays full copies. All other policies send copies as `replicate` does.
+fn relayed(name: &str) -> Option<&'static str> {
+    name.parse::<NamedPolicy>().ok().filter(|policy| policy.is_relayed()).map(NamedPolicy::name)
 }
 
 /// Full copies on so many nodes, under the conditions of `table`.
