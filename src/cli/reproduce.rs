@@ -293,7 +293,7 @@ fn print_plan(plan: &Plan) {
     if !left_out.is_empty() {
         println!("left out, unless --only names them: {}", left_out.join(", "));
     }
-    let sizes = BTreeSet::from_iter(trials.iter().map(|trial| trial.config.value_bytes));
+    let sizes = BTreeSet::from_iter(trials.iter().map(|trial| trial.parameters().value_bytes));
     println!("bytes of values: {}", Vec::from_iter(sizes.iter().map(u64::to_string)).join(", "));
     println!(
         "total: {} trials, {}, {} % of it measuring; it needs {} MiB of free disk",

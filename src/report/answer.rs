@@ -10,7 +10,7 @@ use crate::data::store_name;
 use crate::paired::{SIGNIFICANT, is_telling};
 use crate::result::TrialResult;
 use crate::sequential::{Known, Sequence};
-use distkv_experiment::TrialConfig;
+use distkv_experiment::Parameters;
 use distkv_experiment::effort::{Effort, Efforts, budget_text};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -59,7 +59,7 @@ pub struct Answer {
     pub more_seconds: Option<u64>,
     /// The points and the number of further pairs for which that time is needed.
     #[serde(skip)]
-    pub(crate) more: Option<(Vec<TrialConfig>, usize)>,
+    pub(crate) more: Option<(Vec<Parameters>, usize)>,
 }
 
 impl Claims {
@@ -115,13 +115,13 @@ impl Answer {
             self.outcome = Outcome::NearThreshold;
             self.decided.why = Some(format!("near the threshold, and known to within {percent} %"));
         } else if known == Known::Open && !found.is_hopeless {
-            let points: Vec<&TrialConfig> =
-                found.points.iter().map(|of| &of.trial.config).collect();
+            let points: Vec<Parameters> =
+                found.points.iter().map(|of| of.trial.parameters()).collect();
             let pairs = sequence.more_pairs(found.tested.as_ref(), self.decided.pairs);
-            let pair = effort.forecast(TrialConfig::time_together(&points, true));
+            let pair = effort.forecast(Parameters::time_together(&points, true));
             let time = Duration::from_secs(pair.mul_f64(pairs as f64).as_secs() + 1);
             self.more_seconds = Some(time.as_secs());
-            self.more = Some((points.into_iter().cloned().collect(), pairs));
+            self.more = Some((points, pairs));
             if self.decided.pairs > 0 {
                 self.decided.why = Some(format!("it needs about {} more", budget_text(time)));
             }

@@ -5,7 +5,7 @@
 //! policy `replicate`. A label is different: it stands for a case that the user has put together. So
 //! it may differ in everything that the figure does not tell apart, but for the size of the cluster.
 
-use distkv_experiment::{Parameter, TrialConfig};
+use distkv_experiment::{Parameter, Parameters};
 use serde_json::{Map, Value};
 
 /// The parameters of a trial, by name.
@@ -45,7 +45,7 @@ pub(crate) fn find<'a, T>(
         let mut misfits: Vec<&str> = differing.into_iter().filter(is_misfit).collect();
         if own.get("baseline_by").is_some_and(|by| by != "nodes") {
             let class = |of: &ParameterValues| {
-                Some(TrialConfig::from_parameters(of.clone().into()).ok()?.size_class())
+                Some(serde_json::from_value::<Parameters>(of.clone().into()).ok()?.size_class())
             };
             let is_of_copies =
                 key == "code" && base.get("policy").is_some_and(|of| of == "replicate");

@@ -6,7 +6,7 @@ use crate::result::{Provenance, SCHEMA_VERSION, TrialResult};
 use crate::summary;
 use distkv_bench::{BenchReport, Measurement, Phase};
 use distkv_experiment::quantity::OPERATION_KINDS;
-use distkv_experiment::{Experiment, Trial, TrialConfig, phase_result};
+use distkv_experiment::{Experiment, Parameters, Trial, phase_result};
 use std::path::{Path, PathBuf};
 
 const ID: &str = "bench";
@@ -43,7 +43,7 @@ pub fn draw_as(files: &[PathBuf], out: &Path, wanted: &Wanted) -> Result<Drawn, 
             &block(kind, &format!("Latency of {kind}"), "percentiles", &format!("{kind}_latency"));
     }
     let mut experiment = Experiment::parse(ID, &text)?;
-    let labels = results.iter().map(|result| result.trial.config.label.as_str().into());
+    let labels = results.iter().map(|result| result.trial.parameters().label.as_str().into());
     experiment.axes.insert("label".to_owned(), labels.collect());
     let mut figures = figure::data_of(&[experiment], &results)?;
     for data in &mut figures {
@@ -78,14 +78,15 @@ fn read(file: &Path, name: &str) -> Result<TrialResult, String> {
     ];
     let label =
         marks.iter().filter(|mark| mark.0).fold(name.to_owned(), |label, mark| label + mark.1);
-    let config = TrialConfig { label, ..TrialConfig::default() };
+    let mut config = Parameters::default();
+    config.label = label;
     let run = phase_result(
         Measurement { phase: Phase::Run, ..last.into() },
-        &config.typed(),
+        &config,
         &report.workload,
         0,
     );
-    let trial = Trial { experiment: ID.to_owned(), repeat: 0, config };
+    let trial = Trial { experiment: ID.to_owned(), repeat: 0, config: config.into() };
     Ok(TrialResult {
         schema_version: SCHEMA_VERSION,
         id: trial.id(),

@@ -8,7 +8,7 @@ use super::metric::{Metric, Unit};
 use super::quantity;
 use super::result::TrialResult;
 use distkv_core::config::NamedPolicy;
-use distkv_experiment::TrialConfig;
+use distkv_experiment::Parameters;
 use distkv_experiment::trial::DISTKV;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,20 +34,21 @@ pub fn bounds(kind: BoundKind, metric: &Metric, cells: &[(f64, Vec<&TrialResult>
     let mut lines: BTreeMap<String, Vec<(f64, f64)>> = BTreeMap::new();
     let mut ambiguous = BTreeSet::new();
     for (x, trials) in cells {
-        let mut here: BTreeMap<String, (f64, &str)> = BTreeMap::new();
+        let mut here: BTreeMap<String, (f64, String)> = BTreeMap::new();
         for trial in trials {
-            let config = &trial.trial.config;
+            let config = &trial.trial.parameters();
             let Some(value) = value_of(kind, metric, config) else { continue };
             let class = classes.name(kind, config);
             // Policies of one code share the line of the one that can do best.
-            let (first, policy) = here.entry(class.clone()).or_insert((value, &config.policy));
+            let (first, policy) =
+                here.entry(class.clone()).or_insert((value, config.policy.clone()));
             if (*first - value).abs() <= 1e-9 * first.abs() {
                 continue;
             }
             if *policy == config.policy {
                 ambiguous.insert(class);
             } else if (value > *first) == (metric.more_is_better() == Some(true)) {
-                (*first, *policy) = (value, &config.policy);
+                (*first, *policy) = (value, config.policy.clone());
             }
         }
         for (class, (value, _)) in here {
@@ -71,12 +72,13 @@ struct Classes {
 impl Classes {
     fn of(cells: &[(f64, Vec<&TrialResult>)]) -> Self {
         let coded = |trials: &[&TrialResult]| -> BTreeSet<String> {
-            let codes = trials.iter().map(|trial| &trial.trial.config);
-            codes.filter(|config| shares(config) > 1.0).map(|config| config.code.clone()).collect()
+            let codes = trials.iter().map(|trial| trial.trial.parameters());
+            codes.filter(|config| shares(config) > 1.0).map(|config| config.code).collect()
         };
         let all: BTreeSet<String> = cells.iter().flat_map(|cell| coded(&cell.1)).collect();
-        let has_copies =
-            |trials: &[&TrialResult]| trials.iter().any(|trial| shares(&trial.trial.config) <= 1.0);
+        let has_copies = |trials: &[&TrialResult]| {
+            trials.iter().any(|trial| shares(&trial.trial.parameters()) <= 1.0)
+        };
         let has_both =
             |cell: &(f64, Vec<&TrialResult>)| has_copies(&cell.1) && !coded(&cell.1).is_empty();
         Self {
@@ -86,7 +88,7 @@ impl Classes {
         }
     }
 
-    fn name(&self, kind: BoundKind, config: &TrialConfig) -> String {
+    fn name(&self, kind: BoundKind, config: &Parameters) -> String {
         let what = match kind {
             BoundKind::NOverK if !self.has_both => return "theory n/k".to_owned(),
             BoundKind::NOverK => "theory n/k",
@@ -97,7 +99,7 @@ impl Classes {
         };
         let is_coded = shares(config) > 1.0;
         match &self.only_code {
-            _ if config.typed().is_relayed() => format!("{what}, {}", config.policy),
+            _ if config.is_relayed() => format!("{what}, {}", config.policy),
             _ if !is_coded => format!("{what}, full copies"),
             Some(code) => format!("{what}, {code}"),
             None if self.codes_at_one_x > 1 => format!("{what}, {}", config.code),
@@ -108,12 +110,12 @@ impl Classes {
 
 /// The number k of data shards, or 0 for an invalid code, which the check of the experiment
 /// excludes.
-fn shares(config: &TrialConfig) -> f64 {
+fn shares(config: &Parameters) -> f64 {
     config.parsed_code().map_or(0.0, |code| f64::from(code.k()))
 }
 
-fn value_of(kind: BoundKind, metric: &Metric, config: &TrialConfig) -> Option<f64> {
-    let mut trial = config.typed();
+fn value_of(kind: BoundKind, metric: &Metric, config: &Parameters) -> Option<f64> {
+    let mut trial = config.clone();
     let code = config.parsed_code().ok()?;
     if kind == BoundKind::LinkFullCopies {
         "replicate".clone_into(&mut trial.policy);
@@ -142,7 +144,7 @@ fn value_of(kind: BoundKind, metric: &Metric, config: &TrialConfig) -> Option<f6
 fn round_trip_and_sync(trials: &[&TrialResult]) -> Option<f64> {
     let each = trials.iter().filter_map(|trial| {
         let sync_us = Metric::Quantity(quantity::STAGE_SYNC_US.to_owned()).of(trial)?;
-        Some(2.0 * trial.trial.config.delay_ms + sync_us / 1000.0)
+        Some(2.0 * trial.trial.parameters().delay_ms + sync_us / 1000.0)
     });
     each.reduce(f64::min)
 }
@@ -150,13 +152,14 @@ fn round_trip_and_sync(trials: &[&TrialResult]) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use distkv_experiment::TrialConfig;
     use distkv_experiment::sample::sample;
 
     #[test]
     fn an_unknown_policy_has_no_bound() {
         let of = |policy: &str| {
             let config = TrialConfig { policy: policy.to_owned(), ..TrialConfig::default() };
-            value_of(BoundKind::WireShards, &Metric::WireLeader, &config)
+            value_of(BoundKind::WireShards, &Metric::WireLeader, &config.typed())
         };
         assert_eq!(
             ["craft", "flexraft", "of-a-fork"].map(of),

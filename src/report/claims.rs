@@ -214,7 +214,8 @@ impl Claims {
 
     /// What the results say about each claim.
     pub(crate) fn find<'a>(&self, results: &'a [TrialResult]) -> Vec<Found<'a>> {
-        let rows: Vec<_> = results.iter().map(|one| (one, one.trial.config.parameters())).collect();
+        let rows: Vec<_> =
+            results.iter().map(|one| (one, one.trial.parameters().by_name())).collect();
         self.claims.iter().map(|claim| claim.find(&rows)).collect()
     }
 
@@ -340,7 +341,7 @@ impl Claim {
     /// True if the trial is of one of its points.
     fn is_about(&self, trial: &Trial) -> bool {
         self.experiment == trial.experiment
-            && self.sides().iter().any(|side| trial.config.has(side))
+            && self.sides().iter().any(|side| trial.parameters().has(side))
     }
 
     fn find<'a>(&self, results: &[Row<'a>]) -> Found<'a> {
@@ -526,7 +527,7 @@ pub(crate) const ALONE: f64 = 0.05;
 
 /// Parameters in which two trials differ.
 fn differing(one: &TrialResult, two: &TrialResult) -> Vec<String> {
-    let [one, two] = [one, two].map(|result| result.trial.config.parameters());
+    let [one, two] = [one, two].map(|result| result.trial.parameters().by_name());
     one.into_iter().filter(|(key, value)| two.get(key) != Some(value)).map(|(key, _)| key).collect()
 }
 

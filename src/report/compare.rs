@@ -174,17 +174,7 @@ fn points<'a>(results: &'a [TrialResult], metric: &Metric) -> Points<'a> {
 
 /// The name of a trial's point: its experiment, and the parameters that differ from their defaults.
 fn point_of(result: &TrialResult) -> String {
-    let mut config = serde_json::to_value(&result.trial.config).unwrap_or_default();
-    let defaults = serde_json::to_value(distkv_experiment::TrialConfig::default());
-    let defaults = defaults.unwrap_or_default();
-    if let Some(map) = config.as_object_mut() {
-        map.remove("seed");
-        map.remove("costs");
-        map.retain(|key, value| defaults.get(key) != Some(value));
-    }
-    let named = config.as_object().into_iter().flatten();
-    let named: Vec<String> = named.map(|(key, value)| format!("{key}={value}")).collect();
-    format!("{} {}", result.trial.experiment, named.join(" "))
+    format!("{} {}", result.trial.experiment, result.trial.parameters().differences().join(" "))
 }
 
 #[cfg(test)]
@@ -227,6 +217,13 @@ mod tests {
         assert_eq!(compared.0[0].verdict, CompareVerdict::Undecided);
         let (rows, missing) = compare(&run(1000), &[], &[], &Metric::Throughput, true, 0.05);
         assert!(rows.is_empty() && missing.len() == 1, "what went missing is named");
+    }
+
+    #[test]
+    fn a_point_is_named_by_plain_parameters() {
+        let given = serde_json::json!({ "label": "mine", "rest_ms": 5, "seed": 3 });
+        let result = sample("E1", 0, TrialConfig::from_parameters(given).unwrap(), 900);
+        assert_eq!(point_of(&result), "E1 label=\"mine\" rest_ms=5");
     }
 
     #[test]

@@ -86,14 +86,15 @@ impl Cost {
     /// Cost of an operation in the run of a trial; None if no operation was completed, or if the
     /// trial does not measure operations under load.
     pub fn of(result: &TrialResult) -> Option<Self> {
-        let is_load = matches!(result.trial.config.kind, TrialKind::Cluster | TrialKind::Capacity);
+        let is_load =
+            matches!(result.trial.parameters().kind, TrialKind::Cluster | TrialKind::Capacity);
         let run = result.phase(Phase::Run).filter(|run| is_load && run.operations > 0)?;
         let operations = run.served() as f64;
         let written: u64 = run.storing().map(|process| process.bytes_written).sum();
         let cpu_seconds: f64 = run.storing().map(|process| process.cpu_seconds).sum();
         // Results have 0 for what is unknown. A program of the user reports each number or none;
         // other processes were watched if they have CPU time.
-        let is_reported = !result.trial.config.command.is_empty();
+        let is_reported = !result.trial.parameters().command.is_empty();
         let known = |used: f64| {
             let is_known = if is_reported { used > 0.0 } else { cpu_seconds > 0.0 };
             if is_known { used / operations } else { f64::NAN }

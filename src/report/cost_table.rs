@@ -106,7 +106,7 @@ fn points<'a>(experiment: &Experiment, results: &'a [TrialResult]) -> Vec<Point<
     let ours = results.iter().filter(|result| result.trial.experiment == experiment.id);
     for result in ours.filter(|result| result.is_valid()) {
         let Some(cost) = Cost::of(result) else { continue };
-        let mut parameters = result.trial.config.parameters();
+        let mut parameters = result.trial.parameters().by_name();
         parameters.retain(|key, _| key != "seed" && key != "costs");
         let key = Value::Object(parameters.clone()).to_string();
         let new = || Point { parameters, trials: BTreeMap::new() };

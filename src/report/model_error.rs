@@ -4,7 +4,6 @@
 use super::metric::Metric;
 use super::result::TrialResult;
 use super::stats::median;
-use distkv_experiment::TrialConfig;
 use distkv_experiment::trial::TrialTarget;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -51,13 +50,12 @@ fn ratios(results: &[TrialResult]) -> [Vec<f64>; 2] {
     let mut points: BTreeMap<String, (usize, [Vec<f64>; 2])> = BTreeMap::new();
     for result in results.iter().filter(|result| result.is_valid()) {
         let Some(value) = Metric::Throughput.of(result) else { continue };
-        let config = &result.trial.config;
+        let config = &result.trial.parameters();
         let is_linked =
             config.rate_mbit > 0.0 || config.delay_ms > 0.0 || config.loss_percent > 0.0;
-        let target = TrialTarget::Processes;
-        let same = TrialConfig { seed: 0, target, costs: None, ..config.clone() };
-        let Ok(point) = serde_json::to_string(&same) else { continue };
-        let point = points.entry(result.trial.experiment.clone() + &point);
+        let mut same = config.clone();
+        (same.target, same.costs) = (TrialTarget::Processes, None);
+        let point = points.entry(result.trial.experiment.clone() + &same.point_key());
         let (_, values) = point.or_insert_with(|| (usize::from(!is_linked), Default::default()));
         values[usize::from(config.target == TrialTarget::Sim)].push(value);
     }
@@ -75,6 +73,7 @@ fn ratios(results: &[TrialResult]) -> [Vec<f64>; 2] {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use distkv_experiment::TrialConfig;
     use distkv_experiment::sample::sample;
     use distkv_sim::timed::Costs;
 

@@ -2,7 +2,6 @@
 
 use super::metric::Metric;
 use super::result::TrialResult;
-use distkv_experiment::spec::seedless;
 use std::collections::BTreeMap;
 
 /// A paragraph on the noise of a run, from all pairs of equal trials; empty if there are none.
@@ -27,12 +26,12 @@ pub(super) fn paragraph(results: &[TrialResult]) -> String {
 
 /// The log ratios of the throughputs under two names, for each point that has any.
 fn log_ratios(results: &[TrialResult]) -> Vec<Vec<f64>> {
-    let named = results.iter().filter(|r| r.is_valid() && !r.trial.config.typed().label.is_empty());
+    let named = results.iter().filter(|r| r.is_valid() && !r.trial.parameters().label.is_empty());
     let mut points: BTreeMap<_, BTreeMap<u32, Vec<f64>>> = BTreeMap::new();
     for result @ TrialResult { trial, .. } in named {
-        let mut unnamed = trial.config.typed();
+        let mut unnamed = trial.parameters();
         unnamed.label.clear();
-        let point = seedless(&unnamed.into());
+        let point = unnamed.point_key();
         let pair = points.entry((&trial.experiment, point)).or_default().entry(trial.repeat);
         pair.or_default().extend(Metric::Throughput.of(result).filter(|value| *value > 0.0));
     }

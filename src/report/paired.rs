@@ -13,7 +13,7 @@ use statrs::distribution::{ContinuousCDF as _, StudentsT};
 /// program or on another machine, whose difference would count for one of them, and false for
 /// different models of links.
 pub fn stand_together(one: &TrialResult, other: &TrialResult) -> bool {
-    if let [Some(one), Some(other)] = [one, other].map(|of| of.trial.config.typed().link_model())
+    if let [Some(one), Some(other)] = [one, other].map(|of| of.trial.parameters().link_model())
         && one != other
     {
         return false;

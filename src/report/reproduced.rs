@@ -89,7 +89,7 @@ pub fn claims(
 fn set_ups(run: &Path) -> BTreeMap<String, Vec<ParameterValues>> {
     let Ok(folder) = RunFolder::read(run, None, |_| true, &|_| ()) else { return BTreeMap::new() };
     let set_up = |result: &&TrialResult| {
-        let (mut all, machine) = (result.trial.config.parameters(), &result.provenance);
+        let (mut all, machine) = (result.trial.parameters().by_name(), &result.provenance);
         all.retain(|key, _| !["seed", "costs"].contains(&key.as_str()));
         all.insert("processor".to_owned(), machine.cpu_model.as_str().into());
         all.insert("cores".to_owned(), machine.cores.into());

@@ -5,7 +5,8 @@
 //! machine share it, so it is opened only for reading, never through a link, and nothing is written
 //! to it.
 
-use crate::model::trial::{Trial, TrialConfig};
+use crate::model::trial::{Parameters, Trial};
+pub use crate::old_names::record::largest_bytes;
 use rustix::fs::OFlags;
 use std::fs::{File, OpenOptions, Permissions, TryLockError};
 use std::io::{self, ErrorKind};
@@ -137,20 +138,15 @@ const RESERVE_BYTES: u64 = 192 << 20;
 /// Number of attempts: another process may create or remove the file in between.
 const TRIES: u32 = 10;
 
-/// The space of the largest trial. Each trial's data is removed before the next one.
-pub fn largest_bytes<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u64 {
-    trials.into_iter().map(TrialConfig::disk_bytes).max().unwrap_or(0)
-}
-
 /// The free space for the largest trial, and for the reserve below which nodes refuse values.
 #[must_use]
 pub fn needed_bytes(trials: &[Trial]) -> u64 {
-    trials.iter().map(|trial| needed_together([&trial.config])).max().unwrap_or(0)
+    trials.iter().map(|trial| needed_together([trial.parameters()])).max().unwrap_or(0)
 }
 
 /// The free space for trials that run side by side, and for the reserve.
-pub(crate) fn needed_together<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u64 {
-    let bytes = trials.into_iter().map(TrialConfig::disk_bytes).fold(0, u64::saturating_add);
+pub(crate) fn needed_together(trials: impl IntoIterator<Item = Parameters>) -> u64 {
+    let bytes = trials.into_iter().map(|trial| trial.disk_bytes()).fold(0, u64::saturating_add);
     if bytes > 0 { bytes.saturating_add(RESERVE_BYTES) } else { 0 }
 }
 
@@ -167,6 +163,7 @@ pub(crate) fn check_space(out: &Path, needed: u64) -> Result<(), GuardError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::TrialConfig;
 
     fn take(path: &Path) -> Result<Alone, GuardError> {
         super::take(path, File::try_lock)

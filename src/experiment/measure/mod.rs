@@ -118,8 +118,9 @@ impl TrialLauncher for ProcessLauncher {
         cancel: &CancelFlag,
     ) -> Vec<Result<TrialOutcome, TrialError>> {
         let can = |trial: &TrialConfig| {
-            trial.can_take_turns()
-                && trial.typed().problem().or_else(|| self.skips(trial)).is_none()
+            let parameters = trial.typed();
+            parameters.can_take_turns()
+                && parameters.problem().or_else(|| self.skips(trial)).is_none()
         };
         if trials.len() < 2 || !trials.iter().all(|(trial, _)| can(trial)) {
             return trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect();

@@ -132,7 +132,7 @@ fn point(lines: &[&str]) -> Option<Parameters> {
     for text in [SMALL].iter().chain(lines) {
         experiment.fixed.extend(text.parse::<toml::Table>().unwrap());
     }
-    Some(experiment.points().ok()?[0].typed()).filter(|point| point.not_simulated().is_none())
+    Some(experiment.points().ok()?[0].clone()).filter(|point| point.not_simulated().is_none())
 }
 
 fn other(usual: &Parameters, name: &str) -> String {

@@ -18,7 +18,7 @@ const FULL: f64 = 0.8;
 /// What limited the throughput of a run under load; None if its use was not measured.
 #[doc(hidden)]
 pub fn limit(result: &TrialResult) -> Option<&'static str> {
-    let (trial, run) = (result.trial.config.typed(), steady_run(result)?);
+    let (trial, run) = (result.trial.parameters(), steady_run(result)?);
     let (link, of_link) = busiest_link(result).unwrap_or((0.0, ""));
     let (cores, offered) = (cores_share(result, run)?, trial.offered_ops_per_s);
     let is_served = trial.kind == TrialKind::Cluster
@@ -38,7 +38,7 @@ pub fn limit(result: &TrialResult) -> Option<&'static str> {
 
 /// The bound for the puts and gets that the run has made.
 pub(super) fn bound_ops_per_s(result: &TrialResult) -> Option<f64> {
-    let (trial, run) = (result.trial.config.typed(), steady_run(result)?);
+    let (trial, run) = (result.trial.parameters(), steady_run(result)?);
     let all = run.served() as f64;
     let puts = (run.user_bytes_written as f64 / trial.value_bytes as f64).min(all);
     let seconds = trial.least_seconds(puts, all - puts);
@@ -51,7 +51,7 @@ pub(super) fn link_share(result: &TrialResult) -> Option<f64> {
 
 /// The run, if it served a load under conditions that stayed the same.
 fn steady_run(result: &TrialResult) -> Option<&PhaseResult> {
-    let config = &result.trial.config;
+    let config = &result.trial.parameters();
     let has_load = matches!(config.kind, TrialKind::Cluster | TrialKind::Capacity);
     result
         .phase(Phase::Run)
@@ -60,7 +60,7 @@ fn steady_run(result: &TrialResult) -> Option<&PhaseResult> {
 
 /// The use of the busiest link, and its words as a limit.
 fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
-    let (trial, run) = (result.trial.config.typed(), steady_run(result)?);
+    let (trial, run) = (result.trial.parameters(), steady_run(result)?);
     let (model, room) = (trial.link_model()?, trial.rate_mbit * 125e3 * run.seconds);
     let nodes = run.nodes.iter().filter(|process| process.role == quantity::NODE);
     let sent =
@@ -86,7 +86,7 @@ fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
 
 /// The use of all cores, or that of one core by the busiest of our single-threaded processes.
 fn cores_share(result: &TrialResult, run: &PhaseResult) -> Option<f64> {
-    let (machine, config) = (&result.provenance, &result.trial.config);
+    let (machine, config) = (&result.provenance, &result.trial.parameters());
     let all = run.nodes.iter().map(|process| process.cpu_seconds).reduce(|sum, one| sum + one)?;
     let cores = if machine.simulated { SHARED_CORES } else { machine.cores };
     let is_shared = config.placement == PlacementKind::Shared && machine.hosts.is_empty();

@@ -68,15 +68,15 @@ pub fn is_overrun(result: &TrialResult) -> bool {
 pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     let Some(run) = result.phase(Phase::Run) else { return Vec::new() };
     let has = |name: &str| run.numbers.get(name).is_some_and(|count| *count > 0.0);
-    let config = &result.trial.config;
+    let config = &result.trial.parameters();
     // With faults and in a search for a capacity, falling behind is what the trial measures.
     let is_judged = config.kind == TrialKind::Cluster && config.faults.is_empty();
     let offered = config.offered_ops_per_s;
-    let typed = config.typed();
-    let paced = typed
+    let paced = config
         .trace
+        .as_ref()
         .filter(|of| of.millis > 0)
-        .map(|of| of.operations as f64 * 1e3 * typed.trace_speed / of.millis as f64);
+        .map(|of| of.operations as f64 * 1e3 * config.trace_speed / of.millis as f64);
     let offered = paced.unwrap_or(offered);
     let is_behind = is_judged && offered > 0.0 && fell_behind(offered, run.seconds, run.operations);
     let found = run.numbers.get(quantity::CLIENTS_COUNT).copied().unwrap_or(0.0);
@@ -95,7 +95,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (run.not_started > 0, NOT_STARTED),
         (is_behind, BEHIND),
         (run.steady == Some(false) || has(quantity::UNSETTLED_COUNT), UNSTEADY),
-        (config.typed().has_slow_disks(), SLOW_DISKS),
+        (config.has_slow_disks(), SLOW_DISKS),
         (is_at_limit, MOST_CLIENTS),
         (is_generator_busy(result, run), BUSY_GENERATOR),
         (run.numbers.get(quantity::LATE_SHARE).is_some_and(|share| *share > 0.5), LATE_GENERATOR),
@@ -110,7 +110,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
 pub fn notes(result: &TrialResult) -> Vec<&'static str> {
     let is_unknown = result.phase(Phase::Run).is_some_and(|run| run.steady.is_none());
     let drift =
-        (is_unknown && super::steady::is_tested(&result.trial.config)).then_some(NOT_JUDGED);
+        (is_unknown && super::steady::is_tested(&result.trial.parameters())).then_some(NOT_JUDGED);
     remarks(result).into_iter().chain(limit(result)).chain(drift).collect()
 }
 
@@ -121,7 +121,7 @@ pub fn distortions(result: &TrialResult) -> Vec<Distortion> {
     }
     let none = BTreeMap::new();
     let numbers = result.phase(Phase::Run).map_or(&none, |run| &run.numbers);
-    conditions::distortions(&result.provenance, numbers, result.trial.config.uses_disk())
+    conditions::distortions(&result.provenance, numbers, result.trial.parameters().uses_disk())
 }
 
 fn is_generator_busy(result: &TrialResult, run: &PhaseResult) -> bool {

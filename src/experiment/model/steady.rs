@@ -7,13 +7,13 @@
 
 use super::result::{PhaseResult, TimelinePoint};
 use super::stats::mean_and_error;
-use super::trial::{TrialConfig, TrialKind};
+use super::trial::{Parameters, TrialKind};
 use distkv_bench::Phase;
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
 
 /// Notes if the run of a timed trial was steady. Runs with faults or without a fixed time are not
 /// judged.
-pub(crate) fn note(trial: &TrialConfig, phases: &mut [PhaseResult]) {
+pub(crate) fn note(trial: &Parameters, phases: &mut [PhaseResult]) {
     if !is_tested(trial) {
         return;
     }
@@ -22,11 +22,11 @@ pub(crate) fn note(trial: &TrialConfig, phases: &mut [PhaseResult]) {
     }
 }
 
-pub(super) fn is_tested(trial: &TrialConfig) -> bool {
+pub(super) fn is_tested(trial: &Parameters) -> bool {
     trial.kind == TrialKind::Cluster
         && trial.overwrite_rounds == 0
         && trial.faults.is_empty()
-        && trial.typed().trace.is_none()
+        && trial.trace.is_none()
 }
 
 /// True if throughput did not drift over the `seconds` of this time line. None if the time line has

@@ -223,6 +223,25 @@ impl TrialConfig {
     }
 }
 
+/// A point as JSON, with the seed 0.
+pub fn seedless(config: &TrialConfig) -> String {
+    serde_json::json!(TrialConfig { seed: 0, ..config.clone() }).to_string()
+}
+
+impl Parameters {
+    /// A text that is equal for all repeats of one point. Released runs have stored it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn point_key(&self) -> String {
+        seedless(&self.clone().into())
+    }
+}
+
+/// The space of the largest trial. Each trial's data is removed before the next one.
+pub fn largest_bytes<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u64 {
+    trials.into_iter().map(TrialConfig::disk_bytes).max().unwrap_or(0)
+}
+
 /// Some fields of [`Parameters`] that [`TrialConfig`] lacks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

@@ -134,8 +134,8 @@ fn parameter_cell(value: Value, divisor: f64) -> String {
 }
 
 fn row(result: &TrialResult, contents: &[Content]) -> Vec<String> {
-    let (config, valid) = (&result.trial.config, result.is_valid().then_some(result));
-    let parameters = config.parameters();
+    let (config, valid) = (&result.trial.parameters(), result.is_valid().then_some(result));
+    let parameters = config.by_name();
     let latency =
         |kind: &str| valid?.phase(Phase::Run)?.latency.get(kind).filter(|of| of.count > 0);
     let cells = contents.iter().map(|content| match content {

@@ -24,7 +24,7 @@ impl Plan {
 
     /// Takes the locks of the run. Simulated runs share the machine with each other, but no folder.
     pub fn reserve(&self) -> Result<Vec<Alone>, RunError> {
-        if self.trials.iter().any(|trial| trial.config.target != TrialTarget::Sim) {
+        if self.trials.iter().any(|trial| trial.parameters().target != TrialTarget::Sim) {
             return Ok(vec![guard::alone()?]);
         }
         let machine = guard::among_simulations()?;

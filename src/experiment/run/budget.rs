@@ -11,10 +11,10 @@ use super::{Reuse, RunError, RunTally, shared};
 use crate::measure::TrialLauncher;
 use crate::model::result::TrialResult;
 use crate::model::trial::compared::comparisons;
-use crate::model::trial::{Trial, TrialConfig, TrialTarget};
+use crate::model::trial::{Parameters, Trial, TrialConfig, TrialTarget};
 use crate::results::effort::Efforts;
 use crate::spec::limits::REPEATS_MAX;
-use crate::spec::{kept, seed_of_repeat, seedless};
+use crate::spec::{kept, seed_of_repeat};
 use distkv_bench::CancelFlag;
 use distkv_core::rng::Rng;
 use std::collections::{BTreeMap, BTreeSet};
@@ -69,7 +69,7 @@ const FAILURES_MAX: u32 = 2;
 /// A repeat that could be run next.
 struct Candidate {
     experiment: String,
-    points: Vec<TrialConfig>,
+    points: Vec<Parameters>,
     /// The points for whose sake it is run, without seeds.
     wished: Vec<String>,
     time: Duration,
@@ -138,12 +138,13 @@ impl PlanRun<'_> {
     /// Gives the trials of one comparison their results, and counts the time that this takes.
     fn compare(&mut self, trials: &[Trial], may_share: bool) -> Result<Vec<TrialResult>, RunError> {
         let experiment = &trials[0].experiment;
-        let points = trials.iter().map(|trial| &trial.config);
-        let points: Vec<&TrialConfig> = points.filter(|point| !self.runner.skips(point)).collect();
+        let points = trials.iter().filter(|trial| !self.runner.skips(trial));
+        let points: Vec<Parameters> = points.map(Trial::parameters).collect();
         let way = Way { may_share, in_turns: self.plan.takes_turns(experiment, &points) };
         let (run_before, mut results) = (self.runner.tally.run, Vec::new());
         // Virtual time is the same at any moment, so a simulated trial needs no partner beside it.
-        let together = if trials[0].config.target == TrialTarget::Sim { 1 } else { trials.len() };
+        let together =
+            if trials[0].parameters().target == TrialTarget::Sim { 1 } else { trials.len() };
         for some in trials.chunks(together) {
             results.extend(self.runner.compare(some, way)?);
         }
@@ -193,8 +194,7 @@ impl PlanRun<'_> {
             let (id, own) =
                 (best.experiment.clone(), results.entry(best.experiment.clone()).or_default());
             let new = self.repeat(best, own)?;
-            let valid =
-                new.iter().filter(|one| one.is_valid()).map(|one| seedless(&one.trial.config));
+            let valid = new.iter().filter(|one| one.is_valid()).map(|one| one.trial.point_key());
             let has_failed =
                 valid.filter(|point| best.wished.contains(point)).count() < best.wished.len();
             let count = failures.entry(best.wished.clone()).or_default();
@@ -227,22 +227,25 @@ impl PlanRun<'_> {
     fn candidates(&self, experiment: &str, results: &[TrialResult]) -> Vec<Candidate> {
         let planned =
             self.plan.trials.iter().filter(|one| one.experiment == experiment && one.repeat == 0);
-        let planned = planned.map(|trial| &trial.config).filter(|point| !self.runner.skips(point));
+        let planned = planned.filter(|trial| !self.runner.skips(trial)).map(Trial::parameters);
         let planned: Vec<_> =
-            planned.map(|point| (point, seedless(point), point.typed().conditions())).collect();
+            planned.map(|point| (point.point_key(), point.conditions(), point)).collect();
         let effort = self.efforts.0.get(experiment).cloned().unwrap_or_default();
         let candidate = |wish: Wish| {
             let (wished, conditions): (Vec<String>, _) = match &wish {
-                Wish::Answer { points, .. } => (points.iter().map(seedless).collect(), None),
+                Wish::Answer { points, .. } => {
+                    (points.iter().map(|point| point.typed().point_key()).collect(), None)
+                }
                 Wish::Narrower { point, .. } => {
-                    (vec![seedless(point)], Some(point.typed().conditions()))
+                    let point = point.typed();
+                    (vec![point.point_key()], Some(point.conditions()))
                 }
             };
-            let is_planned = |point: &String| planned.iter().any(|known| known.1 == *point);
+            let is_planned = |point: &String| planned.iter().any(|known| known.0 == *point);
             let own = planned
                 .iter()
-                .filter(|of| wished.contains(&of.1) || conditions.as_ref() == Some(&of.2));
-            let points: Vec<&TrialConfig> = own.map(|of| of.0).collect();
+                .filter(|of| wished.contains(&of.0) || conditions.as_ref() == Some(&of.1));
+            let points: Vec<Parameters> = own.map(|(.., point)| point.clone()).collect();
             let time = effort.forecast(self.plan.time_of(experiment, &points));
             let seconds = time.as_secs_f64().max(1e-3);
             let (is_for_claim, rank) = match wish {
@@ -251,8 +254,7 @@ impl PlanRun<'_> {
                 }
                 Wish::Narrower { gain, .. } => (false, (false, gain / seconds)),
             };
-            let (experiment, points) =
-                (experiment.to_owned(), points.into_iter().cloned().collect());
+            let (experiment, points) = (experiment.to_owned(), points);
             let is_possible = wished.iter().all(is_planned);
             is_possible.then_some(Candidate {
                 experiment,
@@ -272,22 +274,20 @@ impl PlanRun<'_> {
         Candidate { experiment, points, .. }: &Candidate,
         earlier: &[TrialResult],
     ) -> Result<Vec<TrialResult>, RunError> {
-        let conditions: BTreeSet<String> =
-            points.iter().map(|point| point.typed().conditions()).collect();
+        let conditions: BTreeSet<String> = points.iter().map(Parameters::conditions).collect();
         let mut latest_first: Vec<&Trial> = earlier.iter().map(|result| &result.trial).collect();
         latest_first.sort_by_key(|trial| std::cmp::Reverse(trial.repeat));
-        let last = latest_first
-            .iter()
-            .find(|trial| conditions.contains(&trial.config.typed().conditions()));
+        let last =
+            latest_first.iter().find(|trial| conditions.contains(&trial.parameters().conditions()));
         let repeat = last.map_or(0, |trial| trial.repeat + 1);
         if u64::from(repeat) >= REPEATS_MAX {
             return Ok(Vec::new());
         }
         let seed = seed_of_repeat(self.plan.request.seed, repeat);
-        let trial = |point: &TrialConfig| Trial {
+        let trial = |point: &Parameters| Trial {
             experiment: experiment.clone(),
             repeat,
-            config: TrialConfig { seed, ..point.clone() },
+            config: Parameters { seed, ..point.clone() }.into(),
         };
         let (mut trials, mut order) = (Vec::from_iter(points.iter().map(trial)), Rng::new(seed));
         trials.sort_by_cached_key(|_| order.next_u64());

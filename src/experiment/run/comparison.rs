@@ -14,7 +14,7 @@ use crate::model::result::{
     Provenance, REPLACED, SCHEMA_VERSION, SET_ASIDE, TrialOutcome, TrialResult,
 };
 use crate::model::trial::store::StoreKind;
-use crate::model::trial::{Trial, TrialConfig, TrialTarget};
+use crate::model::trial::{Parameters, Trial, TrialTarget};
 use crate::model::{quantity, steady};
 use crate::results::atomic_file::{check_writable, write_atomically};
 use distkv_bench::{CancelFlag, Phase};
@@ -77,9 +77,9 @@ impl<'a> Runner<'a> {
         self.tally.cancelled
     }
 
-    /// True if the launcher is known to skip trials of this point.
-    pub fn skips(&self, config: &TrialConfig) -> bool {
-        self.launcher.skips(config).is_some()
+    /// True if the launcher is known to skip `trial`.
+    pub fn skips(&self, trial: &Trial) -> bool {
+        self.launcher.skips(&trial.config).is_some()
     }
 
     /// True if a result is too foreign for this run.
@@ -93,7 +93,7 @@ impl<'a> Runner<'a> {
 
     /// True if nothing is left to measure of `trials`.
     pub fn has_all(&self, trials: &[Trial]) -> bool {
-        trials.iter().all(|trial| self.stored(trial).is_some() || self.skips(&trial.config))
+        trials.iter().all(|trial| self.stored(trial).is_some() || self.skips(trial))
     }
 
     /// Gives each of `trials` a result. Returns those that were not stored before.
@@ -123,7 +123,7 @@ impl<'a> Runner<'a> {
                 .map(|(trial, other)| self.share(trial, &other))
                 .collect();
         }
-        wanted.retain(|trial| !self.skips(&trial.config));
+        wanted.retain(|trial| !self.skips(trial));
         let together = if way.in_turns && self.has_room_for(&wanted) { wanted.len() } else { 1 };
         let mut results = Vec::new();
         for (index, some) in wanted.chunks(together.max(1)).enumerate() {
@@ -163,7 +163,7 @@ impl<'a> Runner<'a> {
 
     /// True if the disk has room for the stores of all `trials` at once.
     fn has_room_for(&self, trials: &[&Trial]) -> bool {
-        let needed = guard::needed_together(trials.iter().map(|trial| &trial.config));
+        let needed = guard::needed_together(trials.iter().map(|trial| trial.parameters()));
         let checked = guard::check_space(self.out, needed);
         if let (Err(_), [first, _, ..]) = (&checked, trials) {
             let mib = needed.div_ceil(1 << 20);
@@ -232,7 +232,10 @@ impl<'a> Runner<'a> {
         }
         let configs = || trials.iter().map(|trial| &trial.config);
         // Nodes refuse puts on a disk that is nearly full, and the trial would measure that.
-        guard::check_space(self.out, guard::needed_together(configs()))?;
+        guard::check_space(
+            self.out,
+            guard::needed_together(trials.iter().map(|trial| trial.parameters())),
+        )?;
         let dirs: Vec<PathBuf> =
             trials.iter().map(|of| self.out.join("work").join(of.id())).collect();
         dirs.iter().try_for_each(|dir| remove_dir(dir).and_then(|()| make_dir(dir)))?;
@@ -256,12 +259,17 @@ impl<'a> Runner<'a> {
                 outcome => outcome.map_err(|skipped| skipped.to_string()),
             };
             let end = outcome.map(|mut outcome| {
-                self.add_conditions(&trial.config, &mut outcome, suspended.clone(), foreign_share);
+                self.add_conditions(
+                    &trial.parameters(),
+                    &mut outcome,
+                    suspended.clone(),
+                    foreign_share,
+                );
                 self.result(trial, outcome, &started_at)
             });
             if end.as_ref().map_or(true, TrialResult::is_valid) {
                 remove_dir(dir)?;
-            } else if !is_command(&trial.config) {
+            } else if !trial.parameters().measures_command() {
                 // The directory of a user's program stays whole, because its logs may have any name.
                 keep_logs(dir)?;
             }
@@ -273,7 +281,7 @@ impl<'a> Runner<'a> {
     /// Adds to the outcome of a real trial what happened to the machine meanwhile.
     fn add_conditions(
         &self,
-        config: &TrialConfig,
+        config: &Parameters,
         outcome: &mut TrialOutcome,
         suspended: Option<String>,
         foreign_share: Option<f64>,
@@ -286,17 +294,17 @@ impl<'a> Runner<'a> {
         if let Some(run) = run.filter(|_| self.machine.hosts.is_empty()) {
             run.numbers.extend(withheld(&self.machine));
             // The processes that a user's program starts cannot be told from those of others.
-            let share = foreign_share.filter(|_| !is_command(config));
+            let share = foreign_share.filter(|_| !config.measures_command());
             run.numbers.extend(share.map(|share| (quantity::FOREIGN_SHARE.to_owned(), share)));
         }
     }
 
     fn result(&self, trial: &Trial, mut outcome: TrialOutcome, started_at: &str) -> TrialResult {
-        steady::note(&trial.config, &mut outcome.phases);
+        steady::note(&trial.parameters(), &mut outcome.phases);
         let provenance = Provenance {
-            durability: trial.config.durability.clone(),
-            simulated: trial.config.target == TrialTarget::Sim,
-            store_version: trial.config.external_store().and_then(StoreKind::version),
+            durability: trial.parameters().durability.clone(),
+            simulated: trial.parameters().target == TrialTarget::Sim,
+            store_version: trial.parameters().external_store().and_then(StoreKind::version),
             started_at: started_at.to_owned(),
             ..self.machine.clone()
         };
@@ -322,15 +330,11 @@ fn free_name(dir: &Path, id: &str) -> Result<PathBuf, RunError> {
     Ok(names.find(|path| !path.exists()).unwrap_or_default())
 }
 
-fn is_command(config: &TrialConfig) -> bool {
-    config.typed().measures_command()
-}
-
 fn outcome_text(result: &TrialResult) -> String {
     match result.invalid_reasons.first() {
         Some(reason) => format!("invalid: {reason}"),
         None => match (result.phase(Phase::Run), &result.codec) {
-            (Some(_), _) if !result.trial.config.typed().has_load() => "done".to_owned(),
+            (Some(_), _) if !result.trial.parameters().has_load() => "done".to_owned(),
             (Some(run), _) if run.operations > 0 && run.throughput_ops_per_s < 10.0 => {
                 format!("{:.3} op/s", run.throughput_ops_per_s)
             }

@@ -124,10 +124,10 @@ pub fn shared(trials: &[Trial]) -> Vec<bool> {
 
 /// Expected time of all trials, if they run one by one.
 pub fn estimated_time(trials: &[Trial]) -> Duration {
-    trials.iter().map(|trial| trial.config.estimated_time()).sum()
+    trials.iter().map(|trial| trial.parameters().estimated_time()).sum()
 }
 
 /// Expected time in which the trials measure, without start-up, load and warm-up.
 pub fn measuring_time(trials: &[Trial]) -> Duration {
-    trials.iter().map(|trial| trial.config.measuring_time()).sum()
+    trials.iter().map(|trial| trial.parameters().measuring_time()).sum()
 }

@@ -7,14 +7,14 @@ use crate::measure::skipped;
 use crate::model::conditions::{Distortion, distortions};
 use crate::model::result::TrialResult;
 use crate::model::trial::compared::comparisons;
-use crate::model::trial::{Parameters, Trial, TrialConfig, TrialTarget};
+use crate::model::trial::{Parameters, Trial, TrialTarget};
 use crate::results::atomic_file::ResultError;
 use crate::results::effort::{Efforts, budget_text};
 use crate::spec::catalogue::Catalogue;
 use crate::spec::figure::{FigureKind, FigureSpec};
 use crate::spec::folder::USUAL;
 use crate::spec::overrides::Overrides;
-use crate::spec::{Experiment, SpecError, seed_of_repeat, seedless};
+use crate::spec::{Experiment, SpecError, seed_of_repeat};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -95,12 +95,12 @@ impl Plan {
         }
         let running = experiments.iter().filter(|experiment| experiment.repeats > 0);
         running.flat_map(Experiment::ignored).for_each(|line| notice(&line));
-        let traces = crate::spec::traces::notes(trials.iter().map(|trial| trial.config.typed()));
+        let traces = crate::spec::traces::notes(trials.iter().map(|trial| trial.parameters()));
         traces.iter().for_each(|line| notice(line));
-        let unserved = trials.iter().filter_map(|trial| trial.config.typed().cannot_serve());
+        let unserved = trials.iter().filter_map(|trial| trial.parameters().cannot_serve());
         BTreeSet::from_iter(unserved).iter().for_each(|why| notice(&format!("left out: {why}")));
         // An edit of the user's own policy changes its results, and their baselines go with them.
-        request.fresh |= trials.iter().any(|trial| trial.config.typed().has_registered_policy());
+        request.fresh |= trials.iter().any(|trial| trial.parameters().has_registered_policy());
         if let Some(share) = request.share {
             trials = share.of(trials);
         }
@@ -208,7 +208,10 @@ impl Plan {
     pub fn expected_time(&self, is_counted: impl Fn(&Trial) -> bool) -> Duration {
         let measured = self.measured().filter(|all| all.iter().any(|trial| is_counted(trial)));
         let time = |all: Vec<&Trial>| {
-            self.time_of(&all[0].experiment, &Vec::from_iter(all.iter().map(|one| &one.config)))
+            self.time_of(
+                &all[0].experiment,
+                &Vec::from_iter(all.iter().map(|one| one.parameters())),
+            )
         };
         measured.map(time).sum()
     }
@@ -216,10 +219,10 @@ impl Plan {
     /// The disk space of the largest comparison, with the reserve that nodes keep free.
     pub fn needed_bytes(&self) -> u64 {
         let bytes = |all: Vec<&Trial>| {
-            let configs: Vec<&TrialConfig> = all.iter().map(|one| &one.config).collect();
+            let configs: Vec<Parameters> = all.iter().map(|one| one.parameters()).collect();
             let together =
                 if self.takes_turns(&all[0].experiment, &configs) { all.len() } else { 1 };
-            configs.chunks(together).map(|some| guard::needed_together(some.iter().copied())).max()
+            configs.chunks(together).map(|some| guard::needed_together(some.iter().cloned())).max()
         };
         self.measured().filter_map(bytes).max().unwrap_or(0)
     }
@@ -229,22 +232,19 @@ impl Plan {
         let (is_shared, is_on_hosts) = (shared(&self.trials), self.request.hosts.is_some());
         let own = move |members: Vec<usize>| {
             let own = members.into_iter().filter(|at| !is_shared[*at]).map(|at| &self.trials[at]);
-            Vec::from_iter(
-                own.filter(|trial| skipped(&trial.config.typed(), is_on_hosts).is_none()),
-            )
+            Vec::from_iter(own.filter(|trial| skipped(&trial.parameters(), is_on_hosts).is_none()))
         };
         comparisons(&self.trials).into_iter().map(own).filter(|all| !all.is_empty())
     }
 
     /// True if these points of one comparison of an experiment are loaded in turns.
-    pub(super) fn takes_turns(&self, experiment: &str, points: &[&TrialConfig]) -> bool {
-        let points = Vec::from_iter(points.iter().map(|point| point.typed()));
-        !self.whole.contains(experiment) && Parameters::can_all_take_turns(&points)
+    pub(super) fn takes_turns(&self, experiment: &str, points: &[Parameters]) -> bool {
+        !self.whole.contains(experiment) && Parameters::can_all_take_turns(points)
     }
 
     /// The expected time of one trial of each of these points of an experiment.
-    pub(super) fn time_of(&self, experiment: &str, points: &[&TrialConfig]) -> Duration {
-        TrialConfig::time_together(points, self.takes_turns(experiment, points))
+    pub(super) fn time_of(&self, experiment: &str, points: &[Parameters]) -> Duration {
+        Parameters::time_together(points, self.takes_turns(experiment, points))
     }
 
     /// The results of planned trials that this run will not measure again.
@@ -269,12 +269,13 @@ impl Plan {
 
     /// The conditions of this machine that will distort the trials.
     pub fn distortions(&self) -> Vec<Distortion> {
-        let real = || self.trials.iter().filter(|trial| trial.config.target != TrialTarget::Sim);
+        let real =
+            || self.trials.iter().filter(|trial| trial.parameters().target != TrialTarget::Sim);
         if self.request.hosts.is_some() || real().next().is_none() {
             return Vec::new();
         }
         let machine = provenance::collect(&self.out);
-        let use_disk = real().any(|trial| trial.config.uses_disk());
+        let use_disk = real().any(|trial| trial.parameters().uses_disk());
         distortions(&machine, &restrictions::withheld(&machine), use_disk)
     }
 
@@ -302,12 +303,13 @@ impl Plan {
         }
         let points = |one: &Experiment| {
             let all = one.points().unwrap_or_default();
-            Vec::from_iter(all.iter().map(|point| (one.id.clone(), seedless(point))))
+            Vec::from_iter(all.iter().map(|point| (one.id.clone(), point.point_key())))
         };
         let (points, ids) = (known.iter().flat_map(points).collect::<BTreeSet<_>>(), self.ids());
         move |TrialResult { id, trial, .. }| {
-            let is_repeat = trial.config.seed == seed_of_repeat(self.request.seed, trial.repeat)
-                && points.contains(&(trial.experiment.clone(), seedless(&trial.config)));
+            let is_repeat = trial.parameters().seed
+                == seed_of_repeat(self.request.seed, trial.repeat)
+                && points.contains(&(trial.experiment.clone(), trial.point_key()));
             is_repeat || ids.contains(id) || self.files.iter().all(|own| own.id != trial.experiment)
         }
     }
@@ -359,8 +361,9 @@ fn problem(
     trials: &[Trial],
 ) -> Option<String> {
     for claim in &request.claims {
-        let has =
-            |side| trials.iter().any(|of| of.experiment == claim.experiment && of.config.has(side));
+        let has = |side| {
+            trials.iter().any(|of| of.experiment == claim.experiment && of.parameters().has(side))
+        };
         if overrides.is_of(&claim.experiment) {
             return Some(format!(
                 "--only {}: trials that --set changes decide no claim",
@@ -387,7 +390,8 @@ fn problem(
         let why = "by its axes and repeats, it has none in this profile";
         return Some(format!("no trial to run: {}: {why}", idle.join(", ")));
     }
-    let notes: Option<BTreeSet<_>> = trials.iter().map(|one| one.config.not_simulated()).collect();
+    let notes: Option<BTreeSet<_>> =
+        trials.iter().map(|one| one.parameters().not_simulated()).collect();
     Some(format!("no trial to run: {}", Vec::from_iter(notes?).join("; ")))
 }
 

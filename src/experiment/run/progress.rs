@@ -3,7 +3,6 @@
 
 use crate::machine::suspension::AwakeClock;
 use crate::model::trial::Trial;
-use crate::spec::seedless;
 use distkv_store::system::quoting::abridged;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,7 +43,7 @@ impl Progress {
     }
 
     pub(super) fn advance(&mut self, trial: &Trial, outcome: &str) {
-        let (elapsed, expected) = (self.clock.elapsed(), trial.config.estimated_time());
+        let (elapsed, expected) = (self.clock.elapsed(), trial.parameters().estimated_time());
         self.count.0 += 1;
         self.expected.1 = self.expected.1.saturating_sub(expected);
         // Trials that were there already took no time, and say nothing about the pace.
@@ -94,7 +93,7 @@ impl Drop for Progress {
 }
 
 fn point(trial: &Trial) -> (String, String) {
-    (trial.experiment.clone(), seedless(&trial.config))
+    (trial.experiment.clone(), trial.point_key())
 }
 
 /// Prints a line. A reader that has gone away does not end the run.
@@ -109,7 +108,7 @@ fn names(trials: &[Trial]) -> Vec<String> {
         let policy = config.policy.trim_end_matches(&config.code).trim_end();
         format!("{experiment} {policy} {} {} B {}", config.code, config.value_bytes, config.backend)
     };
-    let all: Vec<_> = trials.iter().map(|of| (short(of), of.config.parameters())).collect();
+    let all: Vec<_> = trials.iter().map(|of| (short(of), of.parameters().by_name())).collect();
     let (mut firsts, mut varied) = (BTreeMap::new(), BTreeSet::new());
     for (name, parameters) in &all {
         let first = *firsts.entry(name).or_insert(parameters);

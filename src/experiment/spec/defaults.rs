@@ -81,8 +81,7 @@ impl Experiment {
         metrics: &[Metric],
     ) -> Result<Vec<FigureSpec>, String> {
         let own = trials.filter(|trial| trial.experiment == self.id);
-        let points =
-            Vec::from_iter(own.map(|trial| Parameters { seed: 0, ..trial.config.typed() }));
+        let points = Vec::from_iter(own.map(|trial| Parameters { seed: 0, ..trial.parameters() }));
         if points.is_empty() {
             return Ok(Vec::new());
         }

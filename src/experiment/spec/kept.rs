@@ -68,13 +68,13 @@ pub(crate) fn write(
         let text = Path::new(&one.file).is_file().then(|| fs::read(&one.file).ok()).flatten();
         files.extend(text.or_else(built_in).map(|text| (name + ".toml", text)));
     }
-    for workload in trials.iter().filter_map(|trial| trial.config.typed().workload_file) {
+    for workload in trials.iter().filter_map(|trial| trial.parameters().workload_file) {
         files.insert(
             workload_file(&workload.file),
             format!("{:#}\n", serde_json::json!(workload)).into(),
         );
     }
-    for trial in trials.iter().map(|trial| trial.config.typed()) {
+    for trial in trials.iter().map(|trial| trial.parameters()) {
         let Some(trace) = trial.replayed() else { continue };
         let name =
             super::traces::kept_name(&trial.workload, trial.trace_operations, trial.trace_speed);

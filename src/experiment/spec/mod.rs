@@ -1,6 +1,6 @@
 //! Experiment files: read, narrowed by a profile, changed by `--set`, and expanded to trials.
 //!
-//! Every key is a parameter of [`TrialConfig`], `data_bytes` or `records_max`. An unknown key is an
+//! Every key is a parameter of [`Parameters`], `data_bytes` or `records_max`. An unknown key is an
 //! error that names the file and the key. Trials are the cross product of the axes and the cases,
 //! which are tables that set several keys at once.
 
@@ -23,7 +23,8 @@ pub(super) mod values;
 
 use crate::model::parameters::PARAMETERS;
 use crate::model::spelling::suggestion;
-use crate::model::trial::{Trial, TrialConfig};
+use crate::model::trial::{Parameters, Trial};
+pub use crate::old_names::record::seedless;
 use assignment::{Assignment, REPEATS};
 use catalogue::Entry;
 use distkv_core::rng::Rng;
@@ -263,8 +264,8 @@ impl Experiment {
     pub fn has_taken(&self, assignment: &str) -> Result<bool, SpecError> {
         let Assignment { key, values, .. } = Assignment::parse(assignment)?;
         let set = serde_json::json!(values[0]);
-        let is_set = |config: &TrialConfig| {
-            let has = config.parameters().remove(&key).unwrap_or_default();
+        let is_set = |config: &Parameters| {
+            let has = config.by_name().remove(&key).unwrap_or_default();
             has == set || (has.is_number() && has.as_f64() == set.as_f64())
         };
         let is_plain = !set.is_array() && !set.is_object() && parameter_names().contains(&key);
@@ -275,11 +276,11 @@ impl Experiment {
     /// have: then the figures must [`Self::follow`]. Assignments that only narrow an axis give
     /// none.
     pub fn set_all(&mut self, assignments: &[String]) -> Result<bool, SpecError> {
-        let before: BTreeSet<String> = self.points()?.iter().map(seedless).collect();
+        let before: BTreeSet<String> = self.points()?.iter().map(Parameters::point_key).collect();
         for assignment in assignments {
             self.set(assignment)?;
         }
-        Ok(self.points()?.iter().any(|config| !before.contains(&seedless(config))))
+        Ok(self.points()?.iter().any(|config| !before.contains(&config.point_key())))
     }
 
     /// Adapts the figures to `assignments`. A figure for one value of a parameter now shows the
@@ -321,7 +322,8 @@ impl Experiment {
                 .map(|config| Trial {
                     experiment: self.id.clone(),
                     repeat,
-                    config: TrialConfig { seed: seed_of_repeat(seed, repeat), ..config.clone() },
+                    config: Parameters { seed: seed_of_repeat(seed, repeat), ..config.clone() }
+                        .into(),
                 })
                 .collect();
             for last in (1..block.len()).rev() {
@@ -340,7 +342,7 @@ impl Experiment {
             self.overridden.iter().try_for_each(|assignment| one.set(assignment))?;
             one.points()
         });
-        points.unwrap_or_default().iter().map(seedless).collect()
+        points.unwrap_or_default().iter().map(Parameters::point_key).collect()
     }
 
     /// The points under any profile.
@@ -366,11 +368,6 @@ pub fn assignment_text(assignment: &str) -> Result<String, SpecError> {
     Ok(Assignment::parse(assignment)?.text)
 }
 
-/// A point as JSON, with the seed 0.
-pub fn seedless(config: &TrialConfig) -> String {
-    serde_json::json!(TrialConfig { seed: 0, ..config.clone() }).to_string()
-}
-
 pub(super) fn unknown_key(file: &str, key: &str, known: &BTreeSet<String>) -> SpecError {
     let known = known.iter().cloned().collect::<Vec<_>>().join(", ") + &suggestion(key, known);
     SpecError::UnknownKey { file: file.to_owned(), key: key.to_owned(), known }
@@ -379,6 +376,7 @@ pub(super) fn unknown_key(file: &str, key: &str, known: &BTreeSet<String>) -> Sp
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::TrialConfig;
     use crate::run;
 
     fn quick() -> Vec<Experiment> {

@@ -4,7 +4,7 @@
 use super::assignment::type_problem;
 use super::{Experiment, SpecError, Values, parameter_names};
 use crate::model::trial::faults::FaultAction;
-use crate::model::trial::{Parameters, TrialConfig, TrialKind, workload};
+use crate::model::trial::{Parameters, TrialKind, workload};
 use distkv_bench::{OfferedLoad, Workload, WorkloadWarning};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
@@ -59,7 +59,7 @@ impl Experiment {
         Ok(tables)
     }
 
-    pub(crate) fn points(&self) -> Result<Vec<TrialConfig>, SpecError> {
+    pub(crate) fn points(&self) -> Result<Vec<Parameters>, SpecError> {
         let (mut seen, mut points) = (BTreeSet::new(), Vec::new());
         let wrong = |reason: String| SpecError::Value { file: self.id.clone(), reason };
         for table in self.combinations()? {

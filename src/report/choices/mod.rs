@@ -17,8 +17,7 @@ use crate::result::TrialResult;
 use crate::table::{Column, Field, Table};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::catalogue::{Catalogue, DiskFailures};
-use distkv_experiment::spec::seedless;
-use distkv_experiment::{Experiment, TrialConfig};
+use distkv_experiment::{Experiment, Parameters};
 use serde_json::Value;
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,20 +75,20 @@ impl Choices {
         let mut points: BTreeMap<String, Vec<&TrialResult>> = BTreeMap::new();
         for result in results.iter().filter(|one| one.trial.experiment == experiment.id) {
             if result.is_valid() && Metric::Throughput.of(result).is_some() {
-                points.entry(seedless(&result.trial.config)).or_default().push(result);
+                points.entry(result.trial.point_key()).or_default().push(result);
             }
         }
         let shown = experiment.figures.iter().flat_map(FigureSpec::parameters).cloned();
         let mut keys = BTreeSet::from_iter(shown.chain(["policy", "code"].map(str::to_owned)));
         keys.remove("nodes");
         let (system, conditions): (Vec<_>, Vec<_>) =
-            keys.into_iter().partition(|key| TrialConfig::is_compared(key));
+            keys.into_iter().partition(|key| Parameters::is_compared(key));
         let rows = points.into_values().map(|trials| Row {
             name: legend(&system, &values(trials[0], &system), &trials)
-                .unwrap_or_else(|| trials[0].trial.config.policy.clone()),
+                .unwrap_or_else(|| trials[0].trial.parameters().policy.clone()),
             conditions: values(trials[0], &conditions),
             numbers: numbers(&trials, prices, disks),
-            parameters: trials[0].trial.config.parameters(),
+            parameters: trials[0].trial.parameters().by_name(),
             trials,
         });
         let mut rows = Vec::from_iter(rows);
@@ -97,7 +96,7 @@ impl Choices {
             // No parameter is negative, so the bits of numbers have their order.
             let conditions =
                 row.conditions.iter().map(|of| (of.as_f64().map(f64::to_bits), of.to_string()));
-            let config = &row.trials[0].trial.config;
+            let config = &row.trials[0].trial.parameters();
             (
                 Vec::from_iter(conditions),
                 config.tolerated(),
@@ -130,7 +129,7 @@ impl Choices {
 }
 
 fn values(result: &TrialResult, keys: &[String]) -> Vec<Value> {
-    let mut all = result.trial.config.parameters();
+    let mut all = result.trial.parameters().by_name();
     keys.iter().map(|key| all.remove(key).unwrap_or_default()).collect()
 }
 
@@ -142,10 +141,10 @@ fn numbers(
 ) -> [Option<f64>; NUMBERS.len()] {
     let estimate = |metric: Metric| metric.estimate(trials);
     let mean = |metric| Some(estimate(metric)?.median);
-    let config = &trials[0].trial.config;
+    let config = &trials[0].trial.parameters();
     let code = config.tolerated().and(config.parsed_code().ok());
     let cost = Cost::median(&Vec::from_iter(trials.iter().filter_map(|one| Cost::of(one))));
-    let is_steady = config.typed().stored_bytes > 0;
+    let is_steady = config.stored_bytes > 0;
     let stored = mean(if is_steady { Metric::AllocatedAfterRun } else { Metric::RecordsAfterLoad })
         .filter(|bytes| *bytes > 0.0);
     [

@@ -11,7 +11,7 @@ use crate::stats::Estimate;
 use crate::table::{Column, Field, Table};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::catalogue::DiskFailures;
-use distkv_experiment::{Experiment, TrialConfig};
+use distkv_experiment::{Experiment, Parameters};
 
 const FIGURE: &str = "e23-rivals";
 
@@ -45,16 +45,16 @@ pub(crate) fn figure(
             Some(Facet { value: column.into(), name: name.to_owned(), data })
         };
     let mut facets = Vec::from_iter(MEASURED.into_iter().filter_map(panel));
-    let calculated = |[column, name, label]: [&str; 3], number: fn(&TrialConfig) -> Option<f64>| {
+    let calculated = |[column, name, label]: [&str; 3], number: fn(&Parameters) -> Option<f64>| {
         let mut data = facets.first()?.data.clone();
         let Plot::Points(points) = &mut data.plot else { return None };
         for line in &mut points.series {
             let own = rows.iter().filter(|row| row.is_selected(experiment, spec));
             let config = own
-                .map(|row| &row.result.trial.config)
-                .find(|of| line.name.starts_with(&of.typed().label))?;
+                .map(|row| row.result.trial.parameters())
+                .find(|of| line.name.starts_with(&of.label))?;
             let point = line.points.first_mut()?;
-            point.y = Estimate { median: number(config)?, low: None, high: None, ..point.y };
+            point.y = Estimate { median: number(&config)?, low: None, high: None, ..point.y };
             (point.hollow, point.notes) = (false, vec!["calculated"]);
         }
         data.metric = Metric::Quantity(format!("{column}_count"));

@@ -6,7 +6,7 @@ use super::{Points, Ratio};
 use crate::baseline::{self, Found, ParameterValues};
 use crate::bound::{Bound, bounds};
 use crate::paired::stand_together;
-use distkv_experiment::TrialConfig;
+use distkv_experiment::Parameters;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::remarks::{BEYOND_BOUND, is_overrun, remarks};
@@ -39,7 +39,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
         let Some(name) = experiment.baseline.as_deref() else { return all };
         let spots = grid.groups.iter().flat_map(|group| {
             group.cells.iter().filter_map(move |(place, trials)| {
-                let parameters = trials.values().next()?.trial.config.parameters();
+                let parameters = trials.values().next()?.trial.parameters().by_name();
                 Some((Spot { group, place: *place, trials }, parameters))
             })
         });
@@ -128,18 +128,19 @@ impl<'g, 'a> Comparison<'g, 'a> {
         let bases = || self.pairs.iter().map(|[_, base]| base);
         let trials = bases().flat_map(|base| base.trials.values());
         let is_by_tolerance =
-            trials.clone().any(|of| of.trial.config.typed().baseline_by == BaselineBy::Tolerance);
-        if trials.map(|of| of.trial.config.nodes).collect::<BTreeSet<_>>().len() > 1 {
+            trials.clone().any(|of| of.trial.parameters().baseline_by == BaselineBy::Tolerance);
+        if trials.map(|of| of.trial.parameters().nodes).collect::<BTreeSet<_>>().len() > 1 {
             let alike = if is_by_tolerance {
                 "with as many failures tolerated"
             } else {
                 "on as many nodes"
             };
-            let config = |spot: &Spot<'_, 'a>| Some(&spot.trials.values().next()?.trial.config);
+            let config =
+                |spot: &Spot<'_, 'a>| Some(spot.trials.values().next()?.trial.parameters());
             let sizes = self
                 .pairs
                 .iter()
-                .filter_map(|[own, base]| Some((config(base)?.nodes, &config(own)?.code)));
+                .filter_map(|[own, base]| Some((config(base)?.nodes, config(own)?.code)));
             let each = BTreeSet::from_iter(sizes)
                 .into_iter()
                 .map(|(nodes, code)| format!("{nodes} for {code}"));
@@ -171,11 +172,12 @@ pub(crate) fn estimates<'a>(
     experiment: &Experiment,
     spec: &FigureSpec,
     rows: &[Row<'a>],
-) -> Vec<(&'a TrialConfig, Estimate)> {
+) -> Vec<(Parameters, Estimate)> {
     let series = spec.series.iter().chain(&spec.adjusted.facet).cloned().collect();
     let spec = &FigureSpec { series, ..spec.clone() };
     let Ok(grid) = Grid::of(experiment, spec, rows) else { return Vec::new() };
-    let config = |cell: &BTreeMap<u32, &'a TrialResult>| Some(&cell.values().next()?.trial.config);
+    let config =
+        |cell: &BTreeMap<u32, &'a TrialResult>| Some(cell.values().next()?.trial.parameters());
     if spec.adjusted.ratio || matches!(spec.kind, FigureKind::Surface { .. }) {
         let ratio = |[own, base]: [Spot<'_, 'a>; 2]| {
             Some((config(own.trials)?, ratio_and_slack(&spec.y, own.trials, base.trials)?.0))

@@ -67,7 +67,7 @@ pub(super) struct Group<'a> {
 impl<'a> Row<'a> {
     /// The row of a result.
     pub fn of(result: &'a TrialResult) -> Self {
-        Self { result, parameters: result.trial.config.typed().for_figures().into() }
+        Self { result, parameters: result.trial.parameters().for_figures().into() }
     }
 
     /// A parameter's value; null when there is none of that name.
@@ -229,7 +229,7 @@ impl<'a> Grid<'a> {
         for result in self.trials() {
             let machine = &result.provenance;
             origin.simulated |= machine.simulated;
-            if result.trial.config.kind == TrialKind::Codec {
+            if result.trial.parameters().kind == TrialKind::Codec {
                 continue;
             }
             origin.shared_machine |= machine.shared_machine && !machine.simulated;
@@ -241,7 +241,7 @@ impl<'a> Grid<'a> {
             for remark in notes(result).into_iter().chain(run.map(|_| IN_TURNS)) {
                 *origin.remarks.entry(remark).or_default() += 1;
             }
-            origin.durability.insert(result.trial.config.durability.clone());
+            origin.durability.insert(result.trial.parameters().durability.clone());
         }
         origin
     }

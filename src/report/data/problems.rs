@@ -10,7 +10,7 @@ use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::result::{PhaseResult, Provenance, SCHEMA_VERSION, TrialResult};
 use distkv_experiment::spec::Experiment;
-use distkv_experiment::trial::{TrialConfig, TrialTarget};
+use distkv_experiment::trial::{Parameters, TrialTarget};
 use serde_json::Value;
 
 /// What is wrong with a figure of planned trials.
@@ -38,7 +38,7 @@ pub(crate) fn plan_problem(
         return Some(PlanProblem::Unselected(unselected(experiment, spec, &rows).0.join("; ")));
     }
     rows.retain(|row| {
-        row.is_selected(experiment, spec) && is_recorded(spec, &row.result.trial.config)
+        row.is_selected(experiment, spec) && is_recorded(spec, &row.result.trial.parameters())
     });
     if rows.is_empty() {
         let what = if spec.kind == FigureKind::Cdf { "samples of " } else { "" };
@@ -66,7 +66,7 @@ pub(crate) fn plan_problem(
 /// A result in place of the one that `trial` will have.
 fn stand_in(trial: &Trial) -> TrialResult {
     let numbers = [(STAND_IN.to_owned(), 1.0)].into();
-    let simulated = trial.config.target == TrialTarget::Sim;
+    let simulated = trial.parameters().target == TrialTarget::Sim;
     TrialResult {
         schema_version: SCHEMA_VERSION,
         id: trial.id(),
@@ -85,7 +85,7 @@ fn stand_in(trial: &Trial) -> TrialResult {
 
 const STAND_IN: &str = "planned_count";
 
-fn is_recorded(spec: &FigureSpec, config: &TrialConfig) -> bool {
+fn is_recorded(spec: &FigureSpec, config: &Parameters) -> bool {
     match spec.kind {
         FigureKind::Timeline => config.records_timeline(),
         FigureKind::Cdf if spec.y.latency().is_some() => config.records(&spec.y),
@@ -101,7 +101,7 @@ fn is_recorded(spec: &FigureSpec, config: &TrialConfig) -> bool {
 fn differing(mixed: &Mixed, results: &[TrialResult]) -> String {
     let of = |id: &String| results.iter().find(|result| result.id == *id);
     let [one, other] = [&mixed.one, &mixed.other]
-        .map(|id| of(id).map(|found| found.trial.config.parameters()).unwrap_or_default());
+        .map(|id| of(id).map(|found| found.trial.parameters().by_name()).unwrap_or_default());
     let keys = one.keys().filter(|key| one.get(*key) != other.get(*key) && *key != "costs");
     let keys = keys.map(String::as_str).collect::<Vec<_>>().join(" and ");
     format!("trials that differ in {keys} would be one point: name that in series, facet or only")

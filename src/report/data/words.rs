@@ -8,7 +8,7 @@ use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::trial::TrialKind;
-use distkv_experiment::{Parameter, TrialConfig};
+use distkv_experiment::{Parameter, Parameters};
 use serde_json::Value;
 
 /// A parameter's value as a place on an axis.
@@ -64,15 +64,16 @@ fn copies(code: &str) -> Option<String> {
 /// not named by its system or its code.
 pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult]) -> Option<String> {
     let has = |key: &str| keys.iter().any(|known| known == key);
-    let first = &trials.first()?.trial.config;
-    let code = trials.iter().all(|of| of.trial.config.code == first.code).then_some(&first.code);
+    let first = &trials.first()?.trial.parameters();
+    let code =
+        trials.iter().all(|of| of.trial.parameters().code == first.code).then_some(&first.code);
     let policy = place_text("policy", &first.policy.as_str().into());
     let is_ours = first.policy.parse::<distkv_core::config::NamedPolicy>().is_ok();
     let (system, said): (String, &[&str]) = match code {
         _ if !is_ours && (has("policy") || has("store")) => {
             (store_name(trials[0])?, &["policy", "store"])
         }
-        Some(_) if has("policy") && first.typed().is_relayed() => {
+        Some(_) if has("policy") && first.is_relayed() => {
             (format!("{policy} of {}", first.nodes), &["policy", "code"])
         }
         Some(code) if is_ours && (has("policy") || has("code")) => {
@@ -90,7 +91,7 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
     let rest = rest.filter(|(key, value)| {
         *key != "backend"
             || copies(&first.code).is_none()
-            || **value != TrialConfig::default().backend
+            || **value != Parameters::default().backend
     });
     let rest =
         rest.map(|(key, value)| {
@@ -104,7 +105,7 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
 
 /// The other store that a trial measured, with its version: `etcd 3.4.23`. None if it measured none.
 pub(crate) fn store_name(result: &TrialResult) -> Option<String> {
-    let name = result.trial.config.external_store()?.name();
+    let name = result.trial.parameters().external_store()?.name();
     let said = result.provenance.store_version.as_deref().unwrap_or_default();
     let mut words = said.split([' ', '=']);
     let version = words.find(|word| word.starts_with(|first: char| first.is_ascii_digit()));
@@ -116,11 +117,11 @@ const ALWAYS: [&str; 6] = ["nodes", "code", "value_bytes", "clients", "rate_mbit
 
 /// The set-up that all `trials` have in common, each parameter as an axis with one value.
 pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
-    let all: Vec<_> = trials.iter().map(|result| result.trial.config.parameters()).collect();
-    let (Some(first), usual) = (all.first(), TrialConfig::default().parameters()) else {
+    let all: Vec<_> = trials.iter().map(|result| result.trial.parameters().by_name()).collect();
+    let (Some(first), usual) = (all.first(), Parameters::default().by_name()) else {
         return Vec::new();
     };
-    let is_codec = trials[0].trial.config.kind == TrialKind::Codec;
+    let is_codec = trials[0].trial.parameters().kind == TrialKind::Codec;
     let always = if is_codec { &ALWAYS[1..3] } else { &ALWAYS[..] };
     let changed = first.keys().filter(|key| first.get(*key) != usual.get(*key)).map(String::as_str);
     let changed = changed.filter(|key| !always.contains(key));
@@ -129,7 +130,7 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
             return links(trials);
         }
         let has_clients =
-            matches!(trials[0].trial.config.kind, TrialKind::Cluster | TrialKind::Capacity);
+            matches!(trials[0].trial.parameters().kind, TrialKind::Cluster | TrialKind::Capacity);
         let value = first.get(key).filter(|_| key != "clients" || has_clients)?;
         let is_common = all.iter().all(|other| other.get(key).is_some_and(|own| same(own, value)));
         let phrase = match key {
@@ -143,7 +144,7 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
 
 /// What the rate limits, if that is the same in all `trials` that have one.
 fn links(trials: &[&TrialResult]) -> Option<AxisValues> {
-    let mut models = trials.iter().filter_map(|result| result.trial.config.typed().link_model());
+    let mut models = trials.iter().filter_map(|result| result.trial.parameters().link_model());
     let model = models.next().filter(|first| models.all(|other| other == *first))?;
     let phrase = if model == LinkModel::Duplex {
         "each node's link limited in both directions"

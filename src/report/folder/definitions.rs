@@ -144,7 +144,7 @@ impl Definitions {
         let was_run = |claim: &Claim| {
             results.iter().any(|of| {
                 of.trial.experiment == claim.experiment
-                    && claim.sides().iter().any(|side| of.trial.config.has(side))
+                    && claim.sides().iter().any(|side| of.trial.parameters().has(side))
             })
         };
         if !kept::has_copies(dir)

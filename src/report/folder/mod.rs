@@ -23,7 +23,7 @@ use crate::result::{ResultError, SET_ASIDE, TrialResult, write_atomically};
 use crate::{hlog, summary};
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
-use distkv_experiment::spec::{Experiment, SpecError, seedless};
+use distkv_experiment::spec::{Experiment, SpecError};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -271,7 +271,7 @@ impl<'a> RunFolder<'a> {
     fn keep_former_links(&mut self) {
         for experiment in &mut self.defined.experiments {
             let own = self.results.iter().filter(|result| result.trial.experiment == experiment.id);
-            let own = BTreeSet::from_iter(own.map(|result| seedless(&result.trial.config)));
+            let own = BTreeSet::from_iter(own.map(|result| result.trial.point_key()));
             if own.is_empty() {
                 continue;
             }
@@ -290,7 +290,7 @@ impl<'a> RunFolder<'a> {
         for experiment in &self.defined.experiments {
             let (id, known) = (&experiment.id, experiment.all_points());
             let is_own = |result: &TrialResult| result.trial.experiment == *id;
-            let is_known = |result: &TrialResult| known.contains(&seedless(&result.trial.config));
+            let is_known = |result: &TrialResult| known.contains(&result.trial.point_key());
             if self.results.iter().any(|result| is_own(result) && is_known(result)) {
                 let left = self.results.extract_if(.., |one| is_own(one) && !is_known(one)).count();
                 if left > 0 {

@@ -25,6 +25,7 @@ impl Guide for LiveReport<'_> {
             let asked = answers.into_iter().flatten().filter(|one| is_asked(&one.decided.id));
             wishes.extend(asked.filter_map(|answer| {
                 let (points, pairs) = answer.more?;
+                let points = points.into_iter().map(Into::into).collect();
                 Some(Wish::Answer { points, pairs, is_check: answer.decided.check })
             }));
         }
@@ -38,7 +39,7 @@ impl Guide for LiveReport<'_> {
                 wishes.extend(estimates(own, spec, &rows).into_iter().filter_map(
                     |(point, estimate)| {
                         let gain = gain(&estimate, plan.request.wanted_precision())?;
-                        Some(Wish::Narrower { point: Box::new(point.clone()), gain })
+                        Some(Wish::Narrower { point: Box::new(point.into()), gain })
                     },
                 ));
             }

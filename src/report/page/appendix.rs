@@ -107,7 +107,7 @@ pub(crate) fn write(
 /// The commands that install the program, repeat the experiments that `ran`, and check the outcome.
 fn commands(page: &Page<'_>, ran: &[&Experiment], catalogue: &Catalogue) -> Vec<String> {
     let Content { results, experiments, .. } = page.content;
-    let has_etcd = results.iter().any(|one| one.trial.config.store == "etcd");
+    let has_etcd = results.iter().any(|one| one.trial.parameters().store == "etcd");
     let features = if has_etcd { " --features etcd" } else { "" };
     let mut commands = vec![format!("cargo install --locked --path .{features}")];
     let mut calls: BTreeMap<_, Vec<&str>> = BTreeMap::new();

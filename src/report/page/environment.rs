@@ -1,10 +1,10 @@
 //! Provenance of the numbers on the page: marks, machines, invalid trials, citation.
 
 use super::Grid;
-use distkv_experiment::TrialConfig;
+use distkv_experiment::Parameters;
 use distkv_experiment::hosts::facts::machines;
 use distkv_experiment::result::{Provenance, TrialResult};
-use distkv_experiment::spec::{Experiment, PROFILES, seedless};
+use distkv_experiment::spec::{Experiment, PROFILES};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Marks at the top of the page: the number of trials, their machines, simulation and builds.
@@ -45,7 +45,7 @@ pub(super) fn profile_of<'a>(
     experiment: &Experiment,
     results: impl Iterator<Item = &'a TrialResult>,
 ) -> Option<&'static str> {
-    let measured: BTreeSet<String> = results.map(|result| seedless(&result.trial.config)).collect();
+    let measured: BTreeSet<String> = results.map(|result| result.trial.point_key()).collect();
     PROFILES.into_iter().find(|name| measured.is_subset(&experiment.points_under(name)))
 }
 
@@ -96,7 +96,7 @@ pub(super) fn table(results: &[TrialResult]) -> Grid {
 /// A table of the invalid trials, with the reasons.
 pub(super) fn invalid(results: &[TrialResult]) -> Grid {
     let row = |TrialResult { id, trial, invalid_reasons, .. }: &TrialResult| {
-        let TrialConfig { policy, code, value_bytes, nodes, .. } = &trial.config;
+        let Parameters { policy, code, value_bytes, nodes, .. } = &trial.parameters();
         let parameters = format!("{policy} {code} {value_bytes} B, N={nodes}");
         let why = invalid_reasons.join("; ");
         vec![trial.experiment.clone(), id.clone(), trial.repeat.to_string(), parameters, why]
@@ -125,6 +125,7 @@ pub(super) fn citation(results: &[TrialResult]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use distkv_experiment::TrialConfig;
     use distkv_experiment::sample::sample;
 
     #[test]

@@ -30,7 +30,7 @@ use askama::filters::Escaper;
 use claims::ShownClaim;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::catalogue::Catalogue;
-use distkv_experiment::spec::{Experiment, PROFILES, kept, seedless};
+use distkv_experiment::spec::{Experiment, PROFILES, kept};
 use distkv_store::system::quoting::shell_word;
 use figures::Figure;
 use std::collections::{BTreeMap, BTreeSet};
@@ -309,7 +309,7 @@ impl Page<'_> {
         let decides = experiment.overridden.is_empty();
         let trials = self.content.results.iter().map(|result| &result.trial);
         for trial in trials.filter(|trial| trial.experiment == experiment.id) {
-            let count = counts.entry(seedless(&trial.config)).or_default();
+            let count = counts.entry(trial.point_key()).or_default();
             *count = (*count).max(trial.repeat + 1);
             if decides && self.content.stated_claims.need(trial) {
                 needed = needed.max(trial.repeat + 1);

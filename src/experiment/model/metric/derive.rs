@@ -22,14 +22,15 @@ pub fn failed_share(result: &TrialResult) -> f64 {
 fn share_of(result: &TrialResult, not_started: u64) -> f64 {
     let Some(run) = result.phase(Phase::Run) else { return 0.0 };
     let failed = run.errors + run.timeouts + not_started;
-    let is_load = result.trial.config.kind == TrialKind::Cluster;
+    let is_load = result.trial.parameters().kind == TrialKind::Cluster;
     let of_none = if is_load && run.operations == 0 { 1.0 } else { 0.0 };
     ratio(failed, failed + run.operations).unwrap_or(of_none)
 }
 
 /// The run of a trial under load. Trials that kill leaders or repair nodes have no throughput.
 pub(super) fn loaded(result: &TrialResult) -> Option<&PhaseResult> {
-    let is_loaded = matches!(result.trial.config.kind, TrialKind::Cluster | TrialKind::Capacity);
+    let is_loaded =
+        matches!(result.trial.parameters().kind, TrialKind::Cluster | TrialKind::Capacity);
     result.phase(Phase::Run).filter(|_| is_loaded)
 }
 
@@ -84,7 +85,7 @@ pub(super) fn capacity(result: &TrialResult) -> Option<f64> {
 
 pub(super) fn repair_per_lost_byte(result: &TrialResult) -> Option<f64> {
     let lost = result.phase(Phase::Run)?.live_user_bytes as f64
-        / f64::from(result.trial.config.parsed_code().ok()?.k());
+        / f64::from(result.trial.parameters().parsed_code().ok()?.k());
     Some(quantity(result, quantity::REPAIR_BYTES)? / lost)
 }
 
@@ -110,7 +111,8 @@ pub(super) fn availability(result: &TrialResult) -> Option<f64> {
 /// The stretches of a run between its faults, as start and end in milliseconds. A fault counts from
 /// the time when it was injected, if known, which is slightly later than planned.
 fn stretches_of(result: &TrialResult) -> Vec<[u64; 2]> {
-    let planned = result.trial.config.faults.iter().map(|step| step.at_ms);
+    let faults = result.trial.parameters().faults;
+    let planned = faults.iter().map(|step| step.at_ms);
     let done = result.phase(Phase::Run).map(|run| run.events.as_slice()).unwrap_or_default();
     let mut bounds: Vec<u64> = if done.len() == planned.len() {
         planned.zip(done).map(|(planned, event)| planned.max(event.at_ms)).collect()

@@ -33,6 +33,22 @@ impl Parameters {
         all
     }
 
+    /// The parameters that differ from their defaults, each as `name=value`, without seed and costs.
+    /// The contents of a workload file or a trace appear as a digest.
+    #[doc(hidden)]
+    pub fn differences(&self) -> Vec<String> {
+        let (usual, mut all) = (Self::default().fields(), self.fields());
+        all.retain(|key, value| key != "seed" && key != "costs" && usual.get(key) != Some(value));
+        let text = |(key, value): (String, Value)| match key.as_str() {
+            "workload_file" | "trace" => {
+                let digest = xxhash_rust::xxh3::xxh3_64(value.to_string().as_bytes());
+                format!("{key}={:08x}", digest >> 32)
+            }
+            _ => format!("{key}={value}"),
+        };
+        all.into_iter().map(text).collect()
+    }
+
     /// The fields as a result has them.
     pub(crate) fn fields(&self) -> Map<String, Value> {
         let Value::Object(all) = serde_json::json!(self) else { unreachable!("it is a struct") };

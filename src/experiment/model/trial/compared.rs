@@ -16,7 +16,8 @@ const SAVED_START: Duration = Duration::from_millis(700);
 
 impl Parameters {
     /// True if the trial has all these values.
-    pub(crate) fn has(&self, values: &BTreeMap<String, toml::Value>) -> bool {
+    #[doc(hidden)]
+    pub fn has(&self, values: &BTreeMap<String, toml::Value>) -> bool {
         has_values(&self.by_name(), values)
     }
 
@@ -49,7 +50,8 @@ impl Parameters {
     }
 
     /// The expected time of one trial of each point. In turns, all are set up at the same time.
-    pub(crate) fn time_together(points: &[Self], in_turns: bool) -> Duration {
+    #[doc(hidden)]
+    pub fn time_together(points: &[Self], in_turns: bool) -> Duration {
         let whole: Duration = points.iter().map(|point| point.estimated_time()).sum();
         if !in_turns || !Self::can_all_take_turns(points) {
             return whole;
@@ -58,12 +60,14 @@ impl Parameters {
     }
 
     /// True for a parameter that tells compared systems apart, false for one of their conditions.
-    pub(crate) fn is_compared(parameter: &str) -> bool {
+    #[doc(hidden)]
+    pub fn is_compared(parameter: &str) -> bool {
         parameter == "nodes" || Parameter::named(parameter).is_compared
     }
 
     /// The number of failures that the trial's cluster tolerates; None for another store.
-    pub(crate) fn tolerated(&self) -> Option<u32> {
+    #[doc(hidden)]
+    pub fn tolerated(&self) -> Option<u32> {
         let family = self.policy.parse::<NamedPolicy>().ok()?.family();
         Some(Quorums::of(family, self.parsed_code().ok()?, self.nodes.into()).tolerated)
     }
@@ -88,7 +92,8 @@ impl Parameters {
     }
 
     /// A number that is equal for a cluster and its baseline.
-    pub(crate) fn size_class(&self) -> u32 {
+    #[doc(hidden)]
+    pub fn size_class(&self) -> u32 {
         let nodes = u32::from(self.nodes);
         match self.baseline_by {
             BaselineBy::Nodes => nodes,
@@ -121,9 +126,10 @@ pub fn has_values(parameters: &Map<String, Value>, values: &BTreeMap<String, tom
 /// repeat of the points of an experiment that have the same conditions.
 pub(crate) fn comparisons(trials: &[Trial]) -> Vec<Vec<usize>> {
     let (mut all, mut places) = (Vec::<Vec<usize>>::new(), BTreeMap::new());
-    for (index, Trial { experiment, repeat, config }) in trials.iter().enumerate() {
-        let place =
-            *places.entry((experiment, repeat, config.typed().conditions())).or_insert(all.len());
+    for (index, trial @ Trial { experiment, repeat, .. }) in trials.iter().enumerate() {
+        let place = *places
+            .entry((experiment, repeat, trial.parameters().conditions()))
+            .or_insert(all.len());
         if place == all.len() {
             all.push(Vec::new());
         }

@@ -39,7 +39,8 @@ pub const DISTKV: &str = "distkv";
 
 impl Parameters {
     /// The code, parsed.
-    pub(crate) fn parsed_code(&self) -> Result<Code, CodeError> {
+    #[doc(hidden)]
+    pub fn parsed_code(&self) -> Result<Code, CodeError> {
         self.code.parse()
     }
 
@@ -221,7 +222,8 @@ impl Parameters {
 
     /// The reason why this trial is skipped in virtual time, if it is. Running it on this
     /// machine instead would mark real numbers as simulated.
-    pub(crate) fn not_simulated(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn not_simulated(&self) -> Option<String> {
         if self.target != TrialTarget::Sim {
             return None;
         }
@@ -269,13 +271,26 @@ pub struct Trial {
     pub experiment: String,
     /// Number of the repeat, from 0. Trials of one repeat are paired.
     pub repeat: u32,
-    /// The trial's parameters.
+    /// The trial's parameters as a fixed record. [`Self::parameters`] has all of them.
     #[serde(serialize_with = "TrialConfig::serialize_plainly")]
     #[cfg_attr(test, schemars(with = "Parameters"))]
     pub config: TrialConfig,
 }
 
 impl Trial {
+    /// All parameters of the trial, each in a field of its own.
+    #[must_use]
+    pub fn parameters(&self) -> Parameters {
+        self.config.typed()
+    }
+
+    /// A text that is equal for all repeats of one point.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn point_key(&self) -> String {
+        crate::old_names::record::seedless(&self.config)
+    }
+
     /// Parameters and repeat as JSON: they decide the result, whatever the experiment.
     pub fn content(&self) -> String {
         serde_json::json!({ "repeat": self.repeat, "config": self.config }).to_string()

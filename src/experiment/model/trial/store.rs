@@ -52,7 +52,8 @@ impl Parameters {
     }
 
     /// The store of another system that the trial starts, if any.
-    pub(crate) fn external_store(&self) -> Option<StoreKind> {
+    #[doc(hidden)]
+    pub fn external_store(&self) -> Option<StoreKind> {
         match self.measured_store()? {
             MeasuredStore::External(kind) => Some(kind),
             MeasuredStore::Distkv | MeasuredStore::Command | MeasuredStore::Floor(..) => None,

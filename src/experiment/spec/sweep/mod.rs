@@ -10,7 +10,7 @@ mod tests;
 use super::catalogue::DiskFailures;
 use super::ignored::ignored;
 use super::points::{read_workload, with};
-use super::{Experiment, SpecError, Values, seedless};
+use super::{Experiment, SpecError, Values};
 use crate::model::spelling::suggestion;
 use crate::model::trial::{Parameters, TrialKind};
 
@@ -91,7 +91,7 @@ impl Sweep {
         }
         let mut seen = BTreeSet::new();
         let of_all = ignored(&asked.id, &possible);
-        possible.retain(|(_, point)| seen.insert(seedless(&point.clone().into())));
+        possible.retain(|(_, point)| seen.insert(point.point_key()));
         // The plan names what is still in the file.
         let of_file = ignored(&asked.id, &possible);
         of_all.iter().filter(|line| !of_file.contains(line)).for_each(|line| notice(line));

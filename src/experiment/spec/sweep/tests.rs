@@ -105,5 +105,5 @@ fn a_trial_carries_its_workload_file_and_changes_with_it() {
     let changed = point("readproportion=0\nscanproportion=0.95");
     drop(file);
     assert_eq!((first.records, first.clients, first.value_bytes), (30, 3, 70));
-    assert!(first == commented && first != changed && changed.typed().has_scans());
+    assert!(first == commented && first != changed && changed.has_scans());
 }
