@@ -20,7 +20,7 @@ mod workload;
 pub use cancel::CancelFlag;
 pub use engine::phase::{BenchError, PhaseConfig, PhaseEnd, Progress};
 pub use engine::run_phase_in_detail;
-pub use engine::warmup::{mann_kendall, warm_up_until_steady, warm_up_until_stopped};
+pub use engine::warmup::{warm_up_until_steady, warm_up_until_stopped};
 pub use engine::{run_phase, run_phase_after, run_phase_until};
 pub use metrics::details::PhaseDetails;
 pub use metrics::latencies::{
@@ -31,7 +31,11 @@ pub use metrics::measurement::nearest_count;
 pub use metrics::measurement::{Measurement, Timing, counter};
 pub use metrics::series::{KindPoint, SeriesPoint};
 pub use metrics::staleness::{Ages, Watched};
+#[doc(hidden)]
+pub use metrics::steady;
 pub use old_names::*;
+#[doc(hidden)]
+pub use output::call::Call;
 pub use output::history::{HistoryError, HistoryWriter};
 pub use output::history_file::{ReadError, read_file, read_lines};
 pub use output::hlog::{IntervalLogError, LogUnit, write_interval_log, write_interval_log_from};

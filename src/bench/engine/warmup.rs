@@ -1,17 +1,14 @@
 //! Warms up a store until a statistical test finds it steady. The report records the test.
 //!
-//! The load runs in windows of one second. The store is steady if in the last five windows the
-//! throughput stays within 5 % of its mean (or within three standard deviations of a Poisson count
-//! with this mean, if that is more), and neither throughput nor mean latency has a trend by the
-//! test of Mann and Kendall: at least two of the ten pairs of windows contradict the others (|S| <
-//! 8, p = 0.083 for five windows). Each window is a phase of its own, so all operations end before
-//! the next one.
+//! The load runs in windows of one second, at least five of them, until both its throughput and its
+//! mean latency have settled. Each window is a phase of its own, so all operations end before the next.
 
 use super::phase::{BenchError, PhaseConfig, Progress};
 use super::run_phase_until;
 use crate::cancel::CancelFlag;
 use crate::metrics::latencies::Latencies;
 use crate::metrics::measurement::{Timing, counter};
+use crate::metrics::steady::has_settled;
 use crate::output::report::WarmupReport;
 use crate::targets::target::Target;
 use crate::workload::Workload;
@@ -75,37 +72,19 @@ pub fn warm_up_until_stopped(
 
 /// True if the last windows are steady.
 fn is_steady_by(throughput: &[f64], mean_us: &[f64]) -> bool {
-    let Some(first) = throughput.len().checked_sub(WINDOWS) else { return false };
-    let last = &throughput[first..];
-    let mean = last.iter().sum::<f64>() / last.len() as f64;
-    let bound = (BAND * mean).max(3.0 * mean.sqrt());
-    mean > 0.0
-        && last.iter().all(|each| (each - mean).abs() <= bound)
-        && mann_kendall(last).abs() < TREND
-        && mann_kendall(&mean_us[first..]).abs() < TREND
-}
-
-/// The number of rising pairs minus the number of falling ones: the sum S of Mann and Kendall.
-pub fn mann_kendall<T: PartialOrd>(series: &[T]) -> i64 {
-    let mut sum = 0;
-    for (index, earlier) in series.iter().enumerate() {
-        for later in &series[index + 1..] {
-            sum += i64::from(later > earlier) - i64::from(later < earlier);
-        }
-    }
-    sum
+    throughput.len() >= WINDOWS
+        && throughput.last().is_some_and(|last| *last > 0.0)
+        && has_settled(throughput)
+        && has_settled(mean_us)
 }
 
 const WINDOW: Duration = Duration::from_secs(1);
 const WINDOWS: usize = 5;
-const BAND: f64 = 0.05;
-/// Five windows have a trend if |S| reaches this limit.
-const TREND: i64 = 8;
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{MemoryTarget, OfferedLoad, Properties, run_phase};
+    use crate::{MemoryTarget, OfferedLoad, Properties, mann_kendall, run_phase};
 
     #[test]
     fn trends_and_swings_are_not_steady() {
@@ -118,7 +97,7 @@ mod tests {
         // latency.
         assert!(!is_steady_by(&[1e5; 4], &[1.0; 4]));
         assert!(!is_steady_by(&[1e5, 1e5, 8e4, 1e5, 1e5], &flat));
-        assert!(!is_steady_by(&[1e5, 100_100.0, 100_200.0, 100_300.0, 100_400.0], &flat));
+        assert!(!is_steady_by(&[1e5, 11e4, 12e4, 13e4, 14e4], &flat));
         assert!(!is_steady_by(&[1e5; 5], &[5.0, 4.0, 3.0, 2.0, 1.0]));
         // Counts around a hundred vary by chance.
         assert!(is_steady_by(&[100.0, 90.0, 112.0, 95.0, 104.0], &flat));

@@ -6,4 +6,5 @@ pub(super) mod latencies;
 pub(super) mod measurement;
 pub(super) mod series;
 pub(super) mod staleness;
+pub mod steady;
 pub(super) mod validity;

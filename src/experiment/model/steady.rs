@@ -1,15 +1,10 @@
 //! Judges by the time line if a trial was in its steady state while it was measured.
 //!
-//! A window is steady unless its throughput drifts: the later half differs from the earlier one by
-//! more than `DRIFT`, and chance does not explain that (Student's t test of the two halves, two-sided
-//! 5 %, corrected for the correlation of neighbouring intervals). Recurring reclaims and syncs are no
-//! drift.
+//! The throughputs of its intervals go through [`distkv_bench::steady`].
 
 use super::result::{PhaseResult, TimelinePoint};
-use super::stats::mean_and_error;
 use super::trial::{Parameters, TrialKind};
-use distkv_bench::Phase;
-use statrs::distribution::{ContinuousCDF as _, StudentsT};
+use distkv_bench::{Phase, steady};
 
 /// Notes if the run of a timed trial was steady. Runs with faults or without a fixed time are not
 /// judged.
@@ -38,25 +33,11 @@ pub fn is_steady(timeline: &[TimelinePoint], seconds: f64) -> Option<bool> {
         point.operations.values().sum::<u64>() as f64 / point.interval_ms.max(1) as f64
     };
     let counts: Vec<f64> = timeline.iter().filter(is_whole).map(completed).collect();
-    if counts.len() < INTERVALS_MIN {
-        return None;
-    }
-    let half = counts.len() / 2;
-    let [(early, early_error), (late, late_error)] =
-        [&counts[..half], &counts[counts.len() - half..]].map(mean_and_error);
-    let has_moved = early.max(late) > early.min(late) * (1.0 + DRIFT);
-    let error = early_error.hypot(late_error) * ((1.0 + CORRELATION) / (1.0 - CORRELATION)).sqrt();
-    let student = StudentsT::new(0.0, 1.0, 2.0 * half as f64 - 2.0).ok()?;
-    Some(!has_moved || (early - late).abs() <= student.inverse_cdf(0.975) * error)
+    (counts.len() >= INTERVALS_MIN).then(|| steady::is_steady(&counts))
 }
 
-/// Halves of a window that differ by a smaller share count as equal, whatever the trend.
-const DRIFT: f64 = 0.1;
 /// With fewer intervals, a trend cannot be told from chance.
-pub const INTERVALS_MIN: usize = 8;
-/// The correlation of neighbouring intervals that the test allows for. Recorded time lines show 0.26,
-/// and series of ten intervals show only about half of their true correlation.
-const CORRELATION: f64 = 0.5;
+pub const INTERVALS_MIN: usize = steady::SERIES_MIN;
 
 #[cfg(test)]
 mod tests {

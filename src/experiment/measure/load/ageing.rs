@@ -8,12 +8,11 @@ use crate::model::error::TrialError;
 use crate::model::quantity;
 use distkv_bench::{
     Measurement, Phase, PhaseConfig, Proportions, RequestDistribution, UpdateMode, Workload,
-    nearest_count,
+    nearest_count, steady,
 };
 use std::time::Duration;
 
 const WINDOWS_MAX: usize = 12;
-const BAND: f64 = 0.1;
 
 impl PlainTrial<'_> {
     /// Brings the store into its steady state, and lets the run last at least as long as a window.
@@ -77,11 +76,7 @@ impl PlainTrial<'_> {
 }
 
 fn has_settled(windows: &[[f64; 2]]) -> bool {
-    let [.., one, two, three, four] = windows else { return false };
-    (0..2).all(|at| {
-        let (before, last) = (one[at] + two[at], three[at] + four[at]);
-        before.max(last) <= before.min(last) * (1.0 + BAND)
-    })
+    (0..2).all(|at| steady::has_settled(&Vec::from_iter(windows.iter().map(|window| window[at]))))
 }
 
 #[cfg(test)]
