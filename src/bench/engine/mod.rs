@@ -22,7 +22,8 @@ use crate::metrics::details::{IntervalCutter, PhaseDetails};
 use crate::metrics::latencies::{Latencies, LatencySummary};
 use crate::metrics::measurement::{LOST, Measurement, TIMEOUT, Timing, counter, cpu_counts};
 use crate::metrics::validity::{self, CpuTime, CpuUsage};
-use crate::output::history::{Call, HistoryError, HistoryWriter, digest_text};
+use crate::output::call::Call;
+use crate::output::history::{HistoryError, HistoryWriter};
 use crate::output::report::PhaseReport;
 use crate::targets::target::{Target, TargetCompletion, TargetOp, TargetOutcome};
 use crate::workload::Workload;
@@ -35,7 +36,6 @@ use crate::workload::operations::{
 use crate::workload::record::Records;
 use crate::workload::trace::{Action, Step};
 use arrivals::{CatchUp, Schedule};
-use distkv_core::history::LineOp;
 use distkv_core::rng::Rng;
 use distkv_core::types::Bytes;
 use phase::{BenchError, PhaseConfig, PhaseEnd, Progress};
@@ -76,8 +76,8 @@ struct Active {
     invoked: Instant,
     part_invoked: Instant,
     bytes: u64,
-    op: LineOp,
-    written_digest: Option<String>,
+    /// The request under way, if a history is written.
+    call: Option<Box<Call>>,
 }
 
 struct LoadSession {
@@ -338,21 +338,19 @@ impl<'a> Engine<'a> {
             PlanKind::Read | PlanKind::Insert | PlanKind::Scan => false,
         };
         let key = plan.key.clone();
-        let mut active = Active {
+        let active = Active {
             plan,
             part: if reads_first { RequestPart::ReadPart } else { RequestPart::Only },
             due,
             invoked: now,
             part_invoked: now,
             bytes: 0,
-            op: LineOp::Get,
-            written_digest: None,
+            call: None,
         };
         let op = match active.plan.kind {
             PlanKind::Read | PlanKind::ReadModifyWrite => TargetOp::Read { key },
             PlanKind::Update if reads_first => TargetOp::Read { key },
             PlanKind::Update if matches!(active.plan.step, Some(Step(Action::Delete, ..))) => {
-                active.op = LineOp::Delete;
                 TargetOp::Delete { key }
             }
             PlanKind::Update | PlanKind::Insert => {
@@ -360,30 +358,33 @@ impl<'a> Engine<'a> {
                     Some(Step(.., bytes)) => self.records.raw(&key, Some(bytes as usize)),
                     None => self.records.whole(&key),
                 };
-                self.note_put(&mut active, &value);
                 TargetOp::Put { key, value }
             }
-            PlanKind::Scan => {
-                active.op = LineOp::Scan;
-                TargetOp::Scan { start: key, limit: active.plan.scan_rows }
-            }
+            PlanKind::Scan => TargetOp::Scan { start: key, limit: active.plan.scan_rows },
         };
+        self.submit(client, active, op);
+    }
+
+    fn submit(&mut self, client: usize, mut active: Active, op: TargetOp) {
+        if let TargetOp::Put { value, .. } = &op {
+            active.bytes += value.len() as u64;
+        }
+        if self.history.is_some() {
+            active.call = Some(Box::new(Call::begin(client, &op, active.part_invoked)));
+        }
         self.sessions[client].active = Some(active);
         self.target.submit(client, op);
     }
 
-    fn note_put(&self, active: &mut Active, value: &Bytes) {
-        active.op = LineOp::Put;
-        active.bytes += value.len() as u64;
-        active.written_digest = self.history.as_ref().map(|_| digest_text(value));
-    }
-
     fn handle_completion(&mut self, completion: TargetCompletion) -> Result<(), BenchError> {
-        let TargetCompletion { client, outcome, served_at, completed_at } = completion;
+        let (client, completed_at) = (completion.client, completion.completed_at);
         let active = self.sessions.get_mut(client).and_then(|session| session.active.take());
         let mut active = active.expect("a target completes only what was submitted, and once");
-        self.write_history(client, &active, (&outcome, served_at), Some(completed_at))?;
-        let verdict = self.judge(&mut active, &outcome);
+        if let Some(call) = &mut active.call {
+            call.end(&completion);
+        }
+        self.write_history(&active)?;
+        let verdict = self.judge(&mut active, &completion.outcome);
         if active.part != RequestPart::Only {
             let sample = Sample {
                 kind: part_kind(active.plan.kind, active.part),
@@ -400,12 +401,10 @@ impl<'a> Engine<'a> {
         }
         match verdict {
             Ok(Some(value)) if active.part == RequestPart::ReadPart => {
-                self.note_put(&mut active, &value);
                 active.part = RequestPart::PutPart;
                 active.part_invoked = self.target.now();
                 let key = active.plan.key.clone();
-                self.sessions[client].active = Some(active);
-                self.target.submit(client, TargetOp::Put { key, value });
+                self.submit(client, active, TargetOp::Put { key, value });
             }
             Ok(_) => self.finish(client, &active, completed_at, None),
             Err(kind) => self.finish(client, &active, completed_at, Some(&kind)),
@@ -491,7 +490,7 @@ impl<'a> Engine<'a> {
         self.replay = None;
         for client in 0..self.sessions.len() {
             if let Some(active) = self.sessions[client].active.take() {
-                self.write_history(client, &active, (&TargetOutcome::Timeout, None), None)?;
+                self.write_history(&active)?;
                 self.finish(client, &active, now, Some(&Cow::Borrowed(LOST)));
             }
         }
@@ -499,23 +498,9 @@ impl<'a> Engine<'a> {
         Ok(())
     }
 
-    fn write_history(
-        &mut self,
-        client: usize,
-        active: &Active,
-        (outcome, served_at): (&TargetOutcome, Option<u64>),
-        completed: Option<Instant>,
-    ) -> Result<(), HistoryError> {
-        let Some(history) = self.history.as_mut() else { return Ok(()) };
-        let call = Call {
-            client,
-            op: active.op,
-            key: &active.plan.key,
-            written_digest: active.written_digest.as_ref(),
-            invoked: active.part_invoked,
-            completed,
-        };
-        history.record_call(&call, outcome, served_at)
+    fn write_history(&mut self, active: &Active) -> Result<(), HistoryError> {
+        let both = self.history.as_mut().zip(active.call.as_ref());
+        both.map_or(Ok(()), |(history, call)| history.record_call(call))
     }
 }
 

@@ -5,9 +5,9 @@
 //! format. Times come from the machine's monotonic clock, so the files of several processes on one
 //! machine form one history. A scan is recorded without its rows.
 
-use crate::targets::target::TargetOutcome;
-use distkv_core::history::{Line, LineOp, LineOutcome};
-use distkv_core::types::{Bytes, Digest, ReadMode};
+use super::call::Call;
+use distkv_core::history::Line;
+use distkv_core::types::ReadMode;
 use rustix::time::{ClockId, clock_gettime};
 use std::fs::File;
 use std::io::{BufWriter, Write};
@@ -78,42 +78,9 @@ impl HistoryWriter {
         nanos.saturating_add(since.unwrap_or(u64::MAX))
     }
 
-    /// Adds an operation on the store that ended with `outcome`.
-    pub(crate) fn record_call(
-        &mut self,
-        call: &Call<'_>,
-        outcome: &TargetOutcome,
-        served_at: Option<u64>,
-    ) -> Result<(), HistoryError> {
-        let (ended, version, read_digest) = match outcome {
-            TargetOutcome::Value { value, version } => {
-                (LineOutcome::Ok, *version, value.as_ref().map(|value| digest_text(value)))
-            }
-            TargetOutcome::Done { version } => (LineOutcome::Ok, *version, None),
-            TargetOutcome::Rows { .. } => (LineOutcome::Ok, None, None),
-            TargetOutcome::Error { is_ambiguous: false, .. } => (LineOutcome::Fail, None, None),
-            TargetOutcome::Error { is_ambiguous: true, .. } | TargetOutcome::Timeout => {
-                (LineOutcome::Unknown, None, None)
-            }
-        };
-        let line = Line {
-            client: call.client as u64,
-            op: call.op,
-            key: String::from_utf8_lossy(call.key).into_owned(),
-            rows: None,
-            value_digest: call.written_digest.cloned().or(read_digest),
-            version,
-            expected: None,
-            slot: served_at.filter(|_| ended == LineOutcome::Ok),
-            mode: self.read_mode,
-            invoke_ns: self.nanos(call.invoked),
-            return_ns: call
-                .completed
-                .filter(|_| ended != LineOutcome::Unknown)
-                .map(|at| self.nanos(at)),
-            outcome: ended,
-        };
-        self.record(&line)
+    /// Adds an operation on the store.
+    pub(crate) fn record_call(&mut self, call: &Call) -> Result<(), HistoryError> {
+        self.record(&call.line(self.read_mode, |at| self.nanos(at)))
     }
 
     /// Adds a line.
@@ -173,18 +140,3 @@ fn add_field(line: &mut Vec<u8>, field: &[u8]) {
 const BEGINS: &[u8] = br#","begins":true}"#;
 const ENDS_WHOLE: &[u8] = br#","ends":"whole"}"#;
 const ENDS_BROKEN_OFF: &[u8] = br#","ends":"broken-off"}"#;
-
-/// An operation on the store, for the history.
-pub(crate) struct Call<'a> {
-    pub client: usize,
-    pub op: LineOp,
-    pub key: &'a Bytes,
-    pub written_digest: Option<&'a String>,
-    pub invoked: Instant,
-    /// `None` if there was no answer.
-    pub completed: Option<Instant>,
-}
-
-pub(crate) fn digest_text(value: &[u8]) -> String {
-    format!("{:032x}", Digest::of(value).0)
-}

@@ -1,5 +1,6 @@
 //! What is written of a run: its report, histogram logs and histories.
 
+pub(super) mod call;
 pub(super) mod history;
 pub(super) mod history_file;
 pub(super) mod hlog;

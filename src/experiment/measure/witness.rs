@@ -6,9 +6,9 @@
 use crate::model::quantity;
 use crate::model::remarks::VIOLATION;
 use crate::model::result::TrialOutcome;
-use distkv_bench::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
-use distkv_core::history::{Line, LineOp, LineOutcome, Recorded};
-use distkv_core::types::{Bytes, Digest, ReadMode};
+use distkv_bench::{Call, Target, TargetCompletion, TargetError, TargetOp};
+use distkv_core::history::{LineOp, LineOutcome, Recorded};
+use distkv_core::types::{Bytes, ReadMode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -20,64 +20,26 @@ pub(super) struct Witness {
     open: BTreeMap<usize, usize>,
 }
 
-#[derive(Debug)]
-struct Call {
-    client: usize,
-    op: LineOp,
-    key: Bytes,
-    digest: Option<u128>,
-    version: Option<u64>,
-    slot: Option<u64>,
-    time: Range<Instant>,
-    outcome: LineOutcome,
-}
-
 impl Witness {
     pub fn begin(&mut self, client: usize, op: &TargetOp, now: Instant) {
         if self.calls.len() == CALLS_MAX {
             return self.open.clear();
         }
-        let (op, key, digest) = match op {
-            TargetOp::Read { key } => (LineOp::Get, key, None),
-            TargetOp::Put { key, value } => (LineOp::Put, key, Some(Digest::of(value).0)),
-            TargetOp::Delete { key } => (LineOp::Delete, key, None),
-            TargetOp::Scan { start, .. } => (LineOp::Scan, start, None),
-        };
         self.open.insert(client, self.calls.len());
-        let (key, outcome) = (key.clone(), LineOutcome::Unknown);
-        self.calls.push(Call {
-            client,
-            op,
-            key,
-            digest,
-            version: None,
-            slot: None,
-            time: now..now,
-            outcome,
-        });
+        self.calls.push(Call::begin(client, op, now));
     }
 
     pub fn end(&mut self, ended: &TargetCompletion) {
         let Some(call) = self.open.remove(&ended.client).map(|at| &mut self.calls[at]) else {
             return;
         };
-        call.time.end = ended.completed_at.max(call.time.start);
-        match &ended.outcome {
-            TargetOutcome::Value { value, version } => {
-                (call.digest, call.version) = (value.as_ref().map(|of| Digest::of(of).0), *version);
-            }
-            // A balancer does not tell the generator whether a delete has found its key.
-            TargetOutcome::Done { version: None } if call.op == LineOp::Delete => return,
-            TargetOutcome::Done { version } => call.version = *version,
-            TargetOutcome::Error { is_ambiguous: false, .. } => {
-                call.outcome = LineOutcome::Fail;
-                return;
-            }
-            TargetOutcome::Error { .. } | TargetOutcome::Timeout | TargetOutcome::Rows { .. } => {
-                return;
-            }
+        call.end(ended);
+        // Rows are not recorded, and a balancer does not tell whether a delete has found its key.
+        let is_untold =
+            call.op == LineOp::Scan || call.op == LineOp::Delete && call.version.is_none();
+        if is_untold && call.outcome == LineOutcome::Ok {
+            (call.outcome, call.slot) = (LineOutcome::Unknown, None);
         }
-        (call.outcome, call.slot) = (LineOutcome::Ok, ended.served_at);
     }
 
     pub const fn is_empty(&self) -> bool {
@@ -85,11 +47,10 @@ impl Witness {
     }
 
     /// Adds the record of other clients.
-    pub fn join(&mut self, other: Self) {
+    pub fn join(&mut self, mut other: Self) {
         let first = self.calls.iter().map(|call| call.client + 1).max().unwrap_or(0);
-        self.calls.extend(
-            other.calls.into_iter().map(|call| Call { client: first + call.client, ..call }),
-        );
+        other.calls.iter_mut().for_each(|call| call.client += first);
+        self.calls.append(&mut other.calls);
     }
 
     /// The operations per second that succeeded within `time`.
@@ -139,22 +100,7 @@ impl Witness {
         };
         let mut recorded = Recorded::default();
         for (number, call) in (1..).zip(calls()) {
-            let Call { op, version, slot, outcome, .. } = *call;
-            let line = Line {
-                client: call.client as u64,
-                op,
-                key: String::from_utf8_lossy(&call.key).into_owned(),
-                rows: None,
-                value_digest: call.digest.map(|digest| format!("{digest:032x}")),
-                version,
-                expected: None,
-                slot,
-                mode,
-                invoke_ns: nanos(call.time.start),
-                return_ns: (outcome != LineOutcome::Unknown).then(|| nanos(call.time.end)),
-                outcome,
-            };
-            recorded.push(number, &line).map_err(|error| error.to_string())?;
+            recorded.push(number, &call.line(mode, nanos)).map_err(|error| error.to_string())?;
         }
         // Where the search gave up, only the slots can prove an order.
         let open = BTreeSet::from_iter(recorded.check()?.gave_up.into_iter().map(Bytes::from));
