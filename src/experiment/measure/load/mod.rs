@@ -6,33 +6,31 @@
 mod ageing;
 mod in_turns;
 mod owed;
+mod phase;
+mod search;
 #[cfg(test)]
 mod tests;
 
-use super::capacity::{self, CapacitySearch};
-use super::faults::FaultedTarget;
 use super::phase::phase_result;
 use super::turns::Seat;
 use super::witness::Witness;
-use crate::hosts::{BegunPhase, Site};
+use crate::hosts::Site;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
-use crate::model::result::{Leadership, NodeResources, Probe, TrialOutcome};
+use crate::model::result::{Probe, TrialOutcome};
 use crate::model::trial::faults::{Fault, FaultAction};
 use crate::model::trial::store::MeasuredStore;
 use crate::model::trial::workload::workload;
-use crate::model::trial::{Front, Parameters, TrialKind, TrialTarget};
+use crate::model::trial::{Parameters, TrialKind, TrialTarget};
 use crate::systems::floor::Floor;
 use crate::systems::processes::ProcessStore;
 use crate::systems::simulated::SimulatedStore;
 use crate::systems::stores::ExternalTestedStore;
-use crate::systems::{Rest, TestedStore, Used};
+use crate::systems::{Rest, TestedStore};
 use distkv_bench::{
-    BenchError, CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Target, Watched,
-    Workload, counter, nearest_count, run_phase_after,
+    CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Workload, counter, nearest_count,
 };
 use distkv_core::config::Timing;
-use distkv_core::types::ReadMode;
 use std::path::Path;
 use std::time::Duration;
 
@@ -224,101 +222,6 @@ impl PlainTrial<'_> {
         Ok(())
     }
 
-    /// The smallest number of clients that reaches nine tenths of the highest throughput found.
-    /// Each is tried for half as long as the run.
-    fn best_clients(&mut self, load: &Measurement) -> Result<u32, TrialError> {
-        let mut trial = self.trial.clone();
-
-        trial.duration_ms /= 2;
-        let (mut tried, mut before) = (Vec::new(), None);
-        for clients in self.trial.clients_tried() {
-            trial.clients = clients;
-            let seed = !trial.seed;
-            let span = trial.window(round_time(&trial, before.as_ref().unwrap_or(load)));
-            let config = PhaseConfig { clients: clients as usize, seed, ..self.config(span) };
-            let run = self.phase(Phase::Run, &config, false)?;
-            // A run with a number at which the generator is late would be invalid.
-            if run.invalid.is_empty() {
-                tried.push((clients, run.throughput()));
-            }
-            before = Some(run);
-        }
-        let most = tried.iter().map(|(_, throughput)| *throughput).fold(0.0, f64::max);
-        let best = tried.into_iter().find(|(_, throughput)| *throughput >= 0.9 * most);
-        Ok(best.map_or(self.trial.clients, |(clients, _)| clients))
-    }
-
-    /// Searches for the capacity. Returns the measurement of the highest load that held, with the
-    /// bracket of the capacity.
-    fn capacity(&mut self, config: &PhaseConfig) -> Result<Measurement, TrialError> {
-        let first = capacity::first_load(self.trial.offered_ops_per_s, self.trial.seed);
-        let mut search = CapacitySearch::new(first);
-        let mut run = Measurement { phase: Phase::Run, ..Measurement::default() };
-        let mut records = self.records;
-        // Whether the generator was late at the load above the capacity, and at the one below.
-        let mut was_late = [false; 2];
-        while let Some(load) = search.next_load() {
-            let (probed, did_hold) = self.offer(config, load)?;
-            search.take(load, did_hold);
-            was_late[usize::from(did_hold)] = !probed.invalid.is_empty();
-            if did_hold {
-                (run, records) = (probed, self.records);
-            }
-        }
-        // The space at rest is that after this load, without the inserts of later ones.
-        self.records = records;
-        if was_late.contains(&true) {
-            run.numbers.insert(quantity::LATE_SHARE.to_owned(), 1.0);
-        }
-        match search.bracket() {
-            Ok((held, over)) => {
-                run.numbers.insert(quantity::CAPACITY_OPS_PER_S.to_owned(), held);
-                run.numbers.insert(quantity::CAPACITY_ABOVE_OPS_PER_S.to_owned(), over);
-            }
-            Err(why) => self.invalid.push(why),
-        }
-        Ok(run)
-    }
-
-    /// Offers a load until it holds once or fails `TRIES_PER_LOAD` times. Returns the last
-    /// measurement, and whether it held.
-    fn offer(
-        &mut self,
-        config: &PhaseConfig,
-        load: f64,
-    ) -> Result<(Measurement, bool), TrialError> {
-        let mut tries = 0;
-        loop {
-            let seed = self.trial.seed.wrapping_add(self.probes.len() as u64 + 1);
-            let offered = Some(OfferedLoad::Constant(load));
-            let config = PhaseConfig { seed, offered, ..config.clone() };
-            let run = self.with_resources(Phase::Run, &config, false)?;
-            let p99s = run.wholes(run.user_timing()).map(|(_, all)| all.value_at_quantile(0.99));
-            let p99_us = nearest_count(p99s.max().unwrap_or(0) as f64 / 1e3);
-            let why_over = capacity::why_over(&run, load, p99_us, self.trial.p99_objective_ms);
-            let (held, reason) = (why_over.is_none(), why_over.unwrap_or_default());
-            self.probes.push(Probe { load_ops_per_s: load, held, reason, p99_us });
-            tries += 1;
-            // One stall of a shared machine must not send the search away from a load that holds.
-            if held || tries == TRIES_PER_LOAD {
-                return Ok((run, held));
-            }
-        }
-    }
-
-    /// Counts the elections of a phase that no fault was to cause.
-    fn count_elections(&self, measured: &mut Measurement) {
-        let actions = self.trial.faults.iter().map(|step| step.action.parse::<FaultAction>());
-        let is_planned =
-            measured.phase == Phase::Run && actions.flatten().any(FaultAction::can_elect);
-        let (first, last) = (measured.leader_at_start, Leadership::among(&measured.processes));
-        if !is_planned && first != last {
-            let round = |at: Option<Leadership>| at.map_or(0, |leader| leader.round);
-            let count = round(last).saturating_sub(round(first)).max(1) as f64;
-            measured.numbers.insert(quantity::UNPLANNED_ELECTIONS.to_owned(), count);
-        }
-    }
-
     fn config(&self, duration: Duration) -> PhaseConfig {
         let trial = &self.trial;
         PhaseConfig {
@@ -331,123 +234,6 @@ impl PlainTrial<'_> {
             drain_limit: PhaseConfig::default().drain_limit.max(trial.operation_timeout() * 2),
             ..PhaseConfig::default()
         }
-    }
-
-    /// Runs a phase that is part of the trial's result.
-    fn measured(&mut self, phase: Phase, config: &PhaseConfig) -> Result<Measurement, TrialError> {
-        let mut measured = self.with_resources(phase, config, true)?;
-        // A generator is late more often beside a fast store, so such a trial is marked and still
-        // counts. Injecting faults delays every generator.
-        if phase == Phase::Run && self.trial.faults.is_empty() && !measured.invalid.is_empty() {
-            measured.numbers.insert(quantity::LATE_SHARE.to_owned(), 1.0);
-        }
-        if phase == Phase::Run && self.trial.clients_max > 0 {
-            let clients = f64::from(self.trial.clients);
-            measured.numbers.insert(quantity::CLIENTS_COUNT.to_owned(), clients);
-        }
-        Ok(measured)
-    }
-
-    /// Like [`Self::phase`], but with the resources that the phase used, and its leaders.
-    fn with_resources(
-        &mut self,
-        phase: Phase,
-        config: &PhaseConfig,
-        has_faults: bool,
-    ) -> Result<Measurement, TrialError> {
-        let before = self.tested.used()?;
-        let times = self.tested.machine_times();
-        let mut measured = self.followed_phase(phase, config, has_faults)?;
-        measured.numbers.extend(self.tested.machine_times().since(times).numbers());
-        self.add_resources(&before, &mut measured)?;
-        Ok(measured)
-    }
-
-    /// Waits until the nodes are level, and adds their leaders and all that they used since `before`.
-    fn add_resources(&mut self, before: &Used, to: &mut Measurement) -> Result<(), TrialError> {
-        let apart = self.tested.settle(Rest::Level)?;
-        // With faults or unequal links, nodes may lag behind each other.
-        let may_lag = !self.trial.faults.is_empty() || !self.trial.node_rate_shares.is_empty();
-        self.invalid.extend(apart.filter(|_| !may_lag));
-        to.processes = NodeResources::between(before, self.tested.used()?);
-        to.leader_at_start = Leadership::among(before);
-        self.count_elections(to);
-        self.note_owed(to);
-        Ok(())
-    }
-
-    /// Runs a phase on all generators. If it `has_faults`, a run has those of the trial.
-    fn phase(
-        &mut self,
-        phase: Phase,
-        config: &PhaseConfig,
-        has_faults: bool,
-    ) -> Result<Measurement, TrialError> {
-        if self.cancel.is_cancelled() {
-            return Err(TrialError::Cancelled);
-        }
-        let others = self.tested.generators().filter(|_| phase == Phase::Run);
-        let begun = others.map(|others| others.begin(&self.workload, config));
-        let begun = begun.transpose().map_err(failed)?;
-        let config = begun.as_ref().map_or(config, |begun| &begun.own);
-        let has_faults = has_faults && phase == Phase::Run;
-        let steps = if has_faults { self.trial.faults.as_slice() } else { &[] };
-        let mut faulted = FaultedTarget::new(self.tested, steps, config.clients);
-        faulted.witness = self.witness.as_mut();
-        // The search for stale reads costs the generator time, and only eventual reads can be
-        // stale. Balancers do not report the version that a write made.
-        let is_watched = self.trial.read_mode == ReadMode::Eventual
-            && self.trial.read_share > 0.0
-            && self.trial.front == Front::Direct;
-        let wait = || begun.iter().for_each(BegunPhase::wait);
-        let run = |target: &mut dyn Target| match self.trial.replayed() {
-            Some(trace) => {
-                trace.replay(target, (phase, config), None, &mut |_| {}, None).0.finished()
-            }
-            None => run_phase_after(&wait, target, &self.workload, phase, config, None)?.finished(),
-        };
-        let ran = if is_watched {
-            let mut watched = Watched::new(&mut faulted, self.trial.seed);
-            let ran = run(&mut watched);
-            let ages = watched.into_ages();
-            let ages_ms = ages.samples().iter().map(|age| age.as_secs_f64() * 1e3).collect();
-            faulted.noted.samples.insert(quantity::STALENESS_MS.to_owned(), ages_ms);
-            faulted.noted.numbers.insert(quantity::STALE_SHARE.to_owned(), ages.stale_share());
-            ran
-        } else {
-            run(&mut faulted)
-        };
-        let mut noted = faulted.noted;
-        let own = ran.map_err(|error| self.explain(&error))?;
-        // Records that one phase inserted exist in the next.
-        self.workload = self.workload.clone().grown(own.count(counter::INSERTED));
-        let all = match (&begun, self.tested.generators()) {
-            (Some(begun), Some(others)) => {
-                let all = others.finish(begun, Some(own), self.cancel).map_err(failed)?;
-                if let Some(why) = all.broken_off {
-                    return Err(if self.cancel.is_cancelled() {
-                        TrialError::Cancelled
-                    } else {
-                        failed(why)
-                    });
-                }
-                noted.numbers.insert(quantity::CLOCK_WITHIN_MS.to_owned(), all.clock_within_ms);
-                all.measurement
-            }
-            _ => own,
-        };
-        self.records += all.count(counter::INSERTED);
-        let Measurement { events, samples, numbers, .. } = noted;
-        Ok(Measurement { events, samples, numbers, ..all })
-    }
-
-    /// The cause of a phase's error: a cancellation, a store that broke by itself, or else the
-    /// error.
-    fn explain(&mut self, error: &BenchError) -> TrialError {
-        if self.cancel.is_cancelled() {
-            return TrialError::Cancelled;
-        }
-        self.tested.broken().map_or_else(|| failed(error), failed)
     }
 
     /// Collects the reasons why the trial does not count. A run without any completed operation
@@ -474,6 +260,3 @@ fn round_time(trial: &Parameters, paced: &Measurement) -> Duration {
     let seconds = (1.0 / paced.throughput()).max(trial.least_seconds(puts, 1.0 - puts)) * clients;
     Duration::try_from_secs_f64(seconds).unwrap_or_default()
 }
-
-/// Failed probes of one load after which the load counts as too high.
-const TRIES_PER_LOAD: u32 = 2;

@@ -3,9 +3,10 @@
 use super::*;
 use crate::machine::times::MachineTimes;
 use crate::model::remarks;
+use crate::model::result::{Leadership, NodeResources};
 use crate::model::sample::sample;
 use crate::model::trial::faults::FaultStep;
-use distkv_bench::{MemoryTarget, TargetCompletion, TargetError, TargetOp, TargetOutcome};
+use distkv_bench::{MemoryTarget, Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use std::time::Instant;
 
 /// A target in virtual time. Once it is broken, every operation fails.
