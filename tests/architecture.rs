@@ -115,7 +115,7 @@ fn production(text: &str) -> String {
     let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {
         let starts_tests = line == "#[cfg(test)]"
-            && lines.peek().is_some_and(|next| next.starts_with("mod ") && next.ends_with('{'));
+            && lines.peek().is_some_and(|next| next.contains("mod ") && next.ends_with('{'));
         if starts_tests {
             break;
         }
@@ -267,14 +267,48 @@ fn modules_are_named_and_documented() {
     report(&problems);
 }
 
+/// Packages in which no trial spends its measured time.
+const UNTIMED: &str = "distkv distkv-experiment distkv-report clap_builder toml zstd-sys krilla \
+    krilla-svg kurbo pdf-writer read-fonts resvg skrifa subsetter usvg write-fonts";
+
+fn profiles(manifest: &str) -> toml::Value {
+    toml::from_str::<toml::Table>(manifest).unwrap().remove("profile").unwrap()
+}
+
 #[test]
-fn a_release_build_optimises_everything() {
-    let manifest: toml::Table = toml::from_str(include_str!("../Cargo.toml")).unwrap();
-    let profiles = manifest["profile"].as_table().unwrap();
-    let overrides = profiles.values().filter_map(|profile| profile.get("package")?.as_table());
-    assert!(overrides.map(toml::Table::len).sum::<usize>() <= 10);
-    let mut timed = profiles.iter().filter(|(name, _)| *name != "dev");
-    assert!(timed.all(|(_, settings)| !settings.to_string().contains("opt-level")));
+fn a_release_build_optimises_everything_that_trials_time() {
+    let profiles = profiles(include_str!("../Cargo.toml"));
+    for (name, profile) in profiles.as_table().unwrap().iter().filter(|(name, _)| *name != "dev") {
+        assert_eq!(profile.get("opt-level"), None, "{name}");
+        assert_eq!(profile.to_string().contains("debug"), name == "perf", "{name}");
+        let packages = profile.get("package").and_then(toml::Value::as_table);
+        for (package, settings) in packages.into_iter().flatten() {
+            let is_untimed = UNTIMED.split_whitespace().any(|untimed| untimed == package);
+            assert!(is_untimed || settings.get("opt-level").is_none(), "{name}: {package}");
+        }
+    }
+}
+
+#[test]
+fn a_program_with_its_own_policy_is_built_like_ours() {
+    let theirs = profiles(include_str!("../examples/own-policy/Cargo.toml"));
+    assert_eq!(theirs["release"], profiles(include_str!("../Cargo.toml"))["release"]);
+}
+
+/// The files whose released items or formats have a `TrialConfig`.
+const WITH_TRIAL_CONFIG: &str = "old_names/ lib.rs model/trial/mod.rs model/parameters/table.rs \
+    model/calibration.rs model/sample.rs measure/mod.rs measure/codec.rs run/budget.rs \
+    run/calibrate.rs run/fleet.rs run/agent.rs hosts/wire.rs";
+
+#[test]
+fn the_released_record_of_parameters_stays_where_released_items_have_it() {
+    let is_allowed = |path: &str| {
+        let inside = path.strip_prefix("src/experiment/").unwrap_or_default();
+        WITH_TRIAL_CONFIG.split_whitespace().any(|allowed| inside.starts_with(allowed))
+    };
+    let mut all = sources(&["src"]);
+    all.retain(|source| !source.is_test() && production(&source.text).contains("TrialConfig"));
+    report(&Vec::from_iter(all.into_iter().map(|one| one.path).filter(|path| !is_allowed(path))));
 }
 
 #[test]

@@ -128,7 +128,7 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        distkv_proxy::serve(listener, proxy, &workers, stop).await;
+        distkv_proxy::serve_cluster(listener, proxy, &workers, Box::pin(stop)).await;
         Ok(())
     })
 }

@@ -15,7 +15,6 @@ mod input;
 #[cfg(test)]
 mod memory_store;
 mod metrics;
-mod old_names;
 mod order;
 mod pipeline;
 mod proxy;
@@ -28,8 +27,7 @@ mod tls;
 mod workers;
 
 pub use health::answer;
-pub use old_names::*;
 pub use proxy::{Cluster, Proxy, Settings, Store};
-pub use server::{listen, serve};
+pub use server::{listen, serve, serve_cluster};
 pub use tls::{Tls, TlsError};
 pub use workers::Workers;

@@ -2,9 +2,10 @@
 
 use crate::connection;
 use crate::connection_state::ConnectionState;
-use crate::proxy::{CommandContext, Proxy, Store};
+use crate::proxy::{Cluster, CommandContext, Proxy, Store};
 use crate::workers::Workers;
 use distkv_store::system::logging::FailedAccepts;
+use futures_util::future::BoxFuture;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -23,6 +24,18 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     socket.set_keepalive(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
+}
+
+/// [`serve`] for a cluster. Generic code is compiled with its caller, so this one keeps the connections
+/// optimised in a program that is not.
+#[must_use]
+pub fn serve_cluster<'a>(
+    listener: TcpListener,
+    proxy: Arc<Proxy<Cluster>>,
+    workers: &'a Workers,
+    stop: BoxFuture<'a, ()>,
+) -> BoxFuture<'a, ()> {
+    Box::pin(serve(listener, proxy, workers, stop))
 }
 
 /// Serves clients on the threads of `workers` until `stop` ends. Then accepts only those that wait

@@ -13,6 +13,6 @@ fn cautious(input: &PolicyInput<'_>, _value_bytes: usize) -> Pick {
     input.spread(k, 1)
 }
 
-fn main() -> std::process::ExitCode {
+pub fn main() -> std::process::ExitCode {
     distkv::policy::main(&[Definition::new("cautious", Policy::Craft, cautious)])
 }

@@ -1,0 +1,112 @@
+//! The template of a program with a policy of its own, used as its manual says.
+//!
+//! This test is that program whenever [`AS_PROGRAM`] is set, and so starts itself for each command.
+#![allow(clippy::disallowed_methods, clippy::unwrap_used, missing_docs)]
+
+#[path = "../examples/own-policy/src/main.rs"]
+mod template;
+
+use distkv::config::{ClusterConfig, Policy};
+use distkv::experiment::metric::Metric;
+use distkv::experiment::result::TrialResult;
+use distkv::node::launcher::{CLUSTER_FILE, loopback_members};
+use distkv::types::Code;
+use std::path::Path;
+use std::process::{Child, Command, ExitCode, Stdio};
+use std::time::{Duration, Instant};
+
+const AS_PROGRAM: &str = "DISTKV_TEST_AS_PROGRAM";
+const USUAL: &str = env!("CARGO_BIN_EXE_distkv");
+
+fn main() -> ExitCode {
+    if std::env::var_os(AS_PROGRAM).is_some() {
+        return template::main();
+    }
+    let tests: [(&str, fn(&Path, &Path)); 3] = [
+        ("own_policy::is_simulated", is_simulated),
+        ("own_policy::is_measured_again_after_an_edit", is_measured_again_after_an_edit),
+        ("own_policy::is_missed_by_a_node_without_it", is_missed_by_a_node_without_it),
+    ];
+    let filters = Vec::from_iter(std::env::args().skip(1).filter(|word| !word.starts_with('-')));
+    for (name, test) in tests {
+        if filters.is_empty() || filters.iter().any(|filter| name.contains(filter)) {
+            let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+            test(&std::env::current_exe().unwrap(), dir.path());
+            println!("test {name} ... ok");
+        }
+    }
+    ExitCode::SUCCESS
+}
+
+fn command(program: &Path, dir: &Path, line: &str) -> Command {
+    let mut command = Command::new(program);
+    command.args(line.split_whitespace()).current_dir(dir).env(AS_PROGRAM, "1").env("TMPDIR", dir);
+    command
+}
+
+/// Runs a command, which must end with `code`, and returns all that it printed.
+fn run(program: &Path, dir: &Path, line: &str, code: i32) -> String {
+    let output = command(program, dir, line).output().unwrap();
+    let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{line}: {said}");
+    said
+}
+
+fn is_simulated(own: &Path, dir: &Path) {
+    run(own, dir, "sim --policy cautious --seeds 3", 0);
+    let said = run(USUAL.as_ref(), dir, "sim --policy cautious --seeds 3", 2);
+    assert!(said.contains("'cautious' is none of"), "{said}");
+}
+
+fn is_measured_again_after_an_edit(own: &Path, dir: &Path) {
+    let line = "sweep --policy cautious --out run --set target=sim --set repeats=1 \
+        --set records=16 --set warmup_ms=20 --set duration_ms=100";
+    run(own, dir, line, 0);
+    let results = TrialResult::read_all(&dir.join("run/trials")).unwrap();
+    let result = results.iter().find(|one| one.trial.parameters().policy == "cautious").unwrap();
+    // Each of four followers gets half of a value, since five nodes less three make k = 2.
+    let sent = Metric::WireLeader.of(result).unwrap();
+    assert!((1.9..2.2).contains(&sent), "{sent}");
+    assert!(run(own, dir, line, 0).contains("\n0 run, "));
+    let edited = dir.join("edited");
+    std::fs::copy(own, &edited).unwrap();
+    std::fs::write(&edited, [std::fs::read(own).unwrap(), vec![0]].concat()).unwrap();
+    assert!(run(&edited, dir, line, 0).contains("\n2 run, "));
+}
+
+struct Node(Child);
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        self.0.kill().and_then(|()| self.0.wait()).unwrap();
+    }
+}
+
+fn is_missed_by_a_node_without_it(own: &Path, dir: &Path) {
+    let members = loopback_members(3, None).unwrap();
+    let config = ClusterConfig::new(7, Policy::Craft, Code::new(2, 1).unwrap(), members).unwrap();
+    std::fs::create_dir(dir.join("distkv-cluster")).unwrap();
+    std::fs::write(dir.join("distkv-cluster").join(CLUSTER_FILE), config.to_toml()).unwrap();
+    let start = |program: &Path, id: u8| {
+        let line = format!("node --cluster distkv-cluster/{CLUSTER_FILE} --id {id} --data d{id}");
+        let log = std::fs::File::create(dir.join(format!("log{id}"))).unwrap();
+        Node(command(program, dir, &line).stdout(Stdio::null()).stderr(log).spawn().unwrap())
+    };
+    let (_kept, usual) = ([start(own, 0), start(own, 1)], start(USUAL.as_ref(), 2));
+    run(own, dir, "status --wait 60s", 0);
+    let said = run(own, dir, "admin policy cautious", 1);
+    assert!(said.contains("the program of n2 lacks the policy cautious"), "{said}");
+    drop(usual);
+    let upgraded = start(own, 2);
+    run(own, dir, "status --wait 60s", 0);
+    run(own, dir, "admin policy cautious", 0);
+    drop(upgraded);
+    let _downgraded = start(USUAL.as_ref(), 2);
+    run(own, dir, "kv put key value", 0);
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !run(own, dir, "status --wait 60s", 0).contains("n2 lacks the policy cautious") {
+        assert!(Instant::now() < deadline, "status does not name the node");
+    }
+    let log = std::fs::read_to_string(dir.join("log2")).unwrap();
+    assert!(log.contains("lacks the policy cautious, and would use craft"), "{log}");
+}
