@@ -60,7 +60,7 @@ pub(super) fn merged(files: &[PathBuf]) -> Result<BenchReport, CliError> {
             pair[0]
         ));
     }
-    let inserting = reports.iter().filter(|one| one.phases.iter().any(|of| of.inserted > 0));
+    let inserting = reports.iter().filter(|one| one.phases.iter().any(|phase| phase.inserted > 0));
     let mut shifts: Vec<u64> =
         inserting.map(|one| one.workload.own_inserts.map_or(0, |own| own.shift)).collect();
     shifts.sort_unstable();

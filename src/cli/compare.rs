@@ -174,9 +174,9 @@ fn print_costs(compared: &[Compared], prices: &Prices) {
     println!("\ncost of an operation on all nodes together (medians, before > after):");
     println!("{:>17} {:>19} {:>19} {money:>17}  point", "CPU us", "written B", "sent B");
     for (costs, point) in priced {
-        let both = |of: &dyn Fn(&Cost) -> Option<f64>| {
+        let both = |part: &dyn Fn(&Cost) -> Option<f64>| {
             let [before, after] =
-                costs.map(|cost| of(&cost).map_or_else(|| "-".to_owned(), number_text));
+                costs.map(|cost| part(&cost).map_or_else(|| "-".to_owned(), number_text));
             format!("{before} > {after}")
         };
         println!(

@@ -197,8 +197,9 @@ fn print_catalogue(Definitions { experiments, catalogue, claims, wordings, .. }:
         let about = entry.question.as_ref().unwrap_or(&experiment.title);
         println!("{name:name_width$}  {id:id_width$}  {about}");
         let own = claims.claims.iter().filter(|claim| claim.experiment == *id && !claim.check);
-        let name =
-            |id: &String| wordings.get(id).and_then(|of| of.name.clone()).unwrap_or(id.clone());
+        let name = |id: &String| {
+            wordings.get(id).and_then(|wording| wording.name.clone()).unwrap_or(id.clone())
+        };
         let own: Vec<String> = own.map(|one| name(&one.id)).collect();
         if !own.is_empty() {
             println!("{:name_width$}  {:id_width$}  claims: {}", "", "", own.join(", "));
@@ -314,7 +315,8 @@ fn print_plan(plan: &Plan) {
 /// Prints where and when the first figures will appear.
 fn print_first(plan: &Plan) {
     let Some(Trial { experiment: id, repeat, .. }) = plan.trials.first() else { return };
-    let seconds = plan.expected_time(|of| (&of.experiment, of.repeat) == (id, *repeat)).as_secs();
+    let seconds =
+        plan.expected_time(|trial| (&trial.experiment, trial.repeat) == (id, *repeat)).as_secs();
     let report = plan.out.join("report.html");
     println!("first figures: {id}, in about {seconds} s, in {}", report.display());
 }

@@ -218,7 +218,10 @@ mod tests {
     fn directories_of_running_nodes_and_of_none_are_refused() {
         let root = tempfile::tempdir().unwrap();
         let directory = node(root.path(), 0, &[1, 2]);
-        let args = |of: &Path| SalvageArgs { directories: vec![of.to_owned()], export: None };
+        let args = |directory: &Path| SalvageArgs {
+            directories: vec![directory.to_owned()],
+            export: None,
+        };
         let running = FileDisk::open(&directory).unwrap();
         assert!(salvage(&args(&directory)).unwrap_err().to_string().contains("in use"));
         drop(running);

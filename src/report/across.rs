@@ -202,9 +202,9 @@ impl Across {
 }
 
 /// `2.10 (1.90-2.30)`, or `2.10` without an interval.
-fn estimate(of: &Estimate) -> String {
-    let median = number_text(of.median);
-    match (of.low, of.high) {
+fn estimate(estimate: &Estimate) -> String {
+    let median = number_text(estimate.median);
+    match (estimate.low, estimate.high) {
         (Some(low), Some(high)) => {
             format!("{median} ({}-{})", number_text(low), number_text(high))
         }

@@ -17,7 +17,7 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
 fn sentence(figure: &FigureData) -> Option<String> {
     let Plot::Facets(facets) = &figure.plot else { return None };
     let of_rate = facets.iter().filter_map(|facet| {
-        let ratios = || facet.data.ratios.iter().map(|of| of.ratio.median);
+        let ratios = || facet.data.ratios.iter().map(|point| point.ratio.median);
         let near = ratios().filter(|ratio| (ratio - 1.0).abs() <= TOLERANCE).count();
         let [least, most] = [ratios().reduce(f64::min)?, ratios().reduce(f64::max)?].map(short);
         let (all, rate) = (ratios().count(), &facet.name);
@@ -44,13 +44,16 @@ mod tests {
         let all = Experiment::built_in().unwrap();
         let experiment = all.into_iter().find(|one| one.id == ID).unwrap();
         let trials = experiment.trials(1).unwrap().into_iter();
-        let results = trials.filter(|of| of.config.kind == TrialKind::Cluster).map(|trial| {
-            let of = trial.config.typed();
-            let is_off = of.shaper == Shaper::Emulator && of.rate_mbit > 500.0 && of.clients == 8;
-            let mut result = sample(ID, 0, trial.config, 1000);
-            result.phases[1].throughput_ops_per_s = if is_off { 0.15 } else { 0.1 };
-            result
-        });
+        let results =
+            trials.filter(|result| result.config.kind == TrialKind::Cluster).map(|trial| {
+                let point = trial.config.typed();
+                let is_off = point.shaper == Shaper::Emulator
+                    && point.rate_mbit > 500.0
+                    && point.clients == 8;
+                let mut result = sample(ID, 0, trial.config, 1000);
+                result.phases[1].throughput_ops_per_s = if is_off { 0.15 } else { 0.1 };
+                result
+            });
         let figures = crate::figure::data_of(&[experiment], &Vec::from_iter(results)).unwrap();
         let text = findings(figures.iter()).unwrap();
         assert_eq!(

@@ -71,7 +71,8 @@ impl Claims {
         wordings: &Wordings,
     ) -> Vec<Option<Answer>> {
         let found = self.find(results);
-        let fixed = self.decide_fixed(&found, |of| efforts.precision(&of.experiment).is_none());
+        let fixed =
+            self.decide_fixed(&found, |claim| efforts.precision(&claim.experiment).is_none());
         let answer = |((claim, found), fixed): ((&Claim, &Found<'_>), Decided)| {
             let wording = wordings.get(&claim.id).cloned().unwrap_or_default();
             let mut answer = Answer {
@@ -116,7 +117,7 @@ impl Answer {
             self.decided.why = Some(format!("near the threshold, and known to within {percent} %"));
         } else if known == Known::Open && !found.is_hopeless {
             let points: Vec<Parameters> =
-                found.points.iter().map(|of| of.trial.parameters()).collect();
+                found.points.iter().map(|result| result.trial.parameters()).collect();
             let pairs = sequence.more_pairs(found.tested.as_ref(), self.decided.pairs);
             let pair = effort.forecast(Parameters::time_together(&points, true));
             let time = Duration::from_secs(pair.mul_f64(pairs as f64).as_secs() + 1);

@@ -30,8 +30,8 @@ pub(crate) fn find<'a, T>(
     own: &ParameterValues,
     candidates: impl Iterator<Item = (T, &'a ParameterValues)>,
 ) -> Found<T> {
-    let named = |of: &ParameterValues| {
-        shown.iter().copied().find(|key| of.get(*key).is_some_and(|v| v == name))
+    let named = |values: &ParameterValues| {
+        shown.iter().copied().find(|key| values.get(*key).is_some_and(|v| v == name))
     };
     if named(own).is_some() {
         return Found::Unwanted;
@@ -44,11 +44,11 @@ pub(crate) fn find<'a, T>(
         let is_misfit = |other: &&str| !may_differ(key, other, shown, [own, base]);
         let mut misfits: Vec<&str> = differing.into_iter().filter(is_misfit).collect();
         if own.get("baseline_by").is_some_and(|by| by != "nodes") {
-            let class = |of: &ParameterValues| {
-                Some(serde_json::from_value::<Parameters>(of.clone().into()).ok()?.size_class())
+            let class = |values: &ParameterValues| {
+                Some(serde_json::from_value::<Parameters>(values.clone().into()).ok()?.size_class())
             };
             let is_of_copies =
-                key == "code" && base.get("policy").is_some_and(|of| of == "replicate");
+                key == "code" && base.get("policy").is_some_and(|policy| policy == "replicate");
             misfits.retain(|other| !(*other == "nodes" || is_of_copies && SYSTEM.contains(other)));
             misfits.extend((class(own) != class(base)).then_some("baseline_by"));
         }
@@ -119,15 +119,15 @@ mod tests {
             })
         };
         let copies = [point("replicate", "1+2", 3, 0), point("replicate", "1+8", 9, 0)];
-        let of = |own: Value| found("replicate", &["policy", "code"], own, &copies);
-        assert_eq!(of(point("craft", "2+1", 3, 0)), Found::Base(0));
-        assert_eq!(of(point("craft", "5+4", 9, 0)), Found::Base(1));
-        assert_eq!(of(copies[1].clone()), Found::Unwanted);
+        let find = |own: Value| found("replicate", &["policy", "code"], own, &copies);
+        assert_eq!(find(point("craft", "2+1", 3, 0)), Found::Base(0));
+        assert_eq!(find(point("craft", "5+4", 9, 0)), Found::Base(1));
+        assert_eq!(find(copies[1].clone()), Found::Unwanted);
         for (own, named) in [
             (point("craft", "3+2", 5, 0), "nodes = 5"),
             (point("craft", "5+4", 9, 1), "loss_percent = 1"),
         ] {
-            assert!(matches!(of(own), Found::Missing(why) if why.contains(named)), "{named}");
+            assert!(matches!(find(own), Found::Missing(why) if why.contains(named)), "{named}");
         }
     }
 
@@ -146,9 +146,9 @@ mod tests {
                 "label": label, "policy": policy, "nodes": nodes, "cache_bytes": cache
             })
         };
-        let of = |own: Value| found("A", &["label"], own, &[point("A", "replicate", 3, 1)]);
-        assert_eq!(of(point("B", "craft", 3, 0)), Found::Base(0));
-        assert_eq!(of(point("B", "replicate", 9, 1)), Found::Base(0));
-        assert!(matches!(of(point("B", "craft", 9, 1)), Found::Missing(_)));
+        let find = |own: Value| found("A", &["label"], own, &[point("A", "replicate", 3, 1)]);
+        assert_eq!(find(point("B", "craft", 3, 0)), Found::Base(0));
+        assert_eq!(find(point("B", "replicate", 9, 1)), Found::Base(0));
+        assert!(matches!(find(point("B", "craft", 9, 1)), Found::Missing(_)));
     }
 }

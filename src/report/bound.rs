@@ -157,19 +157,19 @@ mod tests {
 
     #[test]
     fn an_unknown_policy_has_no_bound() {
-        let of = |policy: &str| {
+        let bound_of = |policy: &str| {
             let config = TrialConfig { policy: policy.to_owned(), ..TrialConfig::default() };
             value_of(BoundKind::WireShards, &Metric::WireLeader, &config.typed())
         };
         assert_eq!(
-            ["craft", "flexraft", "of-a-fork"].map(of),
+            ["craft", "flexraft", "of-a-fork"].map(bound_of),
             [Some(4.0 / 3.0), Some(4.0 / 3.0), None]
         );
     }
 
     #[test]
     fn a_majority_of_copies_and_the_fewest_shards_are_what_latency_waits_for() {
-        let of = |policy: &str, code: &str, offered_ops_per_s: f64| {
+        let trial_of = |policy: &str, code: &str, offered_ops_per_s: f64| {
             let config = TrialConfig {
                 policy: policy.to_owned(),
                 code: code.to_owned(),
@@ -181,7 +181,7 @@ mod tests {
             };
             sample("E1", 0, config, 900)
         };
-        let trials = [of("replicate", "1+4", 10.0), of("craft", "3+2", 10.0)];
+        let trials = [trial_of("replicate", "1+4", 10.0), trial_of("craft", "3+2", 10.0)];
         let cells = [(65536.0, trials.iter().collect())];
         let put_p50 = "put_p50".parse().unwrap();
         let found = bounds(BoundKind::Link, &put_p50, &cells);
@@ -192,7 +192,7 @@ mod tests {
         assert!(at.len() == 2 && at.iter().any(|ms| is_near(*ms, 5.24)), "{found:?}");
         assert!(at.iter().any(|ms| is_near(*ms, 3.5)), "{found:?}");
         // Eight clients in a closed loop: eight times four copies, or eight times four thirds.
-        let trials = [of("replicate", "1+4", 0.0), of("craft", "3+2", 0.0)];
+        let trials = [trial_of("replicate", "1+4", 0.0), trial_of("craft", "3+2", 0.0)];
         let found = bounds(BoundKind::Link, &put_p50, &[(65536.0, trials.iter().collect())]);
         let at: Vec<f64> = found.iter().map(|bound| bound.points[0].1).collect();
         assert!(at.len() == 2 && at.iter().any(|ms| is_near(*ms, 83.89)), "{found:?}");

@@ -53,7 +53,8 @@ pub fn with_unit(what: &str, unit: Unit) -> String {
 
 /// The factor and the name of a larger unit, if `amount` has many digits in `unit`.
 pub(crate) fn larger_unit(unit: Unit, amount: f64) -> Option<(f64, &'static str)> {
-    let fitting = LARGER_UNITS.iter().find(|(of, factor, _)| *of == unit && amount >= 1.5 * factor);
+    let fitting =
+        LARGER_UNITS.iter().find(|(smaller, factor, _)| *smaller == unit && amount >= 1.5 * factor);
     fitting.map(|(_, factor, name)| (*factor, *name))
 }
 
@@ -133,11 +134,14 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     let mut parts = Vec::new();
     if let Plot::Timeline(timelines) = &inner.plot {
         let events = events(timelines).iter().zip(1..);
-        parts.push(Vec::from_iter(events.map(|(of, at)| format!("{at}: {}", of.1))).join(", "));
+        parts.push(
+            Vec::from_iter(events.map(|(event, at)| format!("{at}: {}", event.1))).join(", "),
+        );
     }
     let all = all_points(data);
-    let notes = Vec::from_iter(all.iter().filter(|point| point.hollow).flat_map(|of| &of.notes));
-    let why = Vec::from_iter(HOLLOW.into_iter().filter(|of| notes.contains(&of)));
+    let notes =
+        Vec::from_iter(all.iter().filter(|point| point.hollow).flat_map(|point| &point.notes));
+    let why = Vec::from_iter(HOLLOW.into_iter().filter(|note| notes.contains(&note)));
     if !why.is_empty() {
         parts.push(format!("hollow: {}", why.join(" or ")));
     }

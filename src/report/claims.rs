@@ -190,7 +190,7 @@ impl Claims {
         let wordings = named.into_iter().map(|one| (one.id.clone(), one));
         let wordings: Wordings = wordings.collect();
         let has_no_place =
-            |one: &&Wording| one.answer.as_ref().is_some_and(|of| !of.contains("{}"));
+            |one: &&Wording| one.answer.as_ref().is_some_and(|answer| !answer.contains("{}"));
         if let Some(Wording { id, .. }) = wordings.values().find(has_no_place) {
             return Err(wrong(format!("{id}: answer needs {{}} where the ratio is to stand")));
         }
@@ -322,7 +322,7 @@ struct Side<'a> {
 
 /// The value that one trial measured.
 struct Measured<'a> {
-    of: &'a TrialResult,
+    result: &'a TrialResult,
     value: f64,
     /// See [`Metric::slack`].
     slack: f64,
@@ -357,18 +357,18 @@ impl Claim {
         let mut remarks_of_pairs = Vec::new();
         for (repeat, one) in &above.measured {
             let other = below.as_ref().map(|below| {
-                below.measured.get(repeat).filter(|other| stand_together(one.of, other.of))
+                below.measured.get(repeat).filter(|other| stand_together(one.result, other.result))
             });
             match other {
                 Some(None) => continue,
                 Some(Some(other)) => {
                     pairs.push((one.value, other.value));
-                    remarks_of_pairs.push([remarks(one.of), remarks(other.of)].concat());
+                    remarks_of_pairs.push([remarks(one.result), remarks(other.result)].concat());
                     slack = slack.max(one.slack + other.slack);
                 }
                 None => {
                     pairs.push((one.value, 1.0));
-                    remarks_of_pairs.push(remarks(one.of));
+                    remarks_of_pairs.push(remarks(one.result));
                     slack = slack.max(one.slack);
                 }
             }
@@ -377,7 +377,8 @@ impl Claim {
         let tried: BTreeSet<&u32> = sides().flat_map(BTreeMap::keys).collect();
         let points = sides().filter_map(|tried| tried.values().next().copied()).collect();
         let left_out = tried.len() - pairs.len();
-        let one_sided = tried.iter().filter(|at| sides().any(|of| !of.contains_key(at))).count();
+        let one_sided =
+            tried.iter().filter(|at| sides().any(|side| !side.contains_key(at))).count();
         // A ratio with 0 means nothing, and without these pairs the ratio would cover successes
         // only.
         if pairs.iter().any(|(above, below)| *above <= 0.0 || *below <= 0.0) {
@@ -454,7 +455,7 @@ impl Claim {
         let measured = |(repeat, result): (u32, &'a TrialResult)| {
             let value = self.metric.known_of(result)?;
             let (slack, simulated) = (self.metric.slack(result), result.provenance.simulated);
-            Some((repeat, Measured { of: result, value, slack, simulated }))
+            Some((repeat, Measured { result, value, slack, simulated }))
         };
         Ok(Side { measured: chosen.into_iter().filter_map(measured).collect(), tried })
     }

@@ -103,15 +103,15 @@ pub fn compare(
         let bounds = (1.0 / (1.0 + threshold), 1.0 + threshold);
         let is_within = |at: f64| at >= bounds.0 && at <= bounds.1;
         let is_sure = p.is_some_and(|p| p < SIGNIFICANT);
-        let of = |is_more: bool| {
+        let verdict_of = |is_more: bool| {
             if is_more == is_more_better { CompareVerdict::Better } else { CompareVerdict::Worse }
         };
         let verdict = match (interval, is_more) {
             (Some([low, high]), _) if is_within(low) && is_within(high) => CompareVerdict::Equal,
             (Some([low, high]), _) if is_sure && (low > bounds.1 || high < bounds.0) => {
-                of(ratio > 1.0)
+                verdict_of(ratio > 1.0)
             }
-            (None, Some(is_more)) => of(is_more),
+            (None, Some(is_more)) => verdict_of(is_more),
             (Some(_), _) | (None, None) => CompareVerdict::Undecided,
         };
         let telling = || tested.and_then(|tested| tested.telling(0.05));
@@ -184,11 +184,11 @@ mod tests {
     use distkv_experiment::{TrialConfig, TrialKind};
 
     fn run(us: u64) -> Vec<TrialResult> {
-        let of = |repeat: u32| {
+        let trial_of = |repeat: u32| {
             let config = TrialConfig { seed: u64::from(repeat), ..TrialConfig::default() };
             sample("E1", repeat, config, us + u64::from(repeat))
         };
-        (0..5).map(of).collect()
+        (0..5).map(trial_of).collect()
     }
 
     #[test]
@@ -266,8 +266,8 @@ mod tests {
     #[test]
     fn a_machine_that_has_drifted_is_no_slower_program() {
         let verdict = |again: &[TrialResult]| {
-            let of = (&run(1000), &run(1100));
-            compare(of.0, of.1, again, &Metric::Throughput, true, 0.05).0.remove(0).verdict
+            let runs = (&run(1000), &run(1100));
+            compare(runs.0, runs.1, again, &Metric::Throughput, true, 0.05).0.remove(0).verdict
         };
         assert_eq!(verdict(&[]), CompareVerdict::Worse);
         assert_eq!(verdict(&run(1000)), CompareVerdict::Worse);

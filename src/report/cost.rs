@@ -112,14 +112,14 @@ impl Cost {
     /// The median of each resource over several trials, unknown if it is unknown in one of them;
     /// None without trials.
     pub fn median(costs: &[Self]) -> Option<Self> {
-        let of = |part: &dyn Fn(&Self) -> Option<f64>| {
+        let median_of = |part: &dyn Fn(&Self) -> Option<f64>| {
             median(&costs.iter().map(part).collect::<Option<Vec<f64>>>()?)
         };
         (!costs.is_empty()).then(|| Self {
-            cpu_us: of(&|cost| Some(cost.cpu_us)).unwrap_or(f64::NAN),
-            written_bytes: of(&|cost| Some(cost.written_bytes)).unwrap_or(f64::NAN),
-            sent_bytes: of(&|cost| cost.sent_bytes),
-            stored_per_byte: of(&|cost| cost.stored_per_byte),
+            cpu_us: median_of(&|cost| Some(cost.cpu_us)).unwrap_or(f64::NAN),
+            written_bytes: median_of(&|cost| Some(cost.written_bytes)).unwrap_or(f64::NAN),
+            sent_bytes: median_of(&|cost| cost.sent_bytes),
+            stored_per_byte: median_of(&|cost| cost.stored_per_byte),
         })
     }
 }
@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn what_another_store_does_not_report_is_unknown_and_the_rest_counts() {
-        let of = |command: &str, cpu_seconds: f64, [written, sent]: [u64; 2]| {
+        let costs_of = |command: &str, cpu_seconds: f64, [written, sent]: [u64; 2]| {
             let command = serde_json::from_value(command.into()).unwrap();
             let config = TrialConfig { command, ..TrialConfig::default() };
             let mut result = sample("E8", 0, config, 900);
@@ -199,19 +199,23 @@ mod tests {
             known
         };
         let unknown = "unknown";
-        assert_eq!(of("", 0.5, [0, 0]), ["500", "0", unknown], "servers that this program starts");
-        assert_eq!(of("mine", 0.0, [0, 4_000_000]), [unknown, unknown, "4000"]);
-        assert_eq!(of("mine", 0.5, [0, 0]), ["500", unknown, unknown]);
-        assert_eq!(of("mine", 0.5, [2_000_000, 4_000_000]), ["500", "2000", "4000"]);
+        assert_eq!(
+            costs_of("", 0.5, [0, 0]),
+            ["500", "0", unknown],
+            "servers that this program starts"
+        );
+        assert_eq!(costs_of("mine", 0.0, [0, 4_000_000]), [unknown, unknown, "4000"]);
+        assert_eq!(costs_of("mine", 0.5, [0, 0]), ["500", unknown, unknown]);
+        assert_eq!(costs_of("mine", 0.5, [2_000_000, 4_000_000]), ["500", "2000", "4000"]);
     }
 
     #[test]
     fn a_price_that_is_none_is_named() {
         let text = distkv_experiment::spec::BUILT_IN_PRICES;
-        let of = |text: String| Prices::parse("x.toml", &text).unwrap_err().to_string();
-        let negative = of(text.replace("sent_gb = 0.02", "sent_gb = -1"));
+        let error_of = |text: String| Prices::parse("x.toml", &text).unwrap_err().to_string();
+        let negative = error_of(text.replace("sent_gb = 0.02", "sent_gb = -1"));
         assert_eq!(negative, "x.toml: sent_gb = -1: no price");
-        let unknown = of(format!("{text}\nsend_gb = 1\n"));
+        let unknown = error_of(format!("{text}\nsend_gb = 1\n"));
         assert!(unknown.contains("x.toml") && unknown.contains("send_gb"), "{unknown}");
     }
 }

@@ -153,7 +153,7 @@ mod tests {
     fn money_is_held_against_the_baseline_at_the_same_place() {
         let all = Experiment::built_in().unwrap();
         let experiment = all.iter().find(|one| one.id == "E1").unwrap();
-        let of = |repeat: u32, policy: &str, value_bytes: u64| {
+        let trial_of = |repeat: u32, policy: &str, value_bytes: u64| {
             let policy = policy.to_owned();
             let mut config = TrialConfig { policy, value_bytes, ..TrialConfig::default() };
             config.normalise();
@@ -161,9 +161,9 @@ mod tests {
         };
         let mut results = Vec::new();
         for repeat in 0..3 {
-            results.extend([of(repeat, "craft", 1000), of(repeat, "replicate", 1000)]);
+            results.extend([trial_of(repeat, "craft", 1000), trial_of(repeat, "replicate", 1000)]);
         }
-        results.push(of(0, "craft", 9000));
+        results.push(trial_of(0, "craft", 9000));
         let prices = Prices { cpu_hour: 0.0, ..Prices::built_in().unwrap() };
         let text = markdown(experiment, &results, &prices);
         let row = |what: &str| text.lines().find(|line| line.contains(what)).unwrap().to_owned();

@@ -86,8 +86,9 @@ pub(crate) fn data_of(
 /// # Errors
 /// [`FigureError::Draw`] for a figure that mixes trials, or that no profile of its file can draw.
 pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>, FigureError> {
-    let points =
-        |of: &Experiment| Experiment { repeats: 1, ..of.clone() }.trials(0).unwrap_or_default();
+    let points = |experiment: &Experiment| {
+        Experiment { repeats: 1, ..experiment.clone() }.trials(0).unwrap_or_default()
+    };
     let (trials, mut notices) = (points(planned), Vec::new());
     let is_drawn_by_file = |id: &str| {
         let spec = file.figures.iter().find(|spec| spec.id == id);

@@ -144,14 +144,14 @@ fn place(key: &str, value: &serde_json::Value, text: &str) -> String {
 
 /// The [`place`] of a point after a blank; empty if the name of its series tells it.
 fn place_on_x(data: &FigureData, series: &str, text: &str) -> String {
-    let Some(axis) = data.axes.first().filter(|of| of.key != "code" || !series.contains(text))
+    let Some(axis) = data.axes.first().filter(|axis| axis.key != "code" || !series.contains(text))
     else {
         return String::new();
     };
     // The label "2" on an axis that is named "failed nodes" becomes "with 2 failed nodes".
     let name = data.adjusted.x.label.as_ref().filter(|_| axis.key == "label");
     if let (Some(thing), Ok(count)) =
-        (name.and_then(|of| of.strip_suffix('s')), text.parse::<u32>())
+        (name.and_then(|plural| plural.strip_suffix('s')), text.parse::<u32>())
     {
         return format!(" with {count} {thing}{}", if count == 1 { "" } else { "s" });
     }
@@ -162,17 +162,17 @@ fn place_on_x(data: &FigureData, series: &str, text: &str) -> String {
 }
 
 /// The interval of an estimate in brackets, or the number of its trials if it has none.
-fn certainty(of: &Estimate, shown: impl Fn(f64) -> String) -> String {
-    match (of.low, of.high) {
+fn certainty(estimate: &Estimate, shown: impl Fn(f64) -> String) -> String {
+    match (estimate.low, estimate.high) {
         (Some(low), Some(high)) => format!("(95 % interval {} to {})", shown(low), shown(high)),
-        (Some(_) | None, _) => format!("({})", trials_text(of.trials)),
+        (Some(_) | None, _) => format!("({})", trials_text(estimate.trials)),
     }
 }
 
 /// The values of each series at its [`telling`] points.
 fn levels(data: &FigureData, points: &Points) -> Option<String> {
     joined(points.series.iter().map(|Series { name, points, .. }| {
-        let values = telling(data, points, |of| (&of.x_text, of.y.median)).map(|point| {
+        let values = telling(data, points, |point| (&point.x_text, point.y.median)).map(|point| {
             estimate_text(&point.y, data.metric.unit_kind())
                 + &place_on_x(data, name, &point.x_text)
         });
@@ -259,7 +259,7 @@ fn over_baseline(data: &FigureData) -> Option<String> {
         let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == name));
         let (subject, pronoun) = subject(&data.metric, name);
         let than = baseline(data);
-        let told = telling(data, &own, |of| (&of.x_text, of.ratio.median));
+        let told = telling(data, &own, |point| (&point.x_text, point.ratio.median));
         let each = told.enumerate().map(|(at, Ratio { ratio, x_text, .. })| {
             let (place, factor) = (place_on_x(data, name, x_text), short(ratio.median));
             let text = match at {

@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn how_far_simulation_is_off_is_said_by_regime() {
-        let of = |target: TrialTarget, rate_mbit: f64, bytes: u64, us: u64| {
+        let trial_of = |target: TrialTarget, rate_mbit: f64, bytes: u64, us: u64| {
             let config =
                 TrialConfig { target, rate_mbit, value_bytes: bytes, ..TrialConfig::default() };
             // As in result files, simulated trials name their costs.
@@ -89,12 +89,12 @@ mod tests {
             result
         };
         let (sim, real) = (TrialTarget::Sim, TrialTarget::Processes);
-        let mut results = vec![of(real, 0.0, 1000, 1000), of(real, 200.0, 1000, 1000)];
+        let mut results = vec![trial_of(real, 0.0, 1000, 1000), trial_of(real, 200.0, 1000, 1000)];
         assert_eq!(paragraph(&results), "");
-        results.push(of(sim, 0.0, 4000, 1000));
+        results.push(trial_of(sim, 0.0, 4000, 1000));
         assert!(paragraph(&results).contains("no simulated point was also measured"));
-        results.extend([of(sim, 0.0, 1000, 500), of(sim, 200.0, 1000, 1000)]);
-        results.extend([of(real, 200.0, 4000, 1000), of(sim, 200.0, 4000, 2000)]);
+        results.extend([trial_of(sim, 0.0, 1000, 500), trial_of(sim, 200.0, 1000, 1000)]);
+        results.extend([trial_of(real, 200.0, 4000, 1000), trial_of(sim, 200.0, 4000, 2000)]);
         let ratio = |faster: &TrialResult, slower: &TrialResult| {
             Metric::Throughput.of(faster).unwrap() / Metric::Throughput.of(slower).unwrap()
         };

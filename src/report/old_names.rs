@@ -52,7 +52,7 @@ pub mod caption {
 
     /// True if the points with few trials are the rarer kind.
     pub fn marks_few(data: &FigureData) -> bool {
-        let of = |one: &&FigureData| -> Vec<usize> {
+        let trial_counts = |one: &&FigureData| -> Vec<usize> {
             match &one.plot {
                 Plot::Points(points) => {
                     let all = points.series.iter().flat_map(|line| &line.points);
@@ -65,7 +65,7 @@ pub mod caption {
                 Plot::Timeline(_) | Plot::Distributions(_) | Plot::Facets(_) => Vec::new(),
             }
         };
-        let all: Vec<usize> = panels(data).iter().flat_map(of).collect();
+        let all: Vec<usize> = panels(data).iter().flat_map(trial_counts).collect();
         2 * all.iter().filter(|trials| **trials < RANGE_BELOW).count() <= all.len()
     }
 }

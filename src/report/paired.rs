@@ -13,13 +13,16 @@ use statrs::distribution::{ContinuousCDF as _, StudentsT};
 /// program or on another machine, whose difference would count for one of them, and false for
 /// different models of links.
 pub fn stand_together(one: &TrialResult, other: &TrialResult) -> bool {
-    if let [Some(one), Some(other)] = [one, other].map(|of| of.trial.parameters().link_model())
+    if let [Some(one), Some(other)] =
+        [one, other].map(|result| result.trial.parameters().link_model())
         && one != other
     {
         return false;
     }
     let [one, other] = [one, other].map(|result| &result.provenance);
-    let machine = |of: &'_ Provenance| (of.cpu_model.clone(), of.cores, of.file_system.clone());
+    let machine = |origin: &'_ Provenance| {
+        (origin.cpu_model.clone(), origin.cores, origin.file_system.clone())
+    };
     (&one.source, &one.rustc) == (&other.source, &other.rustc) && machine(one) == machine(other)
 }
 
@@ -143,8 +146,8 @@ mod tests {
     #[test]
     fn what_holm_rejects_has_the_threshold_outside_of_its_interval() {
         let samples = [[1.9, 2.0, 2.1], [1.0, 1.5, 1.1], [1.2, 1.25, 1.3]];
-        let of = |ratios: &[f64; 3]| Tested::of(&ratios.map(|ratio| (ratio, 1.0)), 1.0).unwrap();
-        let tested = samples.each_ref().map(of);
+        let test = |ratios: &[f64; 3]| Tested::of(&ratios.map(|ratio| (ratio, 1.0)), 1.0).unwrap();
+        let tested = samples.each_ref().map(test);
         let ps = tested.map(|tested| tested.p);
         let levels = holm_levels(&ps);
         for ((tested, level), corrected) in tested.iter().zip(levels).zip(holm(&ps)) {

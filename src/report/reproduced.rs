@@ -176,7 +176,8 @@ pub fn table(rows: &[Reproduction]) -> String {
     }
     let mut all = Vec::from_iter(rows.iter().map(|row| row.agreement));
     all.sort_unstable();
-    let counts = all.chunk_by(Agreement::eq).map(|of| format!("{} {}", of.len(), of[0].words()));
+    let counts =
+        all.chunk_by(Agreement::eq).map(|equal| format!("{} {}", equal.len(), equal[0].words()));
     let percent = rows.first().map_or(0.0, |row| (row.tolerance * 1e3).round() / 10.0);
     text + &format!("With a tolerance of {percent} %: {}.\n", Vec::from_iter(counts).join(", "))
 }

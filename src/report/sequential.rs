@@ -96,6 +96,6 @@ pub(crate) fn gain(point: &Estimate, precision: f64) -> Option<f64> {
     let student = StudentsT::new(0.0, 1.0, point.trials as f64 - 1.0).ok()?;
     let error = width / student.inverse_cdf(0.975);
     let is_narrow = point.trials >= TRIALS_MIN
-        && reach(point.trials, 0.05).is_some_and(|of| of * error <= precision.ln_1p());
+        && reach(point.trials, 0.05).is_some_and(|errors| errors * error <= precision.ln_1p());
     (!is_narrow && !point.is_exact()).then(|| width.min(1.0).powi(2) / (point.trials + 1) as f64)
 }

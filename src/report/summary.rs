@@ -162,7 +162,7 @@ pub(crate) fn histories(results: &[TrialResult]) -> String {
 pub fn stolen_time(results: &[TrialResult]) -> String {
     let valid = || results.iter().filter(|result| result.is_valid());
     let marked = valid().filter(|result| remarks(result).contains(&STOLEN));
-    let share = |of: &TrialResult| of.phase(Phase::Run)?.numbers.get(STOLEN_SHARE).copied();
+    let share = |result: &TrialResult| result.phase(Phase::Run)?.numbers.get(STOLEN_SHARE).copied();
     let shares: Vec<f64> = marked.filter_map(share).collect();
     let Some(most) = shares.iter().copied().reduce(f64::max) else { return String::new() };
     format!(

@@ -393,8 +393,8 @@ fn of_facets(data: &FigureData, all: &[Facet]) -> Table {
             .extend(rows.into_iter().map(|row| [at.clone()].into_iter().chain(row).collect()));
     }
     if data.has_several_metrics() {
-        let own = whole.columns.iter_mut().filter(|of| of.name == metric_name(&data.metric));
-        own.for_each(|of| *of = column("value", "value"));
+        let own = whole.columns.iter_mut().filter(|entry| entry.name == metric_name(&data.metric));
+        own.for_each(|entry| *entry = column("value", "value"));
     }
     // Theoretical lines come last, as in every figure: the page finds the row of a drawn point by
     // its position.

@@ -38,12 +38,12 @@ impl OfferedLoad {
     /// Part `index` of `count` equal parts. Of a trace, it has every `count`-th due time, from
     /// number `index` on.
     fn part(&self, index: usize, count: usize) -> Self {
-        let of = |rate: f64| rate / count as f64;
+        let divided = |rate: f64| rate / count as f64;
         match self {
-            Self::Constant(rate) => Self::Constant(of(*rate)),
-            Self::Ramp { from, to } => Self::Ramp { from: of(*from), to: of(*to) },
+            Self::Constant(rate) => Self::Constant(divided(*rate)),
+            Self::Ramp { from, to } => Self::Ramp { from: divided(*from), to: divided(*to) },
             Self::Steps(steps) => {
-                let part = |step: &RateStep| RateStep { rate: of(step.rate), ..*step };
+                let part = |step: &RateStep| RateStep { rate: divided(step.rate), ..*step };
                 Self::Steps(steps.iter().map(part).collect())
             }
             Self::Trace { file, due_seconds, .. } => {

@@ -118,7 +118,8 @@ impl Engine<'_> {
     }
 
     fn submit_released(&mut self, number: u64) {
-        while let Some((client, plan, due)) = self.replay.as_mut().and_then(|of| of.release(number))
+        while let Some((client, plan, due)) =
+            self.replay.as_mut().and_then(|replay| replay.release(number))
         {
             self.submit_first(client, plan, self.target.now(), due);
         }

@@ -41,14 +41,14 @@ pub struct KindPoint {
 
 impl KindPoint {
     fn of((metric, (latency, errors)): (OperationKind, &(Option<Latencies>, u64))) -> Self {
-        let of = latency.as_deref().map(LatencySummary::of).unwrap_or_default();
+        let summary = latency.as_deref().map(LatencySummary::of).unwrap_or_default();
         Self {
             metric,
-            operations: of.count,
+            operations: summary.count,
             errors: *errors,
-            p50_us: of.p50_us,
-            p99_us: of.p99_us,
-            max_us: of.max_us,
+            p50_us: summary.p50_us,
+            p99_us: summary.p99_us,
+            max_us: summary.max_us,
             histogram: latency.as_ref().map(Latencies::to_string),
         }
     }
@@ -62,17 +62,17 @@ impl KindPoint {
 impl SeriesPoint {
     pub(super) fn of(start_seconds: f64, kinds: &ByKind, bytes: u64) -> Self {
         let all = Latencies::sum(kinds.iter().filter_map(|(latency, _)| latency.as_ref()));
-        let of = all.as_deref().map(LatencySummary::of).unwrap_or_default();
+        let summary = all.as_deref().map(LatencySummary::of).unwrap_or_default();
         let used = OperationKind::ALL.into_iter().zip(kinds);
         let used = used.filter(|(_, (latency, errors))| latency.is_some() || *errors > 0);
         Self {
             start_seconds,
-            operations: of.count,
+            operations: summary.count,
             errors: kinds.iter().map(|(_, errors)| errors).sum(),
             bytes,
-            p50_us: of.p50_us,
-            p99_us: of.p99_us,
-            max_us: of.max_us,
+            p50_us: summary.p50_us,
+            p99_us: summary.p99_us,
+            max_us: summary.max_us,
             kinds: used.map(KindPoint::of).collect(),
         }
     }

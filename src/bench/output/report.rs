@@ -264,9 +264,13 @@ impl From<PhaseReport> for Measurement {
         let cpu =
             [report.thread_cpu_seconds, report.thread_wait_seconds, report.process_cpu_seconds];
         let counts = counts.map(|(name, count)| (name.to_owned(), count));
-        let latencies = report.metrics.into_iter().flat_map(|of| {
-            let keys = Timing::ALL.map(|timing| (of.metric, timing));
-            keys.into_iter().zip([of.histogram, of.intended_histogram, of.failed_histogram])
+        let latencies = report.metrics.into_iter().flat_map(|entry| {
+            let keys = Timing::ALL.map(|timing| (entry.metric, timing));
+            keys.into_iter().zip([
+                entry.histogram,
+                entry.intended_histogram,
+                entry.failed_histogram,
+            ])
         });
         let errors = report.errors.into_iter();
         Self {
@@ -361,19 +365,19 @@ impl fmt::Display for PhaseReport {
     }
 }
 
-fn row(f: &mut fmt::Formatter<'_>, name: &str, of: Option<&LatencySummary>) -> fmt::Result {
-    let Some(of) = of else { return Ok(()) };
-    write!(f, "{name:<24}{:>10}", of.count)?;
+fn row(f: &mut fmt::Formatter<'_>, name: &str, summary: Option<&LatencySummary>) -> fmt::Result {
+    let Some(summary) = summary else { return Ok(()) };
+    write!(f, "{name:<24}{:>10}", summary.count)?;
     // Each number with the count of operations from which it is known.
     for (micros, least) in [
-        (of.mean_us, 0),
-        (of.p50_us, 0),
-        (of.p95_us, 20),
-        (of.p99_us, 100),
-        (of.p999_us, 1000),
-        (of.max_us, 0),
+        (summary.mean_us, 0),
+        (summary.p50_us, 0),
+        (summary.p95_us, 20),
+        (summary.p99_us, 100),
+        (summary.p999_us, 1000),
+        (summary.max_us, 0),
     ] {
-        write!(f, "{:>10}", if of.count < least { "-".to_owned() } else { number(micros) })?;
+        write!(f, "{:>10}", if summary.count < least { "-".to_owned() } else { number(micros) })?;
     }
     writeln!(f)
 }

@@ -77,7 +77,8 @@ impl EtcdTarget {
                 for (member, endpoint) in members.iter().zip(endpoints) {
                     member.range(Bytes::from_static(b"\0"), Bytes::new(), 0).await?;
                     let status = member.status().await?;
-                    let is_leader = status.header.is_some_and(|of| of.member_id == status.leader);
+                    let is_leader =
+                        status.header.is_some_and(|header| header.member_id == status.leader);
                     leader = leader.or(is_leader.then_some(endpoint));
                 }
                 Ok(leader)

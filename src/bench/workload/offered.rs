@@ -162,10 +162,10 @@ impl FromStr for OfferedLoad {
             ramp.map(|(from, to)| Self::Ramp { from, to })
         } else if text.contains(':') {
             let step = |part: &str| {
-                let (of, seconds) = part.split_once(':')?;
+                let (rate_text, seconds) = part.split_once(':')?;
                 let span = crate::units::time(seconds, Duration::from_secs(1))?;
                 let seconds = Some(span.as_secs_f64()).filter(|seconds| *seconds > 0.0)?;
-                Some(RateStep { rate: rate(of)?, seconds })
+                Some(RateStep { rate: rate(rate_text)?, seconds })
             };
             let steps = text.split(',').map(step).collect::<Option<Vec<_>>>();
             steps.filter(|all| all.iter().any(|step| step.rate > 0.0)).map(Self::Steps)

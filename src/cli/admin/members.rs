@@ -45,7 +45,7 @@ pub(super) fn change(
             .as_ref()
             .map(|text| text.parse())
             .transpose()?
-            .is_some_and(|of: Code| of != code)
+            .is_some_and(|given: Code| given != code)
         {
             println!("warning: --code has no effect here: 'distkv admin policy' changes the code");
         }
@@ -105,13 +105,17 @@ pub(super) fn redundancy(
     leader: NodeId,
 ) -> Result<Option<Redundancy>, ClientError> {
     let finding = client.inquire(leader, &Inquiry::Redundancy)?;
-    Ok(if let Some(Finding::Redundancy(of)) = finding { Some(of) } else { None })
+    Ok(if let Some(Finding::Redundancy(redundancy)) = finding { Some(redundancy) } else { None })
 }
 
 /// The members that `leader` does not hear.
 pub(super) fn away(leader: &NodeStatus) -> impl Iterator<Item = NodeId> {
     let is_member = |node: u8| leader.members.iter().any(|member| member.node == node);
-    leader.peers.iter().filter(move |of| !of.alive && is_member(of.node)).map(|of| NodeId(of.node))
+    leader
+        .peers
+        .iter()
+        .filter(move |peer| !peer.alive && is_member(peer.node))
+        .map(|peer| NodeId(peer.node))
 }
 
 /// Prints a warning if the rules `after` a change tolerate fewer failures than those of `leader`.
@@ -144,7 +148,7 @@ pub(super) fn failures(count: u32) -> String {
 
 fn say_weak_values(redundancy: &Redundancy) {
     let (count, tolerated) =
-        (redundancy.weak_codes().map(|of| of.values).sum::<u64>(), redundancy.tolerated);
+        (redundancy.weak_codes().map(|weak| weak.values).sum::<u64>(), redundancy.tolerated);
     if count > 0 {
         let tolerated = failures(tolerated);
         println!("{count} older values survive {tolerated} only after 'distkv admin recode'");
@@ -180,7 +184,8 @@ pub(super) fn cancel(client: &mut Client, patience: Duration) -> Result<(), CliE
     };
     client.admin(Admin::CancelChange)?;
     let members = await_leader(client, patience)?.members;
-    if members.iter().map(|of| of.node).ne(leader.members.iter().map(|of| of.node)) {
+    if members.iter().map(|member| member.node).ne(leader.members.iter().map(|member| member.node))
+    {
         bail!(
             "the change had ended before it could be cancelled: 'distkv status' shows the members"
         );
@@ -322,7 +327,8 @@ pub(super) fn await_leader(
 ) -> Result<NodeStatus, CliError> {
     let (began, mut has_said) = (Instant::now(), false);
     loop {
-        let known: Vec<_> = client.statuses()?.into_iter().filter_map(|(_, of)| of).collect();
+        let known: Vec<_> =
+            client.statuses()?.into_iter().filter_map(|(_, status)| status).collect();
         if let Some(leader) = NodeStatus::of_leader(&known) {
             return Ok(leader.clone());
         }

@@ -191,7 +191,8 @@ pub fn run(args: &AdminArgs) -> Result<(), CliError> {
             if statuses.iter().all(|(node, _)| node.0 != *to) {
                 bail!("the cluster has no node {to}: 'distkv status' lists its nodes");
             }
-            let leader = NodeStatus::of_leader(statuses.iter().filter_map(|(_, of)| of.as_ref()));
+            let leader =
+                NodeStatus::of_leader(statuses.iter().filter_map(|(_, status)| status.as_ref()));
             if leader.is_some_and(|leader| members::away(leader).any(|node| node.0 == *to))
                 && statuses.iter().any(|(node, status)| node.0 == *to && status.is_none())
             {
@@ -248,7 +249,9 @@ fn older_values(
 ) -> Result<Option<String>, CliError> {
     // An older leader does not say which codes its values have.
     let of_epoch = || Vec::from_iter((leader.keys > 0).then(|| leader.code.clone()));
-    let used = used.map_or_else(of_epoch, |of| of.codes.into_iter().map(|of| of.code).collect());
+    let used = used.map_or_else(of_epoch, |redundancy| {
+        redundancy.codes.into_iter().map(|usage| usage.code).collect()
+    });
     let mut codes = used.iter().map(|code| code.parse()).collect::<Result<BTreeSet<Code>, _>>()?;
     // `hybrid` goes on copying short values.
     let copies_on = wanted.policy == Policy::Hybrid && leader.policy == Policy::Hybrid.name();

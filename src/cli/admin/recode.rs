@@ -67,8 +67,11 @@ pub(super) fn run(
             break;
         }
     }
-    if let Some(of) = redundancy(client, NodeId(leader.node))?.filter(|of| !of.codes.is_empty()) {
-        let codes = of.codes.iter().map(|of| format!("{} coded {}", of.values, of.code));
+    if let Some(stored) =
+        redundancy(client, NodeId(leader.node))?.filter(|stored| !stored.codes.is_empty())
+    {
+        let codes =
+            stored.codes.iter().map(|usage| format!("{} coded {}", usage.values, usage.code));
         println!("values now: {}", codes.collect::<Vec<_>>().join(", "));
     }
     if left > 0 && work.failed.is_empty() {

@@ -77,7 +77,7 @@ impl ResultFiles {
     pub fn publish(&self, results: &Results) -> Vec<CliError> {
         let Results { report, details, trace } = results;
         let mut errors = Vec::new();
-        let texts = details.iter().flat_map(|of| &of.error_texts).collect::<BTreeMap<_, _>>();
+        let texts = details.iter().flat_map(|phase| &phase.error_texts).collect::<BTreeMap<_, _>>();
         let said = texts
             .iter()
             .map(|(kind, text)| abridged(format_args!("for {kind} the store said: {text}\n")));

@@ -112,8 +112,9 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let leader = cluster.wait_for_leader(START_TIMEOUT + recovery_time(&args.data))?;
     let start = |listen| {
         let log = args.data.join("proxy.log");
-        let timeout =
-            args.proxy_timeout.map(|of| format!("--timeout={}ms", of.seconds().as_millis()));
+        let timeout = args
+            .proxy_timeout
+            .map(|timeout| format!("--timeout={}ms", timeout.seconds().as_millis()));
         LocalProxy::start_with(
             &executable,
             0,

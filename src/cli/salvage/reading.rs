@@ -90,7 +90,8 @@ impl ReadFile {
         for (at, bytes) in &self.written {
             let (from, to) = (offset.max(*at), end.min(at + bytes.len() as u64));
             if from < to {
-                let place = |of: u64, start: u64| usize::try_from(of - start).unwrap_or(usize::MAX);
+                let place =
+                    |offset: u64, start: u64| usize::try_from(offset - start).unwrap_or(usize::MAX);
                 let over = &bytes[place(from, *at)..place(to, *at)];
                 read[place(from, offset)..place(to, offset)].copy_from_slice(over);
             }

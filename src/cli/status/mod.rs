@@ -343,8 +343,8 @@ pub(super) fn unrebuilt(status: &NodeStatus) -> String {
 fn doing(storage: &StorageStatus) -> String {
     match (storage.restoring, storage.repairing) {
         (Some((parts, 0)), _) => format!("fetches a snapshot, {parts} parts"),
-        (Some((parts, of)), _) => format!("fetches a snapshot, {parts} of {of} parts"),
-        (None, Some((keys, of))) => format!("repairs shards, {keys} of {of} keys"),
+        (Some((parts, total)), _) => format!("fetches a snapshot, {parts} of {total} parts"),
+        (None, Some((keys, total))) => format!("repairs shards, {keys} of {total} keys"),
         (None, None) => format!("snapshot at {}", storage.snapshot.0),
     }
 }

@@ -56,11 +56,11 @@ impl Survey {
             survey.judge(node, known.iter().copied().find(|status| status.node == node), leader);
         }
         let weak = survey.redundancy.iter().flat_map(Redundancy::weak_codes);
-        survey.reasons.extend(weak.map(|of| {
+        survey.reasons.extend(weak.map(|usage| {
             format!(
                 "{} older values coded {} survive only {} of the failures: run \
                  'distkv admin recode'",
-                of.values, of.code, of.survive
+                usage.values, usage.code, usage.survive
             )
         }));
         Ok(survey)
@@ -68,7 +68,8 @@ impl Survey {
 
     /// Notes why the member `node` does not hold its shards, if it does not.
     fn judge(&mut self, node: u8, own: Option<&NodeStatus>, leader: &NodeStatus) {
-        let is_counted = self.redundancy.as_ref().is_none_or(|of| of.counted.contains(node));
+        let is_counted =
+            self.redundancy.as_ref().is_none_or(|redundancy| redundancy.counted.contains(node));
         let is_unheard = leader.peers.iter().any(|peer| peer.node == node && !peer.alive);
         let reason = match own.filter(|own| !is_unheard && own.refused_by.is_empty()) {
             None => {
@@ -97,8 +98,13 @@ impl Survey {
     /// The number in words, followed by a line for each reason.
     pub(super) fn text(&self) -> String {
         let number = match &self.redundancy {
-            Some(of) if of.survived == of.tolerated => super::tolerance(of.tolerated),
-            Some(of) => format!("{} may fail now, instead of {}:", of.survived, of.tolerated),
+            Some(redundancy) if redundancy.survived == redundancy.tolerated => {
+                super::tolerance(redundancy.tolerated)
+            }
+            Some(redundancy) => format!(
+                "{} may fail now, instead of {}:",
+                redundancy.survived, redundancy.tolerated
+            ),
             None => "only an upgraded leader that has caught up knows how many may fail".to_owned(),
         };
         self.reasons.iter().fold(number, |text, reason| text + "\n  " + reason)
@@ -106,13 +112,13 @@ impl Survey {
 
     /// The status of a node as JSON, with this survey.
     pub(super) fn json(&self, status: &NodeStatus) -> Result<Value, serde_json::Error> {
-        let (mut value, of) = (serde_json::to_value(status)?, self.redundancy.as_ref());
+        let (mut value, redundancy) = (serde_json::to_value(status)?, self.redundancy.as_ref());
         value["values_to_repair"] = json!(self.values_to_repair.get(&status.node));
         value["redundancy"] = json!({
-            "failures_survived": of.map(|of| of.survived),
-            "failures_tolerated": of.map(|of| of.tolerated),
+            "failures_survived": redundancy.map(|redundancy| redundancy.survived),
+            "failures_tolerated": redundancy.map(|redundancy| redundancy.tolerated),
             "reasons": self.reasons,
-            "codes": of.map(|of| &of.codes),
+            "codes": redundancy.map(|redundancy| &redundancy.codes),
         });
         Ok(value)
     }
@@ -158,7 +164,7 @@ fn unfinished(leader: &NodeStatus, known: &[&NodeStatus], chosen: Slot) -> Optio
         return Some("the members change".to_owned());
     }
     let mut members =
-        known.iter().filter(|own| leader.members.iter().any(|of| of.node == own.node));
+        known.iter().filter(|own| leader.members.iter().any(|member| member.node == own.node));
     let behind = members.find(|own| own.applied < chosen || own.leader != Some(leader.node))?;
     let slots = chosen.0.saturating_sub(behind.applied.0);
     let disk = disk_remark(behind);

@@ -297,9 +297,8 @@ impl<'a> KeyWrites<'a> {
                 continue;
             }
             let of_digest = |operation: &RecordedOperation| match operation.request {
-                Request::Put { digest: of } | Request::CompareAndSet { digest: of, .. } => {
-                    of == digest
-                }
+                Request::Put { digest: written }
+                | Request::CompareAndSet { digest: written, .. } => written == digest,
                 Request::Get | Request::Delete => false,
             };
             let at = self.unknown.iter().position(|operation| of_digest(operation));

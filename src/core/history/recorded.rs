@@ -281,14 +281,14 @@ impl Recorded {
 
     fn verdict(&self) -> Result<Summary, Violation> {
         let preloaded_below = self.preloaded_below();
-        let of =
+        let entries_of =
             |checker: Checker| self.entries.iter().filter(move |entry| entry.checker == checker);
         let is_unversioned =
             |entry: &&FileEntry| matches!(entry.operation.outcome, Outcome::Written { version: 0 });
         let unversioned: BTreeSet<u64> =
             self.entries.iter().filter(is_unversioned).map(|entry| entry.operation.key).collect();
         // For the other keys, only operations without effect lack a slot, and they explain nothing.
-        let known = of(Checker::Order).map(|entry| &entry.operation);
+        let known = entries_of(Checker::Order).map(|entry| &entry.operation);
         let known = known.filter(|operation| !unversioned.contains(&operation.key));
         let operations = known.cloned().collect();
         let history = History { operations, preloaded_below };
@@ -300,7 +300,7 @@ impl Recorded {
             .filter(|operation| !operation.is_eventual())
             .collect();
         let weak: Vec<&RecordedOperation> =
-            of(Checker::Eventual).map(|entry| &entry.operation).collect();
+            entries_of(Checker::Eventual).map(|entry| &entry.operation).collect();
         eventual::check(&weak, &strong, preloaded_below)?;
         let mut by_key: BTreeMap<u64, Vec<&RecordedOperation>> = BTreeMap::new();
         for &operation in &strong {
@@ -322,7 +322,7 @@ impl Recorded {
             operations: self.entries.len(),
             keys: self.keys.texts.len(),
             unknown: self.entries.iter().filter(is_unknown).count(),
-            without_slot: of(Checker::Search).count(),
+            without_slot: entries_of(Checker::Search).count(),
             eventual: self.entries.len() - strong.len(),
             scans: self.scans.len() as u64,
             scans_without_rows: self.scans_without_rows,
@@ -408,16 +408,16 @@ impl Recorded {
         let digest = |digest: u64| self.digests.text(digest);
         let asked = match operation.request {
             Request::Get => "get".to_owned(),
-            Request::Put { digest: of } => format!("put {}", digest(of)),
+            Request::Put { digest: value } => format!("put {}", digest(value)),
             Request::Delete => "delete".to_owned(),
-            Request::CompareAndSet { expected, digest: of } => {
-                format!("cas from version {expected} to {}", digest(of))
+            Request::CompareAndSet { expected, digest: value } => {
+                format!("cas from version {expected} to {}", digest(value))
             }
         };
         let answered = match operation.outcome {
-            Outcome::Found { version: 0, digest: of } => format!("found {}", digest(of)),
-            Outcome::Found { version, digest: of } => {
-                format!("found version {version}, {}", digest(of))
+            Outcome::Found { version: 0, digest: value } => format!("found {}", digest(value)),
+            Outcome::Found { version, digest: value } => {
+                format!("found version {version}, {}", digest(value))
             }
             Outcome::Absent => "found nothing".to_owned(),
             Outcome::Written { version: 0 } => "done".to_owned(),

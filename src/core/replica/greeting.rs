@@ -244,7 +244,7 @@ impl Greetings {
 
     /// Records that everything up to `ticket` is durable.
     pub(super) fn persisted(&mut self, ticket: Ticket) {
-        while let Some((_, reach)) = self.written.pop_front_if(|(of, _)| *of <= ticket) {
+        while let Some((_, reach)) = self.written.pop_front_if(|(needed, _)| *needed <= ticket) {
             self.durable = self.durable.max(reach);
         }
     }
@@ -419,7 +419,7 @@ impl Replica {
         let text = std::str::from_utf8(settings).ok();
         let Some(theirs) = text.and_then(Agreed::from_text) else { return };
         let difference = self.greetings.own.difference(&theirs);
-        let Some(of) = difference.filter(|_| !breaks(Mutant::IgnoresSettings)) else {
+        let Some(setting) = difference.filter(|_| !breaks(Mutant::IgnoresSettings)) else {
             self.greetings.different.remove(node.0);
             return;
         };
@@ -427,10 +427,10 @@ impl Replica {
             self.greetings.different.insert(node.0);
             self.notices.push_back(format!(
                 "does not hear {node}: {} is {} in this node's cluster file, and {} in its: {}",
-                of.name,
-                of.here,
-                of.there,
-                of.remedy()
+                setting.name,
+                setting.here,
+                setting.there,
+                setting.remedy()
             ));
         }
     }

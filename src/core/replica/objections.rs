@@ -69,7 +69,7 @@ impl Replica {
         ];
         let lines = reasons.into_iter().filter(|(nodes, ..)| !nodes.is_empty());
         let lines =
-            lines.map(|(of, who, what)| format!("waiting for {who} ({}): {what}", names(of)));
+            lines.map(|(nodes, who, what)| format!("waiting for {who} ({}): {what}", names(nodes)));
         Some(lines.collect::<Vec<_>>().join("\n")).filter(|text| !text.is_empty())
     }
 

@@ -58,14 +58,14 @@ impl Site {
     /// This site once for each of `count` clusters that run side by side.
     pub(crate) fn for_clusters(&self, count: usize) -> Vec<Self> {
         let given = Some(Arc::default());
-        let of = |cluster: usize| {
+        let for_cluster = |cluster: usize| {
             let mut kind = self.kind.clone();
             if let Kind::Hosts(_, places, loads) = &mut kind {
                 places.iter_mut().chain(loads).for_each(|place| place.cluster = cluster);
             }
             Self { kind, given: given.clone(), kernel: None }
         };
-        (0..count).map(of).collect()
+        (0..count).map(for_cluster).collect()
     }
 
     /// Calls `measure` with this site, on links of the kernel if `trial` asks for them.

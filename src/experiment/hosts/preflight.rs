@@ -119,11 +119,11 @@ pub(crate) fn remarks(hosts: &[HostFacts]) -> Vec<String> {
     let usual_us = median(&syncs).unwrap_or(0.0);
     let mut said = Vec::new();
     for host in hosts {
-        let mut of = |text: String| said.push(format!("host {}: {text}", host.name));
-        let slowest = |of: fn(&LinkFacts) -> f64, worse: fn(f64, f64) -> f64| {
-            host.links.values().map(of).reduce(worse).unwrap_or(0.0)
+        let mut remark = |text: String| said.push(format!("host {}: {text}", host.name));
+        let slowest = |measure: fn(&LinkFacts) -> f64, worse: fn(f64, f64) -> f64| {
+            host.links.values().map(measure).reduce(worse).unwrap_or(0.0)
         };
-        of(format!(
+        remark(format!(
             "{} cores, a sync {:.0} us, up to {:.0} us to the others and back, {:.0} Mbit/s or \
              more",
             host.cores,
@@ -133,21 +133,23 @@ pub(crate) fn remarks(hosts: &[HostFacts]) -> Vec<String> {
         ));
         if host.busy_cores > BUSY_CORES {
             let busy = host.busy_cores;
-            of(format!("others use {busy:.1} of its cores: stop them, or take another host"));
+            remark(format!("others use {busy:.1} of its cores: stop them, or take another host"));
         }
         if host.clock_jump_ms > CLOCK_JUMP_MS {
             let jump = host.clock_jump_ms;
-            of(format!("its clock jumped by {jump:.0} ms: let its time service slew it"));
+            remark(format!("its clock jumped by {jump:.0} ms: let its time service slew it"));
         }
         if host.has_nodes && no_disk(&host.disk, &host.file_system).is_some() {
             let system = &host.file_system;
-            of(format!("its data is on {system}, no disk of its own: name one with dir"));
+            remark(format!("its data is on {system}, no disk of its own: name one with dir"));
         }
         if host.has_nodes && host.sync_us > usual_us * SLOW_DISK && host.sync_us > SLOW_SYNC_US {
-            of(format!("its disk is slow: half of the hosts sync within {usual_us:.0} us"));
+            remark(format!("its disk is slow: half of the hosts sync within {usual_us:.0} us"));
         }
         if host.has_nodes && host.has_load {
-            of("it has the load and nodes: a host with role load would keep them apart".to_owned());
+            remark(
+                "it has the load and nodes: a host with role load would keep them apart".to_owned(),
+            );
         }
     }
     said

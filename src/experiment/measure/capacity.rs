@@ -161,7 +161,7 @@ mod tests {
     #[test]
     fn a_load_holds_by_its_latency_from_the_due_time_however_late_the_generator_was() {
         let late = vec!["the generator was late".to_owned()];
-        let of = |operations, errors, invalid: &[String], p99_us| {
+        let probe_with = |operations, errors, invalid: &[String], p99_us| {
             let run = Measurement {
                 seconds: 1.0,
                 counts: [(counter::OPERATIONS.to_owned(), operations)].into(),
@@ -171,13 +171,13 @@ mod tests {
             };
             why_over(&run, 100.0, p99_us, 100.0)
         };
-        assert_eq!(of(100, 0, &[], 99_000), None);
-        assert_eq!(of(100, 0, &late, 99_000), None);
+        assert_eq!(probe_with(100, 0, &[], 99_000), None);
+        assert_eq!(probe_with(100, 0, &late, 99_000), None);
         for (verdict, why) in [
-            (of(100, 0, &late, 101_000), "p99"),
-            (of(50, 0, &[], 1000), "of about 100"),
-            (of(0, 0, &late, 0), "of about 100"),
-            (of(100, 1, &[], 1000), "1 operations failed"),
+            (probe_with(100, 0, &late, 101_000), "p99"),
+            (probe_with(50, 0, &[], 1000), "of about 100"),
+            (probe_with(0, 0, &late, 0), "of about 100"),
+            (probe_with(100, 1, &[], 1000), "1 operations failed"),
         ] {
             assert!(verdict.as_ref().is_some_and(|said| said.contains(why)), "{why}: {verdict:?}");
         }

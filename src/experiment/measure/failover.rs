@@ -181,7 +181,7 @@ impl FailoverReport {
 
     /// The report of `kills` in a cluster of `config`.
     pub fn of(config: &ClusterConfig, kills: Vec<Kill>) -> Self {
-        let spread = |of: fn(&Kill) -> f64| Spread::of(kills.iter().map(of).collect());
+        let spread = |time: fn(&Kill) -> f64| Spread::of(kills.iter().map(time).collect());
         Self {
             schema_version: Self::SCHEMA_VERSION,
             policy: config.named_policy().to_string(),

@@ -166,7 +166,7 @@ fn measure_failover(
         busy::Busy::of(trial)?,
         cancel,
     )?;
-    let all = |of: fn(&Kill) -> f64| kills.iter().map(of).collect::<Vec<f64>>();
+    let all = |time: fn(&Kill) -> f64| kills.iter().map(time).collect::<Vec<f64>>();
     let samples = [
         (quantity::NEW_LEADER_MS.to_owned(), all(|kill| kill.leader_ms)),
         (quantity::FIRST_COMMIT_MS.to_owned(), all(|kill| kill.commit_ms)),

@@ -34,12 +34,14 @@ pub fn phase_result(
     let live_user_bytes = match measured.phase {
         Phase::Load if is_constant && trial.trace.is_none() => operations * trial.value_bytes,
         Phase::Load => measured.count(counter::VALUE_BYTES),
-        Phase::Run => trial.trace.as_ref().map_or(records * trial.value_bytes, |of| of.live_bytes),
+        Phase::Run => {
+            trial.trace.as_ref().map_or(records * trial.value_bytes, |trace| trace.live_bytes)
+        }
     };
     let written_bytes = match &trial.trace {
         Some(_) if measured.phase == Phase::Load => live_user_bytes,
-        Some(of) => {
-            nearest_count(of.written_bytes as f64 * written as f64 / of.writes.max(1) as f64)
+        Some(trace) => {
+            nearest_count(trace.written_bytes as f64 * written as f64 / trace.writes.max(1) as f64)
         }
         None => written * trial.value_bytes,
     };
@@ -155,7 +157,9 @@ fn snapshot_numbers(measured: &Measurement, leader: &NodeResources) -> Option<Ve
     let operations = measured.count(counter::OPERATIONS);
     if measured.user_timing() == Timing::Sent && operations > 0 {
         // In a closed loop, latency is in proportion to that time (Little's law).
-        let total_us = |(_, of): (_, &Latencies)| LatencySummary::of(of).mean_us * of.len() as f64;
+        let total_us = |(_, latencies): (_, &Latencies)| {
+            LatencySummary::of(latencies).mean_us * latencies.len() as f64
+        };
         let mean_us = measured.wholes(Timing::Sent).map(total_us).sum::<f64>() / operations as f64;
         numbers.push((quantity::SNAPSHOT_DELAY_US.to_owned(), mean_us * (with - without).max(0.0)));
     }
@@ -212,9 +216,12 @@ fn timeline(measured: &Measurement) -> Vec<TimelinePoint> {
         for (kind, count) in &rest.operations {
             *before.operations.entry(kind.clone()).or_default() += count;
         }
-        for (kind, of) in &rest.kinds {
-            before.kinds.entry(kind.clone()).or_insert(TimelineKind { errors: 0, ..*of }).errors +=
-                of.errors;
+        for (kind, counts) in &rest.kinds {
+            before
+                .kinds
+                .entry(kind.clone())
+                .or_insert(TimelineKind { errors: 0, ..*counts })
+                .errors += counts.errors;
         }
         if before.p50_us == 0 {
             before.p50_us = rest.p50_us;

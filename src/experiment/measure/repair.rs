@@ -98,7 +98,7 @@ pub(super) fn measure(
     repaired.witness.read_back(&mut reader);
     repaired.witness.join(others);
     let unclean = repaired.cluster.stop();
-    let all = |of: fn(&Repair) -> f64| repairs.iter().map(of).collect::<Vec<f64>>();
+    let all = |measure: fn(&Repair) -> f64| repairs.iter().map(measure).collect::<Vec<f64>>();
     let samples = [
         (quantity::REPAIR_SECONDS.to_owned(), all(|repair| repair.took.as_secs_f64())),
         match busy {

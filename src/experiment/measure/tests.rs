@@ -121,7 +121,9 @@ fn sorts() -> Vec<String> {
         }
     }
     // The parameter `store` is declared to apply to loads alone.
-    all.retain(|sort| point(&[sort]).is_some_and(|of| of.has_load() || of.measures_distkv()));
+    all.retain(|sort| {
+        point(&[sort]).is_some_and(|trial| trial.has_load() || trial.measures_distkv())
+    });
     assert!(all.len() >= 17, "{all:?}");
     all
 }

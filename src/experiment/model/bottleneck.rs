@@ -99,9 +99,10 @@ fn cores_share(result: &TrialResult, run: &PhaseResult) -> Option<f64> {
 
 /// The share of the clients' waiting that the leader's syncs account for.
 fn disk_share(run: &PhaseResult) -> Option<f64> {
-    let waited_us: f64 = run.latency.values().map(|of| of.mean_us * of.count as f64).sum();
+    let waited_us: f64 =
+        run.latency.values().map(|latency| latency.mean_us * latency.count as f64).sum();
     let writes =
         [quantity::PUT, quantity::RMW].into_iter().filter_map(|kind| run.latency.get(kind));
-    let writes: u64 = writes.map(|of| of.count).sum();
+    let writes: u64 = writes.map(|latency| latency.count).sum();
     Some(run.numbers.get(quantity::STAGE_SYNC_US)? * writes as f64 / waited_us)
 }

@@ -47,7 +47,9 @@ impl Parameters {
     fn operations(&self) -> Vec<&'static str> {
         let shares = match self.named_workload().map(|workload| workload.proportions) {
             _ if !self.command.is_empty() => [1.0; 4],
-            Some(of) => [of.update + of.insert, of.read, of.scan, of.read_modify_write],
+            Some(shares) => {
+                [shares.update + shares.insert, shares.read, shares.scan, shares.read_modify_write]
+            }
             None => [1.0 - self.read_share, self.read_share, 0.0, 0.0],
         };
         [PUT, GET, SCAN, RMW]

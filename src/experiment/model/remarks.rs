@@ -75,8 +75,8 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     let paced = config
         .trace
         .as_ref()
-        .filter(|of| of.millis > 0)
-        .map(|of| of.operations as f64 * 1e3 * config.trace_speed / of.millis as f64);
+        .filter(|trace| trace.millis > 0)
+        .map(|trace| trace.operations as f64 * 1e3 * config.trace_speed / trace.millis as f64);
     let offered = paced.unwrap_or(offered);
     let is_behind = is_judged && offered > 0.0 && fell_behind(offered, run.seconds, run.operations);
     let found = run.numbers.get(quantity::CLIENTS_COUNT).copied().unwrap_or(0.0);

@@ -316,7 +316,7 @@ impl PhaseResult {
     pub fn served(&self) -> u64 {
         let is_open = !self.service_latency.is_empty();
         let latency = if is_open { &self.service_latency } else { &self.latency };
-        latency.values().map(|of| of.count).sum::<u64>().max(self.operations)
+        latency.values().map(|summary| summary.count).sum::<u64>().max(self.operations)
     }
 
     /// True if the leader and its round are the same at both ends of the phase. Only then do the

@@ -157,6 +157,6 @@ mod tests {
         assert_eq!((found.median, found.low), (3.0, Some(0.0)));
         let found = Estimate::of_mean(&[0.7; 3]).unwrap();
         assert_eq!((found.median, found.low, found.high), (0.7, Some(0.7), Some(0.7)));
-        assert_eq!(Estimate::of_mean(&[1.0, 4.0]).map(|of| of.low), Some(None));
+        assert_eq!(Estimate::of_mean(&[1.0, 4.0]).map(|estimate| estimate.low), Some(None));
     }
 }

@@ -107,7 +107,8 @@ fn parameters() -> Vec<String> {
 fn metrics(has_unit: bool) -> Vec<String> {
     let all = METRICS.iter().zip(MEANINGS).filter(|(row, _)| row.unit.is_some() == has_unit);
     all.map(|(row, words)| {
-        let column = row.column.map(|of| format!(" Its column is `{}`.", of.1)).unwrap_or_default();
+        let column =
+            row.column.map(|column| format!(" Its column is `{}`.", column.1)).unwrap_or_default();
         format!("`{}` | {} | {}{column}", row.name, row.metric().unit(), plain(words))
     })
     .collect()
@@ -159,11 +160,11 @@ fn claims(are_checks: bool) -> Vec<String> {
     let (all, catalogue) = Catalogue::built_in().unwrap();
     let file: toml::Table = BUILT_IN_CLAIMS.parse().unwrap();
     let row = |claim: &toml::Value| {
-        let [name, id, of, words] =
+        let [name, id, experiment_id, words] =
             ["name", "id", "experiment", "claim"].map(|key| claim[key].as_str().unwrap());
-        let experiment = all.iter().find(|one| one.id == of).unwrap().name();
+        let experiment = all.iter().find(|one| one.id == experiment_id).unwrap().name();
         let is_listed = claim.get("check").is_some() == are_checks
-            && (!are_checks || catalogue.question(of).is_some());
+            && (!are_checks || catalogue.question(experiment_id).is_some());
         is_listed.then(|| format!("`{name}` | {id} | `{experiment}` | {words}."))
     };
     file["claims"].as_array().unwrap().iter().filter_map(row).collect()

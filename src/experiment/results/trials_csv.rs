@@ -136,17 +136,18 @@ fn parameter_cell(value: Value, divisor: f64) -> String {
 fn row(result: &TrialResult, contents: &[Content]) -> Vec<String> {
     let (config, valid) = (&result.trial.parameters(), result.is_valid().then_some(result));
     let parameters = config.by_name();
-    let latency =
-        |kind: &str| valid?.phase(Phase::Run)?.latency.get(kind).filter(|of| of.count > 0);
+    let latency = |kind: &str| {
+        valid?.phase(Phase::Run)?.latency.get(kind).filter(|summary| summary.count > 0)
+    };
     let cells = contents.iter().map(|content| match content {
         Content::Shards(at) => config.code.split('+').nth(*at).unwrap_or_default().to_owned(),
         Content::Parameter(name, divisor) => parameter_cell(parameters[*name].clone(), *divisor),
         Content::Metric(metric, divisor) => {
-            cell(valid.and_then(|of| Some(metric.known_of(of)? / divisor)))
+            cell(valid.and_then(|result| Some(metric.known_of(result)? / divisor)))
         }
         Content::Notes => valid.map(notes).unwrap_or_default().join("; "),
-        Content::Count(kind) => cell(latency(kind).map(|of| of.count as f64)),
-        Content::Mean(kind) => cell(latency(kind).map(|of| of.mean_us / 1e6)),
+        Content::Count(kind) => cell(latency(kind).map(|summary| summary.count as f64)),
+        Content::Mean(kind) => cell(latency(kind).map(|summary| summary.mean_us / 1e6)),
     });
     origin(result).into_iter().chain(cells).collect()
 }
@@ -228,8 +229,9 @@ mod tests {
         // An invalid trial has a row, too, but its measurements are left out.
         assert!(lines[2].contains(",0,\"late, \"\"again\"\"\","));
         let from_the_end = columns().into_iter().rev().zip(lines[2].rsplit(','));
-        let measured = from_the_end
-            .filter(|((_, of), _)| !matches!(of, Content::Parameter(..) | Content::Shards(_)));
+        let measured = from_the_end.filter(|((_, content), _)| {
+            !matches!(content, Content::Parameter(..) | Content::Shards(_))
+        });
         let measured = Vec::from_iter(measured.map(|(_, cell)| cell));
         assert!(measured.len() > 60 && measured.concat().is_empty(), "{measured:?}");
         let distinct: std::collections::BTreeSet<&&str> = names.iter().collect();

@@ -184,7 +184,8 @@ impl PlanRun<'_> {
             });
             let is_for_claim = of_claims <= of_others * CLAIMS_TIMES;
             let best = candidates.iter().max_by(|one, other| {
-                let [first, second] = [one, other].map(|of| of.is_for_claim == is_for_claim);
+                let [first, second] =
+                    [one, other].map(|candidate| candidate.is_for_claim == is_for_claim);
                 (first, one.rank.0)
                     .cmp(&(second, other.rank.0))
                     .then(one.rank.1.total_cmp(&other.rank.1))
@@ -244,7 +245,7 @@ impl PlanRun<'_> {
             let is_planned = |point: &String| planned.iter().any(|known| known.0 == *point);
             let own = planned
                 .iter()
-                .filter(|of| wished.contains(&of.0) || conditions.as_ref() == Some(&of.1));
+                .filter(|known| wished.contains(&known.0) || conditions.as_ref() == Some(&known.1));
             let points: Vec<Parameters> = own.map(|(.., point)| point.clone()).collect();
             let time = effort.forecast(self.plan.time_of(experiment, &points));
             let seconds = time.as_secs_f64().max(1e-3);

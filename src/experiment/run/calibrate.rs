@@ -155,7 +155,7 @@ fn try_one(
 
 /// Fits the CPU costs to the CPU time that the nodes and the generator used.
 fn fit(measured: &[(TrialConfig, PhaseResult)]) -> Costs {
-    let is_node = |of: &&NodeResources| of.role == quantity::NODE;
+    let is_node = |process: &&NodeResources| process.role == quantity::NODE;
     let rows = measured.iter().flat_map(|(_, run)| run.nodes.iter().filter(is_node));
     let rows: Vec<([f64; 5], f64)> = rows
         .map(|node| {

@@ -237,7 +237,7 @@ impl<'a> Runner<'a> {
             guard::needed_together(trials.iter().map(|trial| trial.parameters())),
         )?;
         let dirs: Vec<PathBuf> =
-            trials.iter().map(|of| self.out.join("work").join(of.id())).collect();
+            trials.iter().map(|trial| self.out.join("work").join(trial.id())).collect();
         dirs.iter().try_for_each(|dir| remove_dir(dir).and_then(|()| make_dir(dir)))?;
         let placed: Vec<_> = configs().zip(dirs.iter().map(PathBuf::as_path)).collect();
         let (started_at, others) = (provenance::now_rfc3339(), OtherPrograms::now());

@@ -234,7 +234,7 @@ impl Fleet {
         let lost = || TrialError::Failed(format!("host {name}: lost while it ran the trial"));
         let pipe = self.pipe(load).ok_or_else(lost)?;
         let traces =
-            trials.iter().filter_map(|of| Some((*of.typed().replayed()?).clone())).collect();
+            trials.iter().filter_map(|trial| Some((*trial.typed().replayed()?).clone())).collect();
         let outcome = pipe.begin(Ask::Trials(trials, places, self.loads().split_off(1), traces));
         let mut told: Option<Instant> = None;
         loop {

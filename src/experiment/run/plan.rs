@@ -161,8 +161,10 @@ impl Plan {
     /// Enters into the efforts what this run wants of its experiments.
     fn note_wanted(&mut self, catalogue: &Catalogue) {
         let begun: BTreeSet<String> = self.kept().map(|one| one.trial.experiment.clone()).collect();
-        for file in
-            self.files.iter().filter(|one| self.trials.iter().any(|of| of.experiment == one.id))
+        for file in self
+            .files
+            .iter()
+            .filter(|one| self.trials.iter().any(|trial| trial.experiment == one.id))
         {
             let is_new = !begun.contains(&file.id) || !self.efforts.0.contains_key(&file.id);
             let effort = self.efforts.0.entry(file.id.clone()).or_default();
@@ -362,7 +364,9 @@ fn problem(
 ) -> Option<String> {
     for claim in &request.claims {
         let has = |side| {
-            trials.iter().any(|of| of.experiment == claim.experiment && of.parameters().has(side))
+            trials
+                .iter()
+                .any(|trial| trial.experiment == claim.experiment && trial.parameters().has(side))
         };
         if overrides.is_of(&claim.experiment) {
             return Some(format!(

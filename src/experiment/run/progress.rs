@@ -108,7 +108,8 @@ fn names(trials: &[Trial]) -> Vec<String> {
         let policy = config.policy.trim_end_matches(&config.code).trim_end();
         format!("{experiment} {policy} {} {} B {}", config.code, config.value_bytes, config.backend)
     };
-    let all: Vec<_> = trials.iter().map(|of| (short(of), of.parameters().by_name())).collect();
+    let all: Vec<_> =
+        trials.iter().map(|trial| (short(trial), trial.parameters().by_name())).collect();
     let (mut firsts, mut varied) = (BTreeMap::new(), BTreeSet::new());
     for (name, parameters) in &all {
         let first = *firsts.entry(name).or_insert(parameters);

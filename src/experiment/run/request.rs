@@ -151,7 +151,8 @@ impl Request {
                 "no experiment '{name}', and no such claim; {remedy}"
             )));
         }
-        let is_claimed = |one: &Experiment| self.claims.iter().any(|of| of.experiment == one.id);
+        let is_claimed =
+            |one: &Experiment| self.claims.iter().any(|claim| claim.experiment == one.id);
         let has_profile = |one: &Experiment| one.profile.contains_key(&self.profile);
         let is_chosen = |one: &&Experiment| match self.is_for_all() {
             // Every file has the usual profiles; any other profile is that of the files which name it.

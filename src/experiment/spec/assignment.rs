@@ -65,7 +65,8 @@ impl Assignment {
 
 /// The items of a list, at least one. Commas part them, and so do blanks between numbers.
 fn items(key: &str, written: &str) -> Vec<String> {
-    let is_array = Parameters::default().by_name().get(key).is_some_and(|of| of.is_array());
+    let is_array =
+        Parameters::default().by_name().get(key).is_some_and(|default| default.is_array());
     if is_array || Parameter::named(key).is_verbatim || key == REPEATS {
         return vec![written.to_owned()];
     }

@@ -87,10 +87,10 @@ impl Experiment {
         }
         let x = x.map(|name| varied(name, &points)).transpose()?;
         let is_number =
-            |metric: &Metric| metric.latency().is_none_or(|of| of.1 != Statistic::Whole);
+            |metric: &Metric| metric.latency().is_none_or(|latency| latency.1 != Statistic::Whole);
         if let Some(metric) = metrics
             .iter()
-            .find(|of| !is_number(of) || !points.iter().any(|point| point.records(of)))
+            .find(|metric| !is_number(metric) || !points.iter().any(|point| point.records(metric)))
         {
             return Err(format!(
                 "--metric {metric}: these trials have no such number; try throughput or all_p99"
@@ -102,7 +102,8 @@ impl Experiment {
             self.baseline.as_deref(),
             x.as_deref(),
         );
-        let texts = Vec::from_iter(metrics.iter().map(|of| (of.to_string(), of.what())));
+        let texts =
+            Vec::from_iter(metrics.iter().map(|metric| (metric.to_string(), metric.what())));
         let asked = Vec::from_iter(texts.iter().map(|(name, words)| (&**name, &**words, &**name)));
         let mut figures =
             self.usual_figures(&layout, &points, if asked.is_empty() { &FIGURES } else { &asked });
@@ -155,15 +156,15 @@ impl Experiment {
         };
         // What the leader sends is the difference between policies that code.
         let puts = Metric::percentile(quantity::PUT, 50.0);
-        let coding = points
-            .iter()
-            .filter(|of| of.measures_distkv() && of.policy != "replicate" && of.records(&puts));
+        let coding = points.iter().filter(|point| {
+            point.measures_distkv() && point.policy != "replicate" && point.records(&puts)
+        });
         let policies = BTreeSet::from_iter(coding.map(|point| &point.policy));
         let is_wanted = |name| match name {
             GAIN => self.baseline.is_some(),
             SENT => policies.len() > 1,
             "get-p50" | "get-p99" | "put-p50" | "put-p99" => {
-                points.iter().any(|of| of.put_share().fract() > 0.0)
+                points.iter().any(|point| point.put_share().fract() > 0.0)
             }
             _ => true,
         };

@@ -195,9 +195,10 @@ enum KindName {
 impl FigureSpec {
     /// True if `other` draws the same data in the same kind of plot, whatever its id and title.
     pub fn is_like(&self, other: &Self) -> bool {
-        let drawn = |of: &Self| {
-            let what = (of.kind.clone(), of.x.clone(), of.y.clone(), of.series.clone());
-            (what, of.only.clone(), of.adjusted.ratio, of.adjusted.facet.clone())
+        let drawn = |figure: &Self| {
+            let what =
+                (figure.kind.clone(), figure.x.clone(), figure.y.clone(), figure.series.clone());
+            (what, figure.only.clone(), figure.adjusted.ratio, figure.adjusted.facet.clone())
         };
         drawn(self) == drawn(other)
     }

@@ -57,7 +57,9 @@ pub(crate) fn write(
     }
     let earlier = Experiment::all_in(&to).unwrap_or_default();
     let earlier = || earlier.iter().filter(|one| Path::new(&one.file).starts_with(&to));
-    for one in experiments.iter().filter(|one| trials.iter().any(|of| of.experiment == one.id)) {
+    for one in
+        experiments.iter().filter(|one| trials.iter().any(|trial| trial.experiment == one.id))
+    {
         // Each id has one file, whatever its original is called by now.
         let name = match earlier().find(|other| other.id == one.id) {
             Some(other) => other.name().to_owned(),
@@ -108,7 +110,7 @@ impl Experiment {
         [folder.to_owned()]
             .into_iter()
             .chain(below)
-            .map(|of| of.join(workload_file(name)))
+            .map(|parent| parent.join(workload_file(name)))
             .find(|path| path.is_file())
     }
 }

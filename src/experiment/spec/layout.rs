@@ -93,7 +93,7 @@ pub(super) fn varied(name: &str, points: &[Parameters]) -> Result<String, String
     };
     let found = keys
         .iter()
-        .find(|key| *key == start || key.rsplit_once('_').is_some_and(|of| of.0 == start));
+        .find(|key| *key == start || key.rsplit_once('_').is_some_and(|parts| parts.0 == start));
     found
         .cloned()
         .ok_or_else(|| format!("--x {name}: the trials vary only these: {}", keys.join(", ")))

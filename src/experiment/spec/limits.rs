@@ -22,12 +22,12 @@ pub(crate) fn check_total(trials: usize) -> Result<(), SpecError> {
     check("all experiments together", "trials", trials as u64, TRIALS_MAX)
 }
 
-fn check(of: &str, what: &str, count: u64, most: u64) -> Result<(), SpecError> {
+fn check(origin: &str, what: &str, count: u64, most: u64) -> Result<(), SpecError> {
     if count <= most {
         return Ok(());
     }
     let reason = format!("{count} {what} are above the limit of {most}: ask for fewer in one run");
-    Err(SpecError::Value { file: of.to_owned(), reason })
+    Err(SpecError::Value { file: origin.to_owned(), reason })
 }
 
 const POINTS_MAX: u64 = 10_000;

@@ -67,8 +67,9 @@ impl Overrides {
         for Experiment { id, .. } in experiments {
             let (had, wanted) = (all.0.get(id), self.0.get(id));
             if had != wanted && ran(id) {
-                let name = |of: Option<&Vec<String>>| {
-                    of.map_or("as written".to_owned(), |set| format!("with {}", set.join(", ")))
+                let name = |assignments: Option<&Vec<String>>| {
+                    assignments
+                        .map_or("as written".to_owned(), |set| format!("with {}", set.join(", ")))
                 };
                 let (had, wanted) = (name(had), name(wanted));
                 let clash = format!("it has trials of {id} {had}, and these would be {wanted}");

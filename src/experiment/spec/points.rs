@@ -192,8 +192,11 @@ fn complete_records(table: &mut Values, workload: Option<&Workload>) -> Result<(
     let value_bytes =
         workload.map(Workload::record_bytes_mean).or_else(|| count(table.get("value_bytes")?));
     let value_bytes = value_bytes.unwrap_or(Parameters::default().value_bytes).max(1);
-    let bounds =
-        [data_bytes.map(|all| all / value_bytes), most, workload.map(|of| of.record_count)];
+    let bounds = [
+        data_bytes.map(|all| all / value_bytes),
+        most,
+        workload.map(|workload| workload.record_count),
+    ];
     if let Some(stored @ 1..) = table.get("stored_bytes").and_then(count) {
         table.insert("records".to_owned(), (stored / value_bytes).max(1).cast_signed().into());
     } else if let Some(records) = bounds.into_iter().flatten().min() {

@@ -42,8 +42,9 @@ pub(super) fn kept_name(name: &str, operations: u64, speed: f64) -> String {
 
 /// What the user should know of the traces of these points, each line once.
 pub(crate) fn notes(points: impl Iterator<Item = Parameters>) -> Vec<String> {
-    let traces =
-        points.filter_map(|of| Some((of.trace.clone()?.digest, (of.replayed()?, of.workload))));
+    let traces = points.filter_map(|point| {
+        Some((point.trace.clone()?.digest, (point.replayed()?, point.workload)))
+    });
     let lines = |(trace, name): &(std::sync::Arc<Trace>, String)| {
         Vec::from_iter(trace.notes.iter().map(|line| format!("{name}: {line}")))
     };

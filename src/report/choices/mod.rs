@@ -94,8 +94,10 @@ impl Choices {
         let mut rows = Vec::from_iter(rows);
         rows.sort_by_cached_key(|row| {
             // No parameter is negative, so the bits of numbers have their order.
-            let conditions =
-                row.conditions.iter().map(|of| (of.as_f64().map(f64::to_bits), of.to_string()));
+            let conditions = row
+                .conditions
+                .iter()
+                .map(|value| (value.as_f64().map(f64::to_bits), value.to_string()));
             let config = &row.trials[0].trial.parameters();
             (
                 Vec::from_iter(conditions),
@@ -153,7 +155,7 @@ fn numbers(
         stored,
         mean(Metric::Throughput),
         estimate(Metric::Throughput)
-            .and_then(|of| Some((100.0 * (of.high? / of.median - 1.0)).ceil())),
+            .and_then(|rate| Some((100.0 * (rate.high? / rate.median - 1.0)).ceil())),
         mean(Metric::percentile(ALL_KINDS, 50.0)),
         mean(Metric::percentile(ALL_KINDS, 99.0)),
         cost.and_then(|cost| prices.of_million(&cost)),

@@ -52,7 +52,7 @@ pub(crate) fn figure(
             let own = rows.iter().filter(|row| row.is_selected(experiment, spec));
             let config = own
                 .map(|row| row.result.trial.parameters())
-                .find(|of| line.name.starts_with(&of.label))?;
+                .find(|point| line.name.starts_with(&point.label))?;
             let point = line.points.first_mut()?;
             point.y = Estimate { median: number(&config)?, low: None, high: None, ..point.y };
             (point.hollow, point.notes) = (false, vec!["calculated"]);
@@ -63,18 +63,18 @@ pub(crate) fn figure(
         data.origin.remarks.clear();
         Some(Facet { value: column.into(), name: name.to_owned(), data })
     };
-    let failures = calculated(["absent_nodes", "failures tolerated", "nodes"], |of| {
-        of.tolerated().map(f64::from)
+    let failures = calculated(["absent_nodes", "failures tolerated", "nodes"], |point| {
+        point.tolerated().map(f64::from)
     });
-    let nines = calculated([NINES, "loss a year: 1 in 10^x", "x"], |of| {
-        Some(-durability::yearly_loss(of.parsed_code().ok()?, DiskFailures::default()).log10())
+    let nines = calculated([NINES, "loss a year: 1 in 10^x", "x"], |point| {
+        Some(-durability::yearly_loss(point.parsed_code().ok()?, DiskFailures::default()).log10())
     });
     facets.extend(failures.into_iter().chain(nines));
     // Traffic and disk come from the trials of the puts, whose remarks must count once.
     facets
         .iter_mut()
-        .filter(|of| of.name.ends_with("B/B"))
-        .for_each(|of| of.data.origin.remarks.clear());
+        .filter(|facet| facet.name.ends_with("B/B"))
+        .for_each(|facet| facet.data.origin.remarks.clear());
     let mut whole = FigureData::of_facets(spec, facets)?;
     (whole.adjusted.facet, whole.adjusted.own_y) = (Some("quantity".to_owned()), true);
     Some(whole)
@@ -101,11 +101,11 @@ pub(super) fn table(experiment: &Experiment, results: &[TrialResult]) -> Option<
                 .series
                 .iter()
                 .find(|line| line.name == name)
-                .and_then(|of| of.points.first());
+                .and_then(|line| line.points.first());
             notes.extend(
                 point
-                    .filter(|of| of.hollow)
-                    .map(|of| format!("{}: {}", facet.name, of.notes.join(", "))),
+                    .filter(|point| point.hollow)
+                    .map(|point| format!("{}: {}", facet.name, point.notes.join(", "))),
             );
             fields.push(point.map_or(Field::Empty, |point| match point.y.median {
                 nines if facet.value == NINES => Field::Number(10_f64.powf(-nines)),

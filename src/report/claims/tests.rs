@@ -15,11 +15,11 @@ fn claims(threshold: f64) -> Claims {
 }
 
 fn results(repeats: u32) -> Vec<TrialResult> {
-    let of = |repeat: u32, policy: &str, us: u64| {
+    let trial_of = |repeat: u32, policy: &str, us: u64| {
         let config = TrialConfig { policy: policy.to_owned(), ..TrialConfig::default() };
         sample("E1", repeat, config, us + 3 * u64::from(repeat))
     };
-    (0..repeats).flat_map(|r| [of(r, "craft", 500), of(r, "replicate", 1000)]).collect()
+    (0..repeats).flat_map(|r| [trial_of(r, "craft", 500), trial_of(r, "replicate", 1000)]).collect()
 }
 
 #[test]

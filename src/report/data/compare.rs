@@ -127,9 +127,10 @@ impl<'g, 'a> Comparison<'g, 'a> {
     pub fn name(&self, plain: String) -> String {
         let bases = || self.pairs.iter().map(|[_, base]| base);
         let trials = bases().flat_map(|base| base.trials.values());
-        let is_by_tolerance =
-            trials.clone().any(|of| of.trial.parameters().baseline_by == BaselineBy::Tolerance);
-        if trials.map(|of| of.trial.parameters().nodes).collect::<BTreeSet<_>>().len() > 1 {
+        let is_by_tolerance = trials
+            .clone()
+            .any(|result| result.trial.parameters().baseline_by == BaselineBy::Tolerance);
+        if trials.map(|result| result.trial.parameters().nodes).collect::<BTreeSet<_>>().len() > 1 {
             let alike = if is_by_tolerance {
                 "with as many failures tolerated"
             } else {
@@ -155,7 +156,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
         match names.first() {
             Some(name) if names.len() == 1 && is_a_series => (*name).clone(),
             Some(_) | None if plain == "copies" => {
-                let trials = Vec::from_iter(bases().flat_map(|of| of.trials.values().copied()));
+                let trials = Vec::from_iter(bases().flat_map(|spot| spot.trials.values().copied()));
                 super::words::legend(&["policy".to_owned()], &[], &trials).unwrap_or(plain)
             }
             Some(_) | None => plain,
@@ -205,7 +206,8 @@ pub(crate) fn paired_ratio(
     if !cell.values().chain(base.values()).any(|result| metric.lacks_operations(result)) {
         return Some(ratio.with_slack(slack));
     }
-    let [own, base] = [cell, base].map(|of| metric.estimate(&Vec::from_iter(of.values().copied())));
+    let [own, base] =
+        [cell, base].map(|trials| metric.estimate(&Vec::from_iter(trials.values().copied())));
     Some(Estimate { median: own?.median / base?.median, low: None, high: None, ..ratio })
 }
 

@@ -67,12 +67,12 @@ impl FigureData {
             set_up.retain(|own| data.axes.iter().any(|other| other.values == own.values));
             whole.axes.extend(set_up);
         }
-        let of = |facet: &Facet| -> Vec<Ratio> {
+        let ratios_of = |facet: &Facet| -> Vec<Ratio> {
             let at = |ratio: &Ratio| format!("{}, {}", ratio.x_text, facet.name);
             let all = facet.data.ratios.iter();
             all.map(|ratio| Ratio { x_text: at(ratio), ..ratio.clone() }).collect()
         };
-        whole.ratios = facets.iter().flat_map(of).collect();
+        whole.ratios = facets.iter().flat_map(ratios_of).collect();
         whole.adjusted = spec.adjusted.clone();
         whole.plot = Plot::Facets(facets);
         Some(whole)
@@ -101,11 +101,11 @@ impl FigureData {
         let ratios = &self.ratios;
         let Plot::Points(points) = &mut self.plot else { return Some(self) };
         for line in &mut points.series {
-            let of = |point: &Point| {
+            let as_ratio = |point: &Point| {
                 let is_it = |r: &&Ratio| r.series == line.name && r.x_text == point.x_text;
                 Some(Point { y: ratios.iter().find(is_it)?.ratio, ..point.clone() })
             };
-            line.points = line.points.iter().filter_map(of).collect();
+            line.points = line.points.iter().filter_map(as_ratio).collect();
         }
         points.series.retain(|line| !line.points.is_empty());
         points.bounds = bounds_over_full_copies(points);
@@ -121,7 +121,7 @@ impl FigureData {
 fn remove_empty_places(Points { categories, series, bounds, .. }: &mut Points) {
     let Some(names) = categories else { return };
     let is_used =
-        |name: &String| series.iter().flat_map(|of| &of.points).any(|at| at.x_text == *name);
+        |name: &String| series.iter().flat_map(|line| &line.points).any(|at| at.x_text == *name);
     let used = names.iter().enumerate().filter(|(_, name)| is_used(name));
     let (places, kept): (Vec<f64>, _) = used.map(|(at, name)| (at as f64, name.clone())).unzip();
     *names = kept;

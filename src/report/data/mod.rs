@@ -279,13 +279,13 @@ impl FigureData {
 }
 
 fn axes(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<AxisValues> {
-    let of = |key: &str, values: &[Value]| AxisValues {
+    let axis_of = |key: &str, values: &[Value]| AxisValues {
         key: key.to_owned(),
         values: values.iter().map(|value| (words::place_text(key, value), value.clone())).collect(),
     };
-    let mut axes = vec![of(&spec.x, &grid.xs)];
+    let mut axes = vec![axis_of(&spec.x, &grid.xs)];
     if let FigureKind::Surface { y_axis, .. } = &spec.kind {
-        axes.push(of(y_axis, &grid.ys));
+        axes.push(axis_of(y_axis, &grid.ys));
     }
     let mut set_up = words::set_up(&Vec::from_iter(grid.trials()));
     set_up.retain(|one| axes.iter().all(|axis| axis.key != one.key));

@@ -99,9 +99,9 @@ fn is_recorded(spec: &FigureSpec, config: &Parameters) -> bool {
 
 /// Names the parameters in which two trials of one point differ.
 fn differing(mixed: &Mixed, results: &[TrialResult]) -> String {
-    let of = |id: &String| results.iter().find(|result| result.id == *id);
+    let find = |id: &String| results.iter().find(|result| result.id == *id);
     let [one, other] = [&mixed.one, &mixed.other]
-        .map(|id| of(id).map(|found| found.trial.parameters().by_name()).unwrap_or_default());
+        .map(|id| find(id).map(|found| found.trial.parameters().by_name()).unwrap_or_default());
     let keys = one.keys().filter(|key| one.get(*key) != other.get(*key) && *key != "costs");
     let keys = keys.map(String::as_str).collect::<Vec<_>>().join(" and ");
     format!("trials that differ in {keys} would be one point: name that in series, facet or only")
@@ -121,11 +121,11 @@ fn no_ratio(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -> Str
         }
         let groups = Grid::of(experiment, spec, rows).map(|grid| grid.groups).unwrap_or_default();
         let names: Vec<&str> = groups.iter().map(|group| group.name.as_str()).collect();
-        if let Some(of) = of
+        if let Some(wanted) = of
             .as_deref()
-            .filter(|of| !names.is_empty() && !groups.iter().any(|one| one.is_named(of)))
+            .filter(|wanted| !names.is_empty() && !groups.iter().any(|one| one.is_named(wanted)))
         {
-            return format!("of: no series is '{of}'; there are {}", names.join(", "));
+            return format!("of: no series is '{wanted}'; there are {}", names.join(", "));
         }
     }
     missing_ratios(experiment, spec, rows).unwrap_or_else(|| {

@@ -50,11 +50,13 @@ impl Surface {
         compared: &Comparison<'_, '_>,
         spec: &FigureSpec,
         y_key: &str,
-        of: Option<&str>,
+        series: Option<&str>,
         grid: &Grid<'_>,
     ) -> Option<Self> {
-        let first =
-            compared.pairs.iter().find(|[own, _]| of.is_none_or(|of| own.group.is_named(of)))?;
+        let first = compared
+            .pairs
+            .iter()
+            .find(|[own, _]| series.is_none_or(|series| own.group.is_named(series)))?;
         let [group, base] = first.map(|spot| spot.group);
         let axis = |key: &str, values: &[serde_json::Value]| {
             let place = |value: &serde_json::Value| {

@@ -70,7 +70,7 @@ pub(super) fn distributions(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Distribut
         return grid.groups.iter().filter_map(|group| latencies(operation, group)).collect();
     }
     let name = spec.y.to_string();
-    let of = |group: &Group<'_>| {
+    let distribution_of = |group: &Group<'_>| {
         // The samples of the phase `run`, or of the first phase that has any.
         let samples = trials(group).into_iter().filter_map(|trial| {
             let run = trial.phase(Phase::Run).and_then(|run| run.samples.get(&name));
@@ -87,7 +87,7 @@ pub(super) fn distributions(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Distribut
             median,
         })
     };
-    grid.groups.iter().filter_map(of).collect()
+    grid.groups.iter().filter_map(distribution_of).collect()
 }
 
 /// Number of the quantiles that stand for a histogram.

@@ -65,8 +65,10 @@ fn copies(code: &str) -> Option<String> {
 pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult]) -> Option<String> {
     let has = |key: &str| keys.iter().any(|known| known == key);
     let first = &trials.first()?.trial.parameters();
-    let code =
-        trials.iter().all(|of| of.trial.parameters().code == first.code).then_some(&first.code);
+    let code = trials
+        .iter()
+        .all(|result| result.trial.parameters().code == first.code)
+        .then_some(&first.code);
     let policy = place_text("policy", &first.policy.as_str().into());
     let is_ours = first.policy.parse::<distkv_core::config::NamedPolicy>().is_ok();
     let (system, said): (String, &[&str]) = match code {

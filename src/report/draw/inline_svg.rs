@@ -148,16 +148,16 @@ impl InlineSvg {
 }
 
 /// The attribute `fill` or `stroke` with its opacity; empty if the element has none.
-fn ink(line: &str, of: &str) -> String {
-    let colour = attribute(line, of);
+fn ink(line: &str, name: &str) -> String {
+    let colour = attribute(line, name);
     if colour.is_empty() || colour == "none" {
         return String::new();
     }
     let known = INKS.iter().find(|known| known.0 == colour);
     let colour = known.map_or(colour, |known| known.1);
     match attribute(line, "opacity") {
-        "" | "1" => format!(" {of}=\"{colour}\""),
-        part => format!(" {of}=\"{colour}\" opacity=\"{part}\""),
+        "" | "1" => format!(" {name}=\"{colour}\""),
+        part => format!(" {name}=\"{colour}\" opacity=\"{part}\""),
     }
 }
 

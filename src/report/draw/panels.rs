@@ -76,7 +76,7 @@ pub(super) fn without_count(name: &str) -> &str {
 /// For each series its name in the legend, the parameters behind the name, and true if it is
 /// simulated. The parameters decide the colour, so that a renamed series keeps it.
 pub(super) fn names(data: &FigureData) -> Vec<(String, String, bool)> {
-    let of = |name: &str, simulated: bool| {
+    let look_of = |name: &str, simulated: bool| {
         let name = without_count(name);
         let key = data
             .keys
@@ -87,13 +87,15 @@ pub(super) fn names(data: &FigureData) -> Vec<(String, String, bool)> {
     };
     match &data.plot {
         Plot::Points(points) => {
-            points.series.iter().map(|line| of(&line.name, line.simulated)).collect()
+            points.series.iter().map(|line| look_of(&line.name, line.simulated)).collect()
         }
         Plot::Stacked(bars) => {
             bars.parts.iter().map(|part| (part.name.clone(), part.name.clone(), false)).collect()
         }
-        Plot::Timeline(all) => all.iter().map(|one| of(&one.name, one.simulated)).collect(),
-        Plot::Distributions(all) => all.iter().map(|one| of(&one.name, one.simulated)).collect(),
+        Plot::Timeline(all) => all.iter().map(|one| look_of(&one.name, one.simulated)).collect(),
+        Plot::Distributions(all) => {
+            all.iter().map(|one| look_of(&one.name, one.simulated)).collect()
+        }
         Plot::Surface(_) | Plot::Facets(_) => Vec::new(),
     }
 }
@@ -104,8 +106,13 @@ pub(super) fn heights(stack: &Stack) -> impl Iterator<Item = f64> {
 }
 
 fn ys(data: &FigureData) -> Vec<f64> {
-    let ends = |of: &Estimate| {
-        [of.low.unwrap_or(of.median), of.median, of.high.unwrap_or(of.median)].into_iter()
+    let ends = |estimate: &Estimate| {
+        [
+            estimate.low.unwrap_or(estimate.median),
+            estimate.median,
+            estimate.high.unwrap_or(estimate.median),
+        ]
+        .into_iter()
     };
     match &data.plot {
         Plot::Points(points) => {

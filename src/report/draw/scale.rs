@@ -233,15 +233,15 @@ mod tests {
 
     #[test]
     fn a_person_decides_ends_and_steps() {
-        let of = |range, scale| {
+        let scale_of = |range, scale| {
             let axis = AxisSpec { range, scale, ..AxisSpec::default() };
             Scale::adjusted(&[900.0, 1500.0], true, &axis)
         };
-        assert!(of(None, Some(ScaleKind::Log)).log);
-        assert_eq!(texts(&of(Some([0.0, 4.0]), None)), ["0", "1", "2", "3", "4"]);
-        let wide = of(Some([10.0, 1000.0]), None);
+        assert!(scale_of(None, Some(ScaleKind::Log)).log);
+        assert_eq!(texts(&scale_of(Some([0.0, 4.0]), None)), ["0", "1", "2", "3", "4"]);
+        let wide = scale_of(Some([10.0, 1000.0]), None);
         assert_eq!((wide.log, texts(&wide).len()), (true, 5));
-        assert!(!of(Some([10.0, 1000.0]), Some(ScaleKind::Linear)).log);
+        assert!(!scale_of(Some([10.0, 1000.0]), Some(ScaleKind::Linear)).log);
         assert!((wide.share(10.0).abs(), wide.share(1000.0)) == (0.0, 1.0));
     }
 

@@ -74,14 +74,16 @@ impl Theme {
                     found().count(),
                 )
             };
-            let rarest = (0..Look::KINDS).min_by_key(|colour| alike(&|of| of.colour == *colour));
+            let rarest =
+                (0..Look::KINDS).min_by_key(|colour| alike(&|other| other.colour == *colour));
             let colour = own.fixed.or(rarest).unwrap_or(0);
-            let shade = (0..Look::SHADES)
-                .min_by_key(|shade| alike(&|of| (of.colour, of.shade) == (colour, *shade)).0);
+            let shade = (0..Look::SHADES).min_by_key(|shade| {
+                alike(&|other| (other.colour, other.shade) == (colour, *shade)).0
+            });
             let form =
                 (0..Look::KINDS).map(|step| (colour + step) % Look::KINDS).min_by_key(|form| {
-                    let (near, far) = alike(&|of| of.form == *form);
-                    (near, alike(&|of| (of.colour, of.form) == (colour, *form)), far)
+                    let (near, far) = alike(&|other| other.form == *form);
+                    (near, alike(&|other| (other.colour, other.form) == (colour, *form)), far)
                 });
             (own.colour, own.shade, own.form) = (colour, shade.unwrap_or(0), form.unwrap_or(0));
         }
@@ -90,11 +92,12 @@ impl Theme {
 
     pub(super) fn look(&self, name: &str, simulated: bool) -> Look {
         let find = |name: &str| self.series.iter().find(|known| known.name == name);
-        let look = |of: &Dressed| Look::new(of.colour, of.shade, of.form, simulated);
+        let look =
+            |series: &Dressed| Look::new(series.colour, series.shade, series.form, simulated);
         let own = look(find(plain(name)).unwrap_or(&Dressed::default()));
         // A configuration keeps its marker under a condition. Dashes and shades tell those apart.
         let whole = configuration(name).and_then(find);
-        Look { shape: whole.map_or(own.shape, |of| look(of).shape), ..own }
+        Look { shape: whole.map_or(own.shape, |series| look(series).shape), ..own }
     }
 
     /// A sheet's SVG with the inks of this theme.

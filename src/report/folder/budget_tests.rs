@@ -117,10 +117,10 @@ impl Bench {
         // A program of the last release reads the file, too.
         serde_json::from_str::<Vec<crate::claims::Decided>>(&text).unwrap();
         let rows: Vec<Value> = serde_json::from_str(&text).unwrap();
-        let of = |row: &Value| {
+        let read_row = |row: &Value| {
             (row["outcome"].as_str().unwrap().to_owned(), row["pairs"].as_u64().unwrap())
         };
-        rows.iter().map(of).collect()
+        rows.iter().map(read_row).collect()
     }
 }
 
@@ -241,7 +241,9 @@ fn quick_asks_nine_questions_in_thirteen_figures_and_leaves_time_for_its_claims(
     assert!(figures.len() == 9 && figures.iter().sum::<usize>() <= 13, "{figures:?}");
     let claims = defined.claims.claims.iter().filter(|claim| {
         let has = |side| {
-            plan.trials.iter().any(|of| of.experiment == claim.experiment && of.config.has(side))
+            plan.trials
+                .iter()
+                .any(|trial| trial.experiment == claim.experiment && trial.config.has(side))
         };
         !claim.check && claim.sides().iter().all(has)
     });

@@ -63,7 +63,7 @@ impl Definitions {
         request.only.retain(|given| {
             let given = given.trim();
             let is_it = |claim: &&Claim| {
-                let name = self.wordings.get(&claim.id).and_then(|of| of.name.as_ref());
+                let name = self.wordings.get(&claim.id).and_then(|wording| wording.name.as_ref());
                 [&claim.id].into_iter().chain(name).any(|own| own.eq_ignore_ascii_case(given))
                     && all.iter().any(|one| one.id == claim.experiment)
             };
@@ -142,9 +142,9 @@ impl Definitions {
             id.strip_prefix('T').and_then(|number| number.parse().ok()) > Some(LAST_WITHOUT_COPIES)
         };
         let was_run = |claim: &Claim| {
-            results.iter().any(|of| {
-                of.trial.experiment == claim.experiment
-                    && claim.sides().iter().any(|side| of.trial.parameters().has(side))
+            results.iter().any(|result| {
+                result.trial.experiment == claim.experiment
+                    && claim.sides().iter().any(|side| result.trial.parameters().has(side))
             })
         };
         if !kept::has_copies(dir)

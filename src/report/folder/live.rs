@@ -31,7 +31,8 @@ impl<'a> LiveReport<'a> {
     pub fn begin(plan: &'a Plan, defined: &'a Definitions) -> Result<Self, ResultError> {
         let (mut state, options) = (RunState::read(&plan.out)?, plan.request.options());
         let is_share = plan.request.share.is_some();
-        let has_trials = |one: &&Experiment| plan.trials.iter().any(|of| of.experiment == one.id);
+        let has_trials =
+            |one: &&Experiment| plan.trials.iter().any(|trial| trial.experiment == one.id);
         for one in plan.files.iter().filter(|one| is_share || has_trials(one)) {
             let all = state.options.get(&one.id).map(|earlier| joined(one, &options, earlier));
             state.options.insert(one.id.clone(), all.unwrap_or_else(|| options.clone()));

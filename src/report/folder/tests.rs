@@ -100,7 +100,7 @@ fn every_claim_has_a_name_of_its_own_which_its_verdict_shows() {
     let folder = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap();
     let Definitions { claims, wordings, .. } = &folder.defined;
     assert_eq!(
-        BTreeSet::from_iter(wordings.values().flat_map(|of| &of.name)).len(),
+        BTreeSet::from_iter(wordings.values().flat_map(|wording| &wording.name)).len(),
         claims.claims.len()
     );
     assert!(folder.decide().unwrap()[0].contains(" per node (large-puts) | E1 |"));

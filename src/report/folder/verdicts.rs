@@ -15,8 +15,9 @@ impl RunFolder<'_> {
         let is_as_written = |result: &&TrialResult| !overrides.is_of(&result.trial.experiment);
         let results: Vec<TrialResult> =
             self.results.iter().filter(is_as_written).cloned().collect();
-        let was_run =
-            |one: &Answer| results.iter().any(|of| of.trial.experiment == one.decided.experiment);
+        let was_run = |one: &Answer| {
+            results.iter().any(|result| result.trial.experiment == one.decided.experiment)
+        };
         let answers = claims.answer(&results, &self.efforts, wordings).into_iter().flatten();
         let mut answers: Vec<Answer> = answers.filter(was_run).collect();
         let json = serde_json::to_string_pretty(&answers);
@@ -29,7 +30,10 @@ impl RunFolder<'_> {
         }
         let [claims, checks] = [false, true].map(|is_check| {
             let stated = claims.claims.iter().filter(|claim| claim.check == is_check).count();
-            table(&Vec::from_iter(answers.iter().filter(|of| of.decided.check == is_check)), stated)
+            table(
+                &Vec::from_iter(answers.iter().filter(|answer| answer.decided.check == is_check)),
+                stated,
+            )
         });
         write_atomically(&dir.join("claims.md"), claims.as_bytes())?;
         if !checks.is_empty() {

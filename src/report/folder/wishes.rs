@@ -11,13 +11,13 @@ impl Guide for LiveReport<'_> {
     fn wishes(&self, experiment: &str, results: &[TrialResult]) -> Vec<Wish> {
         let plan = self.plan;
         let mut own =
-            Vec::from_iter(plan.experiments.iter().filter(|of| of.id == experiment).cloned());
+            Vec::from_iter(plan.experiments.iter().filter(|file| file.id == experiment).cloned());
         plan.overrides.let_follow(&mut own);
         plan.efforts.keep_wanted_figures(&mut own);
         let Some(own) = own.first() else { return Vec::new() };
         let is_for_claims = plan.request.is_for_claims(own);
         let is_asked =
-            |id: &str| !is_for_claims || plan.request.claims.iter().any(|of| of.id == id);
+            |id: &str| !is_for_claims || plan.request.claims.iter().any(|claim| claim.id == id);
         let mut wishes = Vec::new();
         if !plan.overrides.is_of(experiment) {
             let answers =
@@ -29,9 +29,10 @@ impl Guide for LiveReport<'_> {
                 Some(Wish::Answer { points, pairs, is_check: answer.decided.check })
             }));
         }
-        let is_listed = plan.efforts.0.get(experiment).is_some_and(|of| of.figures.is_some());
+        let is_listed =
+            plan.efforts.0.get(experiment).is_some_and(|effort| effort.figures.is_some());
         let is_named =
-            |id: &str| plan.request.only.iter().any(|of| of.trim().eq_ignore_ascii_case(id));
+            |id: &str| plan.request.only.iter().any(|named| named.trim().eq_ignore_ascii_case(id));
         let has_main = own.figures.iter().any(|spec| spec.adjusted.paper);
         let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
         for (index, spec) in own.figures.iter().enumerate().filter(|_| !is_for_claims) {

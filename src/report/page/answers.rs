@@ -32,7 +32,7 @@ impl<'a> Answered<'a> {
         let mut sorted = Vec::from_iter(experiments);
         sorted.sort_by_key(|one| catalogue.rank(&one.id));
         let claims = || verdicts.iter().filter(|one| !one.is_check());
-        let of = |one: &'a Experiment| {
+        let answer_of = |one: &'a Experiment| {
             let own = || figures.iter().copied().filter(|data| data.experiment == one.id);
             let mut figures = Vec::from_iter(own().filter(|data| data.adjusted.paper));
             figures.extend(own().next().filter(|_| figures.is_empty()));
@@ -47,8 +47,9 @@ impl<'a> Answered<'a> {
             let question = question.unwrap_or_else(|| format!("{}: {}.", one.id, one.title));
             Self { experiment: &one.id, question, text: text.unwrap_or_default(), figures, claims }
         };
-        let is_unknown =
-            |one: &&ShownClaim<'_>| experiments.iter().all(|of| of.id != one.experiment());
+        let is_unknown = |one: &&ShownClaim<'_>| {
+            experiments.iter().all(|experiment| experiment.id != one.experiment())
+        };
         let others = Self {
             experiment: "",
             question: "Other claims.".to_owned(),
@@ -56,7 +57,7 @@ impl<'a> Answered<'a> {
             figures: Vec::new(),
             claims: claims().filter(is_unknown).collect(),
         };
-        let all = sorted.into_iter().map(of).chain([others]);
+        let all = sorted.into_iter().map(answer_of).chain([others]);
         all.filter(|one| one.figures.len() + one.claims.len() > 0).collect()
     }
 

@@ -197,8 +197,9 @@ pub(super) fn undecided(all: &[ShownClaim<'_>]) -> Option<String> {
     };
     let mut reasons = Vec::from_iter(all.iter().filter(|one| one.is_undecided()).map(reason));
     reasons.sort_unstable();
-    let texts =
-        reasons.chunk_by(|one, other| one == other).map(|of| format!("{} {}", of.len(), of[0]));
+    let texts = reasons
+        .chunk_by(|one, other| one == other)
+        .map(|equal| format!("{} {}", equal.len(), equal[0]));
     let texts = Vec::from_iter(texts).join("; ");
     (!reasons.is_empty()).then(|| format!("This run leaves {} undecided: {texts}.", reasons.len()))
 }

@@ -36,8 +36,8 @@ pub(super) fn marks(results: &[TrialResult]) -> Vec<String> {
 
 /// The commit of the program. None if its checkout was gone or had changed at the time of the trial;
 /// `dirty` then says nothing about the build.
-fn commit(of: &Provenance) -> Option<&str> {
-    Some(of.commit.as_str()).filter(|commit| *commit != "unknown")
+fn commit(provenance: &Provenance) -> Option<&str> {
+    Some(provenance.commit.as_str()).filter(|commit| *commit != "unknown")
 }
 
 /// The first profile whose points include all of these trials; seeds are ignored.
@@ -132,8 +132,9 @@ mod tests {
     fn a_checkout_that_changed_after_the_build_is_not_taken_for_a_changed_build() {
         let said = |commit: &str| {
             let mut results = [sample("X", 0, TrialConfig::default(), 900)];
-            let of = &mut results[0].provenance;
-            (of.commit, of.dirty, of.source) = (commit.to_owned(), true, Some("d1".to_owned()));
+            let provenance = &mut results[0].provenance;
+            (provenance.commit, provenance.dirty, provenance.source) =
+                (commit.to_owned(), true, Some("d1".to_owned()));
             marks(&results).concat() + &table(&results).rows.concat().concat() + &citation(&results)
         };
         let (known, unknown) = (said("c1"), said("unknown"));

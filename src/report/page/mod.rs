@@ -344,11 +344,14 @@ impl Page<'_> {
         let budget = answers::next_budget(self.verdicts, self.efforts);
         options.retain(|option| option.0 != CLAIM_REPEATS && option.0 != "--budget");
         // A whole profile names none of its experiments, and so draws only its own figures.
-        let has_list =
-            |one: &&Experiment| self.efforts.0.get(&one.id).is_some_and(|of| of.figures.is_some());
+        let has_list = |one: &&Experiment| {
+            self.efforts.0.get(&one.id).is_some_and(|effort| effort.figures.is_some())
+        };
         if chosen.len() < self.content.experiments.len() && !chosen.iter().any(has_list) {
             // The id of an experiment would select its parts, too; that of a figure does not.
-            let id = |one: &&Experiment| one.figures.first().map_or(&one.id, |of| &of.id).clone();
+            let id = |one: &&Experiment| {
+                one.figures.first().map_or(&one.id, |figure| &figure.id).clone()
+            };
             let ids: Vec<String> = chosen.iter().map(id).collect();
             options.push(("--only".to_owned(), ids.join(",")));
         }
@@ -402,7 +405,7 @@ impl Page<'_> {
             let decides = self
                 .verdicts
                 .iter()
-                .filter(|one| one.figure.is_some_and(|of| of.id == data.id))
+                .filter(|one| one.figure.is_some_and(|figure| figure.id == data.id))
                 .collect();
             Figure { experiment, data, svg, command: self.command(experiment, data), decides }
         });

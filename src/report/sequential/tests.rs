@@ -78,7 +78,7 @@ fn every_ratio_ends_in_an_answer_whose_interval_holds_it() {
     let (mut rng, sequence) =
         (Rng::new(2), Sequence { threshold: 1.0, miss: 0.05, precision: 0.05 });
     for ((name, noise), ratio) in
-        NOISES.into_iter().flat_map(|one| [1.0, 1.04, 1.5].map(|of| (one, of)))
+        NOISES.into_iter().flat_map(|one| [1.0, 1.04, 1.5].map(|ratio| (one, ratio)))
     {
         let (mut missed, mut near) = (0, 0);
         for _ in 0..RUNS / 2 {
@@ -113,7 +113,7 @@ fn the_forecast_is_about_the_number_of_pairs_that_an_answer_takes() {
 #[test]
 fn the_intervals_of_figures_cover_with_fixed_repeats_and_with_chosen_ones() {
     let mut rng = Rng::new(3);
-    let covers = |of: Estimate| of.low.unwrap() <= 1.0 && 1.0 <= of.high.unwrap();
+    let covers = |estimate: Estimate| estimate.low.unwrap() <= 1.0 && 1.0 <= estimate.high.unwrap();
     for (name, noise) in NOISES {
         let mut covered = |estimate: &dyn Fn(&[f64]) -> Estimate| {
             let mut values = || Vec::from_iter((0..40).map(|_| noise(&mut rng).exp()));

@@ -23,14 +23,15 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
         (places(of_writes), figure("thesis-read-by-rate").map(|data| places(data)));
     let some = |is_large: bool, from: f64, to: f64| {
         let is_wanted =
-            |of: &&Place| of.is_large == is_large && (from..=to).contains(&of.rate_mbit);
+            |place: &&Place| place.is_large == is_large && (from..=to).contains(&place.rate_mbit);
         Vec::from_iter(writes.iter().filter(is_wanted).copied())
     };
     // The places at which the thesis finds that copies are faster.
     let lost =
-        |all: Vec<Place>| Vec::from_iter(all.into_iter().filter(|of| ratio(of.theirs) > 1.0));
+        |all: Vec<Place>| Vec::from_iter(all.into_iter().filter(|place| ratio(place.theirs) > 1.0));
     let (limited, fast) = (some(true, 1.0, 70.0), some(true, 1e4, 1e4));
-    let over_bound = limited.iter().flat_map(|of| [0, 1].map(|at| of.ours[at] / of.least[at]));
+    let over_bound =
+        limited.iter().flat_map(|place| [0, 1].map(|at| place.ours[at] / place.least[at]));
     let arithmetic = range(over_bound, short).map_or_else(String::new, |times| {
         format!(
             "From 200 kB on and at 1 to 70 Mbit/s, our writes take {times} times what arithmetic \
@@ -38,7 +39,7 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
             doubt(of_writes)
         )
     });
-    let costs = range(fast.iter().map(|of| of.ours[0]), number_text).map(|ours| {
+    let costs = range(fast.iter().map(|place| place.ours[0]), number_text).map(|ours| {
         format!(
             "The thesis's code makes that difference: its large coded writes take 207 to 470 ms \
              even at 10 Gbit/s, and ours {ours} ms."
@@ -77,9 +78,9 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
 
 /// Judges a finding by the `places` at which we have the same winner as the thesis.
 fn finding(claim: &str, places: &[Place], remark: &str) -> Option<String> {
-    let ours = range(places.iter().map(|of| ratio(of.ours)), short)?;
-    let theirs = range(places.iter().map(|of| ratio(of.theirs)), short)?;
-    let agrees = |of: &&Place| (ratio(of.ours) < 1.0) == (ratio(of.theirs) < 1.0);
+    let ours = range(places.iter().map(|place| ratio(place.ours)), short)?;
+    let theirs = range(places.iter().map(|place| ratio(place.theirs)), short)?;
+    let agrees = |place: &&Place| (ratio(place.ours) < 1.0) == (ratio(place.theirs) < 1.0);
     let (same, all) = (places.iter().filter(agrees).count(), places.len());
     let verdict = match same * 5 {
         fifths if fifths >= 4 * all => "reproduce",

@@ -104,8 +104,9 @@ fn add_key(data: &mut FigureData, system: usize) -> String {
 /// What the thesis has for the figure's metric at a rate and a size.
 fn published(data: &FigureData, at: [f64; 2]) -> Option<[f64; 2]> {
     let (operation, statistic) = data.metric.latency()?;
-    let column =
-        [Statistic::Mean, Statistic::Percentile(50.0)].iter().position(|of| *of == statistic)?;
+    let column = [Statistic::Mean, Statistic::Percentile(50.0)]
+        .iter()
+        .position(|known| *known == statistic)?;
     let start = format!("{},{},{},", if operation == PUT { "write" } else { "read" }, at[0], at[1]);
     let rest = include_str!("published.csv").lines().find_map(|line| line.strip_prefix(&start))?;
     let field = |index: usize| rest.split(',').nth(index + column)?.parse().ok();

@@ -49,13 +49,13 @@ fn what_is_left_is_drained_whole_and_in_few_steps() {
     let seconds: Vec<f64> = (0..250_000).map(|index| f64::from(index) / 1e5).collect();
     let trace =
         OfferedLoad::Trace { file: "t".to_owned(), count: 250_000, due_seconds: seconds.into() };
-    let of = |text: &str| text.parse::<OfferedLoad>().unwrap();
+    let parse = |text: &str| text.parse::<OfferedLoad>().unwrap();
     for (load, arrivals, expected) in [
-        (of("1000"), Arrivals::Fixed, 2000),
-        (of("1000000"), Arrivals::Fixed, 2_000_000),
-        (of("0..2000000"), Arrivals::Fixed, 2_000_000),
-        (of("100000:1,0:0.5,1000000:2"), Arrivals::Fixed, 600_000),
-        (of("1000000"), Arrivals::Poisson, 2_000_000),
+        (parse("1000"), Arrivals::Fixed, 2000),
+        (parse("1000000"), Arrivals::Fixed, 2_000_000),
+        (parse("0..2000000"), Arrivals::Fixed, 2_000_000),
+        (parse("100000:1,0:0.5,1000000:2"), Arrivals::Fixed, 600_000),
+        (parse("1000000"), Arrivals::Poisson, 2_000_000),
         (trace, Arrivals::Fixed, 200_000),
     ] {
         let origin = Instant::now();

@@ -42,8 +42,9 @@ impl BenchReport {
     pub fn merge(reports: &[Self]) -> Result<Self, MergeError> {
         let first = reports.first().ok_or(MergeError::Nothing)?;
         for (index, other) in reports.iter().enumerate() {
-            let phases = |of: &Self| -> Vec<_> {
-                of.phases
+            let phases = |report: &Self| -> Vec<_> {
+                report
+                    .phases
                     .iter()
                     .map(|one| (one.phase, one.series_interval_seconds.to_bits()))
                     .collect()

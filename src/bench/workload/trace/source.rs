@@ -55,7 +55,7 @@ impl Source {
 pub(super) fn is_trace(path: &Path) -> bool {
     let ending = path.extension().unwrap_or_default();
     let is_named_so =
-        ["csv", "tsv", "gz", "zst", "xlsx"].iter().any(|of| ending.eq_ignore_ascii_case(of));
+        ["csv", "tsv", "gz", "zst", "xlsx"].iter().any(|known| ending.eq_ignore_ascii_case(known));
     let Ok(source) = Source::open(path) else { return is_named_so };
     let text = String::from_utf8_lossy(&source.head);
     let lines = || {

@@ -48,6 +48,7 @@ impl PlainTrial<'_> {
 }
 
 fn received(processes: &[NodeResources]) -> u64 {
-    let followers = processes.iter().filter(|of| of.role == quantity::NODE && !of.leader);
+    let followers =
+        processes.iter().filter(|process| process.role == quantity::NODE && !process.leader);
     followers.map(|node| node.bytes_received).sum()
 }

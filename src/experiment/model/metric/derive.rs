@@ -166,12 +166,12 @@ pub(super) fn decode_share(result: &TrialResult) -> Option<f64> {
 /// The recorded number, the median of the samples, or a count of the nodes. The run comes first,
 /// then the first phase with such a value.
 pub(super) fn quantity(result: &TrialResult, name: &str) -> Option<f64> {
-    let of = |phase: &PhaseResult| {
+    let in_phase = |phase: &PhaseResult| {
         let samples = || median(phase.samples.get(name)?);
         phase.numbers.get(name).copied().or_else(samples)
     };
-    let recorded = result.phase(Phase::Run).and_then(of);
-    recorded.or_else(|| result.phases.iter().find_map(of)).or_else(|| counted(result, name))
+    let recorded = result.phase(Phase::Run).and_then(in_phase);
+    recorded.or_else(|| result.phases.iter().find_map(in_phase)).or_else(|| counted(result, name))
 }
 
 /// `NAME_per_op`: the count `NAME` of all processes that store data, per operation of the run.

@@ -39,7 +39,8 @@ impl Metric {
     /// True for a percentile above the median that the trial has too few operations for.
     #[doc(hidden)]
     pub fn lacks_operations(&self, result: &TrialResult) -> bool {
-        self.latency().is_some_and(|(_, of)| of.is_greatest_of(2)) && self.is_greatest(result)
+        self.latency().is_some_and(|(_, statistic)| statistic.is_greatest_of(2))
+            && self.is_greatest(result)
     }
 
     /// The estimate for the trials of one point. A percentile that a trial has too few operations for

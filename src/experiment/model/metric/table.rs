@@ -35,7 +35,7 @@ metrics! {
     /// Successful operations per second of the run.
     "throughput", number(has_run).variant(&Metric::Throughput).words("throughput")
         .unit(Unit::OperationsPerSecond)
-        .derived(|of| Some(derive::loaded(of)?.throughput_ops_per_s))
+        .derived(|result| Some(derive::loaded(result)?.throughput_ops_per_s))
         .column(0, "throughput_ops_per_s", 1.0);
     /// Number: the highest offered load that held the latency objective. Figures and claims use the
     /// geometric mean of this number and [`CAPACITY_ABOVE_OPS_PER_S`].
@@ -50,7 +50,7 @@ metrics! {
         .column(0, "availability_share", 1.0);
     /// Share of the run's operations, tried or due, that were not served, in percent.
     "error_share", number(|_| true).variant(&Metric::ErrorShare).words("failed operations")
-        .unit(Unit::Percent).derived(|of| Some(100.0 * derive::error_share(of)))
+        .unit(Unit::Percent).derived(|result| Some(100.0 * derive::error_share(result)))
         .column(0, "failed_share", 100.0);
     /// Number: share of reads that returned an older value than one acknowledged before them, 0 to 1.
     "stale_share" as STALE_SHARE, number(is_eventual).column(0, "stale_share", 1.0);
@@ -60,47 +60,47 @@ metrics! {
     /// Payload at rest over live user bytes, after load.
     "payload_after_load", number(has_load).variant(&Metric::PayloadAfterLoad)
         .words("payload stored per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::at_rest(of, Phase::Load, |node| node.payload_bytes))
+        .derived(|result| derive::at_rest(result, Phase::Load, |node| node.payload_bytes))
         .column(0, "payload_after_load_per_user_byte", 1.0);
     /// Payload at rest over live user bytes, after overwrite.
     "payload_after_run", number(has_run).variant(&Metric::PayloadAfterRun)
         .words("payload stored per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::at_rest(of, Phase::Run, |node| node.payload_bytes))
+        .derived(|result| derive::at_rest(result, Phase::Run, |node| node.payload_bytes))
         .column(0, "payload_after_run_per_user_byte", 1.0).whole();
     /// Records with headers over live user bytes, after load.
     "records_after_load", number(has_load).variant(&Metric::RecordsAfterLoad)
         .words("records stored per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::at_rest(of, Phase::Load, |node| node.record_bytes))
+        .derived(|result| derive::at_rest(result, Phase::Load, |node| node.record_bytes))
         .column(0, "records_after_load_per_user_byte", 1.0);
     /// Records with headers over live user bytes, after overwrite.
     "records_after_run", number(has_run).variant(&Metric::RecordsAfterRun)
         .words("records stored per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::at_rest(of, Phase::Run, |node| node.record_bytes))
+        .derived(|result| derive::at_rest(result, Phase::Run, |node| node.record_bytes))
         .column(0, "records_after_run_per_user_byte", 1.0).whole();
     /// Allocated disk space over live user bytes, after load.
     "allocated_after_load", number(has_load).variant(&Metric::AllocatedAfterLoad)
         .words("disk space per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::at_rest(of, Phase::Load, |node| node.allocated_bytes))
+        .derived(|result| derive::at_rest(result, Phase::Load, |node| node.allocated_bytes))
         .column(0, "allocated_after_load_per_user_byte", 1.0);
     /// Allocated disk space over live user bytes, after overwrite.
     "allocated_after_run", number(has_run).variant(&Metric::AllocatedAfterRun)
         .words("disk space per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::at_rest(of, Phase::Run, |node| node.allocated_bytes))
+        .derived(|result| derive::at_rest(result, Phase::Run, |node| node.allocated_bytes))
         .column(0, "allocated_after_run_per_user_byte", 1.0).whole();
     /// Bytes all nodes sent per user byte written.
     "wire_per_user_byte", number(has_run).variant(&Metric::WirePerUserByte)
         .words("bytes sent per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::wire(of, |node| node.bytes_sent))
+        .derived(|result| derive::wire(result, |node| node.bytes_sent))
         .column(0, "sent_bytes_per_user_byte", 1.0);
     /// Bytes the leader sent per user byte written.
     "wire_leader", number(has_run).variant(&Metric::WireLeader)
         .words("leader's bytes sent per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::led(of, |node| if node.leader { node.bytes_sent } else { 0 }))
+        .derived(|result| derive::led(result, |node| if node.leader { node.bytes_sent } else { 0 }))
         .column(0, "sent_by_leader_per_user_byte", 1.0);
     /// Bytes sent again per user byte written.
     "wire_retransmitted", number(has_run).variant(&Metric::WireRetransmitted)
         .words("bytes sent again per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::wire(of, |node| node.bytes_retransmitted))
+        .derived(|result| derive::wire(result, |node| node.bytes_retransmitted))
         .column(0, "sent_again_per_user_byte", 1.0);
     /// CPU microseconds of all nodes per operation.
     "cpu_per_operation", number(has_run).variant(&Metric::CpuPerOperation)
@@ -108,11 +108,13 @@ metrics! {
         .column(0, "cpu_s_per_op", 1e6);
     /// Speed of encoding alone, without a cluster.
     "encode_speed", number(is_codec).variant(&Metric::EncodeSpeed).words("encoding speed")
-        .unit(Unit::GigabytesPerSecond).derived(|of| Some(of.codec.as_ref()?.encode_gb_per_s))
+        .unit(Unit::GigabytesPerSecond)
+        .derived(|result| Some(result.codec.as_ref()?.encode_gb_per_s))
         .column(0, "encode_bytes_per_s", 1e-9);
     /// Speed of decoding alone, without a cluster.
     "decode_speed", number(is_codec).variant(&Metric::DecodeSpeed).words("decoding speed")
-        .unit(Unit::GigabytesPerSecond).derived(|of| Some(of.codec.as_ref()?.decode_gb_per_s))
+        .unit(Unit::GigabytesPerSecond)
+        .derived(|result| Some(result.codec.as_ref()?.decode_gb_per_s))
         .column(0, "decode_bytes_per_s", 1e-9);
     /// Number, mean per write at the leader: wait for room among the slots in flight.
     "stage_queue_us" as STAGE_QUEUE_US, number(has_load).column(0, "stage_queue_s", 1e6);
@@ -169,7 +171,9 @@ metrics! {
     /// Bytes all followers sent per user byte written.
     "wire_followers", number(has_run).variant(&Metric::WireFollowers)
         .words("followers' bytes sent per user byte").unit(Unit::PerByte)
-        .derived(|of| derive::led(of, |node| if node.leader { 0 } else { node.bytes_sent }));
+        .derived(|result| {
+            derive::led(result, |node| if node.leader { 0 } else { node.bytes_sent })
+        });
     /// Share of sent bytes that were retransmissions, percent.
     "retransmitted_share", number(has_run).variant(&Metric::RetransmittedShare)
         .words("retransmitted").unit(Unit::PercentOfBytes).derived(derive::retransmitted_share);
@@ -218,7 +222,7 @@ metrics! {
     "owed_share" as OWED_SHARE, number(has_load).column(11, "owed_share", 1.0);
     /// Derived: bytes that all nodes wrote to their disks per user byte written, with the cleaning.
     "written_per_user_byte", number(has_run).words("bytes written to disk per user byte")
-        .unit(Unit::PerByte).derived(|of| derive::wire(of, |node| node.bytes_written))
+        .unit(Unit::PerByte).derived(|result| derive::wire(result, |node| node.bytes_written))
         .column(19, "written_bytes_per_user_byte", 1.0);
     /// Number: times that the data was overwritten on the way to a steady state.
     "overwrites_count" as OVERWRITES_COUNT, number(|trial| trial.stored_bytes > 0);

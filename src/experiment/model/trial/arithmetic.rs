@@ -22,7 +22,7 @@ impl Parameters {
     /// The least bytes that all followers together receive for a byte that is put.
     #[doc(hidden)]
     pub fn least_spread_bytes(&self) -> Option<f64> {
-        self.spread().map(|of| of.share * of.followers)
+        self.spread().map(|spread| spread.share * spread.followers)
     }
 
     /// The least bytes that the leader sends for a byte that is put.
@@ -86,19 +86,19 @@ impl Parameters {
 
     /// The share of the operations that write.
     pub(crate) fn put_share(&self) -> f64 {
-        let Some(of) = self.named_workload().map(|workload| workload.proportions) else {
+        let Some(shares) = self.named_workload().map(|workload| workload.proportions) else {
             return 1.0 - self.read_share;
         };
-        let puts = of.update + of.insert + of.read_modify_write;
-        puts / (puts + of.read + of.scan)
+        let puts = shares.update + shares.insert + shares.read_modify_write;
+        puts / (puts + shares.read + shares.scan)
     }
 
     /// True if the model holds for a whole run: its conditions stay, and its values have one size.
     pub(crate) fn has_bound(&self) -> bool {
-        let lengths = self.named_workload().map(|of| of.field_length_distribution);
+        let lengths = self.named_workload().map(|workload| workload.field_length_distribution);
         self.faults.is_empty()
             && self.trace.is_none()
-            && lengths.is_none_or(|of| of == LengthDistribution::Constant)
+            && lengths.is_none_or(|length| length == LengthDistribution::Constant)
     }
 
     fn reads_at_leader(&self) -> bool {
@@ -120,10 +120,10 @@ impl Parameters {
     /// failures may leave a node with more than one shard.
     fn fetched_share(&self) -> f64 {
         let is_adaptive =
-            self.policy.parse().is_ok_and(|of: NamedPolicy| of.family().is_adaptive());
+            self.policy.parse().is_ok_and(|policy: NamedPolicy| policy.family().is_adaptive());
         let may_hold =
             self.cache_bytes > 0 || self.leader_copy || self.failed_nodes > 0 || is_adaptive;
-        self.spread().filter(|_| !may_hold).map_or(0.0, |of| 1.0 - of.share)
+        self.spread().filter(|_| !may_hold).map_or(0.0, |spread| 1.0 - spread.share)
     }
 
     /// None for another store, and for a cluster that cannot serve.

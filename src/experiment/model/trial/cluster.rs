@@ -24,7 +24,8 @@ impl Parameters {
             Err(error) => return Some(error.to_string().replace("cluster file: ", "")),
         };
         let most = config.limits.value_bytes as u64;
-        let longest = self.named_workload().map_or(self.value_bytes, |of| of.record_bytes_max());
+        let longest =
+            self.named_workload().map_or(self.value_bytes, |workload| workload.record_bytes_max());
         (longest > most)
             .then(|| format!("value_bytes {longest} is above {most}, the store's limit"))
     }

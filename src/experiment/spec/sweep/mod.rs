@@ -131,7 +131,8 @@ impl Sweep {
         }
         let points = asked.combinations()?.into_iter().flat_map(|table| asked.point(table));
         let mut workloads = points.filter_map(|point| point.named_workload());
-        if workloads.any(|of| of.field_length_distribution != LengthDistribution::Constant)
+        if workloads
+            .any(|workload| workload.field_length_distribution != LengthDistribution::Constant)
             && !asked.fixed.contains_key("policy")
         {
             asked.axes.entry("policy".to_owned()).or_insert(vec!["craft".into(), "hybrid".into()]);

@@ -193,7 +193,8 @@ fn latencies_are_drawn_by_percentile_and_as_a_distribution() {
     let Plot::Points(points) = &data.plot else { panic!("{:?}", data.plot) };
     // A thousand operations tell no percentile above 99.9.
     let last = points.series[0].points.last().unwrap();
-    let logs = own.iter().map(|of| (of.p999_us as f64 / 1e3).ln()).sum::<f64>() / own.len() as f64;
+    let logs = own.iter().map(|latency| (latency.p999_us as f64 / 1e3).ln()).sum::<f64>()
+        / own.len() as f64;
     assert!(last.x_text == "99.9 %" && (last.x - 1000.0).abs() < 1e-6, "{last:?}");
     assert!((last.y.median.ln() - logs).abs() < 0.01 && last.y.low.is_some(), "{last:?}");
     let csv = distkv_report::table::Table::of(&data).csv();
@@ -203,7 +204,7 @@ fn latencies_are_drawn_by_percentile_and_as_a_distribution() {
     );
     assert!(data.ratios.iter().any(|ratio| ratio.x_text == "99 %" && ratio.ratio.median < 0.5));
     let Plot::Distributions(all) = figure("g-size-cdf").plot else { panic!() };
-    let most = own.iter().map(|of| of.max_us).max().unwrap() as f64 / 1e3;
+    let most = own.iter().map(|latency| latency.max_us).max().unwrap() as f64 / 1e3;
     assert_eq!((all[0].name.as_str(), all[0].quantile(1.0)), ("5 copies, n=5000", most));
 }
 
