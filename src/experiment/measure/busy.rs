@@ -1,6 +1,6 @@
 //! The `busy_clients` of a failover or a repair: a closed loop on keys of its own, in another thread.
 
-use super::witness::{Witness, Witnessed};
+use super::history::{HistoryRecorder, RecordedTarget};
 use crate::model::error::{TrialError, failed};
 use crate::model::trial::Parameters;
 use crate::model::trial::workload::workload;
@@ -51,15 +51,15 @@ impl Busy {
     pub fn during<T>(
         &mut self,
         cluster: &Arc<ClusterConfig>,
-        witness: &mut Witness,
+        recorder: &mut HistoryRecorder,
         work: impl FnOnce() -> T,
     ) -> Result<T, TrialError> {
-        let (stop, is_first) = (CancelFlag::default(), witness.is_empty());
+        let (stop, is_first) = (CancelFlag::default(), recorder.is_empty());
         self.config.seed = self.config.seed.wrapping_add(1);
         let mut run = |phase| {
             let mut target =
                 ClusterTarget::new(cluster, self.config.clients, self.timeout).map_err(failed)?;
-            let mut seen = Witnessed { target: &mut target, witness: Some(witness) };
+            let mut seen = RecordedTarget { target: &mut target, recorder: Some(recorder) };
             run_phase_until(
                 &mut seen,
                 &self.workload,
@@ -71,7 +71,7 @@ impl Busy {
             )
             .map_err(failed)?;
             if phase == Phase::Run {
-                witness.read_back(&mut target);
+                recorder.read_back(&mut target);
             }
             Ok(())
         };

@@ -10,7 +10,7 @@
 //! In a trial, `busy_clients` add a full load around each kill. The timed put and read are then short.
 
 use super::busy::Busy;
-use super::witness::Witness;
+use super::history::HistoryRecorder;
 use crate::hosts::{Cluster, Site};
 use crate::model::error::{TrialError, failed};
 use distkv_bench::targets::cluster::{cluster_op, target_outcome};
@@ -144,13 +144,13 @@ pub(super) fn of_trial(
     mut plan: FailoverPlan,
     mut busy: Option<Busy>,
     cancel: &CancelFlag,
-) -> Result<(Vec<Kill>, Witness), TrialError> {
+) -> Result<(Vec<Kill>, HistoryRecorder), TrialError> {
     cluster.wait_for_leader(LIMIT)?;
     if busy.is_some() {
         plan.value_bytes = plan.value_bytes.min(1024);
     }
     let (config, mut kills, mut others) =
-        (cluster.cluster().clone(), Vec::new(), Witness::default());
+        (cluster.cluster().clone(), Vec::new(), HistoryRecorder::default());
     let mut watch = Watch::new(&cluster, plan).map_err(failed)?;
     watch.load().map_err(failed)?;
     let warmup = busy.as_ref().map_or(Duration::ZERO, |busy| busy.warmup);
@@ -171,8 +171,8 @@ pub(super) fn of_trial(
         cluster.start_node(NodeId(before.node))?;
     }
     cluster.stop();
-    watch.witness.join(others);
-    Ok((kills, watch.witness))
+    watch.recorder.join(others);
+    Ok((kills, watch.recorder))
 }
 
 impl FailoverReport {
@@ -238,7 +238,7 @@ struct Watch {
     last_read: Option<(Instant, Instant)>,
     next_load_at: Instant,
     next_question_at: Instant,
-    witness: Witness,
+    recorder: HistoryRecorder,
 }
 
 impl Watch {
@@ -264,7 +264,7 @@ impl Watch {
             last_read: None,
             next_load_at: now,
             next_question_at: now,
-            witness: Witness::default(),
+            recorder: HistoryRecorder::default(),
         })
     }
 
@@ -317,7 +317,7 @@ impl Watch {
 
     fn submit(&mut self, session: usize, op: TargetOp) -> Result<(), FailoverError> {
         let now = *self.submitted[session].insert(Instant::now());
-        self.witness.begin(session, &op, now);
+        self.recorder.begin(session, &op, now);
         self.driver.submit(session, cluster_op(op, 0))?;
         Ok(())
     }
@@ -328,7 +328,7 @@ impl Watch {
         self.driver.wait(until, |completion| ended.push(completion))?;
         let now = Instant::now();
         for Completion { session_index, outcome, served_at, .. } in ended {
-            self.witness.end(&TargetCompletion {
+            self.recorder.end(&TargetCompletion {
                 client: session_index,
                 outcome: target_outcome(outcome.clone()),
                 served_at: Some(served_at.0),

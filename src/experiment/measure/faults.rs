@@ -2,7 +2,7 @@
 //!
 //! The generator's own loop injects them, so one mechanism serves real and virtual time.
 
-use super::witness::{Witness, Witnessed};
+use super::history::{HistoryRecorder, RecordedTarget};
 use crate::model::quantity;
 use crate::model::trial::faults::{Fault, FaultAction, FaultStep};
 use crate::systems::TestedStore;
@@ -22,7 +22,7 @@ struct Healing {
 /// A target that injects the faults of a time line into its store.
 pub(super) struct FaultedTarget<'a> {
     tested: &'a mut dyn TestedStore,
-    pub(super) witness: Option<&'a mut Witness>,
+    pub(super) recorder: Option<&'a mut HistoryRecorder>,
     from: Instant,
     steps: VecDeque<(u64, Fault, String)>,
     /// The injected faults, the number of those that failed, and the times from a `heal` until
@@ -54,13 +54,13 @@ impl<'a> FaultedTarget<'a> {
             tested,
             clients,
             healing: None,
-            witness: None,
+            recorder: None,
             value_bytes: usize::MAX,
         }
     }
 
-    fn target(&mut self) -> Witnessed<'_> {
-        Witnessed { target: self.tested.target(), witness: self.witness.as_deref_mut() }
+    fn target(&mut self) -> RecordedTarget<'_> {
+        RecordedTarget { target: self.tested.target(), recorder: self.recorder.as_deref_mut() }
     }
 
     /// Injects the due faults, and returns the time of the next one. A fault that is impossible,

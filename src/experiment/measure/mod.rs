@@ -9,6 +9,7 @@ pub mod codec;
 pub(super) mod command;
 pub mod failover;
 pub(super) mod faults;
+mod history;
 pub(super) mod load;
 pub(super) mod phase;
 pub(super) mod repair;
@@ -17,7 +18,6 @@ pub mod supervisor;
 #[cfg(test)]
 mod tests;
 mod turns;
-mod witness;
 
 use crate::hosts::{Site, kernel};
 use crate::machine::costs::machine_costs;
@@ -160,7 +160,7 @@ fn measure_failover(
 ) -> Result<TrialOutcome, TrialError> {
     let config = config_at(site, trial)?;
     // The cluster makes its own folder.
-    let (kills, witness) = failover::of_trial(
+    let (kills, recorder) = failover::of_trial(
         site.start(config, trial.nice, &dir.join("cluster"))?,
         failover_plan(trial)?,
         busy::Busy::of(trial)?,
@@ -179,7 +179,7 @@ fn measure_failover(
         ..PhaseResult::default()
     };
     let mut outcome = TrialOutcome { phases: vec![run], ..TrialOutcome::default() };
-    witness.judge(distkv_core::types::ReadMode::Linearizable, &mut outcome);
+    recorder.judge(distkv_core::types::ReadMode::Linearizable, &mut outcome);
     Ok(outcome)
 }
 

@@ -9,7 +9,7 @@
 //! would count too, it is the throughput that they lose. The nodes end with the calling thread.
 
 use super::busy::Busy;
-use super::witness::{Witness, Witnessed};
+use super::history::{HistoryRecorder, RecordedTarget};
 use crate::hosts::{Cluster, Site};
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
@@ -60,7 +60,7 @@ pub(super) fn measure(
         cancel,
         records: plan.records,
         timeout: plan.timeout,
-        witness: Witness::default(),
+        recorder: HistoryRecorder::default(),
         value_bytes,
         rng,
         lifted_mbit: trial.loads_unlimited().then_some(trial.rate_mbit),
@@ -69,7 +69,8 @@ pub(super) fn measure(
     };
     repaired.write_all()?;
     let (mut busy, config) = (Busy::of(trial)?, repaired.cluster.cluster().clone());
-    let (mut repairs, mut shares, mut others) = (Vec::new(), Vec::new(), Witness::default());
+    let (mut repairs, mut shares, mut others) =
+        (Vec::new(), Vec::new(), HistoryRecorder::default());
     for round in 0..plan.kills {
         let mut repair = || {
             if plan.is_replaced {
@@ -95,8 +96,8 @@ pub(super) fn measure(
         repairs.push(repair);
     }
     let mut reader = repaired.target()?;
-    repaired.witness.read_back(&mut reader);
-    repaired.witness.join(others);
+    repaired.recorder.read_back(&mut reader);
+    repaired.recorder.join(others);
     let unclean = repaired.cluster.stop();
     let all = |measure: fn(&Repair) -> f64| repairs.iter().map(measure).collect::<Vec<f64>>();
     let samples = [
@@ -118,7 +119,7 @@ pub(super) fn measure(
     let invalid = unclean.into_iter().map(|node| format!("{node} did not stop by itself"));
     let invalid = invalid.collect();
     let mut outcome = TrialOutcome { phases: vec![run], invalid, ..TrialOutcome::default() };
-    repaired.witness.judge(ReadMode::Linearizable, &mut outcome);
+    repaired.recorder.judge(ReadMode::Linearizable, &mut outcome);
     Ok(outcome)
 }
 
@@ -154,7 +155,7 @@ struct RepairedCluster<'a> {
     value_bytes: usize,
     rng: Rng,
     timeout: Duration,
-    witness: Witness,
+    recorder: HistoryRecorder,
     /// The rate of the links, if records are written without it.
     lifted_mbit: Option<f64>,
     /// The pause between two questions, and the longest wait for any event.
@@ -174,7 +175,8 @@ impl RepairedCluster<'_> {
             let mut value = vec![0; self.value_bytes];
             self.rng.fill(&mut value);
             let key = format!("record-{record}");
-            let mut writer = Witnessed { target: &mut writer, witness: Some(&mut self.witness) };
+            let mut writer =
+                RecordedTarget { target: &mut writer, recorder: Some(&mut self.recorder) };
             writer.submit(0, TargetOp::Put { key: key.into(), value: Bytes::from(value) });
             while ended.is_empty() {
                 writer.wait(&mut ended, Instant::now() + self.timeout).map_err(failed)?;

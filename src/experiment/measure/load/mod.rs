@@ -11,9 +11,9 @@ mod search;
 #[cfg(test)]
 mod tests;
 
+use super::history::HistoryRecorder;
 use super::phase::phase_result;
 use super::turns::Seat;
-use super::witness::Witness;
 use crate::hosts::Site;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
@@ -70,10 +70,10 @@ pub(crate) fn run(
         return Err(failed("the steps of its trace are unknown; run it from its experiment file"));
     }
     let has_faults = !trial.faults.is_empty() || trial.failed_nodes > 0;
-    let witness = (has_faults && tested.generators().is_none()).then(Witness::default);
+    let recorder = (has_faults && tested.generators().is_none()).then(HistoryRecorder::default);
     let mut plain = PlainTrial {
         tested,
-        witness,
+        recorder,
         trial,
         cancel,
         workload,
@@ -84,8 +84,8 @@ pub(crate) fn run(
     };
     let measured = plain.phases(seat)?;
     let at_rest = plain.allocated_at_rest()?;
-    if let Some(witness) = &mut plain.witness {
-        witness.read_back(plain.tested.target());
+    if let Some(recorder) = &mut plain.recorder {
+        recorder.read_back(plain.tested.target());
     }
     // A cancelled phase ends without its last checks.
     if cancel.is_cancelled() {
@@ -102,8 +102,8 @@ pub(crate) fn run(
         run.numbers.extend(per_byte.map(|ratio| (quantity::ALLOCATED_AT_REST.to_owned(), ratio)));
     }
     let mut outcome = TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() };
-    if let Some(witness) = plain.witness {
-        witness.judge(plain.trial.read_mode, &mut outcome);
+    if let Some(recorder) = plain.recorder {
+        recorder.judge(plain.trial.read_mode, &mut outcome);
     }
     Ok(outcome)
 }
@@ -123,7 +123,7 @@ struct PlainTrial<'a> {
     /// What followers have received within the windows of the present measurement.
     received_bytes: u64,
     /// Present in a trial with faults, unless other generators write what it cannot see.
-    witness: Option<Witness>,
+    recorder: Option<HistoryRecorder>,
 }
 
 impl PlainTrial<'_> {

@@ -96,7 +96,7 @@ impl PlainTrial<'_> {
         let has_faults = has_faults && phase == Phase::Run;
         let steps = if has_faults { self.trial.faults.as_slice() } else { &[] };
         let mut faulted = FaultedTarget::new(self.tested, steps, config.clients);
-        faulted.witness = self.witness.as_mut();
+        faulted.recorder = self.recorder.as_mut();
         // The search for stale reads costs the generator time, and only eventual reads can be
         // stale. Balancers do not report the version that a write made.
         let is_watched = self.trial.read_mode == ReadMode::Eventual

@@ -14,13 +14,13 @@ use std::ops::Range;
 use std::time::{Duration, Instant};
 
 #[derive(Debug, Default)]
-pub(super) struct Witness {
+pub(super) struct HistoryRecorder {
     calls: Vec<Call>,
     /// The place of each client's last call.
     open: BTreeMap<usize, usize>,
 }
 
-impl Witness {
+impl HistoryRecorder {
     pub fn begin(&mut self, client: usize, op: &TargetOp, now: Instant) {
         if self.calls.len() == CALLS_MAX {
             return self.open.clear();
@@ -67,7 +67,7 @@ impl Witness {
         let written = self.calls.iter().filter(|call| call.op == LineOp::Put);
         let keys = BTreeSet::from_iter(written.map(|call| call.key.clone()));
         let (deadline, mut ended) = (target.now() + READ_BACK, Vec::new());
-        let mut target = Witnessed { target, witness: Some(self) };
+        let mut target = RecordedTarget { target, recorder: Some(self) };
         for key in keys {
             target.submit(0, TargetOp::Read { key });
             while ended.drain(..).all(|one: TargetCompletion| one.client != 0) {
@@ -111,16 +111,16 @@ impl Witness {
     }
 }
 
-/// A target whose operations are recorded, if there is a witness.
-pub(super) struct Witnessed<'a> {
+/// A target whose operations are recorded, if there is a recorder.
+pub(super) struct RecordedTarget<'a> {
     pub target: &'a mut dyn Target,
-    pub witness: Option<&'a mut Witness>,
+    pub recorder: Option<&'a mut HistoryRecorder>,
 }
 
-impl Target for Witnessed<'_> {
+impl Target for RecordedTarget<'_> {
     fn submit(&mut self, client: usize, op: TargetOp) {
-        if let Some(witness) = &mut self.witness {
-            witness.begin(client, &op, self.target.now());
+        if let Some(recorder) = &mut self.recorder {
+            recorder.begin(client, &op, self.target.now());
         }
         self.target.submit(client, op);
     }
@@ -132,8 +132,8 @@ impl Target for Witnessed<'_> {
     ) -> Result<(), TargetError> {
         let known = ended.len();
         self.target.wait(ended, deadline)?;
-        if let Some(witness) = &mut self.witness {
-            ended[known..].iter().for_each(|one| witness.end(one));
+        if let Some(recorder) = &mut self.recorder {
+            ended[known..].iter().for_each(|one| recorder.end(one));
         }
         Ok(())
     }
