@@ -3,10 +3,10 @@
 //! A trial of kind `capacity` offers one load after the other instead, in search of the highest
 //! that holds.
 
-mod ageing;
 mod in_turns;
 mod owed;
 mod phase;
+mod preconditioning;
 mod search;
 #[cfg(test)]
 mod tests;
@@ -146,7 +146,7 @@ impl PlainTrial<'_> {
             // The trial is about absent nodes, and not about the time until the leader misses them.
             self.tested.rest(Timing::default().election() * 3 / 2)?;
         }
-        let aged = self.age()?;
+        let preconditioned = self.precondition()?;
         if is_unlimited {
             self.tested.replace_links(self.trial.rate_mbit)?;
         }
@@ -191,7 +191,7 @@ impl PlainTrial<'_> {
             seat.inspect(|seat| seat.end_turn());
         }
         if let Some(run) = phases.last_mut() {
-            run.numbers.extend(aged);
+            run.numbers.extend(preconditioned);
         }
         Ok(phases)
     }

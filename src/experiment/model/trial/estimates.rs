@@ -59,9 +59,9 @@ impl Parameters {
         Duration::from_secs_f64(seconds.min(ROUND_SECONDS_MAX))
     }
 
-    /// The puts in one window of the way to a steady state: half the records, and enough to fill some
-    /// segments. It is 0 if the trial needs no such way.
-    pub(crate) fn ageing_puts(&self) -> u64 {
+    /// The puts in one window of preconditioning: half the records, and enough to fill some
+    /// segments. It is 0 if the trial needs no preconditioning.
+    pub(crate) fn preconditioning_puts(&self) -> u64 {
         if self.stored_bytes == 0 || self.put_share() <= 0.0 {
             return 0;
         }
@@ -72,7 +72,7 @@ impl Parameters {
     /// Expected time of the run of a trace, or of that after the way to a steady state.
     fn counted_time(&self) -> Option<Duration> {
         let Some(facts) = &self.trace else {
-            let share = self.ageing_puts() as f64 / self.records.max(1) as f64;
+            let share = self.preconditioning_puts() as f64 / self.records.max(1) as f64;
             return (share > 0.0).then(|| self.writing_time().mul_f64(share));
         };
         let [puts, gets] = [facts.written_bytes, facts.read_bytes]

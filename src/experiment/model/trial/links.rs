@@ -42,7 +42,8 @@ impl Parameters {
             && self.node_rate_shares.is_empty()
             && self.front == Front::Direct
             && self.kind != TrialKind::Failover;
-        can_lift && self.link_seconds((self.records + self.ageing_puts()) as f64, 0.0) > 0.25
+        can_lift
+            && self.link_seconds((self.records + self.preconditioning_puts()) as f64, 0.0) > 0.25
     }
 
     /// The link from one node to another.

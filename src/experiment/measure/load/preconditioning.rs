@@ -17,8 +17,8 @@ const WINDOWS_MAX: usize = 12;
 impl PlainTrial<'_> {
     /// Brings the store into its steady state, and lets the run last at least as long as a window.
     /// Returns the numbers that tell of this.
-    pub(super) fn age(&mut self) -> Result<Vec<(String, f64)>, TrialError> {
-        let (puts, mut windows) = (self.trial.ageing_puts(), Vec::new());
+    pub(super) fn precondition(&mut self) -> Result<Vec<(String, f64)>, TrialError> {
+        let (puts, mut windows) = (self.trial.preconditioning_puts(), Vec::new());
         while puts > 0 && !has_settled(&windows) && windows.len() < WINDOWS_MAX {
             let before = self.written_bytes()?;
             let seconds = self.pass(false, puts, windows.len() as u64)?.seconds;
