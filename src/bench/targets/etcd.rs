@@ -68,7 +68,7 @@ impl EtcdTarget {
         options: &StoreOptions,
     ) -> Result<Self, Box<dyn std::error::Error>> {
         let runtime =
-            Builder::new_current_thread().event_interval(TASKS_A_TURN).enable_all().build()?;
+            Builder::new_current_thread().event_interval(TASKS_PER_POLL).enable_all().build()?;
         let (members, leading, timer) = runtime.block_on(async {
             let members =
                 endpoints.iter().map(|at| Member::new(at)).collect::<Result<Vec<_>, _>>()?;
@@ -354,7 +354,7 @@ struct WriteResponse {
 
 /// Tasks that run before the generator sees which calls have ended. Tokio's 61 can take more than
 /// the millisecond by which an operation may start late; far fewer cost etcd throughput.
-const TASKS_A_TURN: u32 = 24;
+const TASKS_PER_POLL: u32 = 24;
 const LEADER_CONNECTIONS: usize = 100;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);

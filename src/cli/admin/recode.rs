@@ -166,7 +166,7 @@ impl Recoding {
                 && let Some((key, bytes)) = waiting.next()
             {
                 let (key, bytes) = (Bytes::copy_from_slice(key), u64::from(*bytes));
-                let (writer, at) = (self.writer.clone(), self.take_turn(bytes));
+                let (writer, at) = (self.writer.clone(), self.reserve_time(bytes));
                 open_bytes += bytes;
                 open.spawn(async move {
                     tokio::time::sleep_until(at.into()).await;
@@ -191,7 +191,7 @@ impl Recoding {
     }
 
     /// Returns the time at which the rate allows a value of `bytes`, and books it.
-    fn take_turn(&mut self, bytes: u64) -> Instant {
+    fn reserve_time(&mut self, bytes: u64) -> Instant {
         let at = self.free_at.max(Instant::now());
         if self.rate_mbit > 0.0 {
             let seconds = 8.0 * bytes.max(VALUE_BYTES_MIN) as f64 / (self.rate_mbit * 1e6);

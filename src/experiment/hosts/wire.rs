@@ -36,7 +36,7 @@ pub(crate) enum Ask {
     Load(usize, LoadAsk),
     /// A request to be passed on to another host, given by its place in the hosts file.
     At(usize, Box<Ask>),
-    /// Runs trials in turns, with nodes on the first hosts. This host makes the load, together with
+    /// Interleaves trials, with nodes on the first hosts. This host makes the load, together with
     /// the second ones. The traces are those that the trials replay.
     Trials(Vec<TrialConfig>, Vec<HostPlace>, Vec<HostPlace>, Vec<distkv_bench::Trace>),
     /// Cancels the trials.

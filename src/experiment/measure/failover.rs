@@ -290,7 +290,7 @@ impl Watch {
 
     /// Submits the requests that are due and handles answers until the next ones are. The node
     /// `dead` is not asked.
-    fn turn(&mut self, dead: Option<NodeId>) -> Result<(), FailoverError> {
+    fn step(&mut self, dead: Option<NodeId>) -> Result<(), FailoverError> {
         let now = Instant::now();
         if now >= self.next_load_at {
             self.next_load_at = now + LOAD_EVERY;
@@ -356,7 +356,7 @@ impl Watch {
         let deadline = Instant::now() + LIMIT;
         let mut quiet_until = None;
         loop {
-            self.turn(None)?;
+            self.step(None)?;
             let now = Instant::now();
             let leader = NodeStatus::of_leader(self.seen.values()).cloned();
             let is_even = leader.as_ref().is_some_and(|leader| {
@@ -395,7 +395,7 @@ impl Watch {
         }
         let (mut led, mut committed, mut read) = (None, None, None);
         loop {
-            self.turn(Some(killed))?;
+            self.step(Some(killed))?;
             self.seen.remove(&killed);
             let now = Instant::now();
             let next = NodeStatus::of_leader(self.seen.values());

@@ -1,7 +1,7 @@
 //! How one trial is measured: the trait of all launchers, and the one for this machine.
 //!
 //! Each kind of trial has a module. [`load`] starts, loads, measures and stops a store, alone or in
-//! [`turns`] with others.
+//! [`time_slices`] with others.
 
 mod busy;
 pub(super) mod capacity;
@@ -17,7 +17,7 @@ pub(super) mod repair;
 pub mod supervisor;
 #[cfg(test)]
 mod tests;
-mod turns;
+mod time_slices;
 
 use crate::hosts::{Site, kernel};
 use crate::machine::costs::machine_costs;
@@ -119,14 +119,14 @@ impl TrialLauncher for ProcessLauncher {
     ) -> Vec<Result<TrialOutcome, TrialError>> {
         let can = |trial: &TrialConfig| {
             let parameters = trial.typed();
-            parameters.can_take_turns()
+            parameters.can_be_interleaved()
                 && parameters.problem().or_else(|| self.skips(trial)).is_none()
         };
         if trials.len() < 2 || !trials.iter().all(|(trial, _)| can(trial)) {
             return trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect();
         }
         let sites = self.site.for_clusters(trials.len());
-        turns::side_by_side(trials.len(), trials[0].0.seed, |index, seat| {
+        time_slices::side_by_side(trials.len(), trials[0].0.seed, |index, seat| {
             let (trial, dir) = trials[index];
             let trial = &trial.typed();
             sites[index]

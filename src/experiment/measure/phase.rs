@@ -121,7 +121,7 @@ fn node_numbers(measured: &Measurement) -> BTreeMap<String, f64> {
         for stage in quantity::STAGES.into_iter().filter(|_| writes > 0) {
             numbers.insert(stage.to_owned(), count(leader, stage) as f64 / 1e3 / writes as f64);
         }
-        // Between turns a snapshot goes on without clients.
+        // Between time slices a snapshot goes on without clients.
         if !measured.numbers.contains_key(quantity::TURNS_COUNT) {
             numbers.extend(snapshot_numbers(measured, leader).unwrap_or_default());
         }

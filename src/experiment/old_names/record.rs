@@ -191,6 +191,11 @@ impl TrialConfig {
         Parameters::is_compared(parameter)
     }
 
+    /// True if the trial can be loaded in short turns with others.
+    pub fn can_take_turns(&self) -> bool {
+        self.typed().can_be_interleaved()
+    }
+
     delegate! {
         /// The code, parsed.
         parsed_code() -> Result<Code, CodeError>;
@@ -198,8 +203,6 @@ impl TrialConfig {
         not_simulated() -> Option<String>;
         /// True if the trial has all these values.
         has(values: &BTreeMap<String, toml::Value>) -> bool;
-        /// True if the trial can be loaded in short turns with others.
-        can_take_turns() -> bool;
         /// The number of failures that the trial's cluster tolerates; None for another store.
         tolerated() -> Option<u32>;
         /// A number that is equal for a cluster and its baseline.

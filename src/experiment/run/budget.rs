@@ -140,7 +140,7 @@ impl PlanRun<'_> {
         let experiment = &trials[0].experiment;
         let points = trials.iter().filter(|trial| !self.runner.skips(trial));
         let points: Vec<Parameters> = points.map(Trial::parameters).collect();
-        let way = Way { may_share, in_turns: self.plan.takes_turns(experiment, &points) };
+        let way = Way { may_share, interleaved: self.plan.is_interleaved(experiment, &points) };
         let (run_before, mut results) = (self.runner.tally.run, Vec::new());
         // Virtual time is the same at any moment, so a simulated trial needs no partner beside it.
         let together =

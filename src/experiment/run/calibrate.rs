@@ -1,9 +1,9 @@
 //! Calibration: measures the costs of this machine for trials in virtual time.
 //!
 //! The disk and wake-ups are measured directly. The CPU costs of nodes are fitted to real trials by
-//! non-negative least squares over turns, datagrams, bytes and syncs. Each node of each trial is a
-//! row, and its error is relative to its CPU time. The same trials then run in virtual time, and
-//! the result includes their errors: no cost is adjusted to make them smaller.
+//! non-negative least squares over loop iterations, datagrams, bytes and syncs. Each node of each
+//! trial is a row, and its error is relative to its CPU time. The same trials then run in virtual
+//! time, and the result includes their errors: no cost is adjusted to make them smaller.
 
 use crate::machine::provenance;
 use crate::measure::TrialLauncher;

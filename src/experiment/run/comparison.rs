@@ -40,8 +40,8 @@ pub(super) struct Runner<'a> {
 pub(super) struct Way {
     /// From another experiment of this run that has all of them.
     pub may_share: bool,
-    /// Side by side, in turns.
-    pub in_turns: bool,
+    /// Side by side, in alternating time slices.
+    pub interleaved: bool,
 }
 
 /// How one trial ended, unless the run was cancelled: with a result, or skipped for a reason.
@@ -124,7 +124,7 @@ impl<'a> Runner<'a> {
                 .collect();
         }
         wanted.retain(|trial| !self.skips(trial));
-        let together = if way.in_turns && self.has_room_for(&wanted) { wanted.len() } else { 1 };
+        let together = if way.interleaved && self.has_room_for(&wanted) { wanted.len() } else { 1 };
         let mut results = Vec::new();
         for (index, some) in wanted.chunks(together.max(1)).enumerate() {
             let Some(ends) = self.measure_unsuspended(some)? else { break };

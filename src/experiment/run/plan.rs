@@ -223,7 +223,7 @@ impl Plan {
         let bytes = |all: Vec<&Trial>| {
             let configs: Vec<Parameters> = all.iter().map(|one| one.parameters()).collect();
             let together =
-                if self.takes_turns(&all[0].experiment, &configs) { all.len() } else { 1 };
+                if self.is_interleaved(&all[0].experiment, &configs) { all.len() } else { 1 };
             configs.chunks(together).map(|some| guard::needed_together(some.iter().cloned())).max()
         };
         self.measured().filter_map(bytes).max().unwrap_or(0)
@@ -239,14 +239,14 @@ impl Plan {
         comparisons(&self.trials).into_iter().map(own).filter(|all| !all.is_empty())
     }
 
-    /// True if these points of one comparison of an experiment are loaded in turns.
-    pub(super) fn takes_turns(&self, experiment: &str, points: &[Parameters]) -> bool {
-        !self.whole.contains(experiment) && Parameters::can_all_take_turns(points)
+    /// True if these points of one comparison of an experiment are interleaved.
+    pub(super) fn is_interleaved(&self, experiment: &str, points: &[Parameters]) -> bool {
+        !self.whole.contains(experiment) && Parameters::can_all_be_interleaved(points)
     }
 
     /// The expected time of one trial of each of these points of an experiment.
     pub(super) fn time_of(&self, experiment: &str, points: &[Parameters]) -> Duration {
-        Parameters::time_together(points, self.takes_turns(experiment, points))
+        Parameters::time_together(points, self.is_interleaved(experiment, points))
     }
 
     /// The results of planned trials that this run will not measure again.

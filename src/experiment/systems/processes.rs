@@ -320,7 +320,7 @@ fn let_lead(to: u8, operator: &mut Client) -> Result<(), TrialError> {
             if leader.node == to {
                 return Ok(());
             }
-            // The leader refuses while another change is under way. The next turn asks again.
+            // The leader refuses while another change is under way. The next pass asks again.
             let _ = operator.admin(Admin::Transfer { to });
         }
         std::thread::sleep(Duration::from_millis(50));

@@ -70,7 +70,7 @@ impl SimulatedStore {
                 return Err(failed(format!("n{to} did not lead in time")));
             }
             if leader.is_some() {
-                // The cluster refuses while another change is under way. The next turn asks again.
+                // The cluster refuses while another change is under way. The next pass asks again.
                 let _ = self.ask(Op::Admin(Admin::Transfer { to }));
             }
             self.target.idle(SETTLE_STEP)?;

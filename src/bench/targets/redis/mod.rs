@@ -54,7 +54,7 @@ pub(super) struct RedisTarget {
     /// Connections with commands for which no attempt to send was made yet.
     unsent: Vec<usize>,
     /// Selects the connections in turn if there are more connections than sessions.
-    turn: usize,
+    round_robin: usize,
     /// The current operation of each session. Answers to earlier operations are ignored.
     current: Vec<Option<Current>>,
     submitted: u64,
@@ -126,7 +126,7 @@ impl RedisTarget {
             connections: (0..connections.max(1)).map(|_| Connection::default()).collect(),
             received: Vec::new(),
             unsent: Vec::new(),
-            turn: 0,
+            round_robin: 0,
             current: vec![None; options.clients],
             submitted: 0,
             next_timeout: None,
@@ -141,8 +141,8 @@ impl RedisTarget {
 
     fn connect(&mut self, place: usize) -> io::Result<()> {
         let mut connected = Err(io::Error::other("no server is named"));
-        for turn in 0..self.servers.len() {
-            let server = (place + turn) % self.servers.len();
+        for offset in 0..self.servers.len() {
+            let server = (place + offset) % self.servers.len();
             connected = self.servers[server].connect();
             if connected.is_ok() {
                 break;
@@ -160,8 +160,8 @@ impl RedisTarget {
         if count <= self.current.len() {
             return client % count;
         }
-        self.turn += 1;
-        self.turn % count
+        self.round_robin += 1;
+        self.round_robin % count
     }
 
     fn ask(&mut self, place: usize, call: Call, command: &[&[u8]]) {

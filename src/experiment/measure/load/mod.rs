@@ -3,7 +3,7 @@
 //! A trial of kind `capacity` offers one load after the other instead, in search of the highest
 //! that holds.
 
-mod in_turns;
+mod interleaved;
 mod owed;
 mod phase;
 mod preconditioning;
@@ -13,7 +13,7 @@ mod tests;
 
 use super::history::HistoryRecorder;
 use super::phase::phase_result;
-use super::turns::Seat;
+use super::time_slices::Seat;
 use crate::hosts::Site;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
@@ -35,7 +35,7 @@ use std::path::Path;
 use std::time::Duration;
 
 /// Starts the store of a trial, with its files in `dir`, and runs the trial on it. With a `seat`, the
-/// trial takes turns with others.
+/// trial is interleaved with others.
 pub(super) fn measure(
     site: &Site,
     trial: &Parameters,
@@ -180,15 +180,15 @@ impl PlainTrial<'_> {
             }
             let round = round_time(trial, warm.as_ref().unwrap_or(&phases[0]));
             let config = self.config(trial.window(round));
-            let most = in_turns::most_turns(trial, round);
-            let turns = seat.map(|seat| (seat, seat.wait_for_first_turn(most)));
-            phases.push(match turns {
-                Some((seat, count)) if count > 1 => self.in_turns(seat, count)?,
+            let most = interleaved::most_slices(trial, round);
+            let slices = seat.map(|seat| (seat, seat.wait_for_first_slice(most)));
+            phases.push(match slices {
+                Some((seat, count)) if count > 1 => self.run_interleaved(seat, count)?,
                 _ if trial.kind == TrialKind::Capacity => self.capacity(&config)?,
                 _ => self.measured(Phase::Run, &config)?,
             });
-            // A single turn is a whole run, after which the other trials still have theirs.
-            seat.inspect(|seat| seat.end_turn());
+            // A single time slice is a whole run, after which the other trials still have theirs.
+            seat.inspect(|seat| seat.end_slice());
         }
         if let Some(run) = phases.last_mut() {
             run.numbers.extend(preconditioned);

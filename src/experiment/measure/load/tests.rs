@@ -451,22 +451,22 @@ fn a_trial_counts_and_is_marked_when_its_generator_was_late() {
 }
 
 #[test]
-fn turns_add_up_to_the_whole_run_and_are_long_against_the_slowest_store() {
+fn time_slices_add_up_to_the_whole_run_and_are_long_against_the_slowest_store() {
     let trial = Parameters { warmup_ms: 200, duration_ms: 2000, ..trial(&[]) };
-    // A turn has a quarter of a second, or 50 rounds of the slower store.
-    for (slower_ms, turns) in [(2, Some(8.0)), (12, Some(3.0)), (30, None)] {
-        let runs = crate::measure::turns::side_by_side(2, 1, |index, seat| {
+    // A time slice has a quarter of a second, or 50 rounds of the slower store.
+    for (slower_ms, slices) in [(2, Some(8.0)), (12, Some(3.0)), (30, None)] {
+        let runs = crate::measure::time_slices::side_by_side(2, 1, |index, seat| {
             let mut tested = FakeStore::new([false, false], &[(0, 1)]);
             tested.target.answers_after = Duration::from_millis([1, slower_ms][index]);
             run(&mut tested, &trial, Some(&seat), &CancelFlag::default()).unwrap().phases.remove(1)
         });
         for (run, ms) in runs.iter().zip([1, slower_ms]) {
-            assert_eq!(run.numbers.get(quantity::TURNS_COUNT).copied(), turns);
+            assert_eq!(run.numbers.get(quantity::TURNS_COUNT).copied(), slices);
             assert!((run.seconds - 2.0).abs() < 1e-6, "{}", run.seconds);
             assert!((run.throughput_ops_per_s * ms as f64 / 2e3 - 1.0).abs() < 0.02, "{run:?}");
             let in_intervals = run.timeline.iter().flat_map(|point| point.operations.values());
             assert_eq!(in_intervals.sum::<u64>(), run.operations);
-            assert!(turns.is_none_or(|turns| run.timeline.len() as f64 == turns));
+            assert!(slices.is_none_or(|slices| run.timeline.len() as f64 == slices));
         }
     }
 }

@@ -305,7 +305,7 @@ impl Row {
         Self { is_more_better: true, ..self }
     }
 
-    /// Says that pauses falsify it, so that its trials take no turns.
+    /// Says that pauses falsify it, so that its trials are not interleaved.
     const fn whole(self) -> Self {
         Self { needs_whole_trials: true, ..self }
     }

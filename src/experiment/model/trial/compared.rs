@@ -1,4 +1,4 @@
-//! Which trials are compared with each other, and which of those can share their time in turns.
+//! Which trials are compared with each other, and which of those can be interleaved.
 
 use super::store::MeasuredStore;
 use super::{BaselineBy, Parameters, Trial, TrialKind, TrialTarget};
@@ -21,10 +21,10 @@ impl Parameters {
         has_values(&self.by_name(), values)
     }
 
-    /// True if pauses do not change what the trial measures, so that it can be loaded in short turns.
+    /// True if pauses do not change what the trial measures, so that it can run in time slices.
     /// That needs a steady closed loop in which nothing piles up: no queue of an open loop, no
     /// unsynced data, no cleaning, and no backlog of a slow node.
-    pub(crate) fn can_take_turns(&self) -> bool {
+    pub(crate) fn can_be_interleaved(&self) -> bool {
         let is_real = self.target == TrialTarget::Processes
             && self.measured_store() != Some(MeasuredStore::Command);
         let is_steady = self.kind == TrialKind::Cluster
@@ -42,18 +42,20 @@ impl Parameters {
         is_real && is_steady && !piles_up
     }
 
-    /// True if there are several points, all of which can take turns, and their idle nodes are not so
-    /// many that they would disturb the store under load.
-    pub(crate) fn can_all_take_turns(points: &[Self]) -> bool {
+    /// True if there are several points, all of which can be interleaved, and their idle nodes are not
+    /// so many that they would disturb the store under load.
+    pub(crate) fn can_all_be_interleaved(points: &[Self]) -> bool {
         let nodes: usize = points.iter().map(|point| usize::from(point.nodes)).sum();
-        points.len() > 1 && nodes <= NODES_MAX && points.iter().all(|point| point.can_take_turns())
+        points.len() > 1
+            && nodes <= NODES_MAX
+            && points.iter().all(|point| point.can_be_interleaved())
     }
 
-    /// The expected time of one trial of each point. In turns, all are set up at the same time.
+    /// The expected time of one trial of each point. Interleaved trials are set up at the same time.
     #[doc(hidden)]
-    pub fn time_together(points: &[Self], in_turns: bool) -> Duration {
+    pub fn time_together(points: &[Self], interleaved: bool) -> Duration {
         let whole: Duration = points.iter().map(|point| point.estimated_time()).sum();
-        if !in_turns || !Self::can_all_take_turns(points) {
+        if !interleaved || !Self::can_all_be_interleaved(points) {
             return whole;
         }
         whole.saturating_sub(SAVED_START * (u32::try_from(points.len()).unwrap_or(1) - 1))

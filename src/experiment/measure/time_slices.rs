@@ -1,16 +1,16 @@
 //! Lets the trials of one comparison run side by side, so that all see the same machine.
 //!
 //! Each trial has a thread and a [`Seat`]. All start their stores and load their records at once.
-//! Then they warm up one after the other, take their turns, and stop together. Every round of turns
-//! has a random order of its own.
+//! Then they warm up one after the other, run in alternating time slices, and stop together. Every
+//! round of slices has a random order of its own.
 //!
-//! Invariant: from the first warm-up to the end of the last turn, at most one trial does anything.
+//! Invariant: from the first warm-up to the end of the last slice, at most one trial does anything.
 
 use distkv_core::rng::Rng;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 
-/// The place of a trial among those that take turns. A trial leaves them by dropping it.
+/// The place of a trial among the interleaved ones. A trial leaves them by dropping it.
 pub(crate) struct Seat {
     done: Sender<u32>,
     called: Receiver<u32>,
@@ -22,14 +22,14 @@ impl Seat {
         self.wait(0);
     }
 
-    /// Waits for the first turn. `most` is the highest number of turns into which this trial's time
-    /// can be divided. Returns the number that every trial gets.
-    pub(super) fn wait_for_first_turn(&self, most: u32) -> u32 {
+    /// Waits for the first time slice. `most` is the highest number of slices into which this trial's
+    /// time can be divided. Returns the number that every trial gets.
+    pub(super) fn wait_for_first_slice(&self, most: u32) -> u32 {
         self.wait(most).max(1)
     }
 
-    /// Ends a turn, and waits for the next one or, after the last, until all trials have had theirs.
-    pub(super) fn end_turn(&self) {
+    /// Ends a slice, and waits for the next one or, after the last, until all trials have had theirs.
+    pub(super) fn end_slice(&self) {
         self.wait(0);
     }
 
@@ -51,13 +51,13 @@ pub(super) fn side_by_side<T: Send>(
             (scope.spawn(move || trial(index, Seat { done, called })), (call, is_done))
         };
         let (threads, seats): (Vec<_>, Vec<_>) = (0..count).map(begin).unzip();
-        call_in_turns(seats, Rng::new(seed));
+        interleave(seats, Rng::new(seed));
         let ended = threads.into_iter().map(thread::ScopedJoinHandle::join);
         ended.map(|end| end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
     })
 }
 
-fn call_in_turns(mut seats: Vec<(Sender<u32>, Receiver<u32>)>, mut order: Rng) {
+fn interleave(mut seats: Vec<(Sender<u32>, Receiver<u32>)>, mut order: Rng) {
     seats.retain(|(_, is_done)| is_done.recv().is_ok());
     let mut round = |number: u32| {
         seats.sort_by_cached_key(|_| order.next_u64());
@@ -67,9 +67,9 @@ fn call_in_turns(mut seats: Vec<(Sender<u32>, Receiver<u32>)>, mut order: Rng) {
         });
         answers.min()
     };
-    let turns = round(0).unwrap_or(0).max(1);
-    for _ in 0..turns {
-        round(turns);
+    let slices = round(0).unwrap_or(0).max(1);
+    for _ in 0..slices {
+        round(slices);
     }
 }
 
@@ -80,7 +80,7 @@ mod tests {
     use std::sync::Mutex;
 
     #[test]
-    fn trials_take_equally_many_turns_one_at_a_time_and_one_that_fails_holds_up_nobody() {
+    fn trials_get_equally_many_slices_one_at_a_time_and_one_that_fails_holds_up_nobody() {
         let log = Mutex::new(Vec::new());
         let note = |what: &'static str, index: usize| log.lock().unwrap().push((what, index));
         let counts = side_by_side(5, 1, |index, seat| {
@@ -90,12 +90,12 @@ mod tests {
             }
             seat.wait_for_warm_up();
             note("warm", index);
-            let count = seat.wait_for_first_turn(20 + index as u32);
+            let count = seat.wait_for_first_slice(20 + index as u32);
             for _ in 0..if index == 4 { 0 } else { count } {
                 note("begin", index);
                 thread::yield_now();
                 note("end", index);
-                seat.end_turn();
+                seat.end_slice();
             }
             if index != 4 {
                 note("stop", index);
@@ -105,8 +105,8 @@ mod tests {
         assert_eq!(counts, [20, 20, 20, 0, 20]);
         let log = log.into_inner().unwrap();
         let steps: Vec<&str> = log.iter().map(|entry| entry.0).collect();
-        let turns = ["begin", "end"].repeat(60);
-        assert_eq!(steps, [&["load"; 5][..], &["warm"; 4], &turns, &["stop"; 3]].concat());
+        let slices = ["begin", "end"].repeat(60);
+        assert_eq!(steps, [&["load"; 5][..], &["warm"; 4], &slices, &["stop"; 3]].concat());
         let begun = log.iter().filter(|entry| entry.0 == "begin").map(|entry| entry.1);
         let begun: Vec<usize> = begun.collect();
         let orders: BTreeSet<&[usize]> = begun.chunks(3).collect();
