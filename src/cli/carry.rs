@@ -31,7 +31,7 @@ pub struct ExportArgs {
     #[arg(long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
     /// Time to wait for each answer, such as 30s or 500ms; plain numbers are seconds
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = quantity::patience)]
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = quantity::timeout)]
     pub timeout: Quantity,
     /// Replace an existing file
     #[arg(long)]
@@ -49,7 +49,7 @@ pub struct ImportArgs {
     #[arg(long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
     /// Time to wait for each answer, such as 30s or 500ms; plain numbers are seconds
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = quantity::patience)]
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = quantity::timeout)]
     pub timeout: Quantity,
     /// Skip keys that the cluster already has
     #[arg(long)]

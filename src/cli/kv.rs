@@ -23,7 +23,7 @@ pub struct KvArgs {
     pub cluster: Option<PathBuf>,
     /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds
     #[arg(long, value_name = "TIME", default_value = "10s", global = true,
-        value_parser = quantity::patience)]
+        value_parser = quantity::timeout)]
     pub timeout: Quantity,
     /// Consistency of get and scan: linearizable; lease (faster, but relies on the clocks of the
     /// nodes, see 'distkv node --help'); or eventual (any node answers, perhaps with an old value)

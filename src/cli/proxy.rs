@@ -51,7 +51,7 @@ pub struct ProxyArgs {
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = quantity::silence)]
     pub idle_timeout: Quantity,
     /// Time to wait for the cluster before a command fails, such as 10s
-    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = quantity::patience)]
+    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = quantity::timeout)]
     pub timeout: Quantity,
     /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
     #[arg(long, value_name = "leader|any", default_value = "leader")]

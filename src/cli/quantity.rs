@@ -63,7 +63,7 @@ pub(super) fn wait(text: &str) -> Result<Quantity, String> {
 }
 
 /// Seconds to wait: `10s`, `500ms`, `2m`, or `10`; an hour at most.
-pub(super) fn patience(text: &str) -> Result<Quantity, String> {
+pub(super) fn timeout(text: &str) -> Result<Quantity, String> {
     within(text, Unit::Seconds, (1e-3, 3600.0), "write a time as 10s, 500ms or 2m, up to an hour")
 }
 
@@ -73,7 +73,7 @@ pub(super) fn silence(text: &str) -> Result<Quantity, String> {
 }
 
 /// Milliseconds to wait: `500ms`, `2s`, or `500`; ten minutes at most.
-pub(super) fn patience_ms(text: &str) -> Result<Quantity, String> {
+pub(super) fn timeout_ms(text: &str) -> Result<Quantity, String> {
     within(text, Unit::Millis, (1.0, 600_000.0), "write a time as 500ms or 2s, up to ten minutes")
 }
 
@@ -143,8 +143,8 @@ mod tests {
         assert_eq!(value(probability("10 %")), Ok(0.1));
         assert_eq!((value(delay("5")), value(delay("0.2s"))), (Ok(5.0), Ok(200.0)));
         assert_eq!((value(rate("1e3")), value(rate("1Gbit/s"))), (Ok(1e3), Ok(1e3)));
-        assert_eq!((value(patience("10")), value(patience("500ms"))), (Ok(10.0), Ok(0.5)));
-        assert_eq!((value(patience_ms("200")), value(patience_ms("2s"))), (Ok(200.0), Ok(2e3)));
+        assert_eq!((value(timeout("10")), value(timeout("500ms"))), (Ok(10.0), Ok(0.5)));
+        assert_eq!((value(timeout_ms("200")), value(timeout_ms("2s"))), (Ok(200.0), Ok(2e3)));
         assert!(!percent("1").unwrap().has_unit && percent("1%").unwrap().has_unit);
     }
 
@@ -159,9 +159,9 @@ mod tests {
             (delay("5m"), "5ms"),
             (delay("inf"), "5ms"),
             (rate("200MB"), "200mbit"),
-            (patience("0"), "10s"),
-            (patience("2h"), "10s"),
-            (patience_ms(""), "500ms"),
+            (timeout("0"), "10s"),
+            (timeout("2h"), "10s"),
+            (timeout_ms(""), "500ms"),
         ];
         for (parsed, form) in wrong {
             let said = parsed.unwrap_err();

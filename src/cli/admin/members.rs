@@ -24,9 +24,9 @@ pub(super) fn change(
     client: &mut Client,
     file: &ClusterConfig,
     wanted: &MemberChange,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<(), CliError> {
-    let leader = await_leader(client, patience)?;
+    let leader = await_leader(client, timeout)?;
     let is_repeat = is_in_force(&leader, wanted);
     let after = if is_repeat { epoch_of(&leader)? } else { epoch_after(client, &leader, wanted)? };
     let code = after.code;
@@ -54,7 +54,7 @@ pub(super) fn change(
         warn_of_less_tolerance(&leader, &after, wanted.leaves)?;
     }
     if wanted.is_watched {
-        let leader = watch(client, wanted, NodeId(leader.node), patience)?;
+        let leader = watch(client, wanted, NodeId(leader.node), timeout)?;
         redundancy(client, leader)?.iter().for_each(say_weak_values);
     }
     // A successor takes the place of the node that leaves, so later hints agree with earlier ones.
@@ -176,14 +176,14 @@ fn new_addresses(file: &ClusterConfig, members: &[(u8, SocketAddr)]) -> Vec<Stri
 }
 
 /// Cancels the change under way.
-pub(super) fn cancel(client: &mut Client, patience: Duration) -> Result<(), CliError> {
-    let leader = await_leader(client, patience)?;
+pub(super) fn cancel(client: &mut Client, timeout: Duration) -> Result<(), CliError> {
+    let leader = await_leader(client, timeout)?;
     let Some(change) = leader.change else {
         println!("no membership change is in progress");
         return Ok(());
     };
     client.admin(Admin::CancelChange)?;
-    let members = await_leader(client, patience)?.members;
+    let members = await_leader(client, timeout)?.members;
     if members.iter().map(|member| member.node).ne(leader.members.iter().map(|member| member.node))
     {
         bail!(
@@ -250,7 +250,7 @@ fn watch(
     client: &mut Client,
     wanted: &MemberChange,
     mut led: NodeId,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<NodeId, CliError> {
     let (mut said, mut say_at) = (String::new(), Instant::now());
     let (mut awaited, mut ask_at) = (None, Instant::now());
@@ -259,7 +259,7 @@ fn watch(
         let still = client.status(led)?.filter(|status| status.role == Role::Leader);
         let leader = match still {
             Some(leader) => leader,
-            None => await_leader(client, patience)?,
+            None => await_leader(client, timeout)?,
         };
         led = NodeId(leader.node);
         if leader.change.is_none() && !is_in_force(&leader, wanted) {
@@ -321,10 +321,7 @@ pub(super) fn leader(client: &mut Client) -> Result<Option<NodeStatus>, ClientEr
     Ok(NodeStatus::of_leader(client.statuses()?.into_iter().filter_map(|(_, status)| status)))
 }
 
-pub(super) fn await_leader(
-    client: &mut Client,
-    patience: Duration,
-) -> Result<NodeStatus, CliError> {
+pub(super) fn await_leader(client: &mut Client, timeout: Duration) -> Result<NodeStatus, CliError> {
     let (began, mut has_said) = (Instant::now(), false);
     loop {
         let known: Vec<_> =
@@ -333,11 +330,11 @@ pub(super) fn await_leader(
             return Ok(leader.clone());
         }
         let reason = missing_leader(&Vec::from_iter(&known));
-        if began.elapsed() >= patience {
+        if began.elapsed() >= timeout {
             bail!(
                 "no leader was found within {} s, because {reason}: check that enough of the \
                  members run and can be reached ('distkv status')",
-                patience.as_secs()
+                timeout.as_secs()
             );
         }
         if began.elapsed() >= SAY_AGAIN && !std::mem::replace(&mut has_said, true) {

@@ -30,7 +30,7 @@ pub struct AdminArgs {
     pub cluster: Option<PathBuf>,
     /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds
     #[arg(long, value_name = "TIME", default_value = "10s", global = true,
-        value_parser = quantity::patience)]
+        value_parser = quantity::timeout)]
     pub timeout: Quantity,
     #[command(subcommand)]
     pub command: AdminCommand,
@@ -159,11 +159,11 @@ pub enum DirectionChoice {
 pub fn run(args: &AdminArgs) -> Result<(), CliError> {
     let cluster = Arc::new(read_cluster_file(&super::cluster_file(args.cluster.as_ref()))?);
     args.timeout.remark("--timeout", "seconds", |seconds| seconds >= 500.0);
-    let patience = args.timeout.seconds();
-    let mut client = Client::new(&cluster, patience)?;
+    let timeout = args.timeout.seconds();
+    let mut client = Client::new(&cluster, timeout)?;
     match &args.command {
         AdminCommand::Policy { policy, code, hybrid_bytes } => {
-            let leader = members::await_leader(&mut client, patience)?;
+            let leader = members::await_leader(&mut client, timeout)?;
             let policy: NamedPolicy = policy.parse()?;
             let wanted = wanted_epoch(&leader, policy.family(), code.as_deref())?;
             let (code, used) =
@@ -185,7 +185,7 @@ pub fn run(args: &AdminArgs) -> Result<(), CliError> {
                 println!("{notice}");
             }
         }
-        AdminCommand::Recode { rate } => recode::run(&mut client, &cluster, rate.value, patience)?,
+        AdminCommand::Recode { rate } => recode::run(&mut client, &cluster, rate.value, timeout)?,
         AdminCommand::Transfer { to } => {
             let statuses = client.statuses()?;
             if statuses.iter().all(|(node, _)| node.0 != *to) {
@@ -200,25 +200,25 @@ pub fn run(args: &AdminArgs) -> Result<(), CliError> {
                     "n{to} does not answer, and so cannot lead: start it, or choose another node"
                 );
             }
-            transfer(&mut client, *to, patience)?;
+            transfer(&mut client, *to, timeout)?;
             println!("{} leads", NodeId(*to));
         }
         AdminCommand::ReplaceNode { old, new, address, how } => {
             let (joins, leaves) = (Some((*new, *address)), Some(*old));
-            members::change(&mut client, &cluster, &how.change(joins, leaves), patience)?;
+            members::change(&mut client, &cluster, &how.change(joins, leaves), timeout)?;
         }
         AdminCommand::AddNode { id, address, how } => {
             members::change(
                 &mut client,
                 &cluster,
                 &how.change(Some((*id, *address)), None),
-                patience,
+                timeout,
             )?;
         }
         AdminCommand::RemoveNode { id, how } => {
-            members::change(&mut client, &cluster, &how.change(None, Some(*id)), patience)?;
+            members::change(&mut client, &cluster, &how.change(None, Some(*id)), timeout)?;
         }
-        AdminCommand::CancelChange => members::cancel(&mut client, patience)?,
+        AdminCommand::CancelChange => members::cancel(&mut client, timeout)?,
         AdminCommand::Netem(args) => {
             if let Some(loss) = args.loss {
                 loss.remark("--loss", "the probability 1, which drops everything", |p| p == 1.0);
@@ -272,8 +272,8 @@ fn older_values(
 }
 
 /// Hands the leadership to the node `to`, and waits until it leads.
-fn transfer(client: &mut Client, to: u8, patience: Duration) -> Result<(), CliError> {
-    let end = std::time::Instant::now() + patience;
+fn transfer(client: &mut Client, to: u8, timeout: Duration) -> Result<(), CliError> {
+    let end = std::time::Instant::now() + timeout;
     let leads = |client: &mut Client| -> Result<Option<u8>, CliError> {
         Ok(members::leader(client)?.map(|status| status.node))
     };
@@ -287,7 +287,7 @@ fn transfer(client: &mut Client, to: u8, patience: Duration) -> Result<(), CliEr
         }
         if std::time::Instant::now() >= end {
             let now = now.map_or_else(|| "nobody".to_owned(), |node| NodeId(node).to_string());
-            let seconds = patience.as_secs();
+            let seconds = timeout.as_secs();
             bail!(
                 "n{to} has not become the leader within {seconds} s (the leader is {now}): check \
                  'distkv status', and try again"

@@ -23,13 +23,13 @@ pub(super) fn run(
     client: &mut Client,
     cluster: &Arc<ClusterConfig>,
     rate_mbit: f64,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<(), CliError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .build()
         .map_err(CliError::new)?;
-    let options = ClientOptions { deadline: patience, sessions: 1, ..ClientOptions::default() };
+    let options = ClientOptions { deadline: timeout, sessions: 1, ..ClientOptions::default() };
     let writer = AsyncClient::connect(cluster, options).map_err(CliError::new)?;
     let now = Instant::now();
     let mut work = Recoding {
@@ -42,7 +42,7 @@ pub(super) fn run(
         done_keys: 0,
         failed: Vec::new(),
     };
-    let mut leader = await_leader(client, patience)?;
+    let mut leader = await_leader(client, timeout)?;
     let (mut told, mut left) = (None, usize::MAX);
     loop {
         if told.replace(leader.epoch) != Some(leader.epoch) {
@@ -52,15 +52,15 @@ pub(super) fn run(
         }
         (work.done_keys, work.failed) = (0, Vec::new());
         let keys = leader.keys;
-        each_page(client, &mut leader, patience, |page| {
+        each_page(client, &mut leader, timeout, |page| {
             runtime.block_on(work.rewrite_page(page, keys))
         })?;
         let before = std::mem::take(&mut left);
-        each_page(client, &mut leader, patience, |page| {
+        each_page(client, &mut leader, timeout, |page| {
             left += page.keys.len();
             Ok(())
         })?;
-        leader = await_leader(client, patience)?;
+        leader = await_leader(client, timeout)?;
         // Another pass serves a code that was set meanwhile, and what an election has disturbed.
         let is_in_vain = left >= before || work.failed.is_empty() && away(&leader).next().is_some();
         if told == Some(leader.epoch) && (left == 0 || is_in_vain) {
@@ -106,12 +106,12 @@ fn other_code(leader: &NodeStatus, count: usize) -> String {
 fn each_page(
     client: &mut Client,
     leader: &mut NodeStatus,
-    patience: Duration,
+    timeout: Duration,
     mut visit: impl FnMut(&KeyPage) -> Result<(), CliError>,
 ) -> Result<(), CliError> {
     let mut start = Some(Vec::new());
     while let Some(from) = start {
-        let page = old_values(client, leader, from, patience)?;
+        let page = old_values(client, leader, from, timeout)?;
         visit(&page)?;
         start = page.next;
     }
@@ -123,14 +123,14 @@ fn old_values(
     client: &mut Client,
     leader: &mut NodeStatus,
     start: Vec<u8>,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<KeyPage, CliError> {
     let (inquiry, mut end) = (Inquiry::OldValues { start, limit: PAGE_KEYS }, None);
     loop {
         if let Some(Finding::Keys(page)) = client.inquire(NodeId(leader.node), &inquiry)? {
             return Ok(page);
         }
-        if Instant::now() >= *end.get_or_insert_with(|| Instant::now() + patience) {
+        if Instant::now() >= *end.get_or_insert_with(|| Instant::now() + timeout) {
             bail!(
                 "the leader n{} does not say which values are old, as no older program does: let \
                  an upgraded node lead with 'distkv admin transfer'",
@@ -138,7 +138,7 @@ fn old_values(
             );
         }
         std::thread::sleep(Duration::from_millis(100));
-        *leader = await_leader(client, patience)?;
+        *leader = await_leader(client, timeout)?;
     }
 }
 

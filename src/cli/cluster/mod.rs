@@ -73,7 +73,7 @@ pub struct ClusterArgs {
     #[arg(long, value_name = "IP:PORT")]
     pub proxy: Option<SocketAddr>,
     /// Time that the proxy waits for the cluster before a command fails [default: 10s]
-    #[arg(long, value_name = "TIME", value_parser = quantity::patience, requires = "proxy")]
+    #[arg(long, value_name = "TIME", value_parser = quantity::timeout, requires = "proxy")]
     pub proxy_timeout: Option<Quantity>,
 }
 

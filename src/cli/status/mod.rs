@@ -26,7 +26,7 @@ pub struct StatusArgs {
     #[arg(long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
     /// Time to wait for each node, such as 500ms or 2s; plain numbers are milliseconds
-    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = quantity::patience_ms)]
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = quantity::timeout_ms)]
     pub timeout: Quantity,
     /// Print the full state of the nodes as JSON, with more fields than the table
     #[arg(long)]

@@ -79,14 +79,14 @@ impl Server {
     fn greeted(&self, question: &[u8]) -> io::Result<TcpStream> {
         let mut connected = Err(io::Error::other("its name has no address"));
         for address in &self.addresses {
-            connected = TcpStream::connect_timeout(address, PATIENCE);
+            connected = TcpStream::connect_timeout(address, TIMEOUT);
             if connected.is_ok() {
                 break;
             }
         }
         let mut stream = connected?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(TIMEOUT))?;
         let mode = self.is_read_only.then_some(READ_ONLY);
         for command in self.greeting.iter().map(Vec::as_slice).chain(mode).chain([question]) {
             stream.write_all(command)?;
@@ -118,4 +118,4 @@ impl Server {
 const READ_ONLY: &[u8] = b"*1\r\n$8\r\nREADONLY\r\n";
 const SIGN_OF_LIFE: &[u8] = b"*1\r\n$4\r\nPING\r\n";
 /// Time limit for the connection to a server, and for each of its first answers.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
