@@ -7,7 +7,7 @@
 
 use crate::claims::{ALONE, Claim, Claims, Decided, Found, Verdict, Wordings};
 use crate::data::store_name;
-use crate::paired::{SIGNIFICANT, is_telling};
+use crate::paired::{SIGNIFICANT, is_informative};
 use crate::result::TrialResult;
 use crate::sequential::{Known, Sequence};
 use distkv_experiment::Parameters;
@@ -87,8 +87,8 @@ impl Claims {
             };
             let Some(precision) = efforts.precision(&claim.experiment) else { return Some(answer) };
             let family = self.claims.iter().filter(|other| other.check == claim.check).count();
-            let miss = SIGNIFICANT / family as f64;
-            let sequence = Sequence { threshold: claim.threshold, miss, precision };
+            let alpha = SIGNIFICANT / family as f64;
+            let sequence = Sequence { threshold: claim.threshold, alpha, precision };
             answer.decide_by(&sequence, claim, found, &efforts.0[&claim.experiment]);
             (found.is_hopeless || found.points.len() == claim.sides().len()).then_some(answer)
         };
@@ -105,9 +105,9 @@ impl Answer {
         effort: &Effort,
     ) {
         let known = found.tested.map_or(Known::Open, |tested| sequence.known(&tested));
-        let interval = |miss: f64| found.tested?.sequential(miss).filter(is_telling);
+        let interval = |alpha: f64| found.tested?.sequential(alpha).filter(is_informative);
         self.decided =
-            claim.verdict(found, known == Known::Apart, [ALONE, sequence.miss].map(interval));
+            claim.verdict(found, known == Known::Apart, [ALONE, sequence.alpha].map(interval));
         // The runner repeats a point without this partner for the sake of other claims.
         self.decided.left_out -= found.one_sided;
         self.outcome = outcome_of(self.decided.verdict);

@@ -231,7 +231,7 @@ impl Claims {
         let ps = all().map(|(claim, found)| found.tested.filter(|_| is_fixed(claim)));
         let ps: Vec<f64> = ps.map(|tested| tested.map_or(1.0, |tested| tested.p)).collect();
         let decide = |((claim, found), p): ((&Claim, &Found<'_>), f64)| {
-            let interval = |miss: f64| found.tested?.telling(miss);
+            let interval = |alpha: f64| found.tested?.telling(alpha);
             let intervals = [ALONE, SIGNIFICANT / ps.len() as f64].map(interval);
             let p_holm = found.tested.map(|_| p);
             Decided { p_holm, ..claim.verdict(found, p < SIGNIFICANT, intervals) }
@@ -325,7 +325,7 @@ struct Measured<'a> {
     result: &'a TrialResult,
     value: f64,
     /// See [`Metric::slack`].
-    slack: f64,
+    systematic_error: f64,
     simulated: bool,
 }
 
@@ -353,7 +353,7 @@ impl Claim {
                 return Found { why: Some(why), is_hopeless: true, ..Found::default() };
             }
         };
-        let (mut pairs, mut slack): (Vec<(f64, f64)>, f64) = (Vec::new(), 0.0);
+        let (mut pairs, mut systematic_error): (Vec<(f64, f64)>, f64) = (Vec::new(), 0.0);
         let mut remarks_of_pairs = Vec::new();
         for (repeat, one) in &above.measured {
             let other = below.as_ref().map(|below| {
@@ -364,12 +364,13 @@ impl Claim {
                 Some(Some(other)) => {
                     pairs.push((one.value, other.value));
                     remarks_of_pairs.push([remarks(one.result), remarks(other.result)].concat());
-                    slack = slack.max(one.slack + other.slack);
+                    systematic_error =
+                        systematic_error.max(one.systematic_error + other.systematic_error);
                 }
                 None => {
                     pairs.push((one.value, 1.0));
                     remarks_of_pairs.push(remarks(one.result));
-                    slack = slack.max(one.slack);
+                    systematic_error = systematic_error.max(one.systematic_error);
                 }
             }
         }
@@ -404,7 +405,7 @@ impl Claim {
         let few = (1..PAIRS_MIN).contains(&pairs.len());
         let few = few.then(|| ((logs / pairs.len() as f64).exp(), pairs.len()));
         let simulated = above.measured.values().any(|one| one.simulated);
-        let tested = Tested::of_bracketed(&pairs, self.threshold, slack);
+        let tested = Tested::of_bracketed(&pairs, self.threshold, systematic_error);
         let [drifted, stolen, beyond] = [UNSTEADY, STOLEN, BEYOND_BOUND]
             .map(|remark| remarks_of_pairs.iter().filter(|all| all.contains(&remark)).count());
         // Valid trials without the metric stay without it.
@@ -454,8 +455,9 @@ impl Claim {
         }
         let measured = |(repeat, result): (u32, &'a TrialResult)| {
             let value = self.metric.known_of(result)?;
-            let (slack, simulated) = (self.metric.slack(result), result.provenance.simulated);
-            Some((repeat, Measured { result, value, slack, simulated }))
+            let (systematic_error, simulated) =
+                (self.metric.slack(result), result.provenance.simulated);
+            Some((repeat, Measured { result, value, systematic_error, simulated }))
         };
         Ok(Side { measured: chosen.into_iter().filter_map(measured).collect(), tried })
     }

@@ -49,7 +49,7 @@ struct Measured<'a> {
     result: &'a TrialResult,
     value: f64,
     /// See [`Metric::slack`].
-    slack: f64,
+    systematic_error: f64,
 }
 
 /// Measurements by point and repeat.
@@ -114,8 +114,8 @@ pub fn compare(
             (None, Some(is_more)) => verdict_of(is_more),
             (Some(_), _) | (None, None) => CompareVerdict::Undecided,
         };
-        let telling = || tested.and_then(|tested| tested.telling(0.05));
-        let interval = if is_same { interval } else { telling() };
+        let informative = || tested.and_then(|tested| tested.telling(0.05));
+        let interval = if is_same { interval } else { informative() };
         let [before, after] = costs.each_ref().map(|costs| costs.get(&point).copied());
         let cost = before.zip(after).map(|(before, after)| [before, after]);
         Compared { point, ratio, interval, p_holm: p, verdict, cost }
@@ -134,8 +134,9 @@ impl Found {
         let values: Vec<(f64, f64)> = pairs.iter().map(value).collect();
         let ratios: Vec<f64> = values.iter().map(|(after, before)| after / before).collect();
         let middle = median(&ratios).or_else(|| ratios.first().copied())?;
-        let slack = pairs.iter().map(|(after, before)| after.slack + before.slack);
-        let slack = slack.fold(0.0, f64::max) + drift;
+        let systematic_error =
+            pairs.iter().map(|(after, before)| after.systematic_error + before.systematic_error);
+        let systematic_error = systematic_error.fold(0.0, f64::max) + drift;
         // A change from 0 or to 0 has no ratio to test, but is certain if all of enough pairs show
         // it.
         let is_enough = values.len() >= PAIRS_MIN;
@@ -147,7 +148,7 @@ impl Found {
             middle,
             is_same: pairs.iter().all(|(after, before)| after.result == before.result),
             is_more: (is_gone || is_new).then_some(is_new),
-            tested: Tested::of_bracketed(&values, 1.0, slack),
+            tested: Tested::of_bracketed(&values, 1.0, systematic_error),
         })
     }
 }
@@ -166,7 +167,7 @@ fn points<'a>(results: &'a [TrialResult], metric: &Metric) -> Points<'a> {
     let mut points = Points::new();
     for result in results.iter().filter(|result| result.is_valid()) {
         let Some(value) = metric.known_of(result) else { continue };
-        let measured = Measured { result, value, slack: metric.slack(result) };
+        let measured = Measured { result, value, systematic_error: metric.slack(result) };
         points.entry(point_of(result)).or_default().insert(result.trial.repeat, measured);
     }
     points

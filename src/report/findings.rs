@@ -110,7 +110,7 @@ fn ends<T>(all: &[T]) -> impl Iterator<Item = &T> {
 /// The two points of a series that a sentence quotes. On a numeric axis they are the first and the
 /// last, except that percentiles begin at the median. An axis of names has no order, so there they
 /// are the points with the least and the greatest value.
-fn telling<'a, T>(
+fn quoted_points<'a, T>(
     data: &FigureData,
     all: &'a [T],
     read: impl Fn(&T) -> (&str, f64),
@@ -169,13 +169,14 @@ fn certainty(estimate: &Estimate, shown: impl Fn(f64) -> String) -> String {
     }
 }
 
-/// The values of each series at its [`telling`] points.
+/// The values of each series at its [`quoted_points`] points.
 fn levels(data: &FigureData, points: &Points) -> Option<String> {
     joined(points.series.iter().map(|Series { name, points, .. }| {
-        let values = telling(data, points, |point| (&point.x_text, point.y.median)).map(|point| {
-            estimate_text(&point.y, data.metric.unit_kind())
-                + &place_on_x(data, name, &point.x_text)
-        });
+        let values =
+            quoted_points(data, points, |point| (&point.x_text, point.y.median)).map(|point| {
+                estimate_text(&point.y, data.metric.unit_kind())
+                    + &place_on_x(data, name, &point.x_text)
+            });
         format!("{} {}", subject(&data.metric, name).0, Vec::from_iter(values).join(", and "))
     }))
 }
@@ -243,7 +244,7 @@ fn held(data: &FigureData, points: &Points) -> Option<String> {
     joined(points.series.iter().filter_map(text))
 }
 
-/// The ratio to the baseline at the [`telling`] points, for the coded series (for all if there is
+/// The ratio to the baseline at the [`quoted_points`] points, for the coded series (for all if there is
 /// none).
 fn over_baseline(data: &FigureData) -> Option<String> {
     let mut names: Vec<&str> = Vec::new();
@@ -259,7 +260,7 @@ fn over_baseline(data: &FigureData) -> Option<String> {
         let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == name));
         let (subject, pronoun) = subject(&data.metric, name);
         let than = baseline(data);
-        let told = telling(data, &own, |point| (&point.x_text, point.ratio.median));
+        let told = quoted_points(data, &own, |point| (&point.x_text, point.ratio.median));
         let each = told.enumerate().map(|(at, Ratio { ratio, x_text, .. })| {
             let (place, factor) = (place_on_x(data, name, x_text), short(ratio.median));
             let text = match at {

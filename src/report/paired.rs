@@ -50,10 +50,14 @@ impl Tested {
         Self::of_bracketed(pairs, threshold, 0.0)
     }
 
-    /// Same as [`Tested::of`], for numbers that are each known only up to a factor. `slack` is the
-    /// largest sum of the logarithms of both factors. Repetition does not reduce this error, so all
-    /// of it is added to the interval.
-    pub fn of_bracketed(pairs: &[(f64, f64)], threshold: f64, slack: f64) -> Option<Self> {
+    /// Same as [`Tested::of`], for numbers that are each known only up to a factor.
+    /// `systematic_error` is the largest sum of the logarithms of both factors. Repetition does not
+    /// reduce this error, so all of it is added to the interval.
+    pub fn of_bracketed(
+        pairs: &[(f64, f64)],
+        threshold: f64,
+        systematic_error: f64,
+    ) -> Option<Self> {
         let logs: Vec<f64> = pairs
             .iter()
             .filter(|(above, below)| *above > 0.0 && *below > 0.0 && threshold > 0.0)
@@ -67,30 +71,38 @@ impl Tested {
         // Trials that are equal to the last digit show a coarse clock, not the absence of error.
         let error = error.max(LEAST_ERROR);
         let student = StudentsT::new(0.0, 1.0, count - 1.0).ok()?;
-        let distance = ((mean - threshold.ln()).abs() - slack).max(0.0) / error;
+        let distance = ((mean - threshold.ln()).abs() - systematic_error).max(0.0) / error;
         let p = (2.0 * (1.0 - student.cdf(distance))).clamp(0.0, 1.0);
         let ratio = mean.exp();
-        let tested = Self { ratio, low: ratio, high: ratio, p, pairs: logs.len(), error, slack };
+        let tested = Self {
+            ratio,
+            low: ratio,
+            high: ratio,
+            p,
+            pairs: logs.len(),
+            error,
+            slack: systematic_error,
+        };
         let [low, high] = tested.interval(0.05)?;
         Some(Self { low, high, ..tested })
     }
 
-    /// The interval that misses the true ratio with probability `miss`.
-    pub fn interval(&self, miss: f64) -> Option<[f64; 2]> {
+    /// The interval that misses the true ratio with probability `alpha`.
+    pub fn interval(&self, alpha: f64) -> Option<[f64; 2]> {
         let student = StudentsT::new(0.0, 1.0, self.pairs as f64 - 1.0).ok()?;
-        let reach = (student.inverse_cdf(1.0 - miss / 2.0) * self.error + self.slack).exp();
-        Some([self.ratio / reach, self.ratio * reach])
+        let factor = (student.inverse_cdf(1.0 - alpha / 2.0) * self.error + self.slack).exp();
+        Some([self.ratio / factor, self.ratio * factor])
     }
 
     /// Same as [`Tested::interval`], but None if the ends are a hundredfold apart, which says
     /// nothing. Three pairs give such an interval if they differ a little and are tested among
     /// many.
-    pub fn telling(&self, miss: f64) -> Option<[f64; 2]> {
-        self.interval(miss).filter(is_telling)
+    pub fn telling(&self, alpha: f64) -> Option<[f64; 2]> {
+        self.interval(alpha).filter(is_informative)
     }
 }
 
-pub(crate) fn is_telling([low, high]: &[f64; 2]) -> bool {
+pub(crate) fn is_informative([low, high]: &[f64; 2]) -> bool {
     *high <= 100.0 * low
 }
 

@@ -132,9 +132,9 @@ fn agreement(first: &Decided, second: Option<&Decided>, tolerance: f64) -> Agree
     let is_close = change.ln().abs() <= tolerance.ln_1p();
     let intervals = first.interval.zip(second.interval);
     // The interval of the change follows from those of two independent ratios.
-    let reach = intervals
+    let half_width = intervals
         .map(|(one, other)| (one[1] / one[0]).ln().hypot((other[1] / other[0]).ln()) / 2.0);
-    if reach.is_some_and(|reach| change.ln().abs() - reach > tolerance.ln_1p()) {
+    if half_width.is_some_and(|half_width| change.ln().abs() - half_width > tolerance.ln_1p()) {
         Agreement::NotReproduced
     } else if is_close && !is_opposite && first.pairs.min(second.pairs) >= PAIRS_MIN {
         Agreement::Reproduced

@@ -2,7 +2,7 @@
 //! knows its answer.
 //!
 //! They are the mixture-t confidence sequence of the log ratios (Lindon and others, arXiv:2210.08589;
-//! Wang and Ramdas, arXiv:2310.03722). With probability 1 - `miss`, the intervals of all numbers of
+//! Wang and Ramdas, arXiv:2310.03722). With probability 1 - `alpha`, the intervals of all numbers of
 //! pairs hold the true ratio at once.
 
 #[cfg(test)]
@@ -21,10 +21,10 @@ const PAIRS_MAX: usize = 10_000;
 
 /// The distance from the mean of `count` values to the ends of its interval, in standard errors. None
 /// if they are too few for any bound.
-fn reach(count: usize, miss: f64) -> Option<f64> {
+fn half_width(count: usize, alpha: f64) -> Option<f64> {
     let count = count as f64;
     let prior = MIXING / (MIXING + count);
-    let root = (prior * miss * miss).powf(1.0 / count);
+    let root = (prior * alpha * alpha).powf(1.0 / count);
     (root > prior).then(|| ((count - 1.0) * (1.0 - root) / (root - prior)).sqrt())
 }
 
@@ -44,7 +44,7 @@ pub(crate) enum Known {
 pub(crate) struct Sequence {
     pub threshold: f64,
     /// The probability of a wrong interval, at any time.
-    pub miss: f64,
+    pub alpha: f64,
     /// The wanted distance from the estimate to the ends of its interval, as a share.
     pub precision: f64,
 }
@@ -59,18 +59,18 @@ impl Sequence {
     pub fn more_pairs(&self, tested: Option<&Tested>, had: usize) -> usize {
         let is_enough = |pairs: &usize| match tested {
             Some(tested) => self.known_after(tested, *pairs) != Known::Open,
-            None => reach(*pairs, self.miss).is_some(),
+            None => half_width(*pairs, self.alpha).is_some(),
         };
         (had + 1..PAIRS_MAX).find(is_enough).unwrap_or(PAIRS_MAX).saturating_sub(had).max(1)
     }
 
-    /// Repeats do not reduce the slack, so it does not count against the precision.
+    /// Repeats do not reduce the systematic error, so it does not count against the precision.
     fn known_after(&self, tested: &Tested, pairs: usize) -> Known {
         let error = tested.error * (tested.pairs as f64 / pairs as f64).sqrt();
         let distance = (tested.ratio / self.threshold).ln().abs() - tested.slack;
-        match reach(pairs, self.miss).map(|reach| reach * error) {
-            Some(reach) if reach < distance => Known::Apart,
-            Some(reach) if reach <= self.precision.ln_1p() => Known::Near,
+        match half_width(pairs, self.alpha).map(|errors| errors * error) {
+            Some(half_width) if half_width < distance => Known::Apart,
+            Some(half_width) if half_width <= self.precision.ln_1p() => Known::Near,
             Some(_) | None => Known::Open,
         }
     }
@@ -78,9 +78,9 @@ impl Sequence {
 
 impl Tested {
     /// The interval that, with all earlier and later ones, misses the true ratio with probability
-    /// `miss` at most. None if there are too few pairs for any bound.
-    pub fn sequential(&self, miss: f64) -> Option<[f64; 2]> {
-        let factor = (reach(self.pairs, miss)? * self.error + self.slack).exp();
+    /// `alpha` at most. None if there are too few pairs for any bound.
+    pub fn sequential(&self, alpha: f64) -> Option<[f64; 2]> {
+        let factor = (half_width(self.pairs, alpha)? * self.error + self.slack).exp();
         Some([self.ratio / factor, self.ratio * factor])
     }
 }
@@ -96,6 +96,6 @@ pub(crate) fn gain(point: &Estimate, precision: f64) -> Option<f64> {
     let student = StudentsT::new(0.0, 1.0, point.trials as f64 - 1.0).ok()?;
     let error = width / student.inverse_cdf(0.975);
     let is_narrow = point.trials >= TRIALS_MIN
-        && reach(point.trials, 0.05).is_some_and(|errors| errors * error <= precision.ln_1p());
+        && half_width(point.trials, 0.05).is_some_and(|errors| errors * error <= precision.ln_1p());
     (!is_narrow && !point.is_exact()).then(|| width.min(1.0).powi(2) / (point.trials + 1) as f64)
 }

@@ -87,7 +87,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     let all = [
         (
             bound_ops_per_s(result)
-                .is_some_and(|most| run.throughput_ops_per_s > BOUND_SLACK * most),
+                .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most),
             BEYOND_BOUND,
         ),
         (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
@@ -134,7 +134,7 @@ fn is_generator_busy(result: &TrialResult, run: &PhaseResult) -> bool {
 }
 
 /// Token buckets and the ends of a window give a short run a little more than its share.
-const BOUND_SLACK: f64 = 1.03;
+const BOUND_TOLERANCE: f64 = 1.03;
 const BUSY_SHARE: f64 = 0.25;
 const STOLEN_SHARE_MAX: f64 = 0.05;
 

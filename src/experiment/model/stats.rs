@@ -50,9 +50,9 @@ impl Estimate {
         let back = |at: f64| if is_positive { middle * at.exp() } else { (middle + at).max(least) };
         let (mean, error) = mean_and_error(&Vec::from_iter(values.iter().map(to)));
         let student = StudentsT::new(0.0, 1.0, trials as f64 - 1.0).ok();
-        let reach =
+        let half_width =
             student.filter(|_| trials >= TRIALS_MIN).map(|t| t.inverse_cdf(1.0 - TAIL) * error);
-        let [low, high] = [-1.0, 1.0].map(|side| Some(back(mean + side * reach?)));
+        let [low, high] = [-1.0, 1.0].map(|side| Some(back(mean + side * half_width?)));
         Some(Self { median: back(mean), low, high, trials })
     }
 
@@ -66,10 +66,10 @@ impl Estimate {
         self.low.zip(self.high).is_some_and(|(low, high)| low >= high)
     }
 
-    /// Widens the interval at both ends by a factor, whose logarithm is `slack`.
+    /// Widens the interval at both ends by a factor, whose logarithm is `systematic_error`.
     #[must_use]
-    pub fn with_slack(self, slack: f64) -> Self {
-        let factor = slack.exp();
+    pub fn with_slack(self, systematic_error: f64) -> Self {
+        let factor = systematic_error.exp();
         let (low, high) = (self.low.map(|low| low / factor), self.high.map(|high| high * factor));
         Self { low, high, ..self }
     }

@@ -167,8 +167,8 @@ impl<'g, 'a> Comparison<'g, 'a> {
 /// The baseline comes first among the series, so a few points are enough to explain its absence.
 const FAR_MAX: usize = 100;
 
-/// A trial of each point that the figure draws, with the estimate that it draws there. The slack is
-/// left out, because repeats do not reduce it.
+/// A trial of each point that the figure draws, with the estimate that it draws there. The
+/// systematic error is left out, because repeats do not reduce it.
 pub(crate) fn estimates<'a>(
     experiment: &Experiment,
     spec: &FigureSpec,
@@ -181,7 +181,10 @@ pub(crate) fn estimates<'a>(
         |cell: &BTreeMap<u32, &'a TrialResult>| Some(cell.values().next()?.trial.parameters());
     if spec.adjusted.ratio || matches!(spec.kind, FigureKind::Surface { .. }) {
         let ratio = |[own, base]: [Spot<'_, 'a>; 2]| {
-            Some((config(own.trials)?, ratio_and_slack(&spec.y, own.trials, base.trials)?.0))
+            Some((
+                config(own.trials)?,
+                ratio_and_systematic_error(&spec.y, own.trials, base.trials)?.0,
+            ))
         };
         return Comparison::of(experiment, spec, &grid)
             .pairs
@@ -202,16 +205,16 @@ pub(crate) fn paired_ratio(
     cell: &BTreeMap<u32, &TrialResult>,
     base: &BTreeMap<u32, &TrialResult>,
 ) -> Option<Estimate> {
-    let (ratio, slack) = ratio_and_slack(metric, cell, base)?;
+    let (ratio, systematic_error) = ratio_and_systematic_error(metric, cell, base)?;
     if !cell.values().chain(base.values()).any(|result| metric.lacks_operations(result)) {
-        return Some(ratio.with_slack(slack));
+        return Some(ratio.with_slack(systematic_error));
     }
     let [own, base] =
         [cell, base].map(|trials| metric.estimate(&Vec::from_iter(trials.values().copied())));
     Some(Estimate { median: own?.median / base?.median, low: None, high: None, ..ratio })
 }
 
-fn ratio_and_slack(
+fn ratio_and_systematic_error(
     metric: &Metric,
     cell: &BTreeMap<u32, &TrialResult>,
     base: &BTreeMap<u32, &TrialResult>,
@@ -221,13 +224,13 @@ fn ratio_and_slack(
     if is_timed && cell.values().chain(base.values()).any(|result| is_overrun(result)) {
         return None;
     }
-    let mut slack: f64 = 0.0;
+    let mut systematic_error: f64 = 0.0;
     let pair = |(repeat, result): (&u32, &&TrialResult)| {
         let base = base.get(repeat).filter(|base| stand_together(base, result))?;
         let values = (metric.of(result)?, metric.of(base)?);
-        slack = slack.max(metric.slack(result) + metric.slack(base));
+        systematic_error = systematic_error.max(metric.slack(result) + metric.slack(base));
         Some(values)
     };
     let pairs: Vec<(f64, f64)> = cell.iter().filter_map(pair).collect();
-    Some((Estimate::of_mean_ratio(&pairs)?, slack))
+    Some((Estimate::of_mean_ratio(&pairs)?, systematic_error))
 }

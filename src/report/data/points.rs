@@ -100,8 +100,9 @@ impl Points {
         let text = |index: usize| place_text(&spec.x, &grid.xs[index]);
         let point = |((x, _), cell): (&(usize, usize), &BTreeMap<u32, &TrialResult>)| {
             let trials = Vec::from_iter(cell.values().copied());
-            let slack = cell.values().map(|result| spec.y.slack(result)).fold(0.0, f64::max);
-            let y = spec.y.estimate(&trials)?.with_slack(slack);
+            let systematic_error =
+                cell.values().map(|result| spec.y.slack(result)).fold(0.0, f64::max);
+            let y = spec.y.estimate(&trials)?.with_slack(systematic_error);
             let mut notes = notes_of(&trials);
             let hollow = notes.iter().any(|note| HOLLOW.contains(note));
             notes.extend(

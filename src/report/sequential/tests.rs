@@ -51,14 +51,14 @@ fn answered(
 #[test]
 fn the_sequence_has_the_published_value_and_needs_five_pairs_for_ten_claims() {
     // With ten pairs, a t of 4 is evidence of 20.8893 to 1.
-    assert!((reach(10, 1.0 / 20.8893).unwrap() - 4.0).abs() < 1e-4);
-    assert!(reach(4, 0.005).is_none() && reach(5, 0.005).is_some());
+    assert!((half_width(10, 1.0 / 20.8893).unwrap() - 4.0).abs() < 1e-4);
+    assert!(half_width(4, 0.005).is_none() && half_width(5, 0.005).is_some());
 }
 
 #[test]
 fn a_ratio_on_its_threshold_rarely_gets_a_verdict_however_often_it_is_tested() {
     let (mut rng, sequence) =
-        (Rng::new(1), Sequence { threshold: 2.0, miss: 0.05, precision: 0.0 });
+        (Rng::new(1), Sequence { threshold: 2.0, alpha: 0.05, precision: 0.0 });
     for (name, noise) in NOISES {
         let ends = (0..RUNS).map(|_| answered(sequence, 2.0, 60, || noise(&mut rng)).0);
         let wrong = ends.filter(|known| *known == Known::Apart).count();
@@ -76,14 +76,14 @@ fn a_ratio_on_its_threshold_rarely_gets_a_verdict_however_often_it_is_tested() {
 #[test]
 fn every_ratio_ends_in_an_answer_whose_interval_holds_it() {
     let (mut rng, sequence) =
-        (Rng::new(2), Sequence { threshold: 1.0, miss: 0.05, precision: 0.05 });
+        (Rng::new(2), Sequence { threshold: 1.0, alpha: 0.05, precision: 0.05 });
     for ((name, noise), ratio) in
         NOISES.into_iter().flat_map(|one| [1.0, 1.04, 1.5].map(|ratio| (one, ratio)))
     {
         let (mut missed, mut near) = (0, 0);
         for _ in 0..RUNS / 2 {
             let (known, tested) = answered(sequence, ratio, 2000, || noise(&mut rng));
-            let [low, high] = tested.sequential(sequence.miss).unwrap();
+            let [low, high] = tested.sequential(sequence.alpha).unwrap();
             assert_eq!(known == Known::Near, low <= 1.0 && 1.0 <= high, "{known:?} {tested:?}");
             assert!(known == Known::Apart || high / tested.ratio <= 1.05 + 1e-9, "{tested:?}");
             missed += usize::from(ratio < low || high < ratio);
@@ -99,7 +99,7 @@ fn every_ratio_ends_in_an_answer_whose_interval_holds_it() {
 
 #[test]
 fn the_forecast_is_about_the_number_of_pairs_that_an_answer_takes() {
-    let sequence = Sequence { threshold: 1.0, miss: 0.005, precision: 0.03 };
+    let sequence = Sequence { threshold: 1.0, alpha: 0.005, precision: 0.03 };
     for ratio in [1.0, 1.08] {
         let mut signs = [0.05, -0.05].into_iter().cycle();
         let (_, early) = answered(sequence, ratio, 6, || signs.next().unwrap());
