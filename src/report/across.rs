@@ -203,7 +203,7 @@ impl Across {
 
 /// `2.10 (1.90-2.30)`, or `2.10` without an interval.
 fn estimate(estimate: &Estimate) -> String {
-    let median = number_text(estimate.median);
+    let median = number_text(estimate.value());
     match (estimate.low, estimate.high) {
         (Some(low), Some(high)) => {
             format!("{median} ({}-{})", number_text(low), number_text(high))

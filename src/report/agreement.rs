@@ -17,7 +17,7 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
 fn sentence(figure: &FigureData) -> Option<String> {
     let Plot::Facets(facets) = &figure.plot else { return None };
     let of_rate = facets.iter().filter_map(|facet| {
-        let ratios = || facet.data.ratios.iter().map(|point| point.ratio.median);
+        let ratios = || facet.data.ratios.iter().map(|point| point.ratio.value());
         let near = ratios().filter(|ratio| (ratio - 1.0).abs() <= TOLERANCE).count();
         let [least, most] = [ratios().reduce(f64::min)?, ratios().reduce(f64::max)?].map(short);
         let (all, rate) = (ratios().count(), &facet.name);

@@ -153,7 +153,7 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     parts.extend(changing.map(|name| format!("baseline: {name}")));
     if let (Some([from, to]), Plot::Points(Points { as_bars: true, .. })) =
         (data.adjusted.y.range, &inner.plot)
-        && (from > 0.0 || all.iter().any(|point| point.y.median > to))
+        && (from > 0.0 || all.iter().any(|point| point.y.value() > to))
     {
         parts.push("broken bars go on beyond the axis".to_owned());
     }
@@ -270,7 +270,7 @@ fn over_baseline(data: &FigureData, points: &Points) -> String {
     for line in &points.series {
         let ratios: Vec<&Ratio> =
             data.ratios.iter().filter(|ratio| ratio.series == line.name).collect();
-        let by_median = |a: &&&Ratio, b: &&&Ratio| a.ratio.median.total_cmp(&b.ratio.median);
+        let by_median = |a: &&&Ratio, b: &&&Ratio| a.ratio.value().total_cmp(&b.ratio.value());
         let (Some(least), Some(most)) =
             (ratios.iter().min_by(by_median), ratios.iter().max_by(by_median))
         else {
@@ -339,7 +339,7 @@ fn levels(data: &FigureData, points: &Points) -> String {
     let unit = data.metric.unit_kind();
     let range = |line: &super::data::Series| {
         let by_median =
-            |a: &&super::data::Point, b: &&super::data::Point| a.y.median.total_cmp(&b.y.median);
+            |a: &&super::data::Point, b: &&super::data::Point| a.y.value().total_cmp(&b.y.value());
         let least = line.points.iter().min_by(by_median)?;
         let most = line.points.iter().max_by(by_median)?;
         let at = |point: &super::data::Point| {
@@ -356,7 +356,7 @@ fn levels(data: &FigureData, points: &Points) -> String {
         let over = all.filter_map(|point| {
             let is_here = |at: &&(f64, f64)| (at.0 - point.x).abs() < 1e-9;
             let theory = bound.points.iter().find(is_here)?.1;
-            (theory != 0.0).then(|| (point.y.median / theory - 1.0, point.x_text.clone()))
+            (theory != 0.0).then(|| (point.y.value() / theory - 1.0, point.x_text.clone()))
         });
         let furthest = over.max_by(|a, b| a.0.abs().total_cmp(&b.0.abs()));
         if let Some((share, at)) = furthest {
@@ -372,9 +372,9 @@ fn largest_parts(bars: &StackedBars) -> String {
     let ends = bars.stacks.iter().filter(|stack| stack.category == 0 || stack.category == last);
     let texts = ends.filter_map(|stack| {
         let parts = stack.parts.iter().zip(&bars.parts);
-        let measured = parts.filter_map(|(part, name)| Some((part.as_ref()?.median, &name.name)));
+        let measured = parts.filter_map(|(part, name)| Some((part.as_ref()?.value(), &name.name)));
         let (height, name) = measured.max_by(|a, b| a.0.total_cmp(&b.0))?;
-        let sum = stack.total.median;
+        let sum = stack.total.value();
         let share = if sum > 0.0 { 100.0 * height / sum } else { 0.0 };
         let with = match bars.bars.len() {
             1 => String::new(),
@@ -394,7 +394,7 @@ fn timeline_text(metric: &Metric, timelines: &[Timeline]) -> String {
         let until = first_event.map_or(f64::INFINITY, |event| event.0);
         let medians = |is_after: bool| {
             let wanted = timeline.points.iter().filter(|p| (p.to_seconds > until) == is_after);
-            wanted.map(|point| (point.y.median, point.from_seconds)).collect::<Vec<_>>()
+            wanted.map(|point| (point.y.value(), point.from_seconds)).collect::<Vec<_>>()
         };
         let (before, after) = (medians(false), medians(true));
         let values: Vec<f64> = before.iter().map(|point| point.0).collect();
@@ -430,8 +430,9 @@ fn distribution_text(metric: &Metric, all: &[Distribution]) -> String {
 }
 
 fn surface_text(surface: &Surface) -> String {
-    let by_median =
-        |a: &&super::data::Cell, b: &&super::data::Cell| a.ratio.median.total_cmp(&b.ratio.median);
+    let by_median = |a: &&super::data::Cell, b: &&super::data::Cell| {
+        a.ratio.value().total_cmp(&b.ratio.value())
+    };
     let at = |cell: &super::data::Cell| {
         let (x, y) = (&surface.xs[cell.x].1, &surface.ys[cell.y].1);
         format!("{} at {x} and {y}", ratio_text(&cell.ratio))
@@ -453,13 +454,13 @@ fn surface_text(surface: &Surface) -> String {
 }
 
 pub(crate) fn estimate_text(estimate: &Estimate, unit: Unit) -> String {
-    let (factor, unit) = match larger_unit(unit, estimate.median) {
+    let (factor, unit) = match larger_unit(unit, estimate.value()) {
         Some((factor, larger)) => (factor, format!(" {larger}")),
         None if unit == Unit::Share => (1.0, String::new()),
         None => (1.0, format!(" {unit}")),
     };
     let text = |amount: f64| number_text(amount / factor);
-    let median = text(estimate.median);
+    let median = text(estimate.value());
     match (estimate.low, estimate.high) {
         (Some(low), Some(high)) => format!("{median}{unit} ({}-{})", text(low), text(high)),
         (Some(_) | None, _) => format!("{median}{unit} ({})", trials_text(estimate.trials)),

@@ -173,7 +173,7 @@ fn certainty(estimate: &Estimate, shown: impl Fn(f64) -> String) -> String {
 fn levels(data: &FigureData, points: &Points) -> Option<String> {
     joined(points.series.iter().map(|Series { name, points, .. }| {
         let values =
-            quoted_points(data, points, |point| (&point.x_text, point.y.median)).map(|point| {
+            quoted_points(data, points, |point| (&point.x_text, point.y.value())).map(|point| {
                 estimate_text(&point.y, data.metric.unit_kind())
                     + &place_on_x(data, name, &point.x_text)
             });
@@ -195,18 +195,18 @@ const GAIN: f64 = 1.1;
 /// The greatest and the least ratio, and the number of places where the series is ahead.
 fn over_surface(metric: &Metric, surface: &Surface) -> Option<String> {
     let mut cells = Vec::from_iter(&surface.cells);
-    cells.sort_by(|a, b| b.ratio.median.total_cmp(&a.ratio.median));
+    cells.sort_by(|a, b| b.ratio.value().total_cmp(&a.ratio.value()));
     let text = |cell: &Cell| {
         let (x, y) = (&surface.xs[cell.x].1, &surface.ys[cell.y].1);
-        (short(cell.ratio.median), format!("{x} and {y} {}", certainty(&cell.ratio, short)))
+        (short(cell.ratio.value()), format!("{x} and {y} {}", certainty(&cell.ratio, short)))
     };
     // The interval, if there is one, must exclude 1.
     let is_clear = |ratio: &Estimate| {
         ratio.low.zip(ratio.high).is_none_or(|(low, high)| low > 1.0 || high < 1.0)
     };
     let is_ahead = |cell: &&Cell| match metric.more_is_better() {
-        Some(false) => is_clear(&cell.ratio) && cell.ratio.median * GAIN <= 1.0,
-        Some(true) | None => is_clear(&cell.ratio) && cell.ratio.median >= GAIN,
+        Some(false) => is_clear(&cell.ratio) && cell.ratio.value() * GAIN <= 1.0,
+        Some(true) | None => is_clear(&cell.ratio) && cell.ratio.value() >= GAIN,
     };
     let (ahead, all) = (surface.cells.iter().filter(is_ahead).count(), surface.cells.len());
     let ((most, there), (least, here)) = (text(cells.first()?), text(cells.last()?));
@@ -260,9 +260,9 @@ fn over_baseline(data: &FigureData) -> Option<String> {
         let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == name));
         let (subject, pronoun) = subject(&data.metric, name);
         let than = baseline(data);
-        let told = quoted_points(data, &own, |point| (&point.x_text, point.ratio.median));
+        let told = quoted_points(data, &own, |point| (&point.x_text, point.ratio.value()));
         let each = told.enumerate().map(|(at, Ratio { ratio, x_text, .. })| {
-            let (place, factor) = (place_on_x(data, name, x_text), short(ratio.median));
+            let (place, factor) = (place_on_x(data, name, x_text), short(ratio.value()));
             let text = match at {
                 0 => format!("{subject} {factor} times {pronoun} of {than}"),
                 _ => format!("the factor is {factor}"),

@@ -259,7 +259,7 @@ fn estimate(data: &FigureData, estimate: &Estimate) -> [Field; 5] {
     let is_range = matches!(data.plot, Plot::Timeline(_)) && trials < RANGE_BELOW;
     let kind = estimate.low.map_or(Field::Empty, |_| text(if is_range { "range" } else { "95 %" }));
     let trials = Field::Named(trials.into(), trials.to_string());
-    [Field::Number(estimate.median), end(estimate.low), end(estimate.high), trials, kind]
+    [Field::Number(estimate.value()), end(estimate.low), end(estimate.high), trials, kind]
 }
 
 /// `measured`, `simulated`, `published` or `theory`.

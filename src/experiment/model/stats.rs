@@ -27,6 +27,12 @@ pub struct Estimate {
 }
 
 impl Estimate {
+    /// The estimated value: a median, or a mean if it comes from [`Self::of_mean`] or
+    /// [`Self::of_mean_ratio`]. It is the field `median`, under a name that fits both.
+    pub const fn value(&self) -> f64 {
+        self.median
+    }
+
     /// Median and interval of `values`; none if there are no values or one is not finite.
     pub fn of(values: &[f64]) -> Option<Self> {
         let (median, trials) = (median(values)?, values.len());

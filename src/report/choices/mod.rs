@@ -142,7 +142,7 @@ fn numbers(
     disks: DiskFailures,
 ) -> [Option<f64>; NUMBERS.len()] {
     let estimate = |metric: Metric| metric.estimate(trials);
-    let mean = |metric| Some(estimate(metric)?.median);
+    let mean = |metric| Some(estimate(metric)?.value());
     let config = &trials[0].trial.parameters();
     let code = config.tolerated().and(config.parsed_code().ok());
     let cost = Cost::median(&Vec::from_iter(trials.iter().filter_map(|one| Cost::of(one))));
@@ -155,7 +155,7 @@ fn numbers(
         stored,
         mean(Metric::Throughput),
         estimate(Metric::Throughput)
-            .and_then(|rate| Some((100.0 * (rate.high? / rate.median - 1.0)).ceil())),
+            .and_then(|rate| Some((100.0 * (rate.high? / rate.value() - 1.0)).ceil())),
         mean(Metric::percentile(ALL_KINDS, 50.0)),
         mean(Metric::percentile(ALL_KINDS, 99.0)),
         cost.and_then(|cost| prices.of_million(&cost)),
@@ -173,7 +173,7 @@ impl Row<'_> {
         };
         let [own, other] =
             [self, base].map(|row| row.trials.iter().map(|one| (one.trial.repeat, *one)).collect());
-        Some((paired_ratio(&Metric::Throughput, &own, &other)?.median, &base.name))
+        Some((paired_ratio(&Metric::Throughput, &own, &other)?.value(), &base.name))
     }
 
     /// True if it is nowhere worse than `other` and somewhere better, as far as the table has digits.
@@ -216,7 +216,7 @@ fn table(
         ]);
     let apart = |row: &Row<'_>| {
         APART.map(|(.., kind, percent)| {
-            Some(Metric::percentile(kind, percent).estimate(&row.trials)?.median)
+            Some(Metric::percentile(kind, percent).estimate(&row.trials)?.value())
         })
     };
     let is_mixed = rows.iter().any(|row| matches!(apart(row), [Some(_), _, Some(_), _]));
@@ -258,7 +258,7 @@ fn table(
         fields.extend([
             gain.map_or(Field::Empty, Field::Number),
             text(base),
-            number(link.map(|share| (100.0 * share.median).round())),
+            number(link.map(|share| (100.0 * share.value()).round())),
             text(limit.and_then(|limit| limit.strip_prefix(LIMITED_BY))),
             text(Some(if row.trials[0].provenance.simulated { "simulated" } else { "measured" })),
             Field::Text(notes.join("; ")),

@@ -107,7 +107,7 @@ pub(super) fn table(experiment: &Experiment, results: &[TrialResult]) -> Option<
                     .filter(|point| point.hollow)
                     .map(|point| format!("{}: {}", facet.name, point.notes.join(", "))),
             );
-            fields.push(point.map_or(Field::Empty, |point| match point.y.median {
+            fields.push(point.map_or(Field::Empty, |point| match point.y.value() {
                 nines if facet.value == NINES => Field::Number(10_f64.powf(-nines)),
                 whole if whole.fract() == 0.0 => Field::Named(whole.into(), whole.to_string()),
                 number => Field::Number(number),

@@ -211,7 +211,7 @@ pub(crate) fn paired_ratio(
     }
     let [own, base] =
         [cell, base].map(|trials| metric.estimate(&Vec::from_iter(trials.values().copied())));
-    Some(Estimate { median: own?.median / base?.median, low: None, high: None, ..ratio })
+    Some(Estimate { median: own?.value() / base?.value(), low: None, high: None, ..ratio })
 }
 
 fn ratio_and_systematic_error(

@@ -302,10 +302,10 @@ pub(crate) fn short(ratio: f64) -> String {
 pub fn ratio_text(ratio: &Estimate) -> String {
     match (ratio.low, ratio.high) {
         (Some(low), Some(high)) => {
-            format!("{}x ({}-{})", short(ratio.median), short(low), short(high))
+            format!("{}x ({}-{})", short(ratio.value()), short(low), short(high))
         }
-        _ if ratio.trials > 1 => format!("{}x (too few pairs)", short(ratio.median)),
-        (Some(_) | None, _) => format!("{}x (one trial)", short(ratio.median)),
+        _ if ratio.trials > 1 => format!("{}x (too few pairs)", short(ratio.value())),
+        (Some(_) | None, _) => format!("{}x (one trial)", short(ratio.value())),
     }
 }
 

@@ -69,7 +69,7 @@ impl Surface {
         let cell = |[Spot { place, trials, .. }, base]: &[Spot<'_, '_>; 2]| {
             let ratio = paired_ratio(&spec.y, trials, base.trials)?;
             // A ratio of 0, where no operation succeeded, has no logarithm and is left out.
-            let least = ratio.low.unwrap_or(ratio.median).min(ratio.median);
+            let least = ratio.low.unwrap_or(ratio.value()).min(ratio.value());
             if least <= 0.0 {
                 return None;
             }
@@ -106,9 +106,9 @@ impl Surface {
     pub fn at(&self, x: usize, y: usize, level: Level) -> Option<f64> {
         let cell = self.cells.iter().find(|cell| (cell.x, cell.y) == (x, y))?;
         Some(match level {
-            Level::Low => cell.ratio.low.unwrap_or(cell.ratio.median),
-            Level::Median => cell.ratio.median,
-            Level::High => cell.ratio.high.unwrap_or(cell.ratio.median),
+            Level::Low => cell.ratio.low.unwrap_or(cell.ratio.value()),
+            Level::Median => cell.ratio.value(),
+            Level::High => cell.ratio.high.unwrap_or(cell.ratio.value()),
         })
     }
 
@@ -128,7 +128,7 @@ impl Surface {
 
     /// True if all measured medians are above 1, or none is.
     pub fn is_on_one_side(&self) -> bool {
-        let above = self.cells.iter().filter(|cell| cell.ratio.median > 1.0).count();
+        let above = self.cells.iter().filter(|cell| cell.ratio.value() > 1.0).count();
         above == 0 || above == self.cells.len()
     }
 

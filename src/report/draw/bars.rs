@@ -55,11 +55,11 @@ pub(super) fn part<'a>(
                 let before = count_at(&points.series[..index], point);
                 let left = point.x + width * (before - count_at(&points.series, point) / 2.0);
                 let one = panel.corner(left, panel.y.scale.floor());
-                let two = panel.corner(left + width, point.y.median);
+                let two = panel.corner(left + width, point.y.value());
                 let look =
                     by_place.as_ref().and_then(|all| all.get(place_of(point))).unwrap_or(&look);
                 marks::bar(area, one, two, *look, fill_of(point, *look))?;
-                mark_clipped(area, panel, (one.0, two.0), point.y.median)?;
+                mark_clipped(area, panel, (one.0, two.0), point.y.value())?;
                 let middle = i32::midpoint(one.0, two.0);
                 inline_svg::point(area, (middle, two.1))?;
                 let cap = ((two.0 - one.0) / 3).min(28);
@@ -154,9 +154,9 @@ pub(super) fn stacked<'a>(
     };
     // The labels are rotated and stand above the bars.
     let label = move |stack: &Stack| match (as_shares, bars.bars.len()) {
-        (true, 1) => short_amount(stack.total.median, bars.unit_kind()),
+        (true, 1) => short_amount(stack.total.value(), bars.unit_kind()),
         (true, _) => {
-            let amount = short_amount(stack.total.median, bars.unit_kind());
+            let amount = short_amount(stack.total.value(), bars.unit_kind());
             format!("{} {amount}", bars.bars[stack.bar])
         }
         (false, 1) => String::new(),
@@ -227,7 +227,7 @@ fn draw_stack(
     if let (Some(low), Some(high), true) =
         (stack.total.low, stack.total.high, scale.to_bits() == 1.0_f64.to_bits())
     {
-        let end = |end: f64| panel.y_at(from + end - stack.total.median);
+        let end = |end: f64| panel.y_at(from + end - stack.total.value());
         let cap = ((panel.x_at(right) - panel.x_at(left)) / 3).min(28);
         marks::interval(area, (middle, cap), (end(low), end(high)), BLACK)?;
         top = top.min(end(high));

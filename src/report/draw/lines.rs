@@ -33,7 +33,7 @@ pub(super) fn part<'a>(
             let look = shared.look(&line.name);
             let shift = shift(index, points, panel);
             let at = |point: &Point| {
-                let (x, y) = panel.at(point.x, point.y.median);
+                let (x, y) = panel.at(point.x, point.y.value());
                 (x + shift, y)
             };
             inline_svg::series(area, Some(shared.index(&line.name)))?;
@@ -43,7 +43,7 @@ pub(super) fn part<'a>(
             }
             for point in &line.points {
                 inline_svg::point(area, panel.nearest(at(point)))?;
-                if !panel.holds(point.x, point.y.median) {
+                if !panel.holds(point.x, point.y.value()) {
                     continue;
                 }
                 draw_point(area, panel, (point, at(point)), look)?;

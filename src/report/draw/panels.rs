@@ -102,15 +102,15 @@ pub(super) fn names(data: &FigureData) -> Vec<(String, String, bool)> {
 
 /// The heights of the parts of a bar, from the axis upwards.
 pub(super) fn heights(stack: &Stack) -> impl Iterator<Item = f64> {
-    stack.parts.iter().map(|part| part.map_or(0.0, |part| part.median.max(0.0)))
+    stack.parts.iter().map(|part| part.map_or(0.0, |part| part.value().max(0.0)))
 }
 
 fn ys(data: &FigureData) -> Vec<f64> {
     let ends = |estimate: &Estimate| {
         [
-            estimate.low.unwrap_or(estimate.median),
-            estimate.median,
-            estimate.high.unwrap_or(estimate.median),
+            estimate.low.unwrap_or(estimate.value()),
+            estimate.value(),
+            estimate.high.unwrap_or(estimate.value()),
         ]
         .into_iter()
     };

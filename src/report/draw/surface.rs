@@ -65,7 +65,7 @@ fn without_bytes(label: &str) -> String {
 fn draw_fields(area: &Area<'_>, panel: &Panel<'_>, surface: &Surface) -> Drawn {
     for cell in &surface.cells {
         let (x, y) = (cell.x as f64, cell.y as f64);
-        let strength = (cell.ratio.median.ln() / FULL_FACTOR.ln()).clamp(-1.0, 1.0);
+        let strength = (cell.ratio.value().ln() / FULL_FACTOR.ln()).clamp(-1.0, 1.0);
         let colour = if strength > 0.0 { MORE } else { LESS };
         let corners = [panel.at(x - 0.5, y - 0.5), panel.at(x + 0.5, y + 0.5)];
         area.draw(&Rectangle::new(corners, colour.mix(0.75 * strength.abs()).filled()))?;

@@ -50,12 +50,12 @@ pub(super) fn part<'a>(
             let look = shared.look(&timeline.name);
             inline_svg::series(area, Some(shared.index(&timeline.name)))?;
             for point in &timeline.points {
-                inline_svg::point(area, panel.nearest(panel.at(middle(point), point.y.median)))?;
+                inline_svg::point(area, panel.nearest(panel.at(middle(point), point.y.value())))?;
             }
             let runs: Vec<Vec<At>> = match is_state {
                 true => vec![steps(panel, &timeline.points)],
                 false => {
-                    let at = |point: &TimelineEstimate| panel.at(middle(point), point.y.median);
+                    let at = |point: &TimelineEstimate| panel.at(middle(point), point.y.value());
                     unbroken(&timeline.points).map(|run| run.iter().map(at).collect()).collect()
                 }
             };
@@ -65,8 +65,8 @@ pub(super) fn part<'a>(
             let step = timeline.points.len().div_ceil(MARKERS).max(1);
             let first = index * step / timelines.len();
             for point in timeline.points.iter().skip(first).step_by(step) {
-                if panel.holds(middle(point), point.y.median) {
-                    let at = panel.at(middle(point), point.y.median);
+                if panel.holds(middle(point), point.y.value()) {
+                    let at = panel.at(middle(point), point.y.value());
                     marks::marker(area, at, look, fill(look))?;
                 }
             }
@@ -82,8 +82,8 @@ fn steps(panel: &Panel<'_>, points: &[TimelineEstimate]) -> Vec<At> {
     let mut path = Vec::new();
     for (index, point) in points.iter().enumerate() {
         let until = points.get(index + 1).map_or(point.to_seconds, |next| next.from_seconds);
-        path.push(panel.at(point.from_seconds, point.y.median));
-        path.push(panel.at(until, point.y.median));
+        path.push(panel.at(point.from_seconds, point.y.value()));
+        path.push(panel.at(until, point.y.value()));
     }
     path
 }

@@ -113,7 +113,7 @@ fn place(Facet { value, data, .. }: &Facet, rate_mbit: f64) -> Option<Place> {
             .filter(|key| key.written() == SYSTEMS[system].0 && !is_published(data, &key.name));
         let series =
             points.series.iter().filter(|line| keys.clone().any(|key| key.name == line.name));
-        Some(series.flat_map(|line| &line.points).find(|point| is_here(point.x))?.y.median)
+        Some(series.flat_map(|line| &line.points).find(|point| is_here(point.x))?.y.value())
     };
     // The line of the code comes before that of full copies.
     let least =
