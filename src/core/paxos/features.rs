@@ -18,8 +18,8 @@ pub(crate) enum Feature {
     NamedPolicies = 3,
     /// It passes values on (rule 24).
     RelayedValues = 4,
-    /// It gives read points to followers (rule 25).
-    ReadPoints = 5,
+    /// It tells followers the read index (rule 25).
+    ReadIndex = 5,
     /// It tells of its full disk in greetings, and as a newcomer acts on such reports (rule M4).
     FullDiskReports = 6,
 }

@@ -185,7 +185,7 @@ impl Greeting {
             greeting.features = Features::up_to(Feature::WideCodes);
         }
         if FLAGS_OF_OLDER.iter().all(|_| from.u8("flag").is_ok()) {
-            greeting.features = Features::up_to(Feature::ReadPoints);
+            greeting.features = Features::up_to(Feature::ReadIndex);
         }
         if let Ok(bits) = from.u32("features") {
             greeting.features = Features(bits);

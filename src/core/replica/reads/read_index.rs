@@ -47,7 +47,7 @@ pub(super) struct Awaited {
 impl Replica {
     /// True if this follower can get read indexes, and has a state to serve them from.
     pub(super) fn can_ask_leader(&self) -> bool {
-        let able = self.paxos.features.with(crate::paxos::Feature::ReadPoints);
+        let able = self.paxos.features.with(crate::paxos::Feature::ReadIndex);
         self.paxos.leader().is_some_and(|leader| able.contains(leader.0))
             && self.state.applied() >= self.paxos.floor()
     }
