@@ -456,11 +456,14 @@ fn the_same_seed_gives_the_same_operations() {
 }
 
 /// A store that fails after the given number of waits.
-struct Leaving(MemoryTarget, u32);
+struct Leaving {
+    inner: MemoryTarget,
+    waits_left: u32,
+}
 
 impl Target for Leaving {
     fn submit(&mut self, client: usize, op: TargetOp) {
-        self.0.submit(client, op);
+        self.inner.submit(client, op);
     }
 
     fn wait(
@@ -468,15 +471,18 @@ impl Target for Leaving {
         completions: &mut Vec<TargetCompletion>,
         deadline: Instant,
     ) -> Result<(), TargetError> {
-        self.1 = self.1.checked_sub(1).ok_or_else(|| TargetError { reason: "gone".to_owned() })?;
-        self.0.wait(completions, deadline)
+        self.waits_left = self
+            .waits_left
+            .checked_sub(1)
+            .ok_or_else(|| TargetError { reason: "gone".to_owned() })?;
+        self.inner.wait(completions, deadline)
     }
 }
 
 #[test]
 fn what_was_measured_outlives_the_store() {
     let workload = workload("recordcount=10\nreadproportion=1\nupdateproportion=0");
-    let mut target = Leaving(MemoryTarget::new(), 50);
+    let mut target = Leaving { inner: MemoryTarget::new(), waits_left: 50 };
     let config = config(1, 1000);
     let mut end = |phase| {
         let progress = &mut |_| {};

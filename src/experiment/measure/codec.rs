@@ -148,15 +148,18 @@ mod tests {
     use super::*;
 
     /// The simplest code: copies, k = 1.
-    struct Copies(u8, bool);
+    struct Copies {
+        count: u8,
+        is_correct: bool,
+    }
 
     impl Codec for Copies {
         fn encode(&mut self, payload: &Bytes) -> Vec<Shard> {
-            (0..self.0).map(|index| Shard::new(index, payload.clone())).collect()
+            (0..self.count).map(|index| Shard::new(index, payload.clone())).collect()
         }
 
         fn decode(&mut self, payload_bytes: usize, shards: &[Shard]) -> Result<Bytes, String> {
-            let keep = if self.1 { payload_bytes } else { payload_bytes / 2 };
+            let keep = if self.is_correct { payload_bytes } else { payload_bytes / 2 };
             Ok(shards.first().ok_or("no shard")?.bytes.slice(..keep))
         }
     }
@@ -168,10 +171,11 @@ mod tests {
     #[test]
     fn a_right_code_is_timed_and_a_wrong_one_fails() {
         let cancel = CancelFlag::default();
-        let outcome = measure(&mut Copies(3, true), &trial(), &cancel).unwrap();
+        let outcome =
+            measure(&mut Copies { count: 3, is_correct: true }, &trial(), &cancel).unwrap();
         let codec = outcome.codec.unwrap();
         assert!(codec.encode_gb_per_s > 0.0 && codec.decodes > 0);
-        let wrong = measure(&mut Copies(3, false), &trial(), &cancel);
+        let wrong = measure(&mut Copies { count: 3, is_correct: false }, &trial(), &cancel);
         assert!(matches!(wrong, Err(TrialError::Failed(_))));
     }
 
@@ -179,7 +183,7 @@ mod tests {
     fn a_cancelled_measurement_stops() {
         let cancel = CancelFlag::default();
         cancel.cancel();
-        let stopped = measure(&mut Copies(3, true), &trial(), &cancel);
+        let stopped = measure(&mut Copies { count: 3, is_correct: true }, &trial(), &cancel);
         assert!(matches!(stopped, Err(TrialError::Cancelled)));
     }
 }

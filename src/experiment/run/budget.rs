@@ -74,9 +74,10 @@ struct Candidate {
     wished: Vec<String>,
     time: Duration,
     is_for_claim: bool,
+    /// True for a wish for an answer. These rank above all points of figures.
+    is_for_answer: bool,
     /// The candidate with the highest rank among those for claims, or among the others, is next.
-    /// Answers rank above all points of figures.
-    rank: (bool, f64),
+    rank: f64,
 }
 
 struct PlanRun<'a> {
@@ -186,9 +187,9 @@ impl PlanRun<'_> {
             let best = candidates.iter().max_by(|one, other| {
                 let [first, second] =
                     [one, other].map(|candidate| candidate.is_for_claim == is_for_claim);
-                (first, one.rank.0)
-                    .cmp(&(second, other.rank.0))
-                    .then(one.rank.1.total_cmp(&other.rank.1))
+                (first, one.is_for_answer)
+                    .cmp(&(second, other.is_for_answer))
+                    .then(one.rank.total_cmp(&other.rank))
             });
             let Some(best) = best else { break };
             *(if best.is_for_claim { &mut of_claims } else { &mut of_others }) += best.time;
@@ -249,11 +250,9 @@ impl PlanRun<'_> {
             let points: Vec<Parameters> = own.map(|(.., point)| point.clone()).collect();
             let time = effort.forecast(self.plan.time_of(experiment, &points));
             let seconds = time.as_secs_f64().max(1e-3);
-            let (is_for_claim, rank) = match wish {
-                Wish::Answer { pairs, is_check, .. } => {
-                    (!is_check, (true, -seconds * pairs as f64))
-                }
-                Wish::Narrower { gain, .. } => (false, (false, gain / seconds)),
+            let (is_for_claim, is_for_answer, rank) = match wish {
+                Wish::Answer { pairs, is_check, .. } => (!is_check, true, -seconds * pairs as f64),
+                Wish::Narrower { gain, .. } => (false, false, gain / seconds),
             };
             let (experiment, points) = (experiment.to_owned(), points);
             let is_possible = wished.iter().all(is_planned);
@@ -263,6 +262,7 @@ impl PlanRun<'_> {
                 wished,
                 time,
                 is_for_claim,
+                is_for_answer,
                 rank,
             })
         };

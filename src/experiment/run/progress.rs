@@ -11,13 +11,15 @@ use std::time::Duration;
 
 pub(super) struct Progress {
     bar: Option<ProgressBar>,
-    /// Numbers of trials that have ended, and that were planned.
-    count: (usize, usize),
+    ended_count: usize,
+    planned_count: usize,
     /// The name of every planned point, by experiment and parameters.
     names: BTreeMap<(String, String), String>,
     pub clock: AwakeClock,
-    /// Estimated time of the planned trials that have ended, without reused ones, and of the others.
-    expected: (Duration, Duration),
+    /// Estimated time of the planned trials that have ended, without reused ones.
+    expected_of_ended: Duration,
+    /// Estimated time of the planned trials that have not ended.
+    expected_of_rest: Duration,
     /// The time that the run may take, if it adds trials to the planned ones.
     pub allowed: Option<Duration>,
 }
@@ -34,25 +36,27 @@ impl Progress {
         });
         Self {
             bar,
-            count: (0, trials.len()),
+            ended_count: 0,
+            planned_count: trials.len(),
             names: trials.iter().map(point).zip(names(trials)).collect(),
             clock: AwakeClock::start(),
-            expected: (Duration::ZERO, super::estimated_time(trials)),
+            expected_of_ended: Duration::ZERO,
+            expected_of_rest: super::estimated_time(trials),
             allowed: None,
         }
     }
 
     pub(super) fn advance(&mut self, trial: &Trial, outcome: &str) {
         let (elapsed, expected) = (self.clock.elapsed(), trial.parameters().estimated_time());
-        self.count.0 += 1;
-        self.expected.1 = self.expected.1.saturating_sub(expected);
+        self.ended_count += 1;
+        self.expected_of_rest = self.expected_of_rest.saturating_sub(expected);
         // Trials that were there already took no time, and say nothing about the pace.
         if elapsed > Duration::from_millis(100) && outcome != "reused" {
-            self.expected.0 += expected;
+            self.expected_of_ended += expected;
         }
-        let pace = elapsed.as_secs_f64() / self.expected.0.as_secs_f64();
+        let pace = elapsed.as_secs_f64() / self.expected_of_ended.as_secs_f64();
         let pace = if pace.is_finite() { pace.clamp(0.2, 5.0) } else { 1.0 };
-        let planned = self.expected.1.mul_f64(pace);
+        let planned = self.expected_of_rest.mul_f64(pace);
         let (how, left) = match self.allowed.map(|allowed| allowed.saturating_sub(elapsed)) {
             Some(allowed) if allowed >= planned => ("at most", allowed.as_secs()),
             Some(_) | None => ("about", planned.as_secs()),
@@ -64,7 +68,7 @@ impl Progress {
             bar.set_message(format!("{how} {left} s left; {text}"));
             return;
         }
-        let number = match self.count {
+        let number = match (self.ended_count, self.planned_count) {
             (ended, planned) if ended <= planned => format!("{ended}/{planned}"),
             (ended, planned) => format!("{planned}+{}", ended - planned),
         };

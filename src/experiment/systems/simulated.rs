@@ -30,8 +30,10 @@ use std::time::{Duration, Instant};
 pub(crate) struct SimulatedStore {
     target: SimulatedTarget,
     trial: Parameters,
-    /// The links between two nodes, and the bandwidth of each node in Mbit/s.
-    network: (LinkConfig, f64),
+    /// The links between two nodes.
+    link: LinkConfig,
+    /// The bandwidth of each node.
+    rate_mbit: f64,
     killed: Vec<NodeId>,
 }
 
@@ -39,7 +41,7 @@ impl SimulatedStore {
     /// Starts a fresh cluster, and waits for a leader.
     pub(crate) fn start(trial: &Parameters, cancel: &CancelFlag) -> Result<Self, TrialError> {
         let (config, log) = timed_config(trial)?;
-        let network = (config.link.clone(), config.rate_mbit);
+        let (link, rate_mbit) = (config.link.clone(), config.rate_mbit);
         let scan_rows = config.cluster.limits.scan_rows;
         let mut target = SimulatedTarget {
             scan_rows,
@@ -52,7 +54,7 @@ impl SimulatedStore {
         };
         target.cluster.set_read_from(trial.read_from);
         target.wait_for_leader()?;
-        let mut store = Self { target, trial: trial.clone(), network, killed: Vec::new() };
+        let mut store = Self { target, trial: trial.clone(), link, rate_mbit, killed: Vec::new() };
         store.let_lead(trial.leader())?;
         Ok(store)
     }
@@ -126,7 +128,7 @@ impl TestedStore for SimulatedStore {
     fn set_loading(&mut self, _is_loading: bool) {}
 
     fn replace_links(&mut self, rate_mbit: f64) -> Result<(), TrialError> {
-        self.target.cluster.set_network(self.network.0.clone(), rate_mbit);
+        self.target.cluster.set_network(self.link.clone(), rate_mbit);
         self.target.cluster.forget_paths();
         Ok(())
     }
@@ -177,7 +179,7 @@ impl TestedStore for SimulatedStore {
                 if command.heal.is_some() {
                     cluster.part(Vec::new(), Vec::new());
                 }
-                let (link, rate_mbit) = &mut self.network;
+                let (link, rate_mbit) = (&mut self.link, &mut self.rate_mbit);
                 link.loss = command.loss.unwrap_or(link.loss);
                 link.delay_ms = command.delay_ms.unwrap_or(link.delay_ms);
                 *rate_mbit = command.rate_mbit.unwrap_or(*rate_mbit);

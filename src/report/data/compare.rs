@@ -20,7 +20,9 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Copy)]
 pub(super) struct Spot<'g, 'a> {
     pub group: &'g Group<'a>,
-    pub place: (usize, usize),
+    pub x_index: usize,
+    /// The index on the second axis, which only a surface has.
+    pub y_index: usize,
     pub trials: &'g BTreeMap<u32, &'a TrialResult>,
 }
 
@@ -38,9 +40,9 @@ impl<'g, 'a> Comparison<'g, 'a> {
         let mut all = Self::default();
         let Some(name) = experiment.baseline.as_deref() else { return all };
         let spots = grid.groups.iter().flat_map(|group| {
-            group.cells.iter().filter_map(move |(place, trials)| {
+            group.cells.iter().filter_map(move |(&(x_index, y_index), trials)| {
                 let parameters = trials.values().next()?.trial.parameters().by_name();
-                Some((Spot { group, place: *place, trials }, parameters))
+                Some((Spot { group, x_index, y_index, trials }, parameters))
             })
         });
         let spots: Vec<(Spot<'g, 'a>, ParameterValues)> = spots.collect();
@@ -51,8 +53,8 @@ impl<'g, 'a> Comparison<'g, 'a> {
             // Simulated series are compared with simulated ones, unless the figure compares targets.
             let near = spots.iter().filter(|(other, _)| {
                 (other.group.simulated == own.group.simulated || shown.contains(&"target"))
-                    && other.place.1 == own.place.1
-                    && (is_along_x || other.place.0 == own.place.0)
+                    && other.y_index == own.y_index
+                    && (is_along_x || other.x_index == own.x_index)
             });
             let mut found = baseline::find(name, &shown, parameters, near.map(|(s, p)| (*s, p)));
             if matches!(found, Found::Unwanted) {
@@ -67,7 +69,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
             match found {
                 Found::Base(base) => all.pairs.push([*own, base]),
                 Found::Missing(why) => {
-                    let at = place_text(&spec.x, &grid.xs[own.place.0]);
+                    let at = place_text(&spec.x, &grid.xs[own.x_index]);
                     all.missing.push((format!("{} at {at}", own.group.legend_name()), why));
                 }
                 Found::Unwanted => {}
@@ -81,8 +83,8 @@ impl<'g, 'a> Comparison<'g, 'a> {
         let ratio = |[own, base]: &[Spot<'_, '_>; 2]| {
             Some(Ratio {
                 series: own.group.legend_name(),
-                x: grid.x_at(own.place.0),
-                x_text: place_text(&spec.x, &grid.xs[own.place.0]),
+                x: grid.x_at(own.x_index),
+                x_text: place_text(&spec.x, &grid.xs[own.x_index]),
                 ratio: paired_ratio(&spec.y, own.trials, base.trials)?,
             })
         };
@@ -94,11 +96,12 @@ impl<'g, 'a> Comparison<'g, 'a> {
         let mut cells: BTreeMap<usize, (f64, Vec<&TrialResult>)> = BTreeMap::new();
         for [own, base] in &self.pairs {
             let series = points.series.iter().find(|line| line.name == own.group.legend_name());
-            let index = own.group.cells.keys().position(|place| *place == own.place);
+            let index =
+                own.group.cells.keys().position(|place| *place == (own.x_index, own.y_index));
             let Some(point) = series.zip(index).and_then(|(line, at)| line.points.get(at)) else {
                 continue;
             };
-            let cell = cells.entry(own.place.0).or_insert((point.x, Vec::new()));
+            let cell = cells.entry(own.x_index).or_insert((point.x, Vec::new()));
             cell.1.extend(own.trials.values().chain(base.trials.values()));
         }
         let cells = Vec::from_iter(cells.into_values());
@@ -109,7 +112,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
     pub fn mark(&self, spec: &FigureSpec, grid: &Grid<'_>, points: &mut Points) {
         let is_beyond = |result: &&TrialResult| remarks(result).contains(&BEYOND_BOUND);
         for [own, _] in self.pairs.iter().filter(|[_, base]| base.trials.values().any(is_beyond)) {
-            let at = place_text(&spec.x, &grid.xs[own.place.0]);
+            let at = place_text(&spec.x, &grid.xs[own.x_index]);
             let series =
                 points.series.iter_mut().filter(|line| line.name == own.group.legend_name());
             for point in series.flat_map(|line| &mut line.points) {

@@ -66,25 +66,25 @@ impl Surface {
             values.iter().map(place).collect::<Option<Vec<_>>>()
         };
         let (mut xs, ys) = (axis(&spec.x, &grid.xs)?, axis(y_key, &grid.ys)?);
-        let cell = |[Spot { place, trials, .. }, base]: &[Spot<'_, '_>; 2]| {
+        let cell = |[Spot { x_index, y_index, trials, .. }, base]: &[Spot<'_, '_>; 2]| {
             let ratio = paired_ratio(&spec.y, trials, base.trials)?;
             // A ratio of 0, where no operation succeeded, has no logarithm and is left out.
             let least = ratio.low.unwrap_or(ratio.value()).min(ratio.value());
             if least <= 0.0 {
                 return None;
             }
-            Some(Cell { x: place.0, y: place.1, ratio })
+            Some(Cell { x: *x_index, y: *y_index, ratio })
         };
         // Simulated trials fill the columns that have no measured ones, and these say so.
         let alike = compared.pairs.iter().filter(|[own, _]| own.group.key == group.key);
         let has_first = |x: usize| {
-            alike.clone().any(|[own, _]| own.place.0 == x && std::ptr::eq(own.group, group))
+            alike.clone().any(|[own, _]| own.x_index == x && std::ptr::eq(own.group, group))
         };
         let own = alike
             .clone()
-            .filter(|[own, _]| std::ptr::eq(own.group, group) || !has_first(own.place.0));
+            .filter(|[own, _]| std::ptr::eq(own.group, group) || !has_first(own.x_index));
         for (x, (_, text)) in xs.iter_mut().enumerate() {
-            if !has_first(x) && own.clone().any(|[own, _]| own.place.0 == x) {
+            if !has_first(x) && own.clone().any(|[own, _]| own.x_index == x) {
                 text.push_str(" (sim)");
             }
         }

@@ -108,12 +108,12 @@ impl<'a> Parameter<'a> {
 
     /// True if the parameter has an effect on `trial`.
     pub(crate) fn applies_to(&self, trial: &Parameters) -> bool {
-        if trial.measures_command() { !self.is_withheld } else { self.scope.1(trial) }
+        if trial.measures_command() { !self.is_withheld } else { self.scope.contains(trial) }
     }
 
     /// Describes the trials that obey the parameter.
     pub(crate) const fn scope_text(&self) -> &'static str {
-        self.scope.0
+        self.scope.description
     }
 
     /// The label of an axis, with the unit.

@@ -5,68 +5,85 @@ use crate::model::trial::store::MeasuredStore;
 use crate::model::trial::{Front, StoreKind, TrialKind, TrialTarget};
 
 /// A set of trials: its description, and the test of whether a trial belongs to it.
-pub(super) type Scope = (&'static str, fn(&Parameters) -> bool);
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Scope {
+    pub description: &'static str,
+    test: fn(&Parameters) -> bool,
+}
 
-pub(super) const ALL: Scope = ("all trials", |_| true);
-pub(super) const SIMULATED: Scope = ("simulated trials", |trial| !is_real(trial));
-pub(super) const STORES: Scope = ("all kinds but `codec`", |trial| has_store(trial));
+impl Scope {
+    pub(super) fn contains(&self, trial: &Parameters) -> bool {
+        (self.test)(trial)
+    }
+}
+
+const fn scope(description: &'static str, test: fn(&Parameters) -> bool) -> Scope {
+    Scope { description, test }
+}
+
+pub(super) const ALL: Scope = scope("all trials", |_| true);
+pub(super) const SIMULATED: Scope = scope("simulated trials", |trial| !is_real(trial));
+pub(super) const STORES: Scope = scope("all kinds but `codec`", |trial| has_store(trial));
 pub(super) const REAL_STORES: Scope =
-    ("real trials of all kinds but `codec`", |trial| has_store(trial) && is_real(trial));
+    scope("real trials of all kinds but `codec`", |trial| has_store(trial) && is_real(trial));
 pub(super) const SIZED: Scope =
-    ("clusters of DistKV, etcd and floors", |trial| has_store(trial) && !is_redis(trial));
-pub(super) const CODED: Scope = ("DistKV and floors", |trial| trial.external_store().is_none());
+    scope("clusters of DistKV, etcd and floors", |trial| has_store(trial) && !is_redis(trial));
+pub(super) const CODED: Scope =
+    scope("DistKV and floors", |trial| trial.external_store().is_none());
 pub(super) const POLICIES: Scope =
-    ("DistKV's nodes and floors", |trial| has_nodes(trial) || is_floor(trial));
+    scope("DistKV's nodes and floors", |trial| has_nodes(trial) || is_floor(trial));
 pub(super) const REAL_CODING: Scope =
-    ("real trials of DistKV", |trial| trial.measures_distkv() && is_real(trial));
-pub(super) const NODES: Scope = ("DistKV's nodes", has_nodes);
-pub(super) const LIMITED: Scope = ("DistKV's nodes on links with a rate", |trial| {
+    scope("real trials of DistKV", |trial| trial.measures_distkv() && is_real(trial));
+pub(super) const NODES: Scope = scope("DistKV's nodes", has_nodes);
+pub(super) const LIMITED: Scope = scope("DistKV's nodes on links with a rate", |trial| {
     has_nodes(trial) && trial.link_model().is_some()
 });
-pub(super) const LOSSY: Scope = ("DistKV's nodes on links with loss", |trial| {
+pub(super) const LOSSY: Scope = scope("DistKV's nodes on links with loss", |trial| {
     has_nodes(trial) && trial.loss_percent + trial.client_loss_percent > 0.0
 });
 pub(super) const REAL_NODES: Scope =
-    ("DistKV's real nodes", |trial| has_nodes(trial) && is_real(trial));
+    scope("DistKV's real nodes", |trial| has_nodes(trial) && is_real(trial));
 pub(super) const LOADED_NODES: Scope =
-    ("DistKV's nodes under load", |trial| has_nodes(trial) && trial.has_load());
+    scope("DistKV's nodes under load", |trial| has_nodes(trial) && trial.has_load());
 pub(super) const FAILED_NODES: Scope =
-    ("loads with `failed_nodes`", |trial| trial.has_load() && trial.failed_nodes > 0);
-pub(super) const SEGMENTS: Scope = ("DistKV's nodes and floors of new files", |trial| {
+    scope("loads with `failed_nodes`", |trial| trial.has_load() && trial.failed_nodes > 0);
+pub(super) const SEGMENTS: Scope = scope("DistKV's nodes and floors of new files", |trial| {
     has_nodes(trial) || trial.is_floor_of_new_files()
 });
 pub(super) const BALANCERS: Scope =
-    ("the front `balancer`", |trial| trial.front == Front::Balancer);
-pub(super) const COMMAND: Scope = ("the store `command`", Parameters::measures_command);
-pub(super) const SEEDED: Scope = ("all stores but floors", |trial| !is_floor(trial));
-pub(super) const RAW: Scope = ("trials without a `workload`", |trial| trial.workload.is_empty());
-pub(super) const LOAD: Scope = ("loads", Parameters::has_load);
-pub(super) const TIMED_LOAD: Scope = ("loads without `overwrite_rounds` or a trace", is_timed);
+    scope("the front `balancer`", |trial| trial.front == Front::Balancer);
+pub(super) const COMMAND: Scope = scope("the store `command`", Parameters::measures_command);
+pub(super) const SEEDED: Scope = scope("all stores but floors", |trial| !is_floor(trial));
+pub(super) const RAW: Scope =
+    scope("trials without a `workload`", |trial| trial.workload.is_empty());
+pub(super) const LOAD: Scope = scope("loads", Parameters::has_load);
+pub(super) const TIMED_LOAD: Scope = scope("loads without `overwrite_rounds` or a trace", is_timed);
 pub(super) const TIMED: Scope =
-    ("the kind `codec`, and loads without `overwrite_rounds` or a trace", |trial| {
+    scope("the kind `codec`, and loads without `overwrite_rounds` or a trace", |trial| {
         !has_store(trial) || is_timed(trial)
     });
-pub(super) const KEYS: Scope = ("loads on DistKV, etcd and Redis", has_keys);
+pub(super) const KEYS: Scope = scope("loads on DistKV, etcd and Redis", has_keys);
 pub(super) const READ_MODES: Scope =
-    ("loads on DistKV and etcd", |trial| has_keys(trial) && !is_redis(trial));
-pub(super) const MIXED: Scope = ("raw loads and `busy_clients`", |trial| {
-    is_raw(trial) || KILLS.1(trial) && trial.busy_clients > 0
+    scope("loads on DistKV and etcd", |trial| has_keys(trial) && !is_redis(trial));
+pub(super) const MIXED: Scope = scope("raw loads and `busy_clients`", |trial| {
+    is_raw(trial) || KILLS.contains(trial) && trial.busy_clients > 0
 });
-pub(super) const TRACES: Scope = ("trials of a trace", |trial| trial.trace.is_some());
+pub(super) const TRACES: Scope = scope("trials of a trace", |trial| trial.trace.is_some());
 pub(super) const REAL_LOADED_NODES: Scope =
-    ("DistKV's real nodes under load", |trial| LOADED_NODES.1(trial) && is_real(trial));
-pub(super) const DRAWN_KEYS: Scope = ("raw loads that do not overwrite in order", |trial| {
+    scope("DistKV's real nodes under load", |trial| LOADED_NODES.contains(trial) && is_real(trial));
+pub(super) const DRAWN_KEYS: Scope = scope("raw loads that do not overwrite in order", |trial| {
     is_raw(trial) && (is_timed(trial) || trial.random_overwrites)
 });
 pub(super) const OVERWRITES: Scope =
-    ("raw loads with `overwrite_rounds`", |trial| is_raw(trial) && !is_timed(trial));
-pub(super) const RECORDS: Scope = ("all kinds but `codec` and `failover`", |trial| {
+    scope("raw loads with `overwrite_rounds`", |trial| is_raw(trial) && !is_timed(trial));
+pub(super) const RECORDS: Scope = scope("all kinds but `codec` and `failover`", |trial| {
     has_store(trial) && trial.kind != TrialKind::Failover
 });
 pub(super) const CAPACITY: Scope =
-    ("the kind `capacity`", |trial| trial.kind == TrialKind::Capacity);
-pub(super) const KILLS: Scope =
-    ("the kinds `failover`, `rejoin` and `replace`", |trial| has_store(trial) && !trial.has_load());
+    scope("the kind `capacity`", |trial| trial.kind == TrialKind::Capacity);
+pub(super) const KILLS: Scope = scope("the kinds `failover`, `rejoin` and `replace`", |trial| {
+    has_store(trial) && !trial.has_load()
+});
 
 fn is_real(trial: &Parameters) -> bool {
     trial.target == TrialTarget::Processes
