@@ -1,4 +1,4 @@
-//! Generators that run in step: their common start, and the merge of their results.
+//! Lets several load generators start at the same time, and merges their results.
 
 use super::CliError;
 #[doc(hidden)]

@@ -1,8 +1,9 @@
-//! `distkv admin recode`: writes the values again that are not stored as new ones would be.
+//! `distkv admin recode`: rewrites the values that are stored with another code than new values
+//! would get.
 //!
-//! The leader names them, page by page, so the command keeps no state and can be repeated. Each value
-//! is read, and written by a compare-and-set on the version read. If a client has written or deleted
-//! the key in between, that fails, and nothing is left to do for the key.
+//! The leader lists their keys page by page, so the command keeps no state and can be repeated.
+//! Each value is read, and written by a compare-and-set on the version read. If a client has
+//! written or deleted the key in between, that fails, and nothing is left to do for the key.
 //!
 //! A policy may give a value another code than that of the cluster, as `flexraft` does while a node is
 //! away. So the command succeeds only when the leader names no value any more.

@@ -1,4 +1,4 @@
-//! The state that the logs of several stopped nodes hold together, and its values from their
+//! Combines the logs of several stopped nodes into one state, and decodes its values from their
 //! shards.
 //!
 //! A value that a log marks as chosen counts. After the last mark, a value counts if at least k of

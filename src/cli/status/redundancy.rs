@@ -1,7 +1,9 @@
-//! How many more failures the data survives, why that is less than the code's, and the wait for it.
+//! Reports how many more node failures the data survives and why that is fewer than the erasure
+//! code allows. It can also wait until redundancy is full again.
 //!
-//! The leader has the number (rule 21), but notices a failure only after an election timeout. So each
-//! member that it counts, and that does not bear this out itself, lowers the number by one.
+//! The leader computes the number (rule 21), but notices a failure only after an election timeout.
+//! So the number is lowered by one for each member that the leader counts and whose own status does
+//! not confirm that it holds its shards.
 
 use crate::cli::CliError;
 use crate::client::Client;

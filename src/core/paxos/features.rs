@@ -1,4 +1,5 @@
-//! What the programs of peers can do, as their greetings say.
+//! Tracks which protocol features each peer supports. A peer lists them in its greeting, the first
+//! message that it sends.
 //!
 //! Nodes are upgraded one at a time, so a node uses a feature only towards peers that have named it.
 //! A peer that has not greeted this process has no feature.

@@ -1,6 +1,7 @@
-//! Why a leader refuses an operator's request or lets it wait: the reason, and the next command.
+//! Explains why a leader refuses or delays an operator's request, and which command to run next.
 //!
-//! A refusal has no room for words, so a command asks for them afterwards.
+//! The reply to a refused request carries no text, so the command fetches the reason with a second
+//! request.
 
 use super::Replica;
 use crate::config::{Change, ChangeError, Configuration, EpochConfig, NamedPolicy, Policy, Seat};
