@@ -1,5 +1,5 @@
-//! The plotted numbers as a table for print: a row for each place, a column for each series, and in
-//! each field an estimate with its interval.
+//! Lays out the numbers of a figure as a table for print, with a row for each position on the axes
+//! and a column for each series. Each cell holds an estimate with its interval.
 //!
 //! The table with all columns, which programs read, is [`super::table`].
 

@@ -1,4 +1,5 @@
-//! The answer of the experiment `kernel-links`: how many of its ratios lie near 1, at each rate.
+//! Summarises the experiment `kernel-links`, which compares our link emulator with links that the
+//! kernel limits. For each rate it counts the points at which the two agree.
 
 use crate::caption::doubt;
 use crate::data::{FigureData, Plot, short};

@@ -1,9 +1,10 @@
-//! The answer to every claim of a run: it holds, it does not, or its ratio is near its threshold.
+//! Decides every claim of a run: it holds, it does not, or its ratio is near its threshold.
 //!
 //! Where the runner chooses the number of pairs, a confidence sequence decides, which allows it to
-//! stop at any time. Each of c claims may miss with probability 0.05 / c, so that all intervals hold
-//! together. Checks are a family of their own. Both families are all that the file of claims has, so
-//! that no verdict depends on what else was run.
+//! stop at any time. The interval of each of c claims has alpha = 0.05 / c (Bonferroni's
+//! correction), so that all intervals hold together. Checks are corrected as a separate family.
+//! Each family consists of all its entries in the file of claims, so that no verdict depends on
+//! what else was run.
 
 use crate::claims::{ALONE, Claim, Claims, Decided, Found, Verdict, Wordings};
 use crate::data::store_name;

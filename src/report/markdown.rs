@@ -1,4 +1,4 @@
-//! Texts of the user within Markdown.
+//! Escapes text from the user so that it can stand in Markdown.
 
 use distkv_store::system::quoting::one_line;
 

@@ -1,4 +1,5 @@
-//! What a phase has measured: its progress so far, and its result with the reasons that void it.
+//! Computes the progress of a running phase and its final result, with any reasons that make the
+//! result invalid.
 
 use super::Engine;
 use super::phase::Progress;

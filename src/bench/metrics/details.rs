@@ -1,5 +1,5 @@
-//! What a phase has seen beside its [`Measurement`](crate::Measurement): the words of the store's
-//! errors, and the histograms of each interval for a `.hlog`.
+//! Keeps the details of a phase that its [`Measurement`](crate::Measurement) omits: the store's
+//! error messages, and the histograms of each interval for a `.hlog` file.
 
 use super::latencies::{HistogramError, Latencies};
 use super::measurement::Timing;

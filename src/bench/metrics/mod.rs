@@ -1,4 +1,4 @@
-//! What a phase has seen: latencies, counts, their course, and whether they are valid.
+//! The measurements of a phase: latencies, counts, time series, and checks of their validity.
 
 pub(super) mod collector;
 pub(super) mod details;

@@ -1,4 +1,5 @@
-//! The `busy_clients` of a failover or a repair: a closed loop on keys of its own, in another thread.
+//! Runs the background load (`busy_clients`) of a failover or repair trial. It is a closed loop on
+//! separate keys, in another thread.
 
 use super::history::{HistoryRecorder, RecordedTarget};
 use crate::model::error::{TrialError, failed};

@@ -1,7 +1,8 @@
-//! Conditions of this machine under which a trial does not measure what it says: a disk that is none,
-//! limits of a container, other programs, and a program built without optimisation.
+//! Detects conditions of this machine that distort a trial: a file system that is not on a local
+//! disk, limits of a container, other programs, and a build without optimisation.
 //!
-//! Such a trial counts, since no repeat would change them. It is marked by [`super::remarks`].
+//! Such a trial stays valid, because a repeat would meet the same conditions. [`super::remarks`]
+//! marks it.
 
 use super::quantity;
 use super::result::Provenance;

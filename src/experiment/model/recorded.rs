@@ -1,7 +1,7 @@
-//! What a trial will record, judged by its parameters before it runs.
+//! Predicts from a trial's parameters which metrics it will record.
 //!
-//! The answers are generous: a trial may lack a number that it could have, such as the time to decode
-//! if nothing was decoded. It never has one that is denied here.
+//! A trial may lack a predicted metric, such as the time to decode if nothing was decoded. It never
+//! records a metric that was not predicted.
 
 use super::metric::Metric;
 use super::metric::table::Row;

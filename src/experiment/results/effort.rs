@@ -1,4 +1,5 @@
-//! The file `effort.json` of a run: the time that each experiment has had, and what was wanted of it.
+//! The file `effort.json` of a run: the time spent on each experiment, and the precision and
+//! figures that were requested for it.
 
 use super::atomic_file::{ResultError, write_atomically};
 use serde::{Deserialize, Serialize};

@@ -1,9 +1,10 @@
-//! Carries out a plan: its first round, and then more repeats where the answers are open, until all
-//! are known or the budget is spent.
+//! Carries out a plan. After the first round it adds repeats where results are still uncertain,
+//! until all are certain enough or the time budget is spent.
 //!
-//! The runner knows neither claims nor figures. A [`Guide`] tells it which points they wish for. Of
-//! the claims, the one that is nearest to its answer comes first; of the figures' points, the one
-//! whose interval narrows most in a second. The tests of the claims are valid however time is divided.
+//! The runner knows neither claims nor figures. A [`Guide`] tells it which points need more
+//! repeats. Among claims, the one that is nearest to a verdict comes first. Among the points of
+//! figures, the one whose interval narrows most per second of measuring comes first. The tests of
+//! the claims are valid however the time is divided.
 
 use super::comparison::{Runner, Way};
 use super::plan::Plan;

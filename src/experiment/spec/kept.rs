@@ -1,7 +1,9 @@
-//! The copies that let a folder of results stand alone: experiments, workloads, claims, prices, costs.
+//! Copies the experiments, workloads, claims, prices and costs of a run into its folder of results,
+//! so that the folder can be used without the originals.
 //!
-//! `definitions/` has a folder for each path of experiments that was run. The originals count while
-//! they exist and the results are where they were made, so that edits show. Otherwise the copies do.
+//! `definitions/` has a folder for each path of experiments that was run. The originals are used
+//! while they exist and the results have not been moved, so that edits take effect. Otherwise the
+//! copies are used.
 
 use super::folder::{CALIBRATION_FILE, USUAL, folder_of, resolved};
 use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};

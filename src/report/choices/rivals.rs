@@ -1,6 +1,8 @@
-//! The figure and the table of the experiment `rivals`: all that tells its systems apart, side by side.
+//! Builds the figure and the table of the experiment `rivals`, which compare its systems by several
+//! metrics side by side.
 //!
-//! The file's figure draws their puts. Each further panel is that figure with another metric and load.
+//! The experiment file defines one figure, of puts. Each further panel repeats that figure with
+//! another metric and load.
 
 use super::{Choices, durability, loss_note};
 use crate::caption::note;

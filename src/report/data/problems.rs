@@ -1,5 +1,5 @@
-//! Why a figure is not drawn as its block asks: before a run from the plan, and afterwards from the
-//! results.
+//! Explains why a figure cannot be drawn as its `[[figures]]` block asks. It judges by the plan
+//! before a run, and by the results afterwards.
 
 use super::compare::Comparison;
 use super::grid::{Grid, Mixed, Row, axis, in_file, same};

@@ -1,4 +1,5 @@
-//! Collects the rows of any format until the part is full, and works out what must be loaded.
+//! Builds a trace from the rows of a file in any format, until the limit on its size is reached. It
+//! also works out which keys must be loaded before the replay.
 
 use super::{Action, Step, Trace, TracePart};
 use crate::workload::VALUE_BYTES_MAX;

@@ -1,4 +1,4 @@
-//! The counts and sizes of a trace, which are all that results tell of it.
+//! Summarises a trace by its counts and sizes. Results store only this summary, not the trace.
 
 use super::{Action, Step, Trace};
 use crate::workload::Workload;

@@ -1,4 +1,5 @@
-//! The run of a trial that shares its time with others: short time slices that add up to one phase.
+//! Measures a trial in short time slices that alternate with those of the compared trials, and
+//! joins the slices into one phase.
 
 use super::PlainTrial;
 use crate::machine::times::MachineTimes;

@@ -1,4 +1,4 @@
-//! The work that followers still owe when a run ends.
+//! Corrects the time of a run for the data that followers have not yet received when it ends.
 //!
 //! A majority answers while the others fall behind, so a short run on slow links can acknowledge more
 //! than the links carry. Its time is extended by the share of the bytes that had not arrived.

@@ -1,4 +1,5 @@
-//! The way to a steady state: records are overwritten in windows until cleaning keeps pace.
+//! Preconditions a store: overwrites its records, one window of puts after another, until
+//! compaction keeps pace with the writes.
 //!
 //! A store has settled when its last two windows differ from the two before by at most a tenth, both in
 //! their time and in the bytes that they write. A window overwrites at least half of the records.

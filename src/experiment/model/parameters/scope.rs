@@ -1,4 +1,5 @@
-//! The sets of trials that obey a parameter. A test checks each against what its trials run.
+//! Defines the sets of trials on which a parameter has an effect. A test checks each set against
+//! what its trials really do.
 
 use super::Parameters;
 use crate::model::trial::store::MeasuredStore;

@@ -1,4 +1,5 @@
-//! The trace of a trial. A trial carries only its facts, and finds its steps here by their digest.
+//! Looks up the trace that a trial replays. A trial's parameters hold only a summary and a digest
+//! of the trace, so this process keeps the operations in a table by digest.
 
 use super::store::MeasuredStore;
 use super::{Parameters, TrialKind};

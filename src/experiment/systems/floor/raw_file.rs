@@ -1,5 +1,5 @@
-//! The fastest durable way to write through the system's cache, against which logs and clusters are
-//! held. Direct writes of large batches are up to a tenth faster.
+//! Writes durably through the page cache in the fastest way, as a baseline for logs and clusters.
+//! Direct writes of large batches are up to a tenth faster.
 
 use std::fs::File;
 use std::io;
