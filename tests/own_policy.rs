@@ -11,6 +11,7 @@ use distkv::experiment::metric::Metric;
 use distkv::experiment::result::TrialResult;
 use distkv::node::launcher::{CLUSTER_FILE, loopback_members};
 use distkv::types::Code;
+use libtest_mimic::{Arguments, Trial};
 use std::path::Path;
 use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
@@ -22,20 +23,21 @@ fn main() -> ExitCode {
     if std::env::var_os(AS_PROGRAM).is_some() {
         return template::main();
     }
-    let tests: [(&str, fn(&Path, &Path)); 3] = [
-        ("own_policy::is_simulated", is_simulated),
-        ("own_policy::is_measured_again_after_an_edit", is_measured_again_after_an_edit),
-        ("own_policy::is_missed_by_a_node_without_it", is_missed_by_a_node_without_it),
+    let trial = |name: &str, test: fn(&Path, &Path)| {
+        Trial::test(name, move || {
+            let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR"))?;
+            test(&std::env::current_exe()?, dir.path());
+            Ok(())
+        })
+    };
+    let trials = vec![
+        trial("it_is_simulated", it_is_simulated),
+        trial("it_is_measured_again_after_an_edit", it_is_measured_again_after_an_edit),
+        trial("a_node_without_it_is_named", a_node_without_it_is_named),
     ];
-    let filters = Vec::from_iter(std::env::args().skip(1).filter(|word| !word.starts_with('-')));
-    for (name, test) in tests {
-        if filters.is_empty() || filters.iter().any(|filter| name.contains(filter)) {
-            let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-            test(&std::env::current_exe().unwrap(), dir.path());
-            println!("test {name} ... ok");
-        }
-    }
-    ExitCode::SUCCESS
+    // A process that starts while a program is written would keep that file busy.
+    let arguments = Arguments { test_threads: Some(1), ..Arguments::from_args() };
+    libtest_mimic::run(&arguments, trials).exit_code()
 }
 
 fn command(program: &Path, dir: &Path, line: &str) -> Command {
@@ -52,13 +54,13 @@ fn run(program: &Path, dir: &Path, line: &str, code: i32) -> String {
     said
 }
 
-fn is_simulated(own: &Path, dir: &Path) {
+fn it_is_simulated(own: &Path, dir: &Path) {
     run(own, dir, "sim --policy cautious --seeds 3", 0);
     let said = run(USUAL.as_ref(), dir, "sim --policy cautious --seeds 3", 2);
     assert!(said.contains("'cautious' is none of"), "{said}");
 }
 
-fn is_measured_again_after_an_edit(own: &Path, dir: &Path) {
+fn it_is_measured_again_after_an_edit(own: &Path, dir: &Path) {
     let line = "sweep --policy cautious --out run --set target=sim --set repeats=1 \
         --set records=16 --set warmup_ms=20 --set duration_ms=100";
     run(own, dir, line, 0);
@@ -82,7 +84,7 @@ impl Drop for Node {
     }
 }
 
-fn is_missed_by_a_node_without_it(own: &Path, dir: &Path) {
+fn a_node_without_it_is_named(own: &Path, dir: &Path) {
     let members = loopback_members(3, None).unwrap();
     let config = ClusterConfig::new(7, Policy::Craft, Code::new(2, 1).unwrap(), members).unwrap();
     std::fs::create_dir(dir.join("distkv-cluster")).unwrap();
