@@ -68,9 +68,16 @@ simulation() {
     ./"$release" sim --seeds "$sim_seeds"
 }
 
+# All that `cargo test` ignores, except what takes hours or writes files. Most of it waits a lot.
+long_tests() {
+    cargo test --locked --tests -- --ignored --test-threads=3 \
+        --skip exhaustive::full_ --skip walks::full_ --skip mutants::draws:: --skip fuzz::write_seeds
+}
+
 # Without -p, so that what `cargo test` has built counts.
 other_features() {
-    cargo test --locked --features etcd,tls,manual --test processes -- targets speak_tls package
+    cargo test --locked --features etcd,tls,manual --test processes -- --include-ignored \
+        targets speak_tls package
 }
 
 release_build() {
@@ -105,7 +112,8 @@ step "pure core" cargo check --locked -p distkv --lib --no-default-features
 step "clippy" cargo clippy --locked --workspace --all-targets -- -D warnings
 step "clippy with etcd and TLS" cargo clippy --locked --workspace --all-targets --features etcd,tls,manual -- -D warnings
 [ "$with_tests" = no ] || step "tests" cargo test --locked
-# Against real servers; those that are not installed are passed over, unless DISTKV_REQUIRE_EXTERNAL=1.
+# Programs that are not installed are passed over, unless DISTKV_REQUIRE_EXTERNAL=1.
+step "long tests, and those with other programs" long_tests
 step "other stores, TLS, archive" other_features
 step "docs" documentation
 step "fuzz targets" scripts/fuzz.sh --check

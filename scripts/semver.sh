@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks that programs written for a release still compile, for every crate with released items.
-#   scripts/semver.sh [COMMIT...]     the releases to compare with (4a5afaf7 c588f4ba)
+#   scripts/semver.sh [COMMIT...]     the releases to compare with (6f548c75)
+# That release has all items of the older ones, whose programs in tests/released the tests compile.
 # It needs `cargo install --locked cargo-semver-checks`, and the commits in this clone's history.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -8,7 +9,7 @@ if ! cargo semver-checks --version >/dev/null 2>&1; then
     echo "cargo-semver-checks is missing: run 'cargo install --locked cargo-semver-checks'" >&2
     exit 2
 fi
-[ $# -gt 0 ] || set -- 4a5afaf7 c588f4ba
+[ $# -gt 0 ] || set -- 6f548c75
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")/semver
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -34,8 +35,6 @@ for release; do
     commit=$(git rev-parse --verify "$release^{commit}")
     git archive "$commit" ':!results' ':!fuzz' | describe "$commit"
     for released in "$scratch/$commit"/distkv*.json; do
-        # The allocator of 4a5afaf7 served only the program, and is not in later releases.
-        [[ $released != */distkv_allocator.json ]] || continue
         echo "== $(basename "$released" .json) against $release"
         # A minor release may add items, and may not break any.
         cargo semver-checks --release-type minor --baseline-rustdoc "$released" \

@@ -29,6 +29,7 @@ fn every_kind_of_fault_is_drawn() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_file_that_differs_is_refused_or_does_no_harm() {
     let is_usual = |scenario: &Scenario| {
         scenario.cluster.members.len() > 2 && scenario.cluster.durability == "os"

@@ -20,6 +20,7 @@ fn number(result: &TrialResult, name: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "long"]
 fn every_cluster_replays_the_same_part_of_a_trace_whose_keys_stay_private() {
     let folder = Folder::with("t.csv", TRACE);
     let said = folder.run(&format!("{SWEEP} --workload t.csv --set trace_operations=100"), 0);
@@ -68,6 +69,7 @@ fn a_steady_state_includes_the_cleaning_and_the_allocated_space() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_histories_of_all_kinds_of_faults_are_checked() {
     let text = "id = 'X'\nrepeats = 1\ncases = [\n\
         { kind = 'failover', busy_clients = 2, kills = 1 },\n\

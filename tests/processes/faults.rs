@@ -389,11 +389,13 @@ fn judge(name: &str, histories: &[Vec<Line>]) {
 }
 
 #[test]
+#[ignore = "long"]
 fn replicate_survives_crashes_pauses_and_partitions() {
     survive(Policy::Replicate, 1);
 }
 
 #[test]
+#[ignore = "long"]
 fn rs_paxos_survives_crashes_pauses_and_partitions() {
     survive(Policy::RsPaxos, 3);
 }
@@ -404,11 +406,13 @@ fn craft_survives_crashes_pauses_and_partitions() {
 }
 
 #[test]
+#[ignore = "long"]
 fn crossword_survives_crashes_pauses_and_partitions() {
     survive(Policy::Crossword, 3);
 }
 
 #[test]
+#[ignore = "long"]
 fn hybrid_survives_crashes_pauses_and_partitions() {
     survive(Policy::Hybrid, 3);
 }

@@ -143,6 +143,7 @@ fn results(dir: &Path) -> Vec<TrialResult> {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn hosts_on_loopback_need_no_root_and_get_the_program_once() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let host = |number: u8, more: &str| host(dir.path(), number, more);
@@ -176,6 +177,7 @@ fn hosts_on_loopback_need_no_root_and_get_the_program_once() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn clusters_take_turns_on_hosts_with_fixed_ports_and_two_generators() {
     let dir = tempfile::tempdir().unwrap();
     let roles = ["role = 'nodes'\nport = 17400", "role = 'load'", "role = 'load'"];
@@ -192,6 +194,7 @@ fn clusters_take_turns_on_hosts_with_fixed_ports_and_two_generators() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn every_kind_of_trial_runs_on_five_hosts() {
     let Some(hosts) = Hosts::make(5) else { return };
     let dir = hosts.dir.path();
@@ -216,6 +219,7 @@ fn every_kind_of_trial_runs_on_five_hosts() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_lost_connection_leaves_no_process_and_no_data() {
     let Some(hosts) = Hosts::make(5) else { return };
     let dir = hosts.dir.path();
@@ -250,6 +254,7 @@ fn a_lost_connection_leaves_no_process_and_no_data() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn trials_wait_for_a_host_that_is_away() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let at = |name: &str| dir.path().join(name);
@@ -286,6 +291,7 @@ fn write_loopback(dir: &Path, nodes: u8) {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_trial_is_loaded_by_generators_on_several_hosts() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     write_loopback(dir.path(), 1);
@@ -305,6 +311,7 @@ fn a_trial_is_loaded_by_generators_on_several_hosts() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn bench_divides_its_operations_among_hosts() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     write_loopback(dir.path(), 1);
@@ -364,6 +371,7 @@ impl Drop for Daemons {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn hosts_are_reached_by_ssh() {
     let Some(hosts) = Hosts::make(3) else { return };
     let Some(_daemons) = Daemons::start(&hosts) else { return };

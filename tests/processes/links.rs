@@ -27,11 +27,13 @@ fn puts_succeed_and_the_leader_stays(shaper: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_slow_emulated_link_deposes_no_leader() {
     puts_succeed_and_the_leader_stays("emulator");
 }
 
 #[test]
+#[ignore = "long"]
 fn a_slow_link_of_the_kernel_deposes_no_leader() {
     let tried = Command::new("unshare").args(["-n", "tc", "qdisc", "show"]).output();
     if !tried.is_ok_and(|output| output.status.success()) {

@@ -49,6 +49,7 @@ const BEFORE: [(&str, &[&str]); 3] = [
 ];
 
 #[test]
+#[ignore = "long"]
 fn every_command_of_the_manual_works() {
     let pages = std::fs::read_dir("docs").unwrap().map(|page| page.unwrap().path());
     let pages = pages.filter(|page| page.extension().is_some_and(|end| end == "md"));

@@ -253,6 +253,7 @@ fn a_newcomer_that_never_comes_up_is_given_up() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_node_is_replaced_while_the_leadership_changes_hands_and_its_holder_dies() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Craft, (3, 2), |_| ());
@@ -297,6 +298,7 @@ fn a_node_is_replaced_while_the_leadership_changes_hands_and_its_holder_dies() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_wide_code_serves_without_m_machines_and_all_of_them_are_replaced() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Hybrid, (4, 3), |_| ());

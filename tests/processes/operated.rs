@@ -77,6 +77,7 @@ fn only_with_check_does_status_fail_for_a_cluster_that_cannot_serve() {
 }
 
 #[test]
+#[ignore = "long"]
 fn status_finds_a_moved_node_though_a_restarted_one_tells_its_old_address() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());

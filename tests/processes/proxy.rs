@@ -325,6 +325,7 @@ fn a_thousand_busy_clients_are_answered_within_bounds_of_time_and_memory() {
 }
 
 #[test]
+#[ignore = "long"]
 fn thousands_of_silent_clients_and_senders_of_garbage_harm_nobody() {
     let clients = (allow_files() / 2).min(10_000);
     let dir = tempfile::tempdir().unwrap();

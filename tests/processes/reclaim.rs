@@ -223,6 +223,7 @@ fn rot_at_rest_is_found_by_the_scrub_and_healed_from_the_others() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_cluster_heals_and_gives_its_space_back_through_power_cuts() {
     let disk = PoweredDisk::new(160 << 20);
     let mut cluster = start::start(&disk.path(), Policy::Craft, (3, 2), |config| {

@@ -7,6 +7,7 @@ use distkv::config::Policy;
 use std::process::Command;
 
 #[test]
+#[ignore = "uses other programs"]
 fn the_modes_of_redis_cli_work_or_say_why_not() {
     if !is_there("redis-cli", &["--version"]) {
         return;
@@ -51,6 +52,7 @@ print('good')
 ";
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_pipeline_of_redis_py_is_done_once_or_not_at_all() {
     if !is_there("python3", &["-c", "import redis"]) {
         return;
@@ -62,6 +64,7 @@ fn a_pipeline_of_redis_py_is_done_once_or_not_at_all() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn the_generator_scans_inserts_its_own_keys_and_shows_the_text_of_errors() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
@@ -91,6 +94,7 @@ fn the_generator_scans_inserts_its_own_keys_and_shows_the_text_of_errors() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn the_histogram_log_has_every_operation_in_an_interval_of_its_second() {
     let dir = tempfile::tempdir().unwrap();
     let arguments = "bench --workload workloadc -p recordcount=10 --dry-run \

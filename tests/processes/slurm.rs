@@ -165,6 +165,7 @@ impl Drop for Slurm {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_job_resumes_after_its_time_and_an_array_divides_the_trials() {
     let Some(slurm) = Slurm::start(4) else { return };
     let dir = slurm.dir.path();

@@ -107,6 +107,7 @@ fn results_of_benchmarks_are_drawn_side_by_side() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_worked_study_of_the_manual_ends_in_a_pdf() {
     let page = fs::read_to_string("docs/study.md").unwrap();
     let document = page.split("```").find_map(|block| block.strip_prefix("latex")).unwrap();

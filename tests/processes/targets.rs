@@ -73,16 +73,19 @@ fn a_mixed_load_runs_without_an_error(kind: StoreKind, nodes: u8) {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn redis_takes_a_mixed_load() {
     a_mixed_load_runs_without_an_error(StoreKind::Redis, 3);
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn etcd_takes_a_mixed_load() {
     a_mixed_load_runs_without_an_error(StoreKind::Etcd, 3);
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_store_has_the_durability_that_its_result_names() {
     for (kind, modes) in [(StoreKind::Redis, "memory os sync"), (StoreKind::Etcd, "os sync")] {
         if !is_there(kind) {
@@ -110,6 +113,7 @@ fn a_store_has_the_durability_that_its_result_names() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_trial_of_etcd_has_its_read_mode_and_its_generators() {
     if !is_there(StoreKind::Etcd) {
         return;
@@ -129,6 +133,7 @@ fn a_trial_of_etcd_has_its_read_mode_and_its_generators() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn values_that_were_written_by_others_fail_the_integrity_check() {
     let dir = tempfile::tempdir().unwrap();
     let Some(running) = started(StoreKind::Redis, 1, dir.path()) else { return };
@@ -145,6 +150,7 @@ fn values_that_were_written_by_others_fail_the_integrity_check() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_server_that_goes_away_is_errors_and_no_hang() {
     let dir = tempfile::tempdir().unwrap();
     let Some(running) = started(StoreKind::Redis, 1, dir.path()) else { return };
@@ -161,6 +167,7 @@ fn a_server_that_goes_away_is_errors_and_no_hang() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_cancelled_phase_breaks_off() {
     let dir = tempfile::tempdir().unwrap();
     let Some(running) = started(StoreKind::Redis, 1, dir.path()) else { return };
@@ -175,6 +182,7 @@ fn a_cancelled_phase_breaks_off() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_history_of_redis_can_be_checked() {
     use distkv::bench::HistoryWriter;
     let dir = tempfile::tempdir().unwrap();
@@ -195,6 +203,7 @@ fn a_history_of_redis_can_be_checked() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_put_that_redis_refused_a_part_of_may_have_happened() {
     use distkv::bench::{TargetOp, TargetOutcome};
     let dir = tempfile::tempdir().unwrap();
@@ -219,6 +228,7 @@ fn a_put_that_redis_refused_a_part_of_may_have_happened() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn other_stores_take_turns_with_ours() {
     let kinds = [StoreKind::Etcd, StoreKind::Redis].into_iter().filter(|kind| is_there(*kind));
     let cases: Vec<String> = kinds.map(|kind| format!("{{ store = '{}' }}", kind.name())).collect();

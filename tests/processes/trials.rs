@@ -105,6 +105,7 @@ pub(super) fn runs_in_turns(results: &[TrialResult]) -> Vec<&PhaseResult> {
 }
 
 #[test]
+#[ignore = "long"]
 fn clusters_in_turns_count_only_their_own_bytes_and_a_file_can_keep_them_whole() {
     let file = comparison("{ policy = 'replicate' }, { policy = 'craft' }");
     let results = reproduce(&file);
@@ -120,6 +121,7 @@ fn clusters_in_turns_count_only_their_own_bytes_and_a_file_can_keep_them_whole()
 }
 
 #[test]
+#[ignore = "long"]
 fn a_slow_disk_shows_in_long_syncs_and_not_in_long_turns() {
     let runs = short_runs(
         "sync_thread",
@@ -150,6 +152,7 @@ fn only_a_trial_with_snapshots_tells_what_they_cost() {
 }
 
 #[test]
+#[ignore = "long"]
 fn generators_share_the_clients_but_no_socket() {
     let file = "id = \"X\"\ntitle = \"sockets\"\nclaim = \"none\"\nrepeats = 1\n\
          [fixed]\nnodes = 1\npolicy = \"replicate\"\nclients = 8\nvalue_bytes = 100\n\
@@ -175,6 +178,7 @@ fn generators_share_the_clients_but_no_socket() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_capacity_is_bracketed_and_below_what_the_link_lets_through() {
     let results = reproduce(
         "id = \"X\"\ntitle = \"capacity\"\nclaim = \"none\"\nbaseline = \"replicate\"\n\
@@ -222,6 +226,7 @@ fn nodes_that_come_back_or_come_new_are_sent_what_they_lack() {
 }
 
 #[test]
+#[ignore = "long"]
 fn eventual_reads_say_how_stale_they_were() {
     let results = reproduce(
         "id = \"X\"\ntitle = \"staleness\"\nclaim = \"none\"\nrepeats = 1\n\
@@ -264,6 +269,7 @@ fn clients_go_on_while_a_balancer_dies_and_comes_back() {
 }
 
 #[test]
+#[ignore = "long"]
 fn everything_that_can_happen_happens_in_virtual_time_too() {
     let faults = [
         "partition leader",

@@ -73,6 +73,7 @@ fn ask(proxy: &Proxy, line: &str) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn values_beyond_repair_are_named_and_all_others_are_exported() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |config| {
@@ -159,6 +160,7 @@ fn a_log_may_have_more_files_than_a_node_or_salvage_may_open() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_cluster_file_may_name_every_node_at_the_address_of_another() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());

@@ -30,6 +30,7 @@ fn no_policy_loses_a_value_even_if_it_picks_at_random() {
 }
 
 #[test]
+#[ignore = "long"]
 fn seeds_pass_with_every_checker_on() {
     let mut totals = Totals::default();
     for seed in 0..SEEDS {
@@ -144,6 +145,7 @@ fn pass_scenario(text: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_failure_is_made_small_saved_and_replayed() {
     let dir = tempfile::tempdir().unwrap();
     let saved = dir.path().join("small.toml");

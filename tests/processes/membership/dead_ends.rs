@@ -28,6 +28,7 @@ fn a_change_that_needs_a_lost_node_is_refused_and_names_it() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_new_node_restores_the_parity_that_a_removal_took() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Hybrid, (4, 1), |_| ());
@@ -85,6 +86,7 @@ fn fill(disk: &SmallDisk, left_bytes: u64) {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_full_machine_is_replaced_while_another_is_full_and_no_value_is_weaker_for_it() {
     let Some(disk) = SmallDisk::mount() else { return };
     let dir = tempfile::tempdir().unwrap();

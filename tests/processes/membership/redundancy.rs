@@ -111,6 +111,7 @@ fn under_load(cluster: &mut LocalCluster, work: impl FnOnce(&mut LocalCluster)) 
 }
 
 #[test]
+#[ignore = "long"]
 fn a_loaded_cluster_goes_from_three_plus_two_to_six_plus_three_and_back() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Hybrid, (3, 2), |_| ());
@@ -167,6 +168,7 @@ fn a_recoding_goes_on_after_an_interruption_and_keeps_what_clients_did() {
 }
 
 #[test]
+#[ignore = "long"]
 fn values_of_a_weaker_code_count_until_the_last_one_is_gone() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster =
@@ -189,6 +191,7 @@ fn values_of_a_weaker_code_count_until_the_last_one_is_gone() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_replacement_after_a_removal_inherits_the_lost_shards() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
@@ -204,6 +207,7 @@ fn a_replacement_after_a_removal_inherits_the_lost_shards() {
 }
 
 #[test]
+#[ignore = "long"]
 fn clients_find_a_cluster_whose_first_nodes_are_all_replaced() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
@@ -326,6 +330,7 @@ fn a_history_with_recodings_may_have_new_versions_but_no_old_values() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_named_policy_outlasts_restarts_and_changes_of_members() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Hybrid, (3, 2), |config| {

@@ -45,6 +45,7 @@ macro_rules! hunts {
         $seeds:literal;)+) => {
         $(
             #[test]
+            #[ignore = "long"]
             fn $name() {
                 hunt(&[Mutant::$mutant], $found_by, $run, $first, $seeds);
             }
@@ -257,6 +258,7 @@ macro_rules! survives_simulation {
     ($($name:ident: $mutant:ident, $draw:path, $seeds:literal;)+) => {
         $(
             #[test]
+            #[ignore = "long"]
             fn $name() {
                 survives(&[Mutant::$mutant], &simulated($draw), $seeds);
             }
@@ -302,6 +304,7 @@ const LATER: [Later; 6] = [
 ];
 
 #[test]
+#[ignore = "long"]
 fn later_mutants_are_found() {
     for (mutant, _, draw, found_by) in LATER {
         hunt(&mutant, found_by, &simulated(draw), 0, 60);

@@ -239,6 +239,7 @@ fn campaigns_max(nodes: u8) -> u64 {
 }
 
 #[test]
+#[ignore = "long"]
 fn every_shape_lets_somebody_commit_and_ballots_rest() {
     let mut longest = Duration::ZERO;
     let mut most_campaigns = 0;
@@ -276,6 +277,7 @@ fn flaps() -> Vec<(&'static str, Flap)> {
 }
 
 #[test]
+#[ignore = "long"]
 fn flapping_links_of_one_node_do_not_stop_the_others() {
     let mut longest = Duration::ZERO;
     let mut most_campaigns = 0;
@@ -306,6 +308,7 @@ fn flapping_links_of_one_node_do_not_stop_the_others() {
 }
 
 #[test]
+#[ignore = "long"]
 fn any_links_around_a_connected_quorum_let_it_commit() {
     let mut longest = Duration::ZERO;
     let mut most_campaigns = 0;

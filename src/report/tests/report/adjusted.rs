@@ -125,6 +125,7 @@ fn what_matches_nothing_is_said_with_the_figure_the_key_and_what_there_is() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_main_figures_make_the_paper_and_all_where_none_is_marked() {
     let (experiments, results) = built_in("paper");
     let dir = tempfile::tempdir().unwrap();

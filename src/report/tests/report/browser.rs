@@ -37,6 +37,7 @@ fn text_of(run: &Path) -> String {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_page_holds_claims_figures_commands_and_what_is_invalid() {
     let run = tempfile::tempdir().unwrap();
     let figures = written(run.path());
@@ -60,6 +61,7 @@ fn a_page_holds_claims_figures_commands_and_what_is_invalid() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_run_under_way_says_how_far_it_is_and_commands_have_every_option() {
     let run = tempfile::tempdir().unwrap();
     let given = [
@@ -83,6 +85,7 @@ fn a_run_under_way_says_how_far_it_is_and_commands_have_every_option() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn the_command_of_a_figure_has_the_repeats_of_its_trials() {
     let run = tempfile::tempdir().unwrap();
     let (experiments, mut results) = gallery();
@@ -125,6 +128,7 @@ fn the_command_of_a_figure_has_the_repeats_of_its_trials() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn trials_are_added_to_the_experiments_of_one_file_and_to_no_parts_of_them() {
     let run = tempfile::tempdir().unwrap();
     let (experiments, mut results) = gallery();
@@ -141,6 +145,7 @@ fn trials_are_added_to_the_experiments_of_one_file_and_to_no_parts_of_them() {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
     let (experiments, results) = built_in("paper");
     let run = tempfile::tempdir().unwrap();
@@ -195,6 +200,7 @@ fn assert_quiet(browser: &Chromium) {
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn the_keyboard_alone_reaches_the_theme_verdicts_values_series_and_the_large_figure() {
     let Some((_run, figures, mut browser)) = opened() else { return };
     // The theme changes, and changes back.
@@ -250,6 +256,7 @@ fn the_keyboard_alone_reaches_the_theme_verdicts_values_series_and_the_large_fig
 }
 
 #[test]
+#[ignore = "uses other programs"]
 fn a_pointer_finds_every_value_and_the_filter_its_figures() {
     let Some((_run, figures, mut browser)) = opened() else { return };
     // Every point of every figure has a text from its table row, and lies inside the drawing.
@@ -299,6 +306,7 @@ const FAINT: &str = "(() => {
 })()";
 
 #[test]
+#[ignore = "uses other programs"]
 fn it_is_read_on_a_phone_a_projector_in_the_dark_and_on_paper() {
     let Some((_run, figures, mut browser)) = opened() else { return };
     for scheme in ["light", "dark"] {

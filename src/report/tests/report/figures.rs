@@ -44,6 +44,7 @@ fn every_built_in_figure_is_drawn() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_baseline_of_every_built_in_experiment_gives_ratios() {
     let (experiments, results) = built_in("paper");
     let dir = tempfile::tempdir().unwrap();

@@ -10,6 +10,7 @@ use distkv_report::paper;
 use std::process::{Command, Stdio};
 
 #[test]
+#[ignore = "uses other programs"]
 fn pdflatex_sets_the_paper() {
     let (experiments, results) = gallery();
     let run = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Every interleaving, with all rules kept. The small runs belong to each `cargo test`; the large
+//! Every interleaving, with all rules kept. The small runs are in `scripts/check.sh`; the large
 //! ones are ignored by default, and print a line for this table (ballots: millions of states).
 //!
 //! | full copies and | 3 nodes | 4 nodes |
@@ -36,7 +36,7 @@ pub fn trace(
 }
 
 const ANY: u8 = SLOT | UNKNOWN | BYTES;
-/// The bound for the runs that belong to every `cargo test`. None of them comes near it.
+/// The bound for the runs of `scripts/check.sh`. None of them comes near it.
 const STATES_MAX: usize = 5_000_000;
 /// The bound for each large run, unless `DISTKV_MODEL_STEPS` sets another: about an hour,
 /// and 10 GB.
@@ -51,6 +51,7 @@ const fn four(ballots: u8) -> Setup {
 }
 
 #[test]
+#[ignore = "long"]
 fn single_shards_agree() {
     assert!(explore("N 3, single shards, 4 ballots", three(4), STATES_MAX));
     assert!(explore("N 3, Q1 3 (rs-paxos), 4 ballots", Setup::new(3, 3, 4), STATES_MAX));
@@ -58,12 +59,14 @@ fn single_shards_agree() {
 }
 
 #[test]
+#[ignore = "long"]
 fn growing_shards_agree() {
     assert!(explore("N 3, growing, 3 ballots", three(3).growing(), STATES_MAX));
     assert!(explore("N 4, growing, 3 ballots", four(3).growing(), STATES_MAX));
 }
 
 #[test]
+#[ignore = "long"]
 fn wide_codes_agree() {
     assert!(explore("3+1, 3 ballots", Setup::wide(3, 1, 3), STATES_MAX));
     assert!(explore(
@@ -75,6 +78,7 @@ fn wide_codes_agree() {
 }
 
 #[test]
+#[ignore = "long"]
 fn commits_and_gaps_agree() {
     let setup = three(3).growing().committing();
     assert!(explore("N 3, growing, commits, 3 ballots", setup, STATES_MAX));
@@ -83,6 +87,7 @@ fn commits_and_gaps_agree() {
 }
 
 #[test]
+#[ignore = "long"]
 fn damage_agrees() {
     let setup = three(2).growing().with_gaps().damaged(ANY, 1);
     assert!(explore("N 3, growing, gaps, damage 1, 2 ballots", setup, STATES_MAX));
@@ -91,18 +96,21 @@ fn damage_agrees() {
 }
 
 #[test]
+#[ignore = "long"]
 fn settled_damage_agrees() {
     let setup = three(3).growing().damaged(UNKNOWN, 1).settling();
     assert!(explore("N 3, growing, settled damage 1, 3 ballots", setup, STATES_MAX));
 }
 
 #[test]
+#[ignore = "long"]
 fn crashes_agree() {
     let setup = three(2).growing().crashing(1);
     assert!(explore("N 3, growing, crash 1, 2 ballots", setup, STATES_MAX));
 }
 
 #[test]
+#[ignore = "long"]
 fn a_slot_of_an_old_epoch_agrees() {
     let setup = three(4).after_epoch(2, 3);
     assert!(explore("N 3, Q1 3, a newer epoch's is 2, 4 ballots", setup, STATES_MAX));
@@ -111,6 +119,7 @@ fn a_slot_of_an_old_epoch_agrees() {
 }
 
 #[test]
+#[ignore = "long"]
 fn interesting_branches_are_reached() {
     let setups = [
         three(3).growing().remembering(),

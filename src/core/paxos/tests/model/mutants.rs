@@ -20,6 +20,7 @@ const fn three(ballots: u8) -> Setup {
 }
 
 #[test]
+#[ignore = "long"]
 fn broken_rules_of_shards_are_found() {
     let breaks = |setup: Setup, broken| breaks(setup.growing(), broken, AGREEMENT);
     breaks(three(3), Broken::CountsHighestBallotOnly);
@@ -29,6 +30,7 @@ fn broken_rules_of_shards_are_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn broken_rules_of_deciding_are_found() {
     breaks(three(2).growing(), Broken::DecidesWithFewer, AGREEMENT);
     breaks(three(4).growing(), Broken::OriginWins, AGREEMENT);
@@ -42,6 +44,7 @@ fn broken_rules_of_deciding_are_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn broken_rules_of_durability_are_found() {
     breaks(three(2).growing().crashing(1), Broken::PromisesEarly, AGREEMENT);
     breaks(three(2).growing().crashing(1), Broken::AcknowledgesEarly, AGREEMENT);
@@ -50,12 +53,14 @@ fn broken_rules_of_durability_are_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn broken_rules_of_commits_are_found() {
     breaks(three(2).growing().committing(), Broken::CommitsAnyBallot, APPLIED_IS_CHOSEN);
     breaks(three(2).growing().committing(), Broken::TrustsApplied, AGREEMENT);
 }
 
 #[test]
+#[ignore = "long"]
 fn broken_rules_of_damage_are_found() {
     let growing = three(2).growing();
     breaks(growing.damaged(SLOT, 1), Broken::HidesDamage, AGREEMENT);

@@ -244,6 +244,7 @@ fn trace(path: StatePath<Life>) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn values_stay_recoverable_while_their_surplus_is_dropped() {
     let runs = [
         ("2+1", REPLACE),
@@ -265,6 +266,7 @@ fn values_stay_recoverable_while_their_surplus_is_dropped() {
 }
 
 #[test]
+#[ignore = "long"]
 fn broken_rules_of_dropping_are_found() {
     let runs = [
         ("2+1", NONE, Broken::DropsAtQuorum),

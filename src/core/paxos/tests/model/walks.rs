@@ -27,6 +27,7 @@ fn walk_all(walks: u64) {
 }
 
 #[test]
+#[ignore = "long"]
 fn random_walks_agree() {
     walk_all(2_000);
 }

@@ -1,5 +1,5 @@
 //! Every interleaving, with all rules kept, and with the closing entry chosen by the old members
-//! alone. The small runs belong to each `cargo test`; the large ones are ignored by default, and
+//! alone. The small runs are in `scripts/check.sh`; the large ones are ignored by default, and
 //! print a line for the table in docs/simulator.md. What three ballots show is in `mutants`.
 
 use super::super::checking::{setting, visit};
@@ -45,10 +45,11 @@ pub fn trace(path: Vec<(State, Option<Action>)>) -> String {
 const REPLACE: Kind = Kind::Replace(3);
 const SHRINK: Kind = Kind::Shrink(4);
 const GROW: Kind = Kind::Grow(3);
-/// The bound for the runs that belong to every `cargo test`. None of them comes near it.
+/// The bound for the runs of `scripts/check.sh`. None of them comes near it.
 const STATES_MAX: usize = 5_000_000;
 
 #[test]
+#[ignore = "long"]
 fn changes_of_members_agree() {
     assert!(explore("3 replace one, 2 ballots", Setup::new(REPLACE, 2), STATES_MAX));
     assert!(explore("4 become 3, 2 ballots", Setup::new(SHRINK, 2), STATES_MAX));
@@ -61,6 +62,7 @@ fn changes_of_members_agree() {
 /// Fixed parts leave few states for three ballots. Without the mutant `OldEpochOvertakes`, no older
 /// value overtakes, even if the old members alone close the change.
 #[test]
+#[ignore = "long"]
 fn three_ballots_agree_where_an_older_epoch_would_overtake() {
     for kind in [REPLACE, GROW, Kind::Replace(4), Kind::Shrink(5)] {
         let setup = Setup::new(kind, 3).with_parts();
@@ -72,6 +74,7 @@ fn three_ballots_agree_where_an_older_epoch_would_overtake() {
 }
 
 #[test]
+#[ignore = "long"]
 fn two_ballots_agree_on_a_change_closed_by_the_old_members_alone() {
     let by_old = |kind| Setup::new(kind, 2).breaking(Broken::ClosesByOldAlone);
     assert!(explore("3 replace one, by the old alone, 2 ballots", by_old(REPLACE), STATES_MAX));

@@ -20,6 +20,7 @@ const GROW: Setup = Setup::new(Kind::Grow(3), 2);
 
 /// Not with `Shrink(4)`: two new members that choose the entry are enough among the old, too.
 #[test]
+#[ignore = "long"]
 fn an_entry_chosen_by_the_new_members_alone_is_found() {
     breaks(REPLACE, Broken::ClosesByNewAlone, END);
     breaks(GROW, Broken::ClosesByNewAlone, END);
@@ -27,6 +28,7 @@ fn an_entry_chosen_by_the_new_members_alone_is_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn strangers_that_count_are_found() {
     breaks(REPLACE, Broken::CountsStrangers, END);
     breaks(GROW, Broken::CountsStrangers, END);
@@ -34,6 +36,7 @@ fn strangers_that_count_are_found() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_leader_that_goes_on_behind_the_entry_is_found() {
     breaks(REPLACE, Broken::IgnoresCut, NEXT);
     breaks(GROW, Broken::IgnoresCut, NEXT);
@@ -44,6 +47,7 @@ fn a_leader_that_goes_on_behind_the_entry_is_found() {
 /// Q1 of the new members is larger than what chooses among them, the lowest ballot leads although
 /// half of them chose the entry.
 #[test]
+#[ignore = "long"]
 fn what_an_older_epoch_proposed_overtakes() {
     for kind in [Kind::Grow(3), Kind::Shrink(5), Kind::Replace(4)] {
         breaks(Setup::new(kind, 3).with_parts(), Broken::OldEpochOvertakes, RECOVERY);

@@ -19,6 +19,7 @@ fn walk_all(walks: u64) {
 }
 
 #[test]
+#[ignore = "long"]
 fn random_walks_agree() {
     walk_all(1_000);
 }
