@@ -269,7 +269,7 @@ fn modules_are_named_and_documented() {
 
 /// Packages in which no trial spends its measured time.
 const UNTIMED: &str = "distkv distkv-experiment distkv-report clap_builder toml zstd-sys krilla \
-    krilla-svg kurbo pdf-writer read-fonts resvg skrifa subsetter usvg write-fonts";
+    image-webp krilla-svg kurbo pdf-writer read-fonts resvg skrifa subsetter usvg write-fonts";
 
 fn profiles(manifest: &str) -> toml::Value {
     toml::from_str::<toml::Table>(manifest).unwrap().remove("profile").unwrap()

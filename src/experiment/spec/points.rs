@@ -68,7 +68,7 @@ impl Experiment {
                 return Err(wrong(problem));
             }
             if seen.insert(serde_json::json!(config).to_string()) {
-                points.push(config.into());
+                points.push(config);
             }
         }
         Ok(points)

@@ -24,7 +24,7 @@ const fn scope(description: &'static str, test: fn(&Parameters) -> bool) -> Scop
 
 pub(super) const ALL: Scope = scope("all trials", |_| true);
 pub(super) const SIMULATED: Scope = scope("simulated trials", |trial| !is_real(trial));
-pub(super) const STORES: Scope = scope("all kinds but `codec`", |trial| has_store(trial));
+pub(super) const STORES: Scope = scope("all kinds but `codec`", has_store);
 pub(super) const REAL_STORES: Scope =
     scope("real trials of all kinds but `codec`", |trial| has_store(trial) && is_real(trial));
 pub(super) const SIZED: Scope =
