@@ -143,9 +143,12 @@ impl Greeting {
             FLAGS_OF_OLDER.into_iter().for_each(|flag| to.u8(flag));
             to.u32(self.features.0);
             to.u8(u8::from(self.is_doubting));
-            to.u8(u8::from(self.full_after.is_some()));
+            let has_policies = !self.policies.is_empty();
+            to.u8(u8::from(self.full_after.is_some()) * IS_FULL + u8::from(has_policies) * ADDS);
             self.full_after.into_iter().for_each(|slot| to.u64(slot.0));
-            to.small(self.policies.as_bytes());
+            if has_policies {
+                to.small(self.policies.as_bytes());
+            }
         }
         to.finish()
     }
@@ -190,10 +193,13 @@ impl Greeting {
         if let Ok(bits) = from.u32("features") {
             greeting.features = Features(bits);
             greeting.is_doubting = from.u8("is_doubting")? != 0;
-            let is_full = from.u8("is_full")? != 0;
+            let follows = from.u8("follows")?;
+            let is_full = follows & IS_FULL != 0;
             greeting.full_after =
                 is_full.then(|| from.counter("full_after")).transpose()?.map(Slot);
-            greeting.policies = from.text("policies")?;
+            if follows & ADDS != 0 {
+                greeting.policies = from.text("policies")?;
+            }
         }
         Ok(greeting)
     }
@@ -438,6 +444,9 @@ impl Replica {
 
 /// Two bytes by which programs without named features see that a peer has all of theirs.
 const FLAGS_OF_OLDER: [u8; 2] = [1, 1];
+/// Bits that announce the slot of a full disk, and the names of added policies.
+const IS_FULL: u8 = 1;
+const ADDS: u8 = 2;
 /// Interval between reports. Peers may not know of the progress since the last one.
 const TELL_INTERVAL: Duration = Duration::from_millis(250);
 /// A slot above all others, for a log with a damaged record that may be of any slot.
@@ -510,10 +519,10 @@ mod tests {
             ]
         };
         assert_eq!(greet(1, 0), [false, false, true]);
-        assert_eq!(greet(2, 20), [false, false, false]);
-        assert_eq!(greet(2, 12), [true, false, false]);
-        assert_eq!(greet(2, 10), [true, true, false]);
+        assert_eq!(greet(2, 16), [false, false, false]);
+        assert_eq!(greet(2, 8), [true, false, false]);
+        assert_eq!(greet(2, 6), [true, true, false]);
         assert_eq!(greet(2, 0), [true, true, true]);
-        assert_eq!(greet(2, 20), [false, false, false], "it was downgraded");
+        assert_eq!(greet(2, 16), [false, false, false], "it was downgraded");
     }
 }
