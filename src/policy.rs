@@ -2,7 +2,6 @@
 //!
 //! The folder `examples/own-policy` is the template of such a program, and `docs/policies.md` leads
 //! from it to a figure.
-#![doc = concat!("```no_run\n", include_str!("../examples/own-policy/src/main.rs"), "```")]
 
 use crate::coding::NamedBackend;
 use distkv_core::config::policies::register;

@@ -267,7 +267,7 @@ fn modules_are_named_and_documented() {
     report(&problems);
 }
 
-/// Packages in which no trial spends its measured time.
+/// Packages whose optimisation does not show in the results of trials.
 const UNTIMED: &str = "distkv distkv-experiment distkv-report clap_builder toml zstd-sys krilla \
     image-webp krilla-svg kurbo pdf-writer read-fonts resvg skrifa subsetter usvg write-fonts";
 

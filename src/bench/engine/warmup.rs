@@ -74,12 +74,14 @@ pub fn warm_up_until_stopped(
 fn is_steady_by(throughput: &[f64], mean_us: &[f64]) -> bool {
     throughput.len() >= WINDOWS
         && throughput.last().is_some_and(|last| *last > 0.0)
-        && has_settled(throughput)
-        && has_settled(mean_us)
+        && has_settled(throughput, DRIFT)
+        && has_settled(mean_us, DRIFT)
 }
 
 const WINDOW: Duration = Duration::from_secs(1);
 const WINDOWS: usize = 5;
+/// Windows are short, so a small drift between them adds up within the measured time.
+const DRIFT: f64 = 0.05;
 
 #[cfg(test)]
 mod tests {
@@ -87,17 +89,17 @@ mod tests {
     use crate::{MemoryTarget, OfferedLoad, Properties, mann_kendall, run_phase};
 
     #[test]
-    fn trends_and_swings_are_not_steady() {
+    fn trends_and_outliers_are_not_steady() {
         let flat = [100.0, 101.0, 99.0, 102.0, 100.0];
         assert!(is_steady_by(
             &[9e4, 1e5, 101e3, 99e3, 102e3, 1e5],
-            &[1.0, 2.0, 3.0, 2.0, 1.0, 2.0]
+            &[1.0, 2.0, 2.0, 1.0, 1.0, 2.0]
         ));
         // These are not steady: too few windows, an outlier, a rising throughput, and a falling
         // latency.
         assert!(!is_steady_by(&[1e5; 4], &[1.0; 4]));
         assert!(!is_steady_by(&[1e5, 1e5, 8e4, 1e5, 1e5], &flat));
-        assert!(!is_steady_by(&[1e5, 11e4, 12e4, 13e4, 14e4], &flat));
+        assert!(!is_steady_by(&[1e5, 103e3, 106e3, 109e3, 112e3], &flat));
         assert!(!is_steady_by(&[1e5; 5], &[5.0, 4.0, 3.0, 2.0, 1.0]));
         // Counts around a hundred vary by chance.
         assert!(is_steady_by(&[100.0, 90.0, 112.0, 95.0, 104.0], &flat));

@@ -33,7 +33,7 @@ pub fn is_steady(timeline: &[TimelinePoint], seconds: f64) -> Option<bool> {
         point.operations.values().sum::<u64>() as f64 / point.interval_ms.max(1) as f64
     };
     let counts: Vec<f64> = timeline.iter().filter(is_whole).map(completed).collect();
-    (counts.len() >= INTERVALS_MIN).then(|| steady::is_steady(&counts))
+    (counts.len() >= INTERVALS_MIN).then(|| steady::is_steady(&counts, steady::TRIAL_DRIFT))
 }
 
 /// With fewer intervals, a trend cannot be told from chance.

@@ -77,7 +77,8 @@ impl PlainTrial<'_> {
 }
 
 fn has_settled(windows: &[[f64; 2]]) -> bool {
-    (0..2).all(|at| steady::has_settled(&Vec::from_iter(windows.iter().map(|window| window[at]))))
+    let series = |at: usize| Vec::from_iter(windows.iter().map(|window| window[at]));
+    (0..2).all(|at| steady::has_settled(&series(at), steady::TRIAL_DRIFT))
 }
 
 #[cfg(test)]
