@@ -181,7 +181,8 @@ impl ClientMachine {
             {
                 self.refuse_waiting(now, token, refusal);
             }
-            Refusal::Stale | Refusal::DiskFull => {
+            // An earlier attempt may have reached a node with more room, or with other limits.
+            Refusal::Stale | Refusal::DiskFull | Refusal::KeyBound | Refusal::ValueBound => {
                 let may_be_done = refusal == Refusal::Stale || operation.is_uncertain;
                 let outcome = if operation.is_write() && may_be_done {
                     ClientOutcome::Unknown
@@ -196,12 +197,7 @@ impl ClientMachine {
                 }
                 self.end(now, token, Slot::ZERO, outcome);
             }
-            Refusal::KeyBound
-            | Refusal::ValueBound
-            | Refusal::Unsafe
-            | Refusal::ChangeUnderWay
-            | Refusal::IdUsed
-            | Refusal::NotMember => {
+            Refusal::Unsafe | Refusal::ChangeUnderWay | Refusal::IdUsed | Refusal::NotMember => {
                 self.end(now, token, Slot::ZERO, ClientOutcome::Failed(refusal));
             }
         }

@@ -414,6 +414,20 @@ fn without_a_cluster_everything_ends_at_its_deadline() {
 }
 
 #[test]
+fn a_write_that_is_refused_after_an_attempt_without_answer_may_have_happened() {
+    let mut cluster = ScriptedCluster::new(6, 1, 0.0);
+    cluster.put(0, "a", "1");
+    cluster.finish();
+    for refusal in [Refusal::KeyBound, Refusal::ValueBound, Refusal::DiskFull] {
+        cluster.manner = Manner::Silent;
+        cluster.put(0, "a", "2");
+        cluster.run_for(Duration::from_millis(100));
+        cluster.manner = Manner::Refuses(refusal);
+        assert_eq!(cluster.finish(), [ClientOutcome::Unknown], "{refusal:?}");
+    }
+}
+
+#[test]
 fn refusals_for_good_end_at_once_and_others_are_tried_again() {
     let mut cluster = ScriptedCluster::new(6, 2, 0.0);
     cluster.put(0, "a", "1");
