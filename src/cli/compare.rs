@@ -7,13 +7,13 @@ use super::EXPERIMENTS_DIR;
 use super::output::notice;
 use crate::experiment::hosts::facts::machines;
 use crate::report::caption::number_text;
-use crate::report::compare::{CompareVerdict, Compared, compare};
+use crate::report::compare::{CompareVerdict, Compared, compare, short_names};
 use crate::report::cost::{Cost, Prices};
 use crate::report::folder::Definitions;
 use crate::report::metric::Metric;
 use crate::report::result::{ResultError, TrialResult, check_writable, write_atomically};
 use distkv_report::reproduced::{self, Agreement};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// Compare the results of two runs: which points got worse, and which claims were reproduced.
@@ -135,6 +135,7 @@ fn table(args: &CompareArgs) -> Result<(Vec<Compared>, usize), CliError> {
             args.second.display()
         );
     }
+    let names = short_names(first.iter().chain(&second));
     println!("{:>7} {:>17} {:>8}  {:10} point", "ratio", "95 % interval", "p (Holm)", "verdict");
     for row in &compared {
         let Compared { point, ratio, interval, p_holm, verdict, .. } = row;
@@ -147,12 +148,12 @@ fn table(args: &CompareArgs) -> Result<(Vec<Compared>, usize), CliError> {
             CompareVerdict::Equal => "equal",
             CompareVerdict::Undecided => "undecided",
         };
-        println!("{ratio:>7.3} {interval:>17} {p:>8}  {verdict:10} {point}");
+        println!("{ratio:>7.3} {interval:>17} {p:>8}  {verdict:10} {}", names[point]);
     }
     for point in &missing {
-        println!("{:>7} {:>17} {:>8}  {:10} {point}", "-", "-", "-", "MISSING");
+        println!("{:>7} {:>17} {:>8}  {:10} {}", "-", "-", "-", "MISSING", names[point]);
     }
-    print_costs(&compared, &prices);
+    print_costs(&compared, &names, &prices);
     if let Some(file) = &args.json {
         write_atomically(file, (serde_json::to_string_pretty(&compared)? + "\n").as_bytes())?;
     }
@@ -165,8 +166,9 @@ fn text_of(file: &Path) -> Result<String, ResultError> {
 }
 
 /// Prints the costs of an operation at every point, before and after.
-fn print_costs(compared: &[Compared], prices: &Prices) {
-    let priced: Vec<_> = compared.iter().filter_map(|row| Some((row.cost?, &row.point))).collect();
+fn print_costs(compared: &[Compared], names: &BTreeMap<String, String>, prices: &Prices) {
+    let priced: Vec<_> =
+        compared.iter().filter_map(|row| Some((row.cost?, &names[&row.point]))).collect();
     if priced.is_empty() {
         return;
     }

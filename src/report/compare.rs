@@ -9,8 +9,10 @@ use super::metric::Metric;
 use super::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm};
 use super::result::TrialResult;
 use super::stats::median;
+use distkv_experiment::Parameters;
 use serde::Serialize;
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 /// One point that both runs have.
 #[derive(Clone, Debug, Serialize)]
@@ -175,7 +177,30 @@ fn points<'a>(results: &'a [TrialResult], metric: &Metric) -> Points<'a> {
 
 /// The name of a trial's point: its experiment, and the parameters that differ from their defaults.
 fn point_of(result: &TrialResult) -> String {
-    format!("{} {}", result.trial.experiment, result.trial.parameters().differences().join(" "))
+    static USUAL: LazyLock<BTreeMap<String, String>> =
+        LazyLock::new(|| Parameters::default().texts());
+    let texts = result.trial.parameters().texts();
+    let differing = texts.iter().filter(|(key, text)| USUAL.get(*key) != Some(text));
+    let named = Vec::from_iter(differing.map(|(key, text)| format!("{key}={text}")));
+    format!("{} {}", result.trial.experiment, named.join(" "))
+}
+
+/// A short name for each point of `results`, by its full one: its experiment, and the parameters that
+/// vary within that.
+#[doc(hidden)]
+pub fn short_names<'a>(results: impl Iterator<Item = &'a TrialResult>) -> BTreeMap<String, String> {
+    let trials: BTreeMap<_, _> = results.map(|result| (point_of(result), &result.trial)).collect();
+    let all =
+        Vec::from_iter(trials.values().map(|one| (&one.experiment, one.parameters().texts())));
+    let name = |(experiment, own): &(&String, BTreeMap<String, String>)| {
+        let others = || all.iter().filter(|(id, _)| id == experiment).map(|(_, texts)| texts);
+        let varied =
+            own.iter().filter(|(key, text)| others().any(|all| all.get(*key) != Some(text)));
+        varied.fold((*experiment).clone(), |name, (key, text)| {
+            format!("{name} {key}={}", text.trim_matches('"'))
+        })
+    };
+    trials.into_keys().zip(all.iter().map(name)).collect()
 }
 
 #[cfg(test)]
@@ -225,6 +250,11 @@ mod tests {
         let given = serde_json::json!({ "label": "mine", "rest_ms": 5, "seed": 3 });
         let result = sample("E1", 0, TrialConfig::from_parameters(given).unwrap(), 900);
         assert_eq!(point_of(&result), "E1 label=\"mine\" rest_ms=5");
+        let names = short_names([&result, &run(900)[0]].into_iter());
+        assert_eq!(
+            Vec::from_iter(names.values()),
+            ["E1 label= rest_ms=0", "E1 label=mine rest_ms=5"]
+        );
     }
 
     #[test]

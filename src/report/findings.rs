@@ -10,6 +10,7 @@ use super::data::{Cell, Distribution, FigureData, Plot, Points, Ratio, Series, S
 use super::metric::Metric;
 use super::stats::Estimate;
 use super::thesis::{MEASURED_BY, PREFIX};
+use distkv_core::config::NamedPolicy;
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::spec::catalogue::Catalogue;
 use std::collections::BTreeSet;
@@ -244,8 +245,7 @@ fn held(data: &FigureData, points: &Points) -> Option<String> {
     joined(points.series.iter().filter_map(text))
 }
 
-/// The ratio to the baseline at the [`quoted_points`] points, for the coded series (for all if there is
-/// none).
+/// The ratio to the baseline at the [`quoted_points`], for the coded series (for all if there is none).
 fn over_baseline(data: &FigureData) -> Option<String> {
     let mut names: Vec<&str> = Vec::new();
     for ratio in &data.ratios {
@@ -254,7 +254,10 @@ fn over_baseline(data: &FigureData) -> Option<String> {
         }
     }
     if names.iter().any(|name| name.contains("coded")) {
-        names.retain(|name| name.contains("coded"));
+        // The user's own policies are what such a run is about.
+        let own = NamedPolicy::all().filter(|policy| policy.is_registered());
+        let is_own = |word: &str| own.clone().any(|policy| policy.name() == word);
+        names.retain(|name| name.contains("coded") || name.split([' ', ',']).any(is_own));
     }
     joined(names.into_iter().map(|name| {
         let own = Vec::from_iter(data.ratios.iter().filter(|ratio| ratio.series == name));

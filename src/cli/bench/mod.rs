@@ -54,7 +54,8 @@ pub struct BenchArgs {
     /// Time to run before measuring, or 'steady' to wait until throughput and latency are steady
     #[arg(long, value_name = "SECONDS|steady", default_value = "0", value_parser = warmup)]
     pub warmup: Warmup,
-    /// Longest time to wait with '--warmup steady'; then the measurement begins anyway, with a notice
+    /// Longest time to wait with '--warmup steady', which takes at least 5 s; then the measurement
+    /// begins anyway, with a notice
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = seconds)]
     pub warmup_limit: Duration,
     /// Start the run at this time (RFC 3339, or seconds since 1970), for several generators in step;

@@ -21,9 +21,11 @@ use crate::page::{self, PageError};
 use crate::paper::{self, PaperError};
 use crate::result::{ResultError, SET_ASIDE, TrialResult, write_atomically};
 use crate::{hlog, summary};
+use distkv_core::config::NamedPolicy;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
 use distkv_experiment::spec::{Experiment, SpecError};
+use distkv_experiment::trial::DISTKV;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -127,6 +129,16 @@ impl<'a> RunFolder<'a> {
         if results.is_empty() {
             let remedy = "run 'distkv reproduce --out DIR' first or give --results DIR";
             return Err(FolderError::Other(format!("{}: no results; {remedy}", dir.display())));
+        }
+        let ours =
+            results.iter().map(|one| one.trial.parameters()).filter(|one| one.store == DISTKV);
+        let mut unknown = BTreeSet::from_iter(ours.map(|parameters| parameters.policy));
+        unknown.retain(|policy| policy.parse::<NamedPolicy>().is_err());
+        for policy in unknown {
+            notice(&format!(
+                "this program lacks the policy {policy}, and so leaves out its code and what it \
+                 tolerates: draw these results with the program that has measured them"
+            ));
         }
         let overrides = Overrides::read(dir)?;
         let mut defined = match given {

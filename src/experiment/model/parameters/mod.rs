@@ -10,6 +10,7 @@ pub use table::Parameters;
 use distkv_store::system::quoting::one_line;
 use scope::Scope;
 use serde_json::{Map, Value};
+use std::collections::BTreeMap;
 
 impl Parameters {
     /// Every parameter by its name, and the `costs` of a simulated trial.
@@ -33,20 +34,18 @@ impl Parameters {
         all
     }
 
-    /// The parameters that differ from their defaults, each as `name=value`, without seed and costs.
-    /// The contents of a workload file or a trace appear as a digest.
+    /// The values as text by their names, without seed and costs. The contents of a workload file or a
+    /// trace appear as a digest.
     #[doc(hidden)]
-    pub fn differences(&self) -> Vec<String> {
-        let (usual, mut all) = (Self::default().fields(), self.fields());
-        all.retain(|key, value| key != "seed" && key != "costs" && usual.get(key) != Some(value));
-        let text = |(key, value): (String, Value)| match key.as_str() {
-            "workload_file" | "trace" => {
-                let digest = xxhash_rust::xxh3::xxh3_64(value.to_string().as_bytes());
-                format!("{key}={:08x}", digest >> 32)
-            }
-            _ => format!("{key}={value}"),
+    pub fn texts(&self) -> BTreeMap<String, String> {
+        let all = self.fields().into_iter().filter(|(key, _)| key != "seed" && key != "costs");
+        let text = |(key, value): (String, Value)| {
+            let is_file = ["workload_file", "trace"].contains(&key.as_str()) && !value.is_null();
+            let text = value.to_string();
+            let digest = || format!("{:08x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()) >> 32);
+            (key, if is_file { digest() } else { text })
         };
-        all.into_iter().map(text).collect()
+        all.map(text).collect()
     }
 
     /// The fields as a result has them.
