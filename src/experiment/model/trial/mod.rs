@@ -271,7 +271,7 @@ pub struct Trial {
     pub experiment: String,
     /// Number of the repeat, from 0. Trials of one repeat are paired.
     pub repeat: u32,
-    /// The trial's parameters as a fixed record. [`Self::parameters`] has all of them.
+    /// The trial's parameters.
     #[serde(serialize_with = "TrialConfig::serialize_plainly")]
     #[cfg_attr(test, schemars(with = "Parameters"))]
     pub config: TrialConfig,
