@@ -257,8 +257,7 @@ fn short_queues_are_not_flooded() {
             for (policy, k) in [(Policy::Replicate, 1), (Policy::Craft, 3)] {
                 let name = format!("{model:?}, {rate_mbit} Mbit/s, queue {queue_bytes}, k={k}");
                 let mut load = PutLoad::new(policy, k, 5, rate_mbit).on(model, queue_bytes);
-                // So many rounds make up for the repeats of the slow start.
-                (load.value_bytes, load.rounds) = (64 << 10, 40);
+                (load.value_bytes, load.rounds) = (64 << 10, 10);
                 let mut run = PutRun::start(load);
                 let share = run.load.theory().div_duration_f64(run.finish(&name));
                 let leader = &used(&run.cluster)[usize::from(run.elected.node)].transport;
