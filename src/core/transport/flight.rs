@@ -55,7 +55,7 @@ struct SentPacket {
     item_count: u32,
     bytes: u32,
     state: PacketState,
-    /// True if it was sent in one burst with the packet before it, which was no longer.
+    /// True if it was sent in one burst with the packet before it, and is at least as long.
     follows_at_once: bool,
     mark: Mark,
     /// It carries an acknowledgement of everything received below this number; 0 without one.
