@@ -84,6 +84,17 @@ release_build() {
     cargo build --locked --release
 }
 
+# The commands of docs/policies.md that make the template a program, in a folder outside the checkout.
+own_policy() {
+    local folder built status=0
+    folder=$(mktemp -d) built=$(realpath "$target")
+    awk '/^```/ { if (within) exit; within = 1; next } within' docs/policies.md >"$folder/steps"
+    (export DISTKV=$PWD CARGO_TARGET_DIR=$built && cd "$folder" && bash -e steps) \
+        && "$built/release/my-distkv" sim --policy cautious --seeds 5 || status=1
+    rm -rf "$folder"
+    return "$status"
+}
+
 # The flags of .cargo/config.toml would fail without a word.
 direct_calls() {
     readelf --dynamic "$release" | grep BIND_NOW || return 1
@@ -120,6 +131,7 @@ step "fuzz targets" scripts/fuzz.sh --check
 step "benches, once each" cargo test --locked --benches
 step "release build" release_build
 step "direct calls" direct_calls
+step "template of a policy" own_policy
 step "experiment files" experiments_parse
 step "simulation, $sim_seeds seeds" simulation
 echo "== all good: $SECONDS s"
