@@ -56,6 +56,8 @@ pub use workload::keys::fnv_hash;
 pub use workload::kinds::OperationKind;
 pub use workload::kinds::Phase;
 pub use workload::offered::{OfferedError, OfferedLoad, RateStep};
+#[doc(hidden)]
+pub use workload::pipe::is_pipe;
 pub use workload::properties::{Origin, Properties, PropertiesError, Property};
 #[doc(hidden)]
 pub use workload::trace::{Trace, TraceError, TraceFacts, TracePart};

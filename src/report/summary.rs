@@ -6,7 +6,9 @@ use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
 use super::markdown::text as escaped;
 use super::quantity::STOLEN_SHARE;
-use super::remarks::{BEYOND_BOUND, STOLEN, VIOLATION, distortions, remarks, violation};
+use super::remarks::{
+    BEYOND_BOUND, STOLEN, VIOLATION, distortions, remarks, unlike_trace, violation,
+};
 use super::result::TrialResult;
 use super::{cost_table, findings, model_error, noise_floor};
 use distkv_bench::Phase;
@@ -137,6 +139,13 @@ pub fn warnings(results: &[TrialResult]) -> String {
     let beyond = valid().filter(|result| remarks(result).contains(&BEYOND_BOUND)).count();
     let why = format!("Their throughput is {BEYOND_BOUND}, so do not rely on their points.");
     counts.extend((beyond > 0).then_some((why, beyond)));
+    let unlike = Vec::from_iter(valid().map(unlike_trace).filter(|count| *count > 0));
+    counts.extend(unlike.iter().max().map(|most| {
+        let why = format!(
+            "Up to {most} of their operations failed or had another answer than in the trace."
+        );
+        (why, unlike.len())
+    }));
     let said = |(warning, count)| {
         format!("\nWarning for {count} of {} trials: {warning}\n", valid().count())
     };

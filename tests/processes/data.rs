@@ -6,6 +6,7 @@ use distkv::experiment::result::TrialResult;
 use std::process::Command;
 
 const SWEEP: &str = "sweep --set repeats=1 --code 2+1 --out r";
+const SHORT_SIM: &str = "--set target=sim --set trace_operations=10";
 const TRACE: &str = "time,op,key,size\n0.0,get,secret-a,100\n0.1,get,secret-b,0\n\
     0.2,set,secret-b,50000\n0.3,get,secret-b,50000\n0.4,delete,secret-a,\n0.5,touch,secret-b,\n";
 
@@ -41,6 +42,42 @@ fn every_cluster_replays_the_same_part_of_a_trace_whose_keys_stay_private() {
     std::fs::remove_file(folder.0.path().join("t.csv")).unwrap();
     let said = folder.run("reproduce --experiments r/sweep.toml --out r --set repeats=2", 0);
     assert!(said.contains("3 run, 0 shared between experiments, 3 there already, 0 inv"), "{said}");
+}
+
+#[test]
+fn a_sweep_of_a_pipe_is_drawn_again_without_its_trace() {
+    let folder = Folder::with("t.csv", TRACE);
+    let program = env!("CARGO_BIN_EXE_distkv");
+    let line = format!("cat t.csv | '{program}' {SWEEP} --workload - --policy craft {SHORT_SIM}");
+    let mut shell = Command::new("sh");
+    let shell = shell.args(["-c", &line]).env("TMPDIR", folder.0.path()).current_dir(&folder.0);
+    let output = shell.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    for result in results(&folder) {
+        let names = ["answers_count", "hits_count", "misses_count", "read_bytes", "written_bytes"];
+        let counts = names.map(|name| number(&result, &format!("trace_{name}")).to_string());
+        assert_eq!(counts, ["10", "4", "2", "100200", "100000"]);
+    }
+    let summary = || std::fs::read_to_string(folder.0.path().join("r/summary.md")).unwrap();
+    let before = summary();
+    assert!(before.contains("values of 100 B to 50 kB"), "{before}");
+    std::fs::remove_dir_all(folder.0.path().join("r/definitions/sweep/workloads")).unwrap();
+    folder.run("plot --results r", 0);
+    assert_eq!(summary(), before);
+}
+
+#[test]
+fn a_replay_that_measures_nothing_says_what_to_change() {
+    let folder = Folder::with("t.csv", TRACE);
+    let said = folder.run("bench --dry-run -P t.csv --warmup 5", 1);
+    assert!(said.contains("shorten --warmup") && !said.contains("0.00 s = 0 ops/s"), "{said}");
+    let said = folder.run("bench --dry-run -P t.csv --operations 1 --phase both", 0);
+    assert!(
+        said.contains("run: 1 operations in 0.") && said.matches("ops/s").count() == 1,
+        "{said}"
+    );
+    let said = folder.run(&format!("{SWEEP} --workload t.csv --speed 0.01"), 1);
+    assert!(said.contains("one operation") && said.contains("raise trace_speed"), "{said}");
 }
 
 #[test]

@@ -31,6 +31,7 @@ use crate::workload::Workload;
 use crate::workload::kinds::Phase;
 use crate::workload::operations::{Plan, Planner, RequestPart};
 use crate::workload::record::Records;
+use crate::workload::trace::tally::Tally;
 use arrivals::{CatchUp, Schedule};
 use distkv_core::rng::Rng;
 use phase::{BenchError, PhaseConfig, PhaseEnd, Progress};
@@ -88,6 +89,8 @@ struct Engine<'a> {
     planner: Planner,
     /// If present, it takes the place of the planner.
     replay: Option<replay::Replay<'a>>,
+    /// The store's answers in the run of a trace.
+    answers: Option<Tally>,
     records: Records,
     arrivals: Option<Schedule>,
     /// The schedule of the measured window, while that of the warm-up is in force.
@@ -139,6 +142,7 @@ impl<'a> Engine<'a> {
             history,
             planner,
             replay: None,
+            answers: None,
             records,
             arrivals,
             arrivals_after,

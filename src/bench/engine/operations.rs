@@ -75,6 +75,9 @@ impl Engine<'_> {
             call.end(&completion);
         }
         self.write_history(&active)?;
+        if let Some((answers, step)) = self.answers.as_mut().zip(active.plan.step) {
+            answers.answer(step, &completion.outcome);
+        }
         let verdict = self.judge(&mut active, &completion.outcome);
         if active.part != RequestPart::Only {
             let sample = Sample {

@@ -34,6 +34,7 @@ impl Trace {
             steps: self.steps(phase).iter(),
             keys: HashMap::new(),
         });
+        engine.answers = (phase == Phase::Run).then(Default::default);
         engine.run(progress, stop)
     }
 }
@@ -68,7 +69,7 @@ impl Replay<'_> {
         Some(Plan {
             kind,
             number: key.into(),
-            key: self.trace.key(key),
+            key: self.trace.key(step),
             scan_rows: 0,
             field: 0,
             step: Some(step),
@@ -130,8 +131,11 @@ impl Engine<'_> {
 mod tests {
     use super::*;
     use crate::metrics::measurement::counter;
+    use crate::output::report::PhaseReport;
     use crate::targets::target::{MemoryTarget, TargetCompletion, TargetError, TargetOp};
     use crate::workload::trace::TracePart;
+    use crate::workload::trace::tally::Tally;
+    use distkv_core::rng::Rng;
 
     /// A store that always serves the newest request first.
     #[derive(Default)]
@@ -158,19 +162,89 @@ mod tests {
         }
     }
 
+    /// Random rows, with what they say by a naive replay of its own. Only the last of four keys is
+    /// always as the rows before have left it; the others also change and vanish in between.
+    fn random_trace(rng: &mut Rng) -> (String, Tally) {
+        let (mut text, mut says) = ("op,key,size\n".to_owned(), Tally::default());
+        let mut held = [None; 4];
+        for line in 0..4 + rng.below(60) {
+            let (key, size) =
+                (if line < 4 { line } else { rng.below(4) } as usize, 1 + rng.below(3));
+            let (op, shown) = match if line < 4 { rng.below(2) * 3 } else { rng.below(7) } {
+                0 => ("set", Some(size)),
+                1 => ("append", Some(size)),
+                2 => ("delete", None),
+                3 if key < 3 || line < 4 => ("get", Some(size)),
+                4 if key < 3 => ("get", Some(0)),
+                _ => ("get", None),
+            };
+            held[key] = match (op, shown) {
+                ("append", _) => Some(held[key].unwrap_or(0) + size),
+                ("get", None) => held[key],
+                _ => shown.filter(|size| *size > 0),
+            };
+            says.operations += 1;
+            match (op, held[key]) {
+                ("get", Some(size)) => {
+                    (says.hits, says.read_bytes) = (says.hits + 1, says.read_bytes + size)
+                }
+                ("get", None) => says.misses += 1,
+                _ => says.written_bytes += shown.unwrap_or(0),
+            }
+            text +=
+                &format!("{op},k{key},{}\n", shown.map_or(String::new(), |size| size.to_string()));
+        }
+        (text, says)
+    }
+
+    fn trace_of(text: &str) -> Trace {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        Trace::read(file.path(), TracePart::first(2000)).unwrap()
+    }
+
+    fn replayed(trace: &Trace, store: &mut Backwards, phase: Phase) -> PhaseReport {
+        let config = PhaseConfig { clients: 4, ..PhaseConfig::default() };
+        trace.replay(store, (phase, &config), None, &mut |_| {}, None).0.finished().unwrap().into()
+    }
+
+    #[test]
+    fn the_store_answers_what_the_file_says_in_every_pass_and_after_other_runs() {
+        let (mut rng, mut store) = (Rng::new(1), Backwards::default());
+        for _ in 0..100 {
+            let (text, says) = random_trace(&mut rng);
+            let once = trace_of(&text);
+            for (trace, passes) in [(once.clone(), 1), (once.clone(), 1), (once.for_trial(3), 3)] {
+                replayed(&trace, &mut store, Phase::Load);
+                let run = replayed(&trace, &mut store, Phase::Run);
+                let expected = says.named().map(|(name, count)| (name, count * passes));
+                assert!(Tally::of(&run).named().eq(expected), "{text}{}", trace.comparison(&run));
+                assert!(trace.comparison(&run).starts_with("the store answered as the trace says"));
+            }
+        }
+    }
+
+    #[test]
+    fn other_answers_than_those_of_the_trace_are_counted() {
+        let trace = trace_of("op,key,size\nget,a,5\nget,b,6\nset,a,7\ndelete,b,\n");
+        let mut store = Backwards::default();
+        let [_, _, again] =
+            [Phase::Load, Phase::Run, Phase::Run].map(|phase| replayed(&trace, &mut store, phase));
+        let said = trace.comparison(&again);
+        let answered = "the store answered: 4 operations, 1 hits, 1 misses, 7 bytes read";
+        assert!(said.contains(answered) && said.contains("2 reads had another answer"), "{said}");
+    }
+
     #[test]
     fn operations_on_one_key_keep_their_order_while_others_overlap() {
-        let mut rng = distkv_core::rng::Rng::new(1);
-        let lines = (1..=2000).map(|size| {
-            format!(
-                "{},{},{size}\n",
-                ["get", "get", "set", "del"][rng.below(4) as usize],
-                rng.below(5)
-            )
+        let mut rng = Rng::new(1);
+        // A read without a size finds that of the last put.
+        let lines = (1..=2000).map(|size| match (rng.below(4), rng.below(5)) {
+            (0, key) => format!("set,{key},{size}\n"),
+            (1, key) => format!("del,{key},\n"),
+            (_, key) => format!("get,{key},\n"),
         });
-        let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, format!("op,key,size\n{}", String::from_iter(lines))).unwrap();
-        let trace = Trace::read(file.path(), TracePart::first(2000)).unwrap();
+        let trace = trace_of(&format!("op,key,size\n{}", String::from_iter(lines)));
         let (mut store, config) =
             (Backwards::default(), PhaseConfig { clients: 16, ..PhaseConfig::default() });
         let [_, run] = [Phase::Load, Phase::Run].map(|phase| {

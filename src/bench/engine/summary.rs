@@ -9,6 +9,7 @@ use crate::metrics::measurement::{Measurement, Timing, counter, cpu_counts};
 use crate::metrics::validity::{self, CpuUsage};
 use crate::workload::kinds::Phase;
 use crate::workload::offered::OfferedLoad;
+use crate::workload::trace::tally::Tally;
 use std::time::Instant;
 
 impl Engine<'_> {
@@ -52,6 +53,7 @@ impl Engine<'_> {
         }
         let counts = [(counter::INSERTED, self.planner.insert_count()), ("late_count", late_count)];
         measured.counts.extend(counts.map(|(name, count)| (name.to_owned(), count)));
+        measured.counts.extend(self.answers.into_iter().flat_map(Tally::named));
         let seconds = [cpu.thread_cpu_seconds, cpu.thread_wait_seconds, cpu.process_cpu_seconds];
         measured.counts.extend(cpu_counts(seconds));
         let measured = Measurement {

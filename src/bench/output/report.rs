@@ -317,16 +317,16 @@ impl fmt::Display for BenchReport {
 
 impl fmt::Display for PhaseReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(
+        write!(
             f,
-            "\n{}: {} operations in {:.2} s = {:.0} ops/s, {:.2} MB/s; {} failed",
-            self.phase,
-            self.operations,
-            self.wall_seconds,
-            self.throughput,
-            self.bytes_per_second / 1e6,
-            self.failed()
+            "\n{}: {} operations in {:.2} s",
+            self.phase, self.operations, self.wall_seconds
         )?;
+        // A phase that is too short for a throughput has none, and is invalid.
+        if self.throughput > 0.0 || self.invalid.is_empty() || self.failed() > 0 {
+            write!(f, " = {:.0} ops/s, {:.2} MB/s", self.throughput, self.bytes_per_second / 1e6)?;
+        }
+        writeln!(f, "; {} failed", self.failed())?;
         if let Some(load) = &self.offered {
             writeln!(f, "open loop: {load}; 'due' rows are from when operations were due")?;
         }

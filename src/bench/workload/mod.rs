@@ -11,6 +11,7 @@ pub(super) mod keys;
 pub(super) mod kinds;
 pub(super) mod offered;
 pub(super) mod operations;
+pub(super) mod pipe;
 pub(super) mod properties;
 pub(super) mod read;
 pub(super) mod record;
@@ -30,6 +31,7 @@ use properties::{Origin, Properties, PropertiesError};
 use read::{Reader, warnings};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::io::Read;
 use std::path::Path;
 use thiserror::Error;
 
@@ -295,6 +297,23 @@ impl Workload {
         (sum * self.field_count as u64 + draws / 2) / draws
     }
 
+    /// The least and the greatest length of a record, if lengths vary.
+    #[doc(hidden)]
+    pub fn record_bytes_range(&self) -> Option<[u64; 2]> {
+        let fields = match self.field_length_histogram.split_first() {
+            _ if self.field_length_distribution == LengthDistribution::Constant => return None,
+            // As in YCSB, the last bucket has the length of the one before it.
+            Some((block, weights)) => {
+                let used =
+                    || (1..).zip(weights).filter(|bucket| *bucket.1 > 0).map(|bucket| bucket.0);
+                let last = weights.len() as u64 - 1;
+                [used().next()?, used().last()?].map(|bucket: u64| bucket.min(last) * block)
+            }
+            None => [self.min_field_length, self.field_length],
+        };
+        Some(fields.map(|bytes| bytes * self.field_count as u64))
+    }
+
     /// The length of the longest field in bytes.
     pub fn field_bytes_max(&self) -> u64 {
         match self.field_length_histogram.split_first() {
@@ -337,7 +356,10 @@ pub fn built_in_workload(name: &str) -> Option<&'static str> {
 
 fn read_file(path: &Path) -> Result<Properties, WorkloadError> {
     let file = path.display().to_string();
-    let text = match (text::read_properties(path), built_in_workload(&file)) {
+    let mut bytes = Vec::new();
+    let read = pipe::open(path).and_then(|mut file| file.read_to_end(&mut bytes));
+    let text = match (read.and_then(|_| text::decode_properties(&bytes)), built_in_workload(&file))
+    {
         (Ok(text), _) => text,
         (Err(error), Some(text)) if error.kind() == std::io::ErrorKind::NotFound => text.to_owned(),
         (Err(source), _) => return Err(WorkloadError::Unreadable { file, source }),

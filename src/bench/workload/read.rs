@@ -284,8 +284,13 @@ pub(super) fn parse_histogram(text: &str) -> Option<Vec<u64>> {
     (block > 0 && histogram[1..].iter().any(|weight| *weight > 0)).then_some(histogram)
 }
 
+/// True for the name of one of YCSB's properties or ours.
+pub(super) fn is_known_property(key: &str) -> bool {
+    is_property(key) || WITHOUT_EFFECT.contains(&key)
+}
+
 /// True for the name of a property that has an effect.
-pub(super) fn is_property(key: &str) -> bool {
+fn is_property(key: &str) -> bool {
     KNOWN.contains(&key) || PROPORTIONS.contains(&key)
 }
 

@@ -81,7 +81,10 @@ impl ResultFiles {
         let said = texts
             .iter()
             .map(|(kind, text)| abridged(format_args!("for {kind} the store said: {text}\n")));
-        if let Err(error) = output::print(format_args!("{report}{}", said.collect::<String>())) {
+        let run = report.phases.last().filter(|last| last.phase == Phase::Run);
+        let compared = trace.as_ref().zip(run).map(|(trace, run)| trace.comparison(run));
+        let said = String::from_iter(said.chain(compared));
+        if let Err(error) = output::print(format_args!("{report}{said}")) {
             errors.push(refused(Path::new("on standard output"), error));
         }
         if let Some(file) = &self.json {

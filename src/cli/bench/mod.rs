@@ -181,7 +181,11 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
     }
     report.interrupted = measured.as_ref().err().map(ToString::to_string);
     let failed: u64 = report.phases.iter().map(|phase| phase.failed()).sum();
-    let mut errors: Vec<_> = measured.err().into_iter().collect();
+    let run = report.phases.last_mut().filter(|last| last.phase == Phase::Run && measured.is_ok());
+    let of_trace = run.filter(|_| results.trace.is_some());
+    let too_short =
+        of_trace.and_then(|run| trace::judge_length(run, report.workload.operation_count));
+    let mut errors: Vec<_> = measured.err().into_iter().chain(too_short).collect();
     errors.extend(files.publish(&results));
     if failed > 0 {
         let said = format_args!("{failed} operations failed; the errors are listed by kind above");

@@ -1,7 +1,7 @@
 //! A trace as the workload of `distkv bench`.
 
 use super::{BenchArgs, CliError, StoreAddress, Warmup, output, read_cluster_file};
-use distkv_bench::{Trace, TracePart, Workload};
+use distkv_bench::{PhaseReport, Trace, TracePart, Workload};
 
 /// Reads the trace that `--workload` names, if it names one, and says what it has read.
 pub(super) fn read(args: &BenchArgs) -> Result<Option<(Trace, Workload)>, CliError> {
@@ -14,6 +14,8 @@ pub(super) fn read(args: &BenchArgs) -> Result<Option<(Trace, Workload)>, CliErr
         return Ok(None);
     };
     let name = path.display().to_string();
+    // A file that is no trace either is refused as such, before the options are.
+    Trace::check_format(path).map_err(CliError::new)?;
     for (is_given, option) in [
         (args.workload.len() > 1, "a second --workload"),
         (!args.properties.is_empty(), "-p"),
@@ -39,6 +41,26 @@ pub(super) fn read(args: &BenchArgs) -> Result<Option<(Trace, Workload)>, CliErr
     }
     workload.offered = args.speed.and_then(|speed| trace.offered(speed));
     Ok(Some((trace, workload)))
+}
+
+/// Takes the throughput from a `run` of a trace that has measured too few operations for one. It is an
+/// error if a warm-up has taken them.
+pub(super) fn judge_length(run: &mut PhaseReport, operations: u64) -> Option<CliError> {
+    if run.operations > 1 || run.failed() > 0 {
+        return None;
+    }
+    (run.throughput, run.bytes_per_second) = (0.0, 0.0);
+    let is_warmed = run.warmup_seconds > 0.0 && operations > 1;
+    let why = if is_warmed {
+        format!(
+            "the warm-up has used up the trace's {operations} operations; omit or shorten --warmup"
+        )
+    } else {
+        "a throughput needs more than one operation; replay more of the trace, or a longer one"
+            .into()
+    };
+    run.invalid.push(why.clone());
+    is_warmed.then(|| CliError::new(why))
 }
 
 pub(super) fn speed(text: &str) -> Result<f64, &'static str> {

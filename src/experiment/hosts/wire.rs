@@ -37,8 +37,10 @@ pub(crate) enum Ask {
     /// A request to be passed on to another host, given by its place in the hosts file.
     At(usize, Box<Ask>),
     /// Interleaves trials, with nodes on the first hosts. This host makes the load, together with
-    /// the second ones. The traces are those that the trials replay.
-    Trials(Vec<TrialConfig>, Vec<HostPlace>, Vec<HostPlace>, Vec<distkv_bench::Trace>),
+    /// the second ones.
+    Trials(Vec<TrialConfig>, Vec<HostPlace>, Vec<HostPlace>),
+    /// The next piece of a trace that trials will replay; none after its last one.
+    Trace(Option<distkv_bench::Trace>),
     /// Cancels the trials.
     Cancel,
     /// Asks for the facts of the host, which has this address.

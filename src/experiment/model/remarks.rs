@@ -6,7 +6,7 @@ use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
 use super::trial::TrialKind;
-use distkv_bench::Phase;
+use distkv_bench::{Phase, nearest_count};
 use std::collections::BTreeMap;
 
 /// A leader was elected, and no fault of the trial was meant to cause that.
@@ -39,6 +39,9 @@ pub const LATE_GENERATOR: &str = "generator late or out of CPU";
 pub const STOLEN: &str = "over 5 % of CPU time stolen";
 /// The throughput is more than the links allow, so the harness or its model is at fault.
 pub const BEYOND_BOUND: &str = "beyond the bound of arithmetic";
+/// Operations of a trace failed, or reads had other answers than in the trace.
+#[doc(hidden)]
+pub const UNLIKE_TRACE: &str = "answers differ from the trace";
 /// The time line has too few intervals to tell a drift from chance.
 #[doc(hidden)]
 pub const NOT_JUDGED: &str = "drift not judged";
@@ -62,6 +65,18 @@ pub fn fell_behind(ops_per_s: f64, seconds: f64, completed: u64) -> bool {
 /// True if the offered load of an open loop was more than the store could serve.
 pub fn is_overrun(result: &TrialResult) -> bool {
     remarks(result).iter().any(|remark| [BEHIND, NOT_STARTED].contains(remark))
+}
+
+/// The number of operations of the trial's trace that failed or had another answer than in it.
+#[doc(hidden)]
+pub fn unlike_trace(result: &TrialResult) -> u64 {
+    let differences = |run: &PhaseResult| {
+        let reads = nearest_count(*run.numbers.get(quantity::TRACE_DIFFERENCES)?);
+        let unanswered = result.trial.parameters().trace?.operations as f64
+            - run.numbers.get(quantity::TRACE_ANSWERS)?;
+        Some(reads + nearest_count(unanswered))
+    };
+    result.phase(Phase::Run).and_then(differences).unwrap_or(0)
 }
 
 /// All remarks on the run of a trial.
@@ -90,6 +105,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
                 .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most),
             BEYOND_BOUND,
         ),
+        (unlike_trace(result) > 0, UNLIKE_TRACE),
         (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
         (has(quantity::FAULTS_NOT_DONE), NOT_DONE),
         (run.not_started > 0, NOT_STARTED),

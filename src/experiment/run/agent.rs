@@ -16,6 +16,7 @@ use crate::measure::{ProcessLauncher, TrialLauncher as _};
 use crate::model::error::{TrialError, failed};
 use crate::model::result::TrialOutcome;
 use crate::model::trial::TrialConfig;
+use crate::model::trial::trace;
 use distkv_bench::CancelFlag;
 use distkv_store::system::process::{StopSignal, on_signals, own_program, random_u64};
 use std::collections::BTreeMap;
@@ -56,8 +57,8 @@ pub fn run(dir: &Path) -> Result<(), HostsError> {
         reader.read(io::stdin().lock(), |number, ask| drop(sender.send(Some((number, ask)))));
         let _ = sender.send(None);
     })?;
-    let (clusters, generators) = (BTreeMap::new(), BTreeMap::new());
-    let mut agent = Agent { clusters, generators, echo: None, trial: None, data, pipe };
+    let (clusters, generators, trace) = Default::default();
+    let mut agent = Agent { clusters, generators, trace, echo: None, trial: None, data, pipe };
     let mut said = Instant::now();
     while !agent.pipe.is_silent() {
         match asks.recv_timeout(ALIVE_EVERY) {
@@ -79,6 +80,8 @@ struct Agent {
     clusters: BTreeMap<usize, LocalNodes>,
     /// Its generators, by the same numbers.
     generators: BTreeMap<usize, Option<Generator>>,
+    /// The pieces of a trace so far.
+    trace: distkv_bench::Trace,
     echo: Option<Echo>,
     trial: Option<(CancelFlag, JoinHandle<()>)>,
     data: DataDir,
@@ -109,10 +112,14 @@ impl Agent {
                 let ways = others.into_iter().map(|other| probe::link(own, other));
                 ways.collect::<io::Result<_>>().map(Answer::Links).map_err(Refusal::new)
             }
-            Ask::Trials(trials, places, loads, traces) => {
-                for trace in traces {
-                    crate::model::trial::trace::remember(trace);
+            Ask::Trace(piece) => {
+                match piece {
+                    Some(piece) => self.trace.append(piece),
+                    None => drop(trace::remember(std::mem::take(&mut self.trace))),
                 }
+                Ok(Answer::Done)
+            }
+            Ask::Trials(trials, places, loads) => {
                 let launcher = ProcessLauncher::at(Site::hosts(
                     Pipes::OfAgent(Arc::clone(&self.pipe)),
                     places,

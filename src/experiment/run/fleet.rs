@@ -233,9 +233,17 @@ impl Fleet {
         let name = &self.file.hosts[load].name;
         let lost = || TrialError::Failed(format!("host {name}: lost while it ran the trial"));
         let pipe = self.pipe(load).ok_or_else(lost)?;
-        let traces =
-            trials.iter().filter_map(|trial| Some((*trial.typed().replayed()?).clone())).collect();
-        let outcome = pipe.begin(Ask::Trials(trials, places, self.loads().split_off(1), traces));
+        for trace in trials.iter().filter_map(|trial| trial.typed().replayed()) {
+            for piece in trace.pieces().map(Some).chain([None]) {
+                if cancel.is_cancelled() {
+                    // A new agent begins without the pieces so far.
+                    pipe.close();
+                    return Err(TrialError::Cancelled);
+                }
+                self.pipes().ask(load, Ask::Trace(piece)).map_err(|_| lost())?;
+            }
+        }
+        let outcome = pipe.begin(Ask::Trials(trials, places, self.loads().split_off(1)));
         let mut told: Option<Instant> = None;
         loop {
             match outcome.recv_timeout(POLL_INTERVAL) {

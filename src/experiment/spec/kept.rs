@@ -7,9 +7,10 @@
 
 use super::folder::{CALIBRATION_FILE, USUAL, folder_of, resolved};
 use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
-use crate::model::trial::{CALIBRATION, Trial};
+use crate::model::trial::{CALIBRATION, Parameters, Trial};
 use crate::results::atomic_file::{ResultError, write_atomically};
 
+use distkv_bench::Trace;
 use distkv_store::system::quoting::file_name_part;
 use std::collections::BTreeMap;
 use std::fs;
@@ -115,6 +116,19 @@ impl Experiment {
             .map(|parent| parent.join(workload_file(name)))
             .find(|path| path.is_file())
     }
+}
+
+/// True if the folder `out` has a copy of the very workload file or trace of `point`.
+pub(super) fn has_workload_of(out: &Path, point: &Parameters) -> bool {
+    let part = super::traces::kept_name(&point.workload, point.trace_operations, point.trace_speed);
+    let mut folders = fs::read_dir(out.join(FOLDER)).into_iter().flatten().flatten();
+    folders.any(|folder| match &point.trace {
+        Some(facts) => read::<Trace>(&folder.path().join(workload_file(&part)))
+            .is_ok_and(|kept| kept.facts().digest == facts.digest),
+        None => {
+            read(&folder.path().join(workload_file(&point.workload))).ok() == point.workload_file
+        }
+    })
 }
 
 /// Reads the copy of a workload or of a trace.

@@ -17,6 +17,8 @@ mod layout;
 pub(super) mod limits;
 pub mod overrides;
 mod points;
+#[doc(hidden)]
+pub mod recorded;
 pub(crate) mod sweep;
 pub(crate) mod traces;
 pub(super) mod values;

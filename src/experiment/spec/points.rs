@@ -78,17 +78,16 @@ impl Experiment {
     pub(super) fn point(&self, mut table: Values) -> Result<Parameters, String> {
         complete_cluster(&mut table);
         let name = table.get("workload").and_then(Value::as_str).unwrap_or_default().to_owned();
-        let path = self.workload_path(&name);
         let number = |key: &str| serde_json::json!(table.get(key));
-        let (operations, speed) =
-            (number("trace_operations").as_u64(), number("trace_speed").as_f64());
-        let trace = self.trace(&name, operations.unwrap_or(0), speed.unwrap_or(0.0))?;
-        let own = match self.kept_file(&name, path.is_some()) {
-            _ if trace.is_some() => None,
-            Some(kept) => Some(super::kept::read(&kept)),
-            None => path.map(|path| Ok(read_workload(&path, table.contains_key("records"))?.0)),
+        let operations = number("trace_operations").as_u64().unwrap_or(0);
+        let speed = number("trace_speed").as_f64().unwrap_or(0.0);
+        let (own, trace) = match super::recorded::contents(&name, operations, speed) {
+            Some(recorded) => recorded,
+            None => match self.trace(&name, operations, speed)? {
+                Some(trace) => (None, Some(trace)),
+                None => (self.workload_file(&name, table.contains_key("records"))?, None),
+            },
         };
-        let own = own.transpose()?.map(|read| Workload { file: name.clone(), ..read });
         // Released files with a letter have the number of records of raw values.
         let named = own.clone().or_else(|| workload::built_in(&name).filter(|_| name.len() > 1));
         complete_records(&mut table, named.as_ref())?;
@@ -106,6 +105,24 @@ impl Experiment {
         Ok(config)
     }
 
+    /// The contents of the user's YCSB file `name`, or of its copy.
+    fn workload_file(&self, name: &str, has_records: bool) -> Result<Option<Workload>, String> {
+        let path = self.workload_path(name);
+        let read = match self.kept_file(name, path.is_some()) {
+            Some(kept) => Some(super::kept::read(&kept)),
+            None => path.map(|path| Ok(read_workload(&path, has_records)?.0)),
+        };
+        Ok(read.transpose()?.map(|read| Workload { file: name.to_owned(), ..read }))
+    }
+
+    /// Why a combination of its parameters gives no point, if any does not.
+    #[doc(hidden)]
+    pub fn unreadable_point(&self) -> Option<String> {
+        let profiles = super::PROFILES.iter().flat_map(|name| self.clone().under_profile(name));
+        let mut tables = profiles.flat_map(|one| one.combinations()).flatten();
+        tables.find_map(|table| self.point(table).err())
+    }
+
     /// The file of the workload `name`, beside the experiment's file or in the working directory. As in
     /// `distkv bench`, it comes before a built-in workload, but a letter always means a core workload.
     pub(super) fn workload_path(&self, name: &str) -> Option<PathBuf> {
@@ -114,7 +131,7 @@ impl Experiment {
         }
         [Path::new(&self.file).with_file_name(name), name.into()]
             .into_iter()
-            .find(|path| path.is_file())
+            .find(|path| path.is_file() || distkv_bench::is_pipe(path))
     }
 }
 

@@ -4,6 +4,7 @@ use super::Experiment;
 use crate::model::trial::{Parameters, trace};
 use distkv_bench::{Trace, TraceFacts, TracePart};
 use std::collections::BTreeMap;
+use std::fs::Metadata;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
@@ -21,7 +22,11 @@ impl Experiment {
         let original = self.workload_path(name);
         let kept = self.kept_file(&kept_name(name, operations, speed), original.is_some());
         let Some(path) = kept.as_ref().or(original.as_ref()) else { return Ok(None) };
-        let version = path.metadata().map(|file| (file.len(), file.modified()));
+        let version = path
+            .metadata()
+            .ok()
+            .filter(Metadata::is_file)
+            .map(|file| (file.len(), file.modified()));
         let key = format!("{path:?} {version:?} {operations} {speed}");
         let mut read = READ.lock().unwrap_or_else(PoisonError::into_inner);
         if !read.contains_key(&key) {
@@ -59,12 +64,31 @@ fn part_of(path: &Path, operations: u64, speed: f64) -> Result<Trace, String> {
     part.seconds = (speed > 0.0).then_some(seconds);
     let mut trace = Trace::read(path, part).map_err(|error| error.to_string())?;
     let facts = trace.facts();
-    let by_bytes = BYTES / (facts.read_bytes + facts.written_bytes).max(1);
+    let by_bytes =
+        BYTES / (facts.read_bytes + facts.written_bytes).max(trace.loaded_bytes()).max(1);
     let passes = if speed > 0.0 {
         1
     } else {
         (part.operations.min(OPERATIONS) / facts.operations).min(by_bytes)
     };
+    let count = facts.operations * passes.max(1);
+    let is_timed = operations == 0 && speed > 0.0;
+    // A few seconds of a quiet trace show only the gaps between its operations.
+    if count < 2 || is_timed && count < TIMED_OPERATIONS_MIN && trace.is_cut && by_bytes > 1 {
+        let remedy = match operations {
+            _ if !trace.is_cut => "replay a longer trace, or omit trace_speed",
+            0 => {
+                "raise trace_speed (--speed), or set trace_operations to replay for longer than 5 s"
+            }
+            _ => "raise trace_operations",
+        };
+        let few =
+            if count == 1 { "one operation".to_owned() } else { format!("{count} operations") };
+        let path = path.display();
+        return Err(format!(
+            "{path}: a trial would have {few}, too few for a throughput; {remedy}"
+        ));
+    }
     let times = if passes > 1 { format!("{passes} times") } else { "once".to_owned() };
     trace.notes.push(format!(
         "each trial replays this {times}; --set trace_operations=N chooses another part"
@@ -76,3 +100,4 @@ fn part_of(path: &Path, operations: u64, speed: f64) -> Result<Trace, String> {
 const OPERATIONS: u64 = 30_000;
 const BYTES: u64 = 128_000_000;
 const SECONDS: f64 = 5.0;
+const TIMED_OPERATIONS_MIN: u64 = 20;

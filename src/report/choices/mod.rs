@@ -8,6 +8,7 @@ pub(crate) mod rivals;
 use crate::baseline::{self, Found};
 use crate::caption::number_text;
 use crate::cost::{Cost, Prices};
+use crate::data::words;
 use crate::data::{ERROR_SHARE_BOUND, ERRORS, legend, notes_of, paired_ratio, parameter_text};
 use crate::metric::{Metric, error_share};
 use crate::quantity::{ALL_KINDS, LINK_USE_SHARE};
@@ -226,8 +227,10 @@ fn table(
         name: name.to_owned(),
         heading: heading.replace('_', " "),
     });
-    let named =
-        |(key, value): (&String, &Value)| Field::Named(value.clone(), parameter_text(key, value));
+    let named = |(key, value): (&String, &Value)| {
+        let all = Vec::from_iter(rows.iter().filter_map(|row| row.parameters.get(key).cloned()));
+        Field::Named(value.clone(), parameter_text(key, &words::shown_value(key, value, &all)))
+    };
     let number = |number: Option<f64>| match number {
         Some(whole) if whole.fract() == 0.0 => Field::Named(whole.into(), whole.to_string()),
         Some(number) if number.is_finite() => Field::Number(number),

@@ -1,7 +1,6 @@
 //! Ratios of series to the baseline, from paired trials.
 
 use super::grid::{Grid, Group, Row};
-use super::words::place_text;
 use super::{Points, Ratio};
 use crate::baseline::{self, Found, ParameterValues};
 use crate::bound::{Bound, bounds};
@@ -69,7 +68,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
             match found {
                 Found::Base(base) => all.pairs.push([*own, base]),
                 Found::Missing(why) => {
-                    let at = place_text(&spec.x, &grid.xs[own.x_index]);
+                    let at = grid.x_text(spec, own.x_index);
                     all.missing.push((format!("{} at {at}", own.group.legend_name()), why));
                 }
                 Found::Unwanted => {}
@@ -84,7 +83,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
             Some(Ratio {
                 series: own.group.legend_name(),
                 x: grid.x_at(own.x_index),
-                x_text: place_text(&spec.x, &grid.xs[own.x_index]),
+                x_text: grid.x_text(spec, own.x_index),
                 ratio: paired_ratio(&spec.y, own.trials, base.trials)?,
             })
         };
@@ -112,7 +111,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
     pub fn mark(&self, spec: &FigureSpec, grid: &Grid<'_>, points: &mut Points) {
         let is_beyond = |result: &&TrialResult| remarks(result).contains(&BEYOND_BOUND);
         for [own, _] in self.pairs.iter().filter(|[_, base]| base.trials.values().any(is_beyond)) {
-            let at = place_text(&spec.x, &grid.xs[own.x_index]);
+            let at = grid.x_text(spec, own.x_index);
             let series =
                 points.series.iter_mut().filter(|line| line.name == own.group.legend_name());
             for point in series.flat_map(|line| &mut line.points) {

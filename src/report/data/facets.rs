@@ -3,7 +3,7 @@
 
 use super::grid::{Mixed, Row, axis, same};
 use super::points::{Point, Points};
-use super::words::panel_text;
+use super::words::{panel_text, shown_value};
 use super::{FigureData, Origin, Plot, Ratio};
 use crate::bound::Bound;
 use distkv_experiment::figure_spec::FigureSpec;
@@ -39,12 +39,17 @@ impl FigureData {
         let mut of_one = spec.clone();
         of_one.adjusted.facet = None;
         let mut facets = Vec::new();
-        for value in axis(experiment, key, &selected) {
+        let values = axis(experiment, key, &selected);
+        for value in values.clone() {
             let is_here = |row: &&&Row<'_>| same(row.parameter(key), &value);
             let rows: Vec<Row<'_>> =
                 selected.iter().filter(is_here).map(|row| (*row).clone()).collect();
             if let Some(data) = Self::of(experiment, &of_one, &rows)? {
-                facets.push(Facet { name: panel_text(key, &value), value, data });
+                facets.push(Facet {
+                    name: panel_text(key, &shown_value(key, &value, &values)),
+                    value,
+                    data,
+                });
             }
         }
         Ok(Self::of_facets(spec, facets))

@@ -1,6 +1,6 @@
 //! The trials of a figure: selected, and grouped by series, then by place on the axes.
 
-use super::words::{legend, place_text};
+use super::words::{legend, place_text, shown_value};
 use super::{IN_TURNS, Origin, Ratio, SeriesKey, TOO_FEW};
 use distkv_bench::Phase;
 use distkv_core::config::NamedPolicy;
@@ -244,6 +244,11 @@ impl<'a> Grid<'a> {
             origin.durability.insert(result.trial.parameters().durability.clone());
         }
         origin
+    }
+
+    /// The text of the value with this index on the x axis.
+    pub fn x_text(&self, spec: &FigureSpec, index: usize) -> String {
+        place_text(&spec.x, &shown_value(&spec.x, &self.xs[index], &self.xs))
     }
 
     /// True if x is a name, not a number.

@@ -281,7 +281,9 @@ impl FigureData {
 fn axes(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<AxisValues> {
     let axis_of = |key: &str, values: &[Value]| AxisValues {
         key: key.to_owned(),
-        values: values.iter().map(|value| (words::place_text(key, value), value.clone())).collect(),
+        values: Vec::from_iter(values.iter().map(|value| {
+            (words::place_text(key, &words::shown_value(key, value, values)), value.clone())
+        })),
     };
     let mut axes = vec![axis_of(&spec.x, &grid.xs)];
     if let FigureKind::Surface { y_axis, .. } = &spec.kind {

@@ -1,7 +1,6 @@
 //! Points over x, and bars made of parts.
 
 use super::grid::{Grid, Group};
-use super::words::place_text;
 use super::{ERROR_SHARE_BOUND, ERRORS, POOLED};
 use crate::bound::{Bound, bounds};
 use distkv_experiment::Parameter;
@@ -97,7 +96,7 @@ impl Points {
     pub(super) fn of(spec: &FigureSpec, grid: &Grid<'_>, as_bars: bool) -> Self {
         let is_category = as_bars || grid.has_names_on_x();
         let at = |index: usize| if is_category { index as f64 } else { grid.x_at(index) };
-        let text = |index: usize| place_text(&spec.x, &grid.xs[index]);
+        let text = |index: usize| grid.x_text(spec, index);
         let point = |((x, _), cell): (&(usize, usize), &BTreeMap<u32, &TrialResult>)| {
             let trials = Vec::from_iter(cell.values().copied());
             let systematic_error =
@@ -178,7 +177,7 @@ impl StackedBars {
             unit: unit.to_string(),
             unit_of_parts: unit,
             y_label: format!("{y_what} ({unit})"),
-            categories: grid.xs.iter().map(|x| place_text(&spec.x, x)).collect(),
+            categories: (0..grid.xs.len()).map(|index| grid.x_text(spec, index)).collect(),
             bars: grid.groups.iter().map(Group::legend_name).collect(),
             parts: parts.iter().map(part).collect(),
             stacks,

@@ -24,6 +24,19 @@ pub(super) fn place_text(key: &str, value: &Value) -> String {
     }
 }
 
+/// The value of `key` as figures name it among `all` that are shown. A workload goes without its
+/// folder, unless that is needed to tell it from another.
+pub(crate) fn shown_value(key: &str, value: &Value, all: &[Value]) -> Value {
+    let name = |value: &Value| {
+        let path = value.as_str().filter(|_| key == "workload")?;
+        let is_pipe = ["-", "/dev/stdin"].contains(&path) || path.contains("/fd/");
+        Some(if is_pipe { "pipe" } else { path.rsplit('/').next()? }.to_owned())
+    };
+    let is_unique =
+        |own: &String| all.iter().all(|one| one == value || name(one).as_ref() != Some(own));
+    name(value).filter(is_unique).map_or_else(|| value.clone(), Value::from)
+}
+
 /// A parameter's value as the name of a panel, which has no axis to say what a bare number means.
 pub(super) fn panel_text(key: &str, value: &Value) -> String {
     let text = place_text(key, value);
@@ -124,6 +137,8 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
         return Vec::new();
     };
     let is_codec = trials[0].trial.parameters().kind == TrialKind::Codec;
+    let ranges =
+        Vec::from_iter(trials.iter().map(|result| result.trial.parameters().value_range()));
     let always = if is_codec { &ALWAYS[1..3] } else { &ALWAYS[..] };
     let changed = first.keys().filter(|key| first.get(*key) != usual.get(*key)).map(String::as_str);
     let changed = changed.filter(|key| !always.contains(key));
@@ -137,7 +152,13 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
         let is_common = all.iter().all(|other| other.get(key).is_some_and(|own| same(own, value)));
         let phrase = match key {
             "value_bytes" if is_codec => format!("shards of {}", parameter_text(key, value)),
-            _ => Parameter::named(key).caption_text(value)?,
+            "value_bytes" if ranges.iter().any(Option::is_some) => {
+                let range = ranges[0].filter(|_| ranges.iter().all(|other| *other == ranges[0]))?;
+                let mut ends = Vec::from(range.map(|bytes| parameter_text(key, &bytes.into())));
+                ends.dedup();
+                format!("values of {}", ends.join(" to "))
+            }
+            _ => Parameter::named(key).caption_text(&shown_value(key, value, &[]))?,
         };
         is_common.then(|| AxisValues { key: key.to_owned(), values: vec![(phrase, value.clone())] })
     };

@@ -24,6 +24,7 @@ use crate::{hlog, summary};
 use distkv_core::config::NamedPolicy;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
+use distkv_experiment::spec::recorded::RecordedWorkloads;
 use distkv_experiment::spec::{Experiment, SpecError};
 use distkv_experiment::trial::DISTKV;
 use std::collections::BTreeSet;
@@ -65,6 +66,7 @@ pub struct RunFolder<'a> {
     /// Invalid trials that were repeated.
     set_aside: Vec<TrialResult>,
     notice: &'a dyn Fn(&str),
+    workloads: RecordedWorkloads,
 }
 
 /// What [`RunFolder::draw`] writes. By default these are all figures, the summary and the report.
@@ -140,16 +142,20 @@ impl<'a> RunFolder<'a> {
                  tolerates: draw these results with the program that has measured them"
             ));
         }
-        let overrides = Overrides::read(dir)?;
-        let mut defined = match given {
-            Some(path) => Definitions::read(path)?,
-            None => Definitions::of_run(dir, &results, notice)?,
-        };
+        let (overrides, workloads) = (Overrides::read(dir)?, RecordedWorkloads::of(dir, &results));
+        let mut defined = workloads.using(|| match given {
+            Some(path) => Definitions::read(path),
+            None => Definitions::of_run(dir, &results, notice),
+        })?;
         overrides.let_follow(&mut defined.experiments);
         let efforts = Efforts::read(dir)?;
-        let mut folder = Self { dir, defined, overrides, efforts, results, set_aside, notice };
-        folder.keep_former_links();
-        folder.remove_stale();
+        let mut folder =
+            Self { dir, defined, overrides, efforts, results, set_aside, notice, workloads };
+        folder.workloads.clone().using(|| {
+            folder.note_unreadable_points();
+            folder.keep_former_links();
+            folder.remove_stale();
+        });
         folder.check_known(given.is_some())?;
         Ok(folder)
     }
@@ -262,7 +268,9 @@ impl<'a> RunFolder<'a> {
     fn write_page(&self, out: &Path, figures: &[FigureData]) -> Result<PathBuf, PageError> {
         let Definitions { experiments, catalogue, claims, prices, .. } = &self.defined;
         let listed = (&experiments[..], catalogue);
-        page::write_listed(out, self.dir, listed, figures, &self.results, prices, claims)
+        self.workloads.using(|| {
+            page::write_listed(out, self.dir, listed, figures, &self.results, prices, claims)
+        })
     }
 
     fn write_appendix(&self, out: &Path, figures: &[FigureData]) -> Result<PathBuf, PageError> {
@@ -276,7 +284,18 @@ impl<'a> RunFolder<'a> {
             prices,
             stated_claims: claims,
         };
-        page::appendix::write(out, &content, catalogue)
+        self.workloads.using(|| page::appendix::write(out, &content, catalogue))
+    }
+
+    /// An experiment without figures of its own gets those that its points call for.
+    fn note_unreadable_points(&self) {
+        let has_run =
+            |one: &&Experiment| self.results.iter().any(|own| own.trial.experiment == one.id);
+        for one in self.defined.experiments.iter().filter(has_run) {
+            if let Some(why) = one.unreadable_point() {
+                (self.notice)(&format!("{}: figures may be left out: {why}", one.file));
+            }
+        }
     }
 
     /// Reads an experiment with the links that were the default when its trials ran.

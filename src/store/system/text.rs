@@ -24,8 +24,13 @@ pub fn read(path: &Path) -> io::Result<String> {
 /// # Errors
 /// Errors of reading the file, and [`io::ErrorKind::InvalidData`] for bytes that are no text.
 pub fn read_properties(path: &Path) -> io::Result<String> {
-    let bytes = std::fs::read(path)?;
-    match decode(&bytes) {
+    decode_properties(&std::fs::read(path)?)
+}
+
+/// Like [`read_properties`], for the bytes of a file.
+#[doc(hidden)]
+pub fn decode_properties(bytes: &[u8]) -> io::Result<String> {
+    match decode(bytes) {
         Some(text) => Ok(text),
         None if bytes.contains(&0) => Err(io::Error::new(io::ErrorKind::InvalidData, NO_TEXT)),
         None => Ok(even_ends(bytes.iter().map(|b| char::from(*b)).collect())),

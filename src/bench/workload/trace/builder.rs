@@ -1,55 +1,137 @@
-//! Builds a trace from the rows of a file in any format, until the limit on its size is reached. It
-//! also works out which keys must be loaded before the replay.
+//! Collects the operations of a file in any format, until the limit on their number, bytes or time is
+//! reached. It numbers their keys, and counts all that is mapped or left out.
 
-use super::{Action, Step, Trace, TracePart};
+use super::keyspace::{Key, Keyspace};
+use super::plan::Plan;
+use super::times::{self, Unit};
+use super::{KEYS_MAX, OPERATIONS_MAX, Trace, TracePart, too_large};
 use crate::workload::VALUE_BYTES_MAX;
 use distkv_core::config::Limits;
 use std::collections::{BTreeMap, HashMap};
+use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
 
-/// One operation of a file.
+/// One operation of a file, which it may repeat.
+#[derive(Clone, Copy)]
 pub(super) struct Row<'a> {
     pub line: u64,
     /// The operation as the file calls it, in lower case.
     pub name: &'a [u8],
     /// None if the store has nothing like it.
-    pub action: Option<Action>,
-    /// The digest and the length of the key.
-    pub key: (u128, u64),
+    pub verb: Option<Verb>,
+    pub key: Name,
+    /// The hash of which the key is a field.
+    pub hash: Option<Name>,
+    /// True if the recorded store was emptied before, so that it has no key that the file did not put.
+    pub is_flushed: bool,
     /// The length of the value, if the file tells it. A read of 0 bytes has found nothing.
     pub bytes: Option<u64>,
+    pub expiry: Expiry,
     pub count: u64,
+    pub seconds: Option<f64>,
+}
+
+/// The digest and the length of a key.
+#[derive(Clone, Copy)]
+pub(super) struct Name {
+    pub digest: u128,
+    pub bytes: u64,
+}
+
+impl Name {
+    /// The name of a field of this hash, which has so many `bytes`.
+    pub fn with_field(self, field: &[u8], bytes: u64) -> Self {
+        let digest = xxh3_128_with_seed(field, xxh3_64(&self.digest.to_le_bytes()));
+        Self { digest, bytes: self.bytes + bytes }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Verb {
+    Get,
+    Put,
+    /// A put if the key has no value.
+    Add,
+    /// A put if it has one.
+    Replace,
+    Append,
+    Delete,
+    /// It only changes the key's expiry, and asks nothing of the store.
+    Expire,
+}
+
+/// The change to the time at which a key expires. Numbers are seconds from the operation on.
+#[derive(Clone, Copy)]
+pub(super) enum Expiry {
+    Keep,
+    Never,
+    After(f32),
+    /// Only for a key without an expiry.
+    FirstAfter(f32),
+}
+
+impl Expiry {
+    #[expect(clippy::cast_possible_truncation, reason = "seven digits are enough for a lifetime")]
+    pub const fn after(seconds: f64) -> Self {
+        Self::After(seconds as f32)
+    }
+
+    pub const fn if_none(self) -> Self {
+        if let Self::After(seconds) = self { Self::FirstAfter(seconds) } else { self }
+    }
+}
+
+/// A row with the number of its key.
+#[derive(Clone, Copy)]
+pub(super) struct Operation {
+    pub verb: Verb,
+    pub key: u32,
+    pub bytes: Option<u32>,
+    pub expiry: Expiry,
     pub seconds: f64,
 }
 
-#[derive(Clone, Copy, Default)]
-struct Key {
-    is_written: bool,
-    /// True if it may have been found before it was written.
-    is_loaded: bool,
-    /// The first length of its value that is known.
-    bytes: Option<u32>,
-}
-
 pub(super) struct Builder {
+    /// What the reader of the format has found out.
+    pub unit: Option<Unit>,
+    pub has_time_column: bool,
+    pub is_cut_off: bool,
     part: TracePart,
-    trace: Trace,
+    operations: Vec<Operation>,
     numbers: HashMap<[u8; 16], u32>,
     keys: Vec<Key>,
+    /// The operations and bytes so far, without those that only [`Keyspace`] can tell.
+    asked: u64,
     bytes: u64,
+    /// The earliest and the latest time so far.
+    times: [f64; 2],
+    /// The first line without a time.
+    untimed: Option<u64>,
     /// The line at which the part was full.
     ended_at: Option<u64>,
-    /// For each name that is no plain operation: what it became, its count, and its first line.
-    others: BTreeMap<Vec<u8>, (Option<Action>, u64, u64)>,
-    /// The operations on values beyond the limit, and the keys that were shortened.
-    too_long: [u64; 2],
+    /// For each name that is no plain operation, and what it became: its count and its first line.
+    others: BTreeMap<(Vec<u8>, Option<&'static str>), (u64, u64)>,
+    shortened_keys: u64,
 }
 
 impl Builder {
     pub fn new(mut part: TracePart) -> Self {
-        part.operations = part.operations.min(1 << 30);
         part.value_bytes = part.value_bytes.min(VALUE_BYTES_MAX);
-        let (trace, numbers, keys, others) = Default::default();
-        Self { part, trace, numbers, keys, others, bytes: 0, ended_at: None, too_long: [0; 2] }
+        Self {
+            unit: None,
+            has_time_column: false,
+            is_cut_off: false,
+            part,
+            operations: Vec::new(),
+            numbers: HashMap::new(),
+            keys: Vec::new(),
+            asked: 0,
+            bytes: 0,
+            times: [f64::INFINITY, f64::NEG_INFINITY],
+            untimed: None,
+            ended_at: None,
+            others: BTreeMap::new(),
+            shortened_keys: 0,
+        }
     }
 
     pub const fn needs_times(&self) -> bool {
@@ -60,138 +142,147 @@ impl Builder {
         self.ended_at.is_some()
     }
 
-    pub fn push(&mut self, row: &Row<'_>) {
-        let times = &self.trace.seconds;
-        // Records of several threads may be slightly out of order.
-        let seconds = times.last().map_or(row.seconds, |last| last.max(row.seconds));
-        let is_late = self
-            .part
-            .seconds
-            .zip(times.first())
-            .is_some_and(|(most, first)| seconds - first >= most);
-        let room = self.part.operations - self.trace.run.len() as u64;
-        let bytes = row.bytes.filter(|bytes| *bytes <= self.part.value_bytes);
-        let count = match row.action {
-            _ if is_late || self.bytes >= self.part.bytes => 0,
-            Some(_) if bytes == row.bytes => row.count.min(room),
-            Some(_) | None => row.count.min(u32::MAX.into()),
+    /// Takes as much of `row` as fits into the part.
+    pub fn push(&mut self, row: &Row<'_>) -> Result<(), String> {
+        let (part, seconds) = (self.part, row.seconds.unwrap_or(0.0));
+        self.times = [self.times[0].min(seconds), self.times[1].max(seconds)];
+        let is_late = part.seconds.is_some_and(|most| self.times[1] - self.times[0] >= most);
+        let bytes = row.bytes.filter(|_| row.verb != Some(Verb::Delete)).unwrap_or(0);
+        let is_asked =
+            row.verb.is_some_and(|verb| verb != Verb::Expire) && bytes <= part.value_bytes;
+        let bytes_left = part.bytes.saturating_sub(self.bytes);
+        let count = match is_asked {
+            _ if is_late || bytes_left == 0 || self.is_full() => 0,
+            true => {
+                row.count.min(part.operations - self.asked).min(bytes_left.div_ceil(bytes.max(1)))
+            }
+            false => row.count,
         };
         if count < row.count {
-            self.ended_at = Some(row.line);
+            self.ended_at.get_or_insert(row.line);
         }
         if count == 0 {
-            return;
+            return Ok(());
         }
         self.count_name(row, count);
-        let Some(action) = row.action else { return };
-        if bytes != row.bytes {
-            self.too_long[0] += count;
-            return;
+        let Some(verb) = row.verb else { return Ok(()) };
+        let room = OPERATIONS_MAX - self.operations.len();
+        let copies = usize::try_from(count).ok().filter(|count| *count <= room);
+        let copies = copies.filter(|_| self.keys.len() <= KEYS_MAX);
+        let copies = copies.ok_or_else(|| format!("line {}: {}", row.line, too_large()))?;
+        if is_asked {
+            (self.asked, self.bytes) = (self.asked + count, self.bytes + bytes * count);
         }
-        self.bytes += bytes.unwrap_or(0) * count;
-        let bytes = bytes.and_then(|bytes| u32::try_from(bytes).ok());
-        let number = self.number(row.key);
-        let key = &mut self.keys[number as usize];
-        key.is_loaded |= !key.is_written && action != Action::Put && bytes != Some(0);
-        key.is_written |= action != Action::Get;
-        key.bytes = key.bytes.or(bytes.filter(|bytes| *bytes > 0 || action == Action::Put));
-        for _ in 0..count {
-            self.trace.run.push(Step(action, number, bytes.unwrap_or(0)));
-            self.trace.seconds.extend(self.part.seconds.map(|_| seconds));
+        self.untimed = self.untimed.or(row.seconds.is_none().then_some(row.line));
+        let hash = row.hash.map(|hash| self.number(hash, None, row.is_flushed));
+        let key = self.number(row.key, hash, row.is_flushed);
+        let bytes = row.bytes.map(|bytes| u32::try_from(bytes).unwrap_or(u32::MAX));
+        // Doubling would take memory far beyond the limit.
+        if self.operations.capacity() - self.operations.len() < copies {
+            self.operations.reserve_exact(copies.max(self.operations.len() / 4).min(room));
         }
+        let operation = Operation { verb, key, bytes, expiry: row.expiry, seconds };
+        self.operations.extend(std::iter::repeat_n(operation, copies));
+        Ok(())
     }
 
     fn count_name(&mut self, row: &Row<'_>, count: u64) {
-        if matches!(row.name, b"get" | b"set" | b"put" | b"del" | b"delete") && row.action.is_some()
-        {
+        let became = row.verb.map(|verb| match verb {
+            Verb::Get => "get",
+            Verb::Put | Verb::Add | Verb::Replace | Verb::Append => "put",
+            Verb::Delete => "delete",
+            Verb::Expire => "the time from which reads miss",
+        });
+        if matches!(row.name, b"get" | b"set" | b"put" | b"del" | b"delete") && became.is_some() {
             return;
         }
-        let has_room = self.others.len() < NAMES_MAX
-            || row.action.is_some()
-            || self.others.contains_key(row.name);
         let is_word =
             row.name.len() <= 20 && row.name.iter().all(|c| c.is_ascii_lowercase() || *c == b'_');
-        let name = if has_room && is_word { row.name } else { b"others" };
-        match self.others.get_mut(name) {
-            Some(known) => known.1 += count,
-            None => drop(self.others.insert(name.to_vec(), (row.action, count, row.line))),
+        let mut entry = (if is_word { row.name } else { b"others" }.to_vec(), became);
+        if became.is_none() && self.others.len() >= NAMES_MAX && !self.others.contains_key(&entry) {
+            entry.0 = b"others".to_vec();
         }
+        let (known, _) = self.others.entry(entry).or_insert((0, row.line));
+        *known = known.saturating_add(count);
     }
 
-    fn number(&mut self, (digest, bytes): (u128, u64)) -> u32 {
-        *self.numbers.entry(digest.to_le_bytes()).or_insert_with(|| {
+    fn number(&mut self, name: Name, hash: Option<u32>, is_flushed: bool) -> u32 {
+        *self.numbers.entry(name.digest.to_le_bytes()).or_insert_with(|| {
             let most = Limits::default().key_bytes as u64;
-            self.too_long[1] += u64::from(bytes > most);
-            self.keys.push(Key::default());
-            self.trace.add_key(bytes.min(most).try_into().unwrap_or(u16::MAX))
+            self.shortened_keys += u64::from(name.bytes > most);
+            let bytes = name.bytes.min(most).try_into().unwrap_or(u16::MAX);
+            self.keys.push(Key::new(bytes, hash, is_flushed));
+            u32::try_from(self.keys.len() - 1).expect("the keys are limited")
         })
     }
 
     /// The trace of a file in this `format`, or the reason why nothing can be replayed.
     pub fn finish(mut self, format: &str) -> Result<Trace, String> {
-        let mut changes = self.changes();
-        let mut sizes = Vec::from_iter(self.keys.iter().filter_map(|key| key.bytes));
-        sizes.sort_unstable();
-        let Some(median) = sizes.get(sizes.len() / 2) else {
-            changes.insert(
-                0,
-                "no get or put tells the size of a value, so nothing can be replayed".to_owned(),
-            );
-            return Err(changes.join("; "));
-        };
-        let loaded = || (0..).zip(&self.keys).filter(|(_, key)| key.is_loaded);
-        self.trace.load = loaded()
-            .map(|(number, key)| Step(Action::Put, number, key.bytes.unwrap_or(*median)))
-            .collect();
-        let guessed = loaded().filter(|(_, key)| key.bytes.is_none()).count();
-        changes.extend((guessed > 0).then(|| {
-            format!("{guessed} keys of unknown size are loaded with the median, {median} bytes")
-        }));
-        if self.trace.load.is_empty() && self.trace.run.iter().all(|step| step.0 != Action::Put) {
-            return Err("it neither puts nor finds a value, so nothing can be replayed".to_owned());
+        let (changes, mut operations) = (self.changes(), std::mem::take(&mut self.operations));
+        self.numbers = HashMap::new();
+        self.keys.shrink_to_fit();
+        let went_back = if self.untimed.is_none() { times::sort(&mut operations) } else { 0 };
+        let mut plan = Plan::new(self.part, Vec::from_iter(self.keys.iter().map(|key| key.bytes)));
+        let keys = std::mem::take(&mut self.keys);
+        let mut keyspace = Keyspace::new(keys, &operations, self.part.value_bytes);
+        let mut span = 0.0;
+        for operation in &operations {
+            plan.seconds = operation.seconds;
+            keyspace.apply(operation, &mut plan);
+            if plan.is_full() {
+                break;
+            }
+            span = operation.seconds - operations[0].seconds;
         }
-        self.trace.play();
-        from_zero(&mut self.trace.seconds);
-        let used = self.ended_at.map_or("all of it is used".to_owned(), |line| {
-            format!("only the part up to line {line} is used")
-        });
-        let notes = [format!("{format}; {used}")].into_iter().chain(self.trace.sentences());
-        Ok(Trace { notes: notes.chain(changes).collect(), ..self.trace })
+        drop(operations);
+        let used = match (self.ended_at, plan.is_full()) {
+            (None, false) => "all of it is used".to_owned(),
+            (Some(line), false) => format!("only the part up to line {line} is used"),
+            (None, true) => "all of it is read, but only its beginning is used".to_owned(),
+            (Some(line), true) => format!("it is read up to line {line}, and less is used"),
+        };
+        let is_cut = self.is_full() || plan.is_full();
+        let (guesses, times) = (keyspace.guesses(), self.times_note(span, went_back));
+        let mut trace = plan
+            .finish(keyspace.has_sizes())
+            .map_err(|why| Vec::from_iter([why].into_iter().chain(changes.clone())).join("; "))?;
+        trace.notes.insert(0, format!("{format}; {used}"));
+        trace.notes.extend(times.into_iter().chain(changes).chain(guesses));
+        Ok(Trace { is_cut, ..trace })
+    }
+
+    fn times_note(&self, span: f64, went_back: usize) -> Option<String> {
+        if let Some(line) = self.untimed {
+            let note =
+                format!("line {line} has no readable time, so the order is that of the lines");
+            return self.has_time_column.then_some(note);
+        }
+        let mut note =
+            format!("its times, read as {}, span {}", self.unit?.1, times::span_text(span));
+        if went_back > 0 {
+            note += &format!("; they go back in {went_back} places, and are sorted");
+        }
+        Some(note)
     }
 
     /// What was mapped and what was left out.
     fn changes(&self) -> Vec<String> {
         let (mut mapped, mut left_out) = (Vec::new(), Vec::new());
-        for (name, (action, count, line)) in &self.others {
+        for ((name, became), (count, line)) in &self.others {
             let name = name.escape_ascii();
-            match action {
-                Some(action) => mapped.push(format!("{count} {name} to {action:?}").to_lowercase()),
+            match became {
+                Some(became) => mapped.push(format!("{count} {name} to {became}")),
                 None => left_out.push(format!("{count} {name} (from line {line})")),
             }
         }
-        let ([values, keys], limit) = (self.too_long, self.part.value_bytes);
-        left_out.extend((values > 0).then(|| {
-            format!("{values} operations on values beyond the store's limit of {limit} bytes")
-        }));
+        left_out.extend(self.is_cut_off.then(|| "the last line, which is cut off".to_owned()));
+        let keys = self.shortened_keys;
         mapped.extend((keys > 0).then(|| format!("{keys} longer keys to the store's limit")));
-        let lists = [("mapped", mapped), ("left out", left_out)]
-            .into_iter()
-            .filter(|list| !list.1.is_empty());
+        let lists = [("mapped", mapped), ("left out", left_out)];
+        let lists = lists.into_iter().filter(|list| !list.1.is_empty());
         lists.map(|(what, all)| format!("{what}: {}", all.join(", "))).collect()
     }
 }
 
-/// Lets times begin at 0. If all are whole seconds, each second's operations are spread over it.
-fn from_zero(times: &mut [f64]) {
-    let first = times.first().copied().unwrap_or(0.0);
-    let spread = if times.iter().all(|at| at.fract() == 0.0) { 1.0 } else { 0.0 };
-    for equal in times.chunk_by_mut(|one, next| one.total_cmp(next).is_eq()) {
-        let step = spread / equal.len() as f64;
-        for (index, at) in equal.iter_mut().enumerate() {
-            *at = ((*at - first + step * index as f64).min(1e9) * 1e6).round() / 1e6;
-        }
-    }
-}
-
 /// Further names of unknown operations are counted together.
-const NAMES_MAX: usize = 16;
+const NAMES_MAX: usize = 32;

@@ -1,5 +1,6 @@
 //! Summarises a trace by its counts and sizes. Results store only this summary, not the trace.
 
+use super::tally::Tally;
 use super::{Action, Step, Trace};
 use crate::workload::Workload;
 use crate::workload::properties::Properties;
@@ -30,11 +31,10 @@ pub struct TraceFacts {
 impl Trace {
     /// Counts the trace.
     pub fn facts(&self) -> TraceFacts {
-        let (mut digest, mut live) = (Xxh3Default::new(), vec![0; self.key_bytes.len()]);
+        let (mut digest, live) = (Xxh3Default::new(), self.stored(&self.run));
         for Step(action, key, bytes) in self.load.iter().chain(&self.run) {
             let fields = [*action as u32, *key, *bytes, self.key_bytes[*key as usize].into()];
             digest.update(fields.map(u32::to_le_bytes).as_flattened());
-            live[*key as usize] = *bytes;
         }
         let times = || self.seconds.iter().map(|at| std::time::Duration::from_secs_f64(at + 5e-7));
         times().for_each(|at| digest.update(&at.as_micros().to_le_bytes()));
@@ -47,7 +47,7 @@ impl Trace {
             loaded_keys: self.load.len() as u64,
             read_bytes: self.sizes(Action::Get).sum(),
             written_bytes: self.sizes(Action::Put).sum(),
-            live_bytes: live.into_iter().map(u64::from).sum(),
+            live_bytes: live.into_iter().flatten().map(u64::from).sum(),
             value_bytes: [self.values().min(), self.values().max()].map(Option::unwrap_or_default),
             millis: times().next_back().and_then(|at| at.as_millis().try_into().ok()).unwrap_or(0),
         }
@@ -63,7 +63,7 @@ impl Trace {
     }
 
     /// The mix and the sizes in words. The trace must have a value.
-    pub(super) fn sentences(&self) -> [String; 2] {
+    pub(super) fn sentences(&self, stand_ins: usize) -> [String; 3] {
         let percent = |part: u64, whole: u64| 100.0 * part as f64 / whole.max(1) as f64;
         let [puts, deletes, misses] = [Action::Put, Action::Delete, Action::Miss]
             .map(|action| percent(self.sizes(action).count() as u64, self.run.len() as u64));
@@ -73,11 +73,17 @@ impl Trace {
             [0, 50, 90, 100].map(|at| sizes[(sizes.len() - 1) * at / 100]);
         let from =
             |least| sizes.iter().filter(|bytes| **bytes >= least).copied().map(u64::from).sum();
-        let (operations, keys, loaded) = (self.run.len(), self.key_bytes.len(), self.load.len());
+        let [keys, loaded] = [self.key_bytes.len(), self.load.len()].map(|all| all - stand_ins);
+        let Tally { operations, hits, misses: missed, read_bytes, written_bytes, .. } =
+            self.tally();
         [
             format!(
                 "{operations} operations on {keys} keys, of which {loaded} are loaded first; \
                  {puts:.1} % put, {deletes:.1} % delete, and {misses:.1} % read a missing key"
+            ),
+            format!(
+                "{hits} hits read {read_bytes} bytes, {missed} reads miss, and puts write \
+                 {written_bytes} bytes"
             ),
             format!(
                 "values have {least} to {most} bytes (median {median}, p90 {p90}); \

@@ -1,93 +1,97 @@
-//! Opens the file of a trace, unpacks it while it is read, and recognises its format.
+//! Recognises the format of a file: one of the traces, YCSB's properties, or neither.
 
 use super::builder::Builder;
+use super::lines::Lines;
 use super::monitor;
 use super::table::Columns;
-use crate::workload::read::is_property;
-use distkv_store::system::text;
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, Cursor, Read};
+use crate::workload::read::is_known_property;
+use std::collections::BTreeSet;
 use std::path::Path;
 
-struct Source {
-    head: Vec<u8>,
-    rest: Box<dyn Read>,
-    is_packed: bool,
-}
-
-enum Format {
+pub(super) enum Format {
     Monitor,
     Table(Columns),
 }
 
-impl Source {
-    fn open(path: &Path) -> io::Result<Self> {
-        let mut file = BufReader::new(File::open(path)?);
-        let (mut rest, is_packed): (Box<dyn Read>, _) = match file.fill_buf()? {
-            [0x1f, 0x8b, ..] => (Box::new(flate2::bufread::MultiGzDecoder::new(file)), true),
-            [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
-                let mut decoder = zstd::Decoder::with_buffer(file)?;
-                // Files of `zstd --long` need this.
-                decoder.window_log_max(31)?;
-                (Box::new(decoder), true)
-            }
-            _ => (text::open_lines(path)?, false),
-        };
-        let mut head = Vec::new();
-        rest.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
-        let head = head.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&head).to_vec();
-        Ok(Self { head, rest, is_packed })
-    }
-
-    fn lines(&self) -> impl Iterator<Item = &[u8]> {
-        self.head.split(|byte| *byte == b'\n').take(HEAD_LINES).map(<[u8]>::trim_ascii_end)
-    }
-
-    /// The format, and the number of lines before the first one that shows it.
-    fn format(&self) -> Option<(u64, Format)> {
-        (0..).zip(self.lines()).find_map(|(before, line)| match monitor::is_command(line) {
-            true => Some((before, Format::Monitor)),
-            false => Some((before, Format::Table(Columns::of(line)?))),
-        })
+impl Format {
+    fn of(line: &[u8]) -> Option<Self> {
+        if monitor::is_command(line) {
+            Some(Self::Monitor)
+        } else {
+            Columns::of(line).map(Self::Table)
+        }
     }
 }
 
+/// False only for YCSB's properties. A file that is neither is refused when it is read as a trace.
 pub(super) fn is_trace(path: &Path) -> bool {
     let ending = path.extension().unwrap_or_default();
     let is_named_so =
         ["csv", "tsv", "gz", "zst", "xlsx"].iter().any(|known| ending.eq_ignore_ascii_case(known));
-    let Ok(source) = Source::open(path) else { return is_named_so };
-    let text = String::from_utf8_lossy(&source.head);
-    let lines = || {
-        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with(['#', '!']))
-    };
-    let has_property =
-        lines().filter_map(|line| line.split(['=', ':', ' ', '\t']).next()).any(is_property);
-    let is_table = lines().filter(|line| line.contains([',', ';']) && !line.contains('=')).count()
-        * 2
-        > lines().count();
-    source.is_packed || !has_property && (is_named_so || is_table || source.format().is_some())
+    let Ok(lines) = Lines::open(path) else { return is_named_so };
+    let (mut count, mut names, mut is_continued) = (0, Vec::new(), false);
+    for line in lines.first().map(<[u8]>::trim_ascii) {
+        if is_continued || !matches!(line, [] | [b'#' | b'!', ..]) {
+            if count < HEAD_LINES && Format::of(line).is_some() {
+                return true;
+            }
+            count += usize::from(!is_continued);
+            names.extend(property_name(line).filter(|_| !is_continued));
+            is_continued = line.ends_with(b"\\");
+        }
+    }
+    // The keys of a table without a header may look like one property, again and again.
+    let is_varied = 10 * BTreeSet::from_iter(&names).len() >= names.len();
+    let has_known = names.iter().any(|name| is_known_property(name));
+    lines.is_packed || 2 * names.len() < count || !is_varied || is_named_so && !has_known
+}
+
+/// The name that `line` sets, if it is a known property or has the form `name=value`.
+fn property_name(line: &[u8]) -> Option<&str> {
+    let is_of_name = |byte: &&u8| byte.is_ascii_alphanumeric() || b"._-".contains(byte);
+    let (name, rest) = line.split_at(line.iter().take_while(is_of_name).count());
+    let name = str::from_utf8(name).ok()?;
+    let is_parted = matches!(rest, [] | [b':' | b' ' | b'\t', ..]);
+    (rest.trim_ascii().starts_with(b"=") || is_parted && is_known_property(name)).then_some(name)
+}
+
+/// The format of the file, and its lines from the one that shows it.
+pub(super) fn open(path: &Path) -> Result<(Format, Lines), String> {
+    let mut lines = Lines::open(path)?;
+    // A remark may be the header, but counts only if no other line shows a format.
+    let found = [false, true].into_iter().find_map(|is_remark| {
+        let first = (0..HEAD_LINES).zip(lines.first());
+        let mut first = first.filter(|(_, line)| line.starts_with(b"#") == is_remark);
+        first.find_map(|(before, line)| Some((before, Format::of(line)?)))
+    });
+    let (before, format) = found.ok_or_else(|| unknown(&lines.head))?;
+    (0..before).try_for_each(|_| lines.advance().map(drop))?;
+    Ok((format, lines))
 }
 
 /// Passes the file's rows to `builder` until that is full, and returns the name of the format.
 pub(super) fn read(path: &Path, builder: &mut Builder) -> Result<&'static str, String> {
-    let source = Source::open(path).map_err(unreadable)?;
-    let (before, format) = source.format().ok_or(UNKNOWN)?;
-    let mut lines = BufReader::with_capacity(1 << 18, Cursor::new(source.head).chain(source.rest));
-    (0..before).try_for_each(|_| lines.skip_until(b'\n').map(drop)).map_err(unreadable)?;
-    match format {
-        Format::Monitor => monitor::read(lines, before, builder),
-        Format::Table(columns) => columns.read(lines, before, builder),
+    match open(path)? {
+        (Format::Monitor, lines) => monitor::read(lines, builder),
+        (Format::Table(columns), lines) => columns.read(lines, builder),
     }
 }
 
-pub(super) fn unreadable(error: impl std::fmt::Display) -> String {
-    format!("{error}; check that the file is complete")
+/// The reason why a file with this `head` cannot be read.
+fn unknown(head: &[u8]) -> String {
+    let (name, unpack) = match head {
+        [] => return "it is empty".to_owned(),
+        [0xfd, b'7', b'z', b'X', b'Z', ..] => ("xz", "xz -dc"),
+        [b'B', b'Z', b'h', ..] => ("bzip2", "bzip2 -dc"),
+        [0x04, 0x22, 0x4d, 0x18, ..] => ("lz4", "lz4 -dc"),
+        [b'P', b'K', 3, 4, ..] => ("zip (save a spreadsheet as CSV)", "unzip -p"),
+        _ => return NEITHER.to_owned(),
+    };
+    format!("it is packed with {name}; unpack it into a pipe, as in --workload <({unpack} FILE)")
 }
 
-/// A title and remarks may stand above the header, within these limits.
-const HEAD_BYTES: u64 = 1 << 16;
+/// A title and remarks may stand above the header, within so many lines.
 const HEAD_LINES: usize = 100;
-const UNKNOWN: &str = "the format is unknown. A CSV file needs a header with the columns op, key \
-    and size, and may have time. Traces of Meta and Twitter and the output of 'redis-cli monitor' \
-    work too, also with gzip or zstd";
+const NEITHER: &str = "it is neither a trace nor a YCSB file. A trace needs a header with the \
+    columns op, key and size, and may have time; Twitter's traces and the output of 'redis-cli \
+    monitor' need none. A YCSB file needs lines such as recordcount=1000";

@@ -1,191 +1,193 @@
-//! Traces in columns: CSV files with a header, such as Meta's, and Twitter's, which have none.
+//! Traces in columns: tables with a header, such as Meta's, and Twitter's, which have none.
 
-use super::Action;
-use super::builder::{Builder, Row};
-use super::source::unreadable;
+use super::builder::{Builder, Expiry, Name, Row, Verb};
+use super::cells::{BLANKS, Cells};
+use super::lines::Lines;
+use super::times::{self, Unit};
 use crate::units;
-use csv::{ByteRecord, ReaderBuilder, Terminator};
-use std::io::Read;
-use std::time::UNIX_EPOCH;
 use xxhash_rust::xxh3::xxh3_128;
 
 /// The places of the columns.
 #[derive(Clone, Copy)]
 pub(super) struct Columns {
     delimiter: u8,
-    has_header: bool,
+    /// The number of cells of the header; None for Twitter's format.
+    named: Option<usize>,
     op: usize,
     key: usize,
     size: usize,
     key_size: Option<usize>,
     count: Option<usize>,
-    /// The column of times, and the seconds of its unit if its name has one.
-    time: Option<(usize, Option<f64>)>,
+    time: Option<usize>,
+    /// The unit of the times, as soon as the column's name or its first time has shown it.
+    unit: Option<Unit>,
 }
 
 const TWITTER: Columns = Columns {
     delimiter: b',',
-    has_header: false,
+    named: None,
     op: 5,
     key: 1,
     size: 3,
     key_size: Some(2),
     count: None,
-    time: Some((0, None)),
+    time: Some(0),
+    unit: None,
 };
 const TWITTER_COLUMNS: usize = 7;
 
 impl Columns {
     /// The columns, if `line` is a header or a row of Twitter's.
     pub fn of(line: &[u8]) -> Option<Self> {
-        b",;\t|".iter().find_map(|delimiter| {
-            let mut reader = reader(*delimiter).from_reader(line);
-            let record = reader.byte_records().next()?.ok()?;
-            let twitter = Self { delimiter: *delimiter, ..TWITTER };
-            let is_twitter = record.len() >= TWITTER_COLUMNS
+        let (mut cells, line) = (Cells::default(), line.strip_prefix(b"#").unwrap_or(line));
+        [b',', b';', b'\t', b'|', BLANKS].into_iter().find_map(|delimiter| {
+            cells.split(line, delimiter).ok()?;
+            let mut twitter = Self { delimiter, ..TWITTER };
+            let is_twitter = cells.count() >= TWITTER_COLUMNS
                 && twitter
-                    .row(&record, &mut Vec::new(), true)
-                    .is_ok_and(|row| row.action.is_some());
-            Self::named(&record, *delimiter).or(is_twitter.then_some(twitter))
+                    .row(line, &cells, &mut Vec::new())
+                    .is_ok_and(|row| row.verb.is_some() && row.seconds.is_some());
+            Self::of_header(line, &cells, delimiter).or(is_twitter.then_some(twitter))
         })
     }
 
-    fn named(header: &ByteRecord, delimiter: u8) -> Option<Self> {
+    fn of_header(line: &[u8], cells: &Cells, delimiter: u8) -> Option<Self> {
         let letters = |name: &[u8]| {
-            String::from_iter(
-                name.iter()
-                    .filter(|c| c.is_ascii_alphabetic())
-                    .map(|c| char::from(c.to_ascii_lowercase())),
-            )
+            let letters = name.iter().filter(|c| c.is_ascii_alphabetic());
+            String::from_iter(letters.map(|c| char::from(c.to_ascii_lowercase())))
         };
-        let names = Vec::from_iter(header.iter().map(letters));
+        // A title such as "op, key and size of all requests" is no header between blanks.
+        if delimiter == BLANKS && line.iter().any(|byte| b",;".contains(byte)) {
+            return None;
+        }
+        let names = Vec::from_iter(cells.iter(line).map(letters));
         let find =
             |known: &[&str]| known.iter().find_map(|one| names.iter().position(|name| name == one));
-        let units = [
-            ("", None),
-            ("s", Some(1.0)),
-            ("ms", Some(1e-3)),
-            ("us", Some(1e-6)),
-            ("ns", Some(1e-9)),
-        ];
-        let time = |stem: &str| {
-            units.iter().find_map(|(end, unit)| Some((find(&[&format!("{stem}{end}")])?, *unit)))
-        };
+        let time = ["time", "optime", "timestamp", "seconds", "ts"].into_iter().find_map(|stem| {
+            let mut endings = times::ENDINGS.iter();
+            endings.find_map(|(end, unit)| Some((find(&[&format!("{stem}{end}")])?, *unit)))
+        });
         Some(Self {
             delimiter,
-            has_header: true,
+            named: Some(names.len()),
             op: find(&["op", "operation", "opname", "command", "cmd"])?,
             key: find(&["key", "blockid"])?,
             size: find(&["size", "valuesize", "iosize", "bytes", "sizebytes", "valuebytes"])?,
             key_size: find(&["keysize", "blockidsize"]),
             count: find(&["opcount"]),
-            time: ["time", "optime", "timestamp", "seconds", "ts"].into_iter().find_map(time),
+            time: time.map(|time| time.0),
+            unit: time.and_then(|time| time.1),
         })
     }
 
-    /// Reads the rows of `input`, above which the file has so many lines, and names the format.
-    pub fn read(
-        &self,
-        input: impl Read,
-        before: u64,
-        builder: &mut Builder,
-    ) -> Result<&'static str, String> {
+    /// Reads the rows, and names the format.
+    pub fn read(mut self, mut lines: Lines, builder: &mut Builder) -> Result<&'static str, String> {
         if builder.needs_times() && self.time.is_none() {
             return Err("it has no column 'time'; replay it without a speed".to_owned());
         }
-        let mut reader = reader(self.delimiter).from_reader(input.chain(&b"\n"[..]));
-        let (mut record, mut name) = (ByteRecord::new(), Vec::new());
-        while !builder.is_full() && reader.read_byte_record(&mut record).map_err(unreadable)? {
-            let line = before + reader.position().line() - 1;
-            let text = record.as_slice().trim_ascii();
-            if record.as_slice().ends_with(b"\n") {
-                let line = before + record.position().map_or(0, csv::Position::line);
-                return Err(format!("line {line}: a quotation mark is not closed"));
+        let (mut cells, mut name) = (Cells::default(), Vec::new());
+        // Some programs end every row with a delimiter, but not the header.
+        let mut first_row = None;
+        while !builder.is_full() && lines.advance()? {
+            let text = lines.text();
+            let split = cells.split(text, self.delimiter);
+            let is_remark = text.trim_ascii_start().starts_with(b"#")
+                && verb(&cells.text(text, self.op, self.op).to_ascii_lowercase()).is_none();
+            if is_remark || split.is_ok() && cells.filled(text) == 0 {
+                continue;
             }
-            match self.row(&record, &mut name, builder.needs_times()) {
-                Ok(row) => builder.push(&Row { line, ..row }),
+            match split.and_then(|()| self.row(text, &cells, &mut name)) {
+                Ok(row) => {
+                    let usual = *first_row.get_or_insert(cells.count());
+                    if let Some(named) = self.named
+                        && (cells.filled(text) > named || cells.count() > named.max(usual))
+                    {
+                        return Err(too_many(lines.number, cells.count(), named));
+                    }
+                    if builder.needs_times() && row.seconds.is_none() {
+                        let why = "the time is neither a number nor like 2026-05-01T12:00:00";
+                        return Err(lines.refused(why));
+                    }
+                    builder.unit = self.unit.or(builder.unit);
+                    builder.push(&Row { line: lines.number, ..row })?;
+                }
                 // Files that were joined have several headers.
-                Err(_)
-                    if text.is_empty()
-                        || text[0] == b'#'
-                        || Self::named(&record, self.delimiter).is_some() => {}
-                Err(why) => return Err(format!("line {line}: {why}; correct or remove the line")),
+                Err(why) => match (Self::of(text).filter(|own| own.named.is_some()), self.named) {
+                    (Some(own), _) => (self, first_row) = (own, None),
+                    (None, Some(named)) if cells.filled(text) > named => {
+                        return Err(too_many(lines.number, cells.count(), named));
+                    }
+                    (None, _) => return Err(lines.refused(why)),
+                },
             }
         }
-        Ok(if self.has_header { "a table with a header" } else { "Twitter's format" })
+        builder.has_time_column = self.time.is_some();
+        Ok(if self.named.is_some() { "a table with a header" } else { "Twitter's format" })
     }
 
     fn row<'a>(
-        &self,
-        record: &ByteRecord,
+        &mut self,
+        line: &[u8],
+        cells: &Cells,
         name: &'a mut Vec<u8>,
-        needs_time: bool,
     ) -> Result<Row<'a>, &'static str> {
         // Twitter's keys may contain commas, without quotation marks.
-        let commas = if self.has_header {
-            0
-        } else {
-            let filled = record.iter().rposition(|field| !field.trim_ascii().is_empty());
-            filled.map_or(0, |last| (last + 1).saturating_sub(TWITTER_COLUMNS))
-        };
-        let field = |at: usize| {
-            record.get(at + if at > self.key { commas } else { 0 }).unwrap_or_default().trim_ascii()
+        let commas =
+            self.named.map_or_else(|| cells.filled(line).saturating_sub(TWITTER_COLUMNS), |_| 0);
+        let key_at = self.key;
+        let cell = |at: usize| {
+            let at = at + if at > key_at { commas } else { 0 };
+            cells.text(line, at, at)
         };
         let optional = |at: Option<usize>, why| {
-            at.map(field)
-                .filter(|text| !text.is_empty())
-                .map(|text| whole(text).ok_or(why))
-                .transpose()
+            let text = at.map(cell).filter(|text| !text.is_empty());
+            text.map(|text| whole(text).ok_or(why)).transpose()
         };
         name.clear();
         // Meta's block traces append a detail to the name.
-        name.extend(field(self.op).iter().take_while(|c| **c != b'.').map(u8::to_ascii_lowercase));
-        let action = action(name);
-        let key = record.range(self.key).zip(record.range(self.key + commas));
-        let key = key.map(|(first, last)| record.as_slice()[first.start..last.end].trim_ascii());
-        let key = key.filter(|key| !name.is_empty() && (action.is_none() || !key.is_empty()));
-        let key = key.ok_or("the operation or the key is missing")?;
+        name.extend(cell(self.op).iter().take_while(|c| **c != b'.').map(u8::to_ascii_lowercase));
+        let (verb, key) = (verb(name), cells.text(line, key_at, key_at + commas));
+        if name.is_empty() || key_at >= cells.count() || verb.is_some() && key.is_empty() {
+            return Err("the operation or the key is missing");
+        }
         let bytes = optional(Some(self.size), "the size is no number of bytes")?;
-        if bytes.is_none() && action == Some(Action::Put) {
+        if bytes.is_none() && !matches!(verb, None | Some(Verb::Get | Verb::Delete)) {
             return Err("a write needs a size");
         }
         let key_bytes = optional(self.key_size, "the key's size is no number of bytes")?;
-        let time = self
-            .time
-            .filter(|_| needs_time)
-            .map_or(Some(0.0), |(at, unit)| seconds(field(at), unit));
         Ok(Row {
             line: 0,
             name,
-            action,
-            key: (xxh3_128(key), key_bytes.unwrap_or(key.len() as u64)),
+            verb,
+            key: Name { digest: xxh3_128(key), bytes: key_bytes.unwrap_or(key.len() as u64) },
+            hash: None,
+            is_flushed: false,
             bytes,
+            expiry: Expiry::Keep,
             count: optional(self.count, "op_count is no whole number")?.unwrap_or(1),
-            seconds: time.ok_or("the time is neither a number nor like 2026-05-01T12:00:00")?,
+            seconds: self.time.and_then(|at| times::seconds(cell(at), &mut self.unit)),
         })
     }
 }
 
-fn reader(delimiter: u8) -> ReaderBuilder {
-    let mut builder = ReaderBuilder::new();
-    builder
-        .has_headers(false)
-        .flexible(true)
-        .delimiter(delimiter)
-        .terminator(Terminator::Any(b'\n'));
-    builder
+fn too_many(line: u64, cells: usize, named: usize) -> String {
+    format!(
+        "line {line}: it has {cells} cells, and the header has {named}; put a cell that contains \
+         the delimiter in quotation marks"
+    )
 }
 
-fn action(name: &[u8]) -> Option<Action> {
-    match name {
-        b"get" | b"gets" | b"read" | b"r" | b"get_lease" | b"getchunkdata" => Some(Action::Get),
+fn verb(name: &[u8]) -> Option<Verb> {
+    Some(match name {
+        b"get" | b"gets" | b"read" | b"r" | b"get_lease" | b"getchunkdata" => Verb::Get,
         b"set" | b"put" | b"write" | b"w" | b"update" | b"insert" | b"set_lease" | b"putchunk"
-        | b"add" | b"replace" | b"cas" | b"append" | b"prepend" | b"incr" | b"decr" => {
-            Some(Action::Put)
-        }
-        b"del" | b"delete" | b"remove" => Some(Action::Delete),
-        _ => None,
-    }
+        | b"cas" | b"incr" | b"decr" => Verb::Put,
+        b"add" => Verb::Add,
+        b"replace" => Verb::Replace,
+        b"append" | b"prepend" => Verb::Append,
+        b"del" | b"delete" | b"remove" => Verb::Delete,
+        _ => return None,
+    })
 }
 
 /// A whole number, also as spreadsheets format it: `4096.00`, `4.096`, `4,096` or `4 KiB`.
@@ -204,21 +206,4 @@ fn whole(field: &[u8]) -> Option<u64> {
             .filter(|_| groups[1..].iter().all(|group| group.len() == 3));
         grouped.or_else(|| units::bytes(text))
     })
-}
-
-/// A time in seconds. Without a `unit`, times since 1970 show theirs by their magnitude.
-fn seconds(field: &[u8], unit: Option<f64>) -> Option<f64> {
-    let text = str::from_utf8(field).ok()?;
-    let Ok(number) = text.parse().or_else(|_| text.replace(',', ".").parse::<f64>()) else {
-        return Some(
-            humantime::parse_rfc3339_weak(text)
-                .ok()?
-                .duration_since(UNIX_EPOCH)
-                .ok()?
-                .as_secs_f64(),
-        );
-    };
-    let by_magnitude =
-        [1.0, 1e-3, 1e-6, 1e-9].into_iter().find(|unit| number.abs() * unit < 1e11)?;
-    Some(number * unit.unwrap_or(by_magnitude))
 }

@@ -212,6 +212,18 @@ metrics! {
         .whole();
     /// Number: operations that the generator started late.
     "late_count", number(has_load);
+    /// Number: operations of a trace that the store answered.
+    "trace_answers_count" as TRACE_ANSWERS, number(has_trace);
+    /// Number: those of them that found a value.
+    "trace_hits_count", number(has_trace);
+    /// Number: those of them that found none.
+    "trace_misses_count", number(has_trace);
+    /// Number: bytes of the values that they found.
+    "trace_read_bytes", number(has_trace);
+    /// Number: bytes of the values that they put.
+    "trace_written_bytes", number(has_trace);
+    /// Number: reads whose answer was not that of the trace.
+    "trace_differences_count" as TRACE_DIFFERENCES, number(has_trace);
     /// Derived: the most operations per second that the rates and delays of the links allow.
     "bound_ops_per_s", number(has_load).derived(bottleneck::bound_ops_per_s)
         .column(9, "bound_ops_per_s", 1.0);
@@ -324,6 +336,10 @@ impl Row {
 
 fn has_load(trial: &Parameters) -> bool {
     trial.has_load()
+}
+
+const fn has_trace(trial: &Parameters) -> bool {
+    trial.trace.is_some()
 }
 
 fn has_run(trial: &Parameters) -> bool {

@@ -89,7 +89,7 @@ parameters! {
     distribution: String = "uniform".to_owned(), of(scope::DRAWN_KEYS);
     /// A YCSB core workload by its letter, `a` to `f`, a built-in workload by its name, or the path of
     /// a YCSB file or a trace; empty for raw values of `value_bytes`.
-    workload: String = String::new(), of(scope::ALL).axis("YCSB workload");
+    workload: String = String::new(), of(scope::ALL).axis("workload");
     /// The operations that are used from the start of a trace; 0 means a part for a short trial.
     trace_operations: u64 = 0, of(scope::TRACES).count().most(10_000_000).column_group(14);
     /// The factor by which a trace runs faster than its own times; 0 means as fast as possible.

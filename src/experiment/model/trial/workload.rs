@@ -21,6 +21,13 @@ impl Parameters {
         of_trace.or_else(|| self.workload_file.clone()).or_else(|| built_in(&self.workload))
     }
 
+    /// The least and the greatest size of a value, if `value_bytes` is only a mean.
+    #[doc(hidden)]
+    pub fn value_range(&self) -> Option<[u64; 2]> {
+        let of_trace = self.trace.as_ref().map(|facts| facts.value_bytes.map(u64::from));
+        of_trace.or_else(|| self.named_workload()?.record_bytes_range())
+    }
+
     pub(super) fn workload_problem(&self) -> Option<String> {
         let name = &self.workload;
         (!name.is_empty() && self.named_workload().is_none()).then(|| {

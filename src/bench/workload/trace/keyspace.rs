@@ -1,0 +1,178 @@
+//! Follows what the recorded store held, to tell what it answered where the file does not say so.
+//!
+//! A size in the file always counts. A read without one finds what the operations before it have left:
+//! puts, appends, deletes and expiries. If there were none, it is taken for a hit, with a guessed size.
+//! A get or a delete of a hash stands for one of each field.
+
+use super::builder::{Expiry, Operation, Verb};
+use super::plan::Plan;
+use std::collections::{BTreeSet, HashMap};
+
+pub(super) struct Key {
+    /// The length of its name.
+    pub bytes: u16,
+    /// The hash of which it is a field.
+    hash: Option<u32>,
+    /// For a hash, this is all that it held apart from the known fields.
+    held: Held,
+    /// The first length of its value that the file tells, or 0.
+    likely: u32,
+}
+
+impl Key {
+    pub const fn new(bytes: u16, hash: Option<u32>, is_absent: bool) -> Self {
+        Self { bytes, hash, held: if is_absent { Held::Nothing } else { Held::Unknown }, likely: 0 }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Held {
+    Unknown,
+    Nothing,
+    Bytes(u32),
+}
+
+pub(super) struct Keyspace {
+    keys: Vec<Key>,
+    /// The fields that have a value, each after its hash.
+    fields: BTreeSet<(u32, u32)>,
+    expiries: HashMap<u32, f64>,
+    median: Option<u32>,
+    /// The keys whose size was guessed from a later line, and those that got the median.
+    guessed: [u64; 2],
+}
+
+impl Keyspace {
+    /// The state before the `operations`. Only sizes up to `value_bytes` serve as guesses.
+    pub fn new(mut keys: Vec<Key>, operations: &[Operation], value_bytes: u64) -> Self {
+        let mut has_size = false;
+        for operation in operations.iter().rev() {
+            if let Some(bytes) = operation.bytes.filter(|bytes| u64::from(*bytes) <= value_bytes) {
+                has_size |= !matches!(operation.verb, Verb::Get | Verb::Delete);
+                let likely = &mut keys[operation.key as usize].likely;
+                *likely = if bytes > 0 { bytes } else { *likely };
+            }
+        }
+        let mut sizes = Vec::from_iter(keys.iter().map(|key| key.likely).filter(|size| *size > 0));
+        sizes.sort_unstable();
+        let median = sizes.get(sizes.len() / 2).copied().or(has_size.then_some(0));
+        Self { keys, fields: BTreeSet::new(), expiries: HashMap::new(), median, guessed: [0; 2] }
+    }
+
+    pub const fn has_sizes(&self) -> bool {
+        self.median.is_some()
+    }
+
+    /// Gives `plan` what the recorded store was asked and has answered in `operation`.
+    pub fn apply(&mut self, operation: &Operation, plan: &mut Plan) {
+        let Operation { verb, key, bytes, seconds, .. } = *operation;
+        let whole = self.keys[key as usize].hash.unwrap_or(key);
+        if self.expiries.get(&whole).is_some_and(|at| *at <= seconds) {
+            self.remove(whole);
+        }
+        let (before, fields) = (self.held(key), Vec::from_iter(self.fields_of(key)));
+        // A hash with known fields is taken to have no others, unless a read has found it before.
+        let is_own = fields.is_empty() || matches!(before, Held::Bytes(_));
+        let each = fields.into_iter().chain(is_own.then_some(key));
+        match verb {
+            Verb::Get => each.for_each(|key| match self.found(key, bytes) {
+                Some(bytes) => plan.get(key, bytes),
+                None => plan.miss(key),
+            }),
+            Verb::Delete => {
+                each.for_each(|key| plan.delete(key, self.found(key, bytes)));
+                self.remove(key);
+            }
+            Verb::Put | Verb::Add | Verb::Replace | Verb::Append => {
+                let bytes = bytes.unwrap_or(0);
+                plan.put(key, bytes);
+                let after = match (verb, before) {
+                    (Verb::Add, Held::Bytes(_)) | (Verb::Replace, Held::Nothing) => return,
+                    (Verb::Append, Held::Bytes(known)) => known.saturating_add(bytes),
+                    _ => bytes,
+                };
+                self.remove_fields(key);
+                self.set(key, Held::Bytes(after));
+            }
+            Verb::Expire => {}
+        }
+        let exists = self.held(key) != Held::Nothing || self.fields_of(key).next().is_some();
+        if key == whole && exists {
+            self.change_expiry(key, operation.expiry, seconds);
+        }
+    }
+
+    fn change_expiry(&mut self, key: u32, expiry: Expiry, now: f64) {
+        match expiry {
+            Expiry::Keep => {}
+            Expiry::Never => drop(self.expiries.remove(&key)),
+            Expiry::After(life) => drop(self.expiries.insert(key, now + f64::from(life))),
+            Expiry::FirstAfter(life) => {
+                self.expiries.entry(key).or_insert(now + f64::from(life));
+            }
+        }
+    }
+
+    /// The length of the key's value, of which the file says that it has so many `bytes`.
+    fn found(&mut self, key: u32, bytes: Option<u32>) -> Option<u32> {
+        let found = match (bytes, self.held(key)) {
+            (Some(0), _) | (None, Held::Nothing) => None,
+            (Some(bytes), _) | (None, Held::Bytes(bytes)) => Some(bytes),
+            (None, Held::Unknown) => {
+                let likely = Some(self.keys[key as usize].likely).filter(|bytes| *bytes > 0);
+                self.guessed[usize::from(likely.is_none())] += 1;
+                likely.or(self.median)
+            }
+        };
+        self.set(key, found.map_or(Held::Nothing, Held::Bytes));
+        found
+    }
+
+    fn held(&self, key: u32) -> Held {
+        let Key { held, hash, .. } = self.keys[key as usize];
+        let is_hash_known = hash.is_some_and(|hash| self.keys[hash as usize].held == Held::Nothing);
+        if held == Held::Unknown && is_hash_known { Held::Nothing } else { held }
+    }
+
+    fn set(&mut self, key: u32, held: Held) {
+        self.keys[key as usize].held = held;
+        match (self.keys[key as usize].hash, held) {
+            (None, _) => {}
+            (Some(hash), Held::Bytes(_)) => drop(self.fields.insert((hash, key))),
+            (Some(hash), Held::Unknown | Held::Nothing) => {
+                // A hash ends with its last field.
+                let was_last =
+                    self.fields.remove(&(hash, key)) && self.fields_of(hash).next().is_none();
+                if was_last && !matches!(self.held(hash), Held::Bytes(_)) {
+                    self.remove(hash);
+                }
+            }
+        }
+    }
+
+    fn fields_of(&self, hash: u32) -> impl Iterator<Item = u32> {
+        self.fields.range((hash, 0)..=(hash, u32::MAX)).map(|(_, field)| *field)
+    }
+
+    fn remove(&mut self, key: u32) {
+        self.remove_fields(key);
+        self.set(key, Held::Nothing);
+        self.expiries.remove(&key);
+    }
+
+    fn remove_fields(&mut self, hash: u32) {
+        for (_, field) in self.fields.extract_if((hash, 0)..=(hash, u32::MAX), |_| true) {
+            self.keys[field as usize].held = Held::Nothing;
+        }
+    }
+
+    /// What was guessed, in sentences.
+    pub fn guesses(&self) -> Vec<String> {
+        let median = format!("the median, {} bytes", self.median.unwrap_or(0));
+        let all = self.guessed.into_iter().zip(["the size that a later line gives them", &median]);
+        let sentence = |(count, size)| {
+            format!("{count} keys of unknown size are taken to exist at the start, with {size}")
+        };
+        all.filter(|(count, _)| *count > 0).map(sentence).collect()
+    }
+}

@@ -1,0 +1,112 @@
+//! Counts what a trace says and what a store has answered to it, so that the two can be compared.
+
+use super::{Action, Step, Trace};
+use crate::output::report::PhaseReport;
+use crate::targets::target::TargetOutcome;
+use std::fmt;
+
+/// Counts of operations that succeeded.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Tally {
+    pub operations: u64,
+    pub hits: u64,
+    pub misses: u64,
+    pub read_bytes: u64,
+    pub written_bytes: u64,
+    /// The reads that had another answer than in the trace.
+    pub differences: u64,
+}
+
+/// The names of the fields among the counts of a phase.
+const NAMES: [&str; 6] = [
+    "trace_answers_count",
+    "trace_hits_count",
+    "trace_misses_count",
+    "trace_read_bytes",
+    "trace_written_bytes",
+    "trace_differences_count",
+];
+
+impl Tally {
+    fn add(&mut self, action: Action, bytes: u64) {
+        self.operations += 1;
+        match action {
+            Action::Get => (self.hits, self.read_bytes) = (self.hits + 1, self.read_bytes + bytes),
+            Action::Miss => self.misses += 1,
+            Action::Put => self.written_bytes += bytes,
+            Action::Delete => {}
+        }
+    }
+
+    /// Counts the store's answer to a step.
+    pub fn answer(&mut self, Step(action, _, bytes): Step, outcome: &TargetOutcome) {
+        let planned = (action, u64::from(bytes));
+        let answered = match outcome {
+            TargetOutcome::Value { value: Some(value), .. } => (Action::Get, value.len() as u64),
+            TargetOutcome::Value { value: None, .. } => (Action::Miss, 0),
+            TargetOutcome::Done { .. } => planned,
+            TargetOutcome::Rows { .. } | TargetOutcome::Error { .. } | TargetOutcome::Timeout => {
+                return;
+            }
+        };
+        self.add(answered.0, answered.1);
+        self.differences += u64::from(answered != planned);
+    }
+
+    pub fn named(self) -> impl Iterator<Item = (String, u64)> {
+        let Self { operations, hits, misses, read_bytes, written_bytes, differences } = self;
+        let counts = [operations, hits, misses, read_bytes, written_bytes, differences];
+        NAMES.map(str::to_owned).into_iter().zip(counts)
+    }
+
+    /// The answers that a `run` has counted.
+    pub fn of(run: &PhaseReport) -> Self {
+        let [operations, hits, misses, read_bytes, written_bytes, differences] =
+            NAMES.map(|name| run.counts.get(name).copied().unwrap_or(0));
+        Self { operations, hits, misses, read_bytes, written_bytes, differences }
+    }
+}
+
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { operations, hits, misses, read_bytes, written_bytes, .. } = self;
+        write!(
+            f,
+            "{operations} operations, {hits} hits, {misses} misses, {read_bytes} bytes read, \
+             {written_bytes} bytes written"
+        )
+    }
+}
+
+impl Trace {
+    pub(crate) fn tally(&self) -> Tally {
+        let mut tally = Tally::default();
+        self.run.iter().for_each(|step| tally.add(step.0, step.2.into()));
+        tally
+    }
+
+    /// Lines that hold the store's answers in `run`, its warm-up included, against the trace.
+    pub fn comparison(&self, run: &PhaseReport) -> String {
+        let (own, answered) = (self.tally(), Tally::of(run));
+        let mut text = match own == answered {
+            true => format!("the store answered as the trace says: {own}\n"),
+            false => format!("the trace says:     {own}\nthe store answered: {answered}\n"),
+        };
+        let (unanswered, reads) = (own.operations - answered.operations, answered.differences);
+        if unanswered > 0 {
+            text +=
+                &format!("DIFFERENT: {unanswered} operations failed, or the run ended before\n");
+        }
+        if reads > 0 {
+            text += &format!(
+                "DIFFERENT: {reads} reads had another answer; for equal ones, load before each \
+                 run, read linearizably, and let nothing else write or evict\n"
+            );
+        }
+        let early = answered.operations.saturating_sub(run.operations);
+        if run.warmup_seconds > 0.0 && early > 0 {
+            text += &format!("{early} of these operations are outside the measured time\n");
+        }
+        text
+    }
+}

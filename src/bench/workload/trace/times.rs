@@ -1,0 +1,78 @@
+//! The times of a trace: their unit, their order and their span.
+
+use super::builder::Operation;
+use std::time::{Duration, UNIX_EPOCH};
+
+/// The seconds of a unit, and its name.
+#[derive(Clone, Copy)]
+pub(super) struct Unit(f64, pub &'static str);
+
+pub(super) const SECONDS: Unit = Unit(1.0, "seconds");
+const MILLIS: Unit = Unit(1e-3, "milliseconds");
+const MICROS: Unit = Unit(1e-6, "microseconds");
+const NANOS: Unit = Unit(1e-9, "nanoseconds");
+const TICKS: Unit = Unit(1e-7, "Windows' ticks of 100 ns");
+const DATES: Unit = Unit(1.0, "dates");
+
+/// The ends of a column's name, and the units that they stand for.
+pub(super) const ENDINGS: [(&str, Option<Unit>); 6] = [
+    ("", None),
+    ("s", Some(SECONDS)),
+    ("ms", Some(MILLIS)),
+    ("us", Some(MICROS)),
+    ("ns", Some(NANOS)),
+    ("ticks", Some(TICKS)),
+];
+
+/// A time in seconds. If the `unit` is unknown, the first time shows it by its magnitude.
+pub(super) fn seconds(cell: &[u8], unit: &mut Option<Unit>) -> Option<f64> {
+    let text = str::from_utf8(cell).ok()?;
+    let Ok(number) = text.parse().or_else(|_| text.replace(',', ".").parse::<f64>()) else {
+        let since = humantime::parse_rfc3339_weak(text).ok()?.duration_since(UNIX_EPOCH).ok()?;
+        unit.get_or_insert(DATES);
+        return Some(since.as_secs_f64());
+    };
+    let bounds = [(1e11, SECONDS), (1e14, MILLIS), (1e17, MICROS), (1e18, TICKS), (1e20, NANOS)];
+    let (_, likely) = bounds.into_iter().find(|(bound, _)| number.abs() < *bound)?;
+    Some(number * unit.get_or_insert(likely).0)
+}
+
+/// Sorts `operations` by their times, and returns how often these went back.
+pub(super) fn sort(operations: &mut [Operation]) -> usize {
+    let back = operations.windows(2).filter(|pair| pair[1].seconds < pair[0].seconds).count();
+    if back > 0 && operations.is_sorted_by(|one, next| one.seconds >= next.seconds) {
+        // A log with its newest line first has those of equal times backwards, too.
+        operations.reverse();
+    } else if back > 0 {
+        operations.sort_by(|one, other| one.seconds.total_cmp(&other.seconds));
+    }
+    back
+}
+
+/// A span of so many seconds in words.
+pub(super) fn span_text(seconds: f64) -> String {
+    let step = if seconds < 0.1 {
+        1e6
+    } else if seconds < 60.0 {
+        1e3
+    } else {
+        1.0
+    };
+    if seconds < 3600.0 {
+        return format!("{} s", (seconds * step).round() / step);
+    }
+    let span = Duration::try_from_secs_f64(seconds.round()).unwrap_or(Duration::MAX);
+    humantime::format_duration(span).to_string()
+}
+
+/// Lets times begin at 0. If all are whole seconds, each second's operations are spread over it.
+pub(super) fn from_zero(times: &mut [f64]) {
+    let first = times.first().copied().unwrap_or(0.0);
+    let spread = if times.iter().all(|at| at.fract() == 0.0) { 1.0 } else { 0.0 };
+    for equal in times.chunk_by_mut(|one, next| one.total_cmp(next).is_eq()) {
+        let step = spread / equal.len() as f64;
+        for (index, at) in equal.iter_mut().enumerate() {
+            *at = ((*at - first + step * index as f64).min(1e9) * 1e6).round() / 1e6;
+        }
+    }
+}
