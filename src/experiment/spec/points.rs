@@ -81,7 +81,7 @@ impl Experiment {
         let number = |key: &str| serde_json::json!(table.get(key));
         let operations = number("trace_operations").as_u64().unwrap_or(0);
         let speed = number("trace_speed").as_f64().unwrap_or(0.0);
-        let (own, trace) = match super::recorded::contents(&name, operations, speed) {
+        let (own, trace) = match super::recorded::contents((&self.id, &name), operations, speed) {
             Some(recorded) => recorded,
             None => match self.trace(&name, operations, speed)? {
                 Some(trace) => (None, Some(trace)),

@@ -11,13 +11,15 @@ use std::cell::RefCell;
 use std::path::Path;
 
 thread_local! {
-    /// One point for each workload file and each part of a trace.
-    static POINTS: RefCell<Vec<Parameters>> = const { RefCell::new(Vec::new()) };
+    /// One point for each workload file and each part of a trace, with the id of its experiment.
+    static POINTS: RefCell<Vec<Point>> = const { RefCell::new(Vec::new()) };
 }
+
+type Point = (String, Parameters);
 
 /// The workloads of some results.
 #[derive(Clone, Debug)]
-pub struct RecordedWorkloads(Vec<Parameters>);
+pub struct RecordedWorkloads(Vec<Point>);
 
 impl RecordedWorkloads {
     /// The workloads of `results`, which are in the folder `dir`. If a file was measured in several
@@ -26,15 +28,15 @@ impl RecordedWorkloads {
         let mut newest_first = Vec::from_iter(results);
         newest_first
             .sort_by(|one, other| other.provenance.started_at.cmp(&one.provenance.started_at));
-        let mut versions: Vec<Parameters> = Vec::new();
-        for point in newest_first.into_iter().map(|result| result.trial.parameters()) {
-            let is_known = |known: &Parameters| {
+        let mut versions: Vec<Point> = Vec::new();
+        for trial in newest_first.into_iter().map(|result| &result.trial) {
+            let point = (trial.experiment.clone(), trial.parameters());
+            let contents = (&point.1.workload_file, &point.1.trace);
+            let is_known = |known: &Point| {
                 is_of_one_file(known, &point)
-                    && (&known.workload_file, &known.trace) == (&point.workload_file, &point.trace)
+                    && (&known.1.workload_file, &known.1.trace) == contents
             };
-            if (point.workload_file.is_some() || point.trace.is_some())
-                && !versions.iter().any(is_known)
-            {
+            if contents != (&None, &None) && !versions.iter().any(is_known) {
                 versions.push(point);
             }
         }
@@ -42,7 +44,7 @@ impl RecordedWorkloads {
         let all = versions.clone();
         versions.sort_by_cached_key(|point| {
             let is_alone = all.iter().filter(|other| is_of_one_file(point, other)).count() == 1;
-            !(is_alone || kept::has_workload_of(dir, point))
+            !(is_alone || kept::has_workload_of(dir, &point.1))
         });
         Self(versions)
     }
@@ -56,8 +58,10 @@ impl RecordedWorkloads {
     }
 }
 
-fn is_of_one_file(one: &Parameters, other: &Parameters) -> bool {
-    one.workload == other.workload && is_part(one, other.trace_operations, other.trace_speed)
+fn is_of_one_file((id, one): &Point, (other_id, other): &Point) -> bool {
+    id == other_id
+        && one.workload == other.workload
+        && is_part(one, other.trace_operations, other.trace_speed)
 }
 
 fn is_part(point: &Parameters, operations: u64, speed: f64) -> bool {
@@ -67,12 +71,17 @@ fn is_part(point: &Parameters, operations: u64, speed: f64) -> bool {
 /// The recorded contents of the workload `name`. Another part of a trace stands in for one that has no
 /// result, and so is not drawn anyway.
 pub(super) fn contents(
-    name: &str,
+    (experiment, name): (&str, &str),
     operations: u64,
     speed: f64,
 ) -> Option<(Option<Workload>, Option<TraceFacts>)> {
     POINTS.with_borrow(|points| {
-        let named = || points.iter().filter(|point| point.workload == name);
+        let named = || {
+            points
+                .iter()
+                .filter(|(id, point)| id == experiment && point.workload == name)
+                .map(|(_, point)| point)
+        };
         let point = named().find(|point| is_part(point, operations, speed)).or(named().next())?;
         Some((point.workload_file.clone(), point.trace.clone()))
     })

@@ -64,19 +64,23 @@ pub(super) enum Verb {
 pub(super) enum Expiry {
     Keep,
     Never,
-    After(f32),
-    /// Only for a key without an expiry.
-    FirstAfter(f32),
+    After(f32, Condition),
+}
+
+/// When a new expiry replaces that which a key has.
+#[derive(Clone, Copy)]
+pub(super) enum Condition {
+    Always,
+    IfNone,
+    IfAny,
+    IfLater,
+    IfEarlier,
 }
 
 impl Expiry {
     #[expect(clippy::cast_possible_truncation, reason = "seven digits are enough for a lifetime")]
-    pub const fn after(seconds: f64) -> Self {
-        Self::After(seconds as f32)
-    }
-
-    pub const fn if_none(self) -> Self {
-        if let Self::After(seconds) = self { Self::FirstAfter(seconds) } else { self }
+    pub const fn after(seconds: f64, condition: Condition) -> Self {
+        Self::After(seconds as f32, condition)
     }
 }
 
@@ -89,6 +93,9 @@ pub(super) struct Operation {
     pub expiry: Expiry,
     pub seconds: f64,
 }
+
+/// The name of an operation, and what it became unless it is left out.
+type Mapping = (Vec<u8>, Option<&'static str>);
 
 pub(super) struct Builder {
     /// What the reader of the format has found out.
@@ -104,12 +111,14 @@ pub(super) struct Builder {
     bytes: u64,
     /// The earliest and the latest time so far.
     times: [f64; 2],
+    last_time: Option<f64>,
+    has_risen: bool,
     /// The first line without a time.
     untimed: Option<u64>,
     /// The line at which the part was full.
     ended_at: Option<u64>,
-    /// For each name that is no plain operation, and what it became: its count and its first line.
-    others: BTreeMap<(Vec<u8>, Option<&'static str>), (u64, u64)>,
+    /// For each name that is no plain operation: its count and its first line.
+    others: BTreeMap<Mapping, (u64, u64)>,
     shortened_keys: u64,
 }
 
@@ -127,6 +136,8 @@ impl Builder {
             asked: 0,
             bytes: 0,
             times: [f64::INFINITY, f64::NEG_INFINITY],
+            last_time: None,
+            has_risen: false,
             untimed: None,
             ended_at: None,
             others: BTreeMap::new(),
@@ -144,9 +155,19 @@ impl Builder {
 
     /// Takes as much of `row` as fits into the part.
     pub fn push(&mut self, row: &Row<'_>) -> Result<(), String> {
-        let (part, seconds) = (self.part, row.seconds.unwrap_or(0.0));
+        let (part, seconds) = (self.part, row.seconds.or(self.last_time).unwrap_or(0.0));
         self.times = [self.times[0].min(seconds), self.times[1].max(seconds)];
         let is_late = part.seconds.is_some_and(|most| self.times[1] - self.times[0] >= most);
+        // The part of a file that is not in order may go on behind such a line.
+        if is_late && self.has_risen && seconds < self.times[1] && !self.is_full() {
+            let back = times::span_text(self.times[1] - seconds);
+            return Err(format!(
+                "line {}: the time goes back by {back}; sort the file by time",
+                row.line
+            ));
+        }
+        self.has_risen |= self.last_time.is_some_and(|last| seconds > last);
+        self.last_time = row.seconds.or(self.last_time);
         let bytes = row.bytes.filter(|_| row.verb != Some(Verb::Delete)).unwrap_or(0);
         let is_asked =
             row.verb.is_some_and(|verb| verb != Verb::Expire) && bytes <= part.value_bytes;
@@ -221,8 +242,12 @@ impl Builder {
         let (changes, mut operations) = (self.changes(), std::mem::take(&mut self.operations));
         self.numbers = HashMap::new();
         self.keys.shrink_to_fit();
-        let went_back = if self.untimed.is_none() { times::sort(&mut operations) } else { 0 };
-        let mut plan = Plan::new(self.part, Vec::from_iter(self.keys.iter().map(|key| key.bytes)));
+        let order = times::sort(&mut operations);
+        let mut plan = Plan::new(
+            self.part,
+            operations.len(),
+            Vec::from_iter(self.keys.iter().map(|key| key.bytes)),
+        );
         let keys = std::mem::take(&mut self.keys);
         let mut keyspace = Keyspace::new(keys, &operations, self.part.value_bytes);
         let mut span = 0.0;
@@ -242,7 +267,7 @@ impl Builder {
             (Some(line), true) => format!("it is read up to line {line}, and less is used"),
         };
         let is_cut = self.is_full() || plan.is_full();
-        let (guesses, times) = (keyspace.guesses(), self.times_note(span, went_back));
+        let (guesses, times) = (keyspace.guesses(), self.times_note(span, order));
         let mut trace = plan
             .finish(keyspace.has_sizes())
             .map_err(|why| Vec::from_iter([why].into_iter().chain(changes.clone())).join("; "))?;
@@ -251,18 +276,16 @@ impl Builder {
         Ok(Trace { is_cut, ..trace })
     }
 
-    fn times_note(&self, span: f64, went_back: usize) -> Option<String> {
-        if let Some(line) = self.untimed {
-            let note =
-                format!("line {line} has no readable time, so the order is that of the lines");
-            return self.has_time_column.then_some(note);
-        }
-        let mut note =
-            format!("its times, read as {}, span {}", self.unit?.1, times::span_text(span));
-        if went_back > 0 {
-            note += &format!("; they go back in {went_back} places, and are sorted");
-        }
-        Some(note)
+    fn times_note(&self, span: f64, order: Option<String>) -> Option<String> {
+        let untimed = self.untimed.filter(|_| self.has_time_column).map(|line| {
+            format!(
+                "line {line} is the first without a readable time, and such lines keep their place"
+            )
+        });
+        let span = self
+            .unit
+            .map(|unit| format!("its times, read as {}, span {}", unit.1, times::span_text(span)));
+        [span, order, untimed].into_iter().flatten().reduce(|all, one| all + "; " + &one)
     }
 
     /// What was mapped and what was left out.

@@ -4,8 +4,9 @@
 //! puts, appends, deletes and expiries. If there were none, it is taken for a hit, with a guessed size.
 //! A get or a delete of a hash stands for one of each field.
 
-use super::builder::{Expiry, Operation, Verb};
+use super::builder::{Condition, Expiry, Operation, Verb};
 use super::plan::Plan;
+use smallvec::{SmallVec, smallvec};
 use std::collections::{BTreeSet, HashMap};
 
 pub(super) struct Key {
@@ -13,7 +14,6 @@ pub(super) struct Key {
     pub bytes: u16,
     /// The hash of which it is a field.
     hash: Option<u32>,
-    /// For a hash, this is all that it held apart from the known fields.
     held: Held,
     /// The first length of its value that the file tells, or 0.
     likely: u32,
@@ -30,6 +30,8 @@ enum Held {
     Unknown,
     Nothing,
     Bytes(u32),
+    /// It is a hash of which fields are known. It may have others that no line has named yet.
+    Fields,
 }
 
 pub(super) struct Keyspace {
@@ -70,17 +72,16 @@ impl Keyspace {
         if self.expiries.get(&whole).is_some_and(|at| *at <= seconds) {
             self.remove(whole);
         }
-        let (before, fields) = (self.held(key), Vec::from_iter(self.fields_of(key)));
-        // A hash with known fields is taken to have no others, unless a read has found it before.
-        let is_own = fields.is_empty() || matches!(before, Held::Bytes(_));
-        let each = fields.into_iter().chain(is_own.then_some(key));
+        let before = self.held(key);
         match verb {
-            Verb::Get => each.for_each(|key| match self.found(key, bytes) {
+            Verb::Get => self.parts(key).into_iter().for_each(|key| match self.found(key, bytes) {
                 Some(bytes) => plan.get(key, bytes),
                 None => plan.miss(key),
             }),
             Verb::Delete => {
-                each.for_each(|key| plan.delete(key, self.found(key, bytes)));
+                self.parts(key)
+                    .into_iter()
+                    .for_each(|key| plan.delete(key, self.found(key, bytes)));
                 self.remove(key);
             }
             Verb::Put | Verb::Add | Verb::Replace | Verb::Append => {
@@ -96,19 +97,32 @@ impl Keyspace {
             }
             Verb::Expire => {}
         }
-        let exists = self.held(key) != Held::Nothing || self.fields_of(key).next().is_some();
-        if key == whole && exists {
+        let is_there = matches!(self.held(key), Held::Unknown | Held::Bytes(_));
+        if key == whole && (is_there || self.fields_of(key).next().is_some()) {
             self.change_expiry(key, operation.expiry, seconds);
         }
+    }
+
+    /// The fields of a hash, or else the key itself.
+    fn parts(&self, key: u32) -> SmallVec<[u32; 1]> {
+        let fields = SmallVec::from_iter(self.fields_of(key));
+        if fields.is_empty() { smallvec![key] } else { fields }
     }
 
     fn change_expiry(&mut self, key: u32, expiry: Expiry, now: f64) {
         match expiry {
             Expiry::Keep => {}
             Expiry::Never => drop(self.expiries.remove(&key)),
-            Expiry::After(life) => drop(self.expiries.insert(key, now + f64::from(life))),
-            Expiry::FirstAfter(life) => {
-                self.expiries.entry(key).or_insert(now + f64::from(life));
+            Expiry::After(life, condition) => {
+                let (new, old) = (now + f64::from(life), self.expiries.get(&key));
+                let is_set = match condition {
+                    Condition::Always => true,
+                    Condition::IfNone => old.is_none(),
+                    Condition::IfAny => old.is_some(),
+                    Condition::IfLater => old.is_some_and(|old| new > *old),
+                    Condition::IfEarlier => old.is_none_or(|old| new < *old),
+                };
+                self.expiries.extend(is_set.then_some((key, new)));
             }
         }
     }
@@ -116,6 +130,7 @@ impl Keyspace {
     /// The length of the key's value, of which the file says that it has so many `bytes`.
     fn found(&mut self, key: u32, bytes: Option<u32>) -> Option<u32> {
         let found = match (bytes, self.held(key)) {
+            (None, Held::Fields) => return None,
             (Some(0), _) | (None, Held::Nothing) => None,
             (Some(bytes), _) | (None, Held::Bytes(bytes)) => Some(bytes),
             (None, Held::Unknown) => {
@@ -136,17 +151,13 @@ impl Keyspace {
 
     fn set(&mut self, key: u32, held: Held) {
         self.keys[key as usize].held = held;
-        match (self.keys[key as usize].hash, held) {
-            (None, _) => {}
-            (Some(hash), Held::Bytes(_)) => drop(self.fields.insert((hash, key))),
-            (Some(hash), Held::Unknown | Held::Nothing) => {
-                // A hash ends with its last field.
-                let was_last =
-                    self.fields.remove(&(hash, key)) && self.fields_of(hash).next().is_none();
-                if was_last && !matches!(self.held(hash), Held::Bytes(_)) {
-                    self.remove(hash);
-                }
-            }
+        let Some(hash) = self.keys[key as usize].hash else { return };
+        if let Held::Bytes(_) = held {
+            self.fields.insert((hash, key));
+            let whole = &mut self.keys[hash as usize].held;
+            *whole = if *whole == Held::Nothing { Held::Nothing } else { Held::Fields };
+        } else if self.fields.remove(&(hash, key)) && self.fields_of(hash).next().is_none() {
+            self.expiries.remove(&hash);
         }
     }
 

@@ -3,7 +3,7 @@
 //! It shows no replies, so reads have no size. A field of a hash counts as a key of its own.
 
 use super::builder::Verb::{self, Add, Append, Delete, Expire, Get, Put, Replace};
-use super::builder::{Builder, Expiry, Name, Row};
+use super::builder::{Builder, Condition, Expiry, Name, Row};
 use super::lines::Lines;
 use super::times;
 use std::collections::HashMap;
@@ -69,7 +69,8 @@ fn push(
     let Some(effects) = arguments.and_then(|arguments| effects(name, arguments, seconds)) else {
         return Ok(false);
     };
-    if name == b"flushall" || name == b"flushdb" && flushes.len() < WORDS_MAX {
+    let is_flush = name == b"flushall" || name == b"flushdb" && flushes.len() < WORDS_MAX;
+    if is_flush {
         flushes.insert((name == b"flushdb").then_some(database), line);
     }
     let flushed = flushes.get(&None).max(flushes.get(&Some(database))).copied().unwrap_or(0);
@@ -89,7 +90,7 @@ fn push(
         seconds: Some(seconds),
     };
     if effects.is_empty() {
-        builder.push(&unknown)?;
+        builder.push(&Row { verb: is_flush.then_some(Expire), ..unknown })?;
     }
     for (verb, word, bytes, expiry) in effects {
         let key = hash.map_or(named(word), |hash| hash.with_field(word.0, word.1));
@@ -116,6 +117,7 @@ fn effects<'a>(name: &[u8], words: &'a [Word<'a>], now: f64) -> Option<Vec<Effec
             life(option(from, unit)? + 1, unit.starts_with('p'), unit.ends_with('t'))
         })
     };
+    let after = |seconds| Expiry::after(seconds, Condition::Always);
     let each = |verb| words.iter().map(|key| (verb, key, None, Keep)).collect();
     let pairs = |verb| {
         let pairs = words.as_chunks().0.iter();
@@ -125,7 +127,7 @@ fn effects<'a>(name: &[u8], words: &'a [Word<'a>], now: f64) -> Option<Vec<Effec
         b"get" | b"getrange" | b"hget" | b"hgetall" | b"hvals" => vec![(Get, key?, None, Keep)],
         b"getex" => {
             let usual = if has(1, "persist") { Never } else { Keep };
-            vec![(Get, key?, None, optional_life(1).map_or(usual, Expiry::after))]
+            vec![(Get, key?, None, optional_life(1).map_or(usual, after))]
         }
         b"mget" | b"hmget" => each(Get),
         b"set" | b"getset" => {
@@ -137,12 +139,12 @@ fn effects<'a>(name: &[u8], words: &'a [Word<'a>], now: f64) -> Option<Vec<Effec
                 Put
             };
             let usual = if has(2, "keepttl") { Keep } else { Never };
-            let put = (verb, key?, Some(length(1)?), optional_life(2).map_or(usual, Expiry::after));
+            let put = (verb, key?, Some(length(1)?), optional_life(2).map_or(usual, after));
             let get = (name == b"getset" || has(2, "get")).then_some((Get, key?, None, Keep));
             get.into_iter().chain([put]).collect()
         }
         b"setex" | b"psetex" => {
-            let expiry = life(1, name[0] == b'p', false).map_or(Keep, Expiry::after);
+            let expiry = life(1, name[0] == b'p', false).map_or(Keep, after);
             vec![(Put, key?, Some(length(2)?), expiry)]
         }
         b"mset" | b"hset" | b"hmset" => pairs(Put),
@@ -153,9 +155,16 @@ fn effects<'a>(name: &[u8], words: &'a [Word<'a>], now: f64) -> Option<Vec<Effec
         b"del" | b"unlink" | b"hdel" => each(Delete),
         b"getdel" => vec![(Get, key?, None, Keep), (Delete, key?, None, Keep)],
         b"expire" | b"pexpire" | b"expireat" | b"pexpireat" => {
-            let expiry = life(1, name[0] == b'p', name.ends_with(b"at")).map(Expiry::after);
-            let expiry = expiry.map(|expiry| if has(2, "nx") { expiry.if_none() } else { expiry });
-            vec![(Expire, key?, None, expiry.unwrap_or(Keep))]
+            let conditions = [
+                ("nx", Condition::IfNone),
+                ("gt", Condition::IfLater),
+                ("lt", Condition::IfEarlier),
+                ("xx", Condition::IfAny),
+            ];
+            let condition = conditions.into_iter().find(|one| has(2, one.0));
+            let condition = condition.map_or(Condition::Always, |one| one.1);
+            let seconds = life(1, name[0] == b'p', name.ends_with(b"at"));
+            vec![(Expire, key?, None, seconds.map_or(Keep, |life| Expiry::after(life, condition)))]
         }
         b"persist" => vec![(Expire, key?, None, Never)],
         _ => Vec::new(),

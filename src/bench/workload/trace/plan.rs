@@ -36,12 +36,13 @@ struct Own {
 }
 
 impl Plan {
-    /// An empty plan for keys with these lengths.
-    pub fn new(part: TracePart, key_bytes: Vec<u16>) -> Self {
+    /// An empty plan for about so many `steps` on keys with these lengths.
+    pub fn new(part: TracePart, steps: usize, key_bytes: Vec<u16>) -> Self {
+        let seconds = Vec::with_capacity(if part.seconds.is_some() { steps } else { 0 });
         Self {
             seconds: 0.0,
             part,
-            trace: Trace::default(),
+            trace: Trace { run: Vec::with_capacity(steps), seconds, ..Trace::default() },
             own: vec![Own::default(); key_bytes.len()],
             key_bytes,
             stand_ins: HashMap::new(),
@@ -86,6 +87,8 @@ impl Plan {
     pub fn delete(&mut self, key: u32, held: Option<u32>) {
         let Some(number) = self.admit(key, 0) else { return };
         if let Some(bytes) = held.filter(|bytes| u64::from(*bytes) <= self.part.value_bytes) {
+            // Nothing reads this value, so the limit on bytes must count it here.
+            self.bytes += if self.own[key as usize].is_set { 0 } else { bytes.into() };
             self.load(key, number, bytes);
         }
         self.own[key as usize] = Own { number: Some(number), is_set: true, bytes: None };

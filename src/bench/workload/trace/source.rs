@@ -4,6 +4,7 @@ use super::builder::Builder;
 use super::lines::Lines;
 use super::monitor;
 use super::table::Columns;
+use crate::workload::pipe::is_pipe;
 use crate::workload::read::is_known_property;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -29,30 +30,44 @@ pub(super) fn is_trace(path: &Path) -> bool {
     let is_named_so =
         ["csv", "tsv", "gz", "zst", "xlsx"].iter().any(|known| ending.eq_ignore_ascii_case(known));
     let Ok(lines) = Lines::open(path) else { return is_named_so };
-    let (mut count, mut names, mut is_continued) = (0, Vec::new(), false);
+    let (mut logical, mut is_continued) = (Vec::new(), false);
     for line in lines.first().map(<[u8]>::trim_ascii) {
         if is_continued || !matches!(line, [] | [b'#' | b'!', ..]) {
-            if count < HEAD_LINES && Format::of(line).is_some() {
-                return true;
-            }
-            count += usize::from(!is_continued);
-            names.extend(property_name(line).filter(|_| !is_continued));
+            logical.extend((!is_continued).then_some(line));
             is_continued = line.ends_with(b"\\");
         }
     }
+    let has_known =
+        logical.iter().any(|line| property_name(line, false).is_some_and(is_known_property));
+    let names = Vec::from_iter(logical.iter().filter_map(|line| property_name(line, has_known)));
+    let mut others = logical.iter().take(HEAD_LINES).filter(|line| !line.contains(&b'='));
     // The keys of a table without a header may look like one property, again and again.
     let is_varied = 10 * BTreeSet::from_iter(&names).len() >= names.len();
-    let has_known = names.iter().any(|name| is_known_property(name));
-    lines.is_packed || 2 * names.len() < count || !is_varied || is_named_so && !has_known
+    let are_properties =
+        2 * names.len() >= logical.len() && is_varied && (has_known || !is_named_so);
+    let is_empty_pipe = lines.head.is_empty() && is_pipe(path);
+    lines.is_packed
+        || is_empty_pipe
+        || !are_properties
+        || others.any(|line| Format::of(line).is_some())
 }
 
-/// The name that `line` sets, if it is a known property or has the form `name=value`.
-fn property_name(line: &[u8]) -> Option<&str> {
+/// The name that `line` sets, if it has the form of a property. Without `=`, that takes a known name, or
+/// just two words. These must have a name with a dot, unless the file `has_known` ones.
+fn property_name(line: &[u8], has_known: bool) -> Option<&str> {
     let is_of_name = |byte: &&u8| byte.is_ascii_alphanumeric() || b"._-".contains(byte);
     let (name, rest) = line.split_at(line.iter().take_while(is_of_name).count());
     let name = str::from_utf8(name).ok()?;
-    let is_parted = matches!(rest, [] | [b':' | b' ' | b'\t', ..]);
-    (rest.trim_ascii().starts_with(b"=") || is_parted && is_known_property(name)).then_some(name)
+    let is_property = match (rest.trim_ascii(), rest) {
+        ([b'=', value @ ..], _) => !matches!(value, [b'=' | b',' | b';' | b'|', ..]),
+        (_, [] | [b':' | b' ' | b'\t', ..]) if is_known_property(name) => true,
+        ([b':', value @ ..] | value, [b':' | b' ' | b'\t', ..]) => {
+            (has_known || name.contains('.'))
+                && !value.trim_ascii().iter().any(|byte| b" \t,".contains(byte))
+        }
+        _ => false,
+    };
+    is_property.then_some(name)
 }
 
 /// The format of the file, and its lines from the one that shows it.

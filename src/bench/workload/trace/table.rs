@@ -150,6 +150,12 @@ impl Columns {
         if name.is_empty() || key_at >= cells.count() || verb.is_some() && key.is_empty() {
             return Err("the operation or the key is missing");
         }
+        // Between blanks, nothing shows which cell is missing.
+        let least = |named: usize| named - usize::from(self.size + 1 == named);
+        if self.delimiter == BLANKS && self.named.is_some_and(|named| cells.count() < least(named))
+        {
+            return Err("it has fewer cells than the header");
+        }
         let bytes = optional(Some(self.size), "the size is no number of bytes")?;
         if bytes.is_none() && !matches!(verb, None | Some(Verb::Get | Verb::Delete)) {
             return Err("a write needs a size");
@@ -192,7 +198,7 @@ fn verb(name: &[u8]) -> Option<Verb> {
 
 /// A whole number, also as spreadsheets format it: `4096.00`, `4.096`, `4,096` or `4 KiB`.
 fn whole(field: &[u8]) -> Option<u64> {
-    let text = str::from_utf8(field).ok()?;
+    let text = str::from_utf8(field).ok().filter(|text| text.len() <= 40)?;
     text.parse().ok().or_else(|| {
         let text = [".0", ".00", ",0", ",00"]
             .iter()

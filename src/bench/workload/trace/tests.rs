@@ -79,7 +79,7 @@ fn commands_of_redis_become_gets_puts_and_deletes() {
     let commands = [
         r#""SET" "k" "a\xff\"""#,
         r#""mget" "k" "x""#,
-        r#""hset" "k" "f" "abc""#,
+        r#""hset" "h" "f" "abc""#,
         r#""lpush" "l" "v""#,
         r#""del" "k""#,
         r#""set" "cut"#,
@@ -88,14 +88,7 @@ fn commands_of_redis_become_gets_puts_and_deletes() {
     let trace = read(format!("OK\n{lines}")).unwrap();
     assert_eq!(
         trace.run,
-        [
-            Step(Put, 0, 3),
-            Step(Get, 0, 3),
-            Step(Get, 1, 3),
-            Step(Put, 2, 3),
-            Step(Delete, 2, 0),
-            Step(Delete, 0, 0)
-        ]
+        [Step(Put, 0, 3), Step(Get, 0, 3), Step(Get, 1, 3), Step(Put, 2, 3), Step(Delete, 0, 0)]
     );
     assert_eq!(
         trace.notes[5..7],
@@ -138,6 +131,7 @@ fn errors_name_the_line_or_the_columns_but_no_key() {
         ("key,op,size\n#secret,set,big\n", "line 2: the size"),
         ("set secret 7\nget secret 7\n", "neither a trace nor a YCSB file"),
         (&"target:secret,set,7\n".repeat(20), "neither a trace nor a YCSB file"),
+        ("op key size client\nget secret 17\n", "line 2: it has fewer cells"),
         ("BZh91AY&SY", "<(bzip2 -dc FILE)"),
         ("op,key,size\nget,secret,0\n", "nothing can be replayed"),
     ] {
@@ -162,6 +156,8 @@ fn only_properties_are_taken_for_ycsb() {
         ("op key size\nset recordcount 5\n", true),
         ("# op key size\nrecordcount 5\ndb.url=a,b,c\n", false),
         ("db.url=a\ndb.hosts=a,\\\n b,\\\n c,\\\n d,\\\n e\n", false),
+        ("recordcount: 5\ndb.host: x\nuser y\ndb.columns=op,key,size\n", false),
+        ("dXNlcjE=,get,500\ndXNlcjI=,get,500\n", true),
         ("# all is given with -p\n", false),
     ] {
         let file = tempfile::NamedTempFile::new().unwrap();
@@ -189,6 +185,11 @@ fn reads_of_a_capture_find_what_redis_would() {
         (
             "hset h a 123, hdel h a, hgetall h, hsetnx h a 1, hsetnx h a 12, hmget h a",
             "+3 x - +1 +2 1",
+        ),
+        ("hset h a 123, hdel h a, hget h b, hgetall g, hset g a 1, hgetall g", "+3 x 3 3 +1 1"),
+        (
+            "set a 1, expire a 1 xx, get a, expire a 9, expire a 1 gt, get a, expire a 1 lt, get a",
+            "+1 1 1 -",
         ),
         ("set a 12, append a 123, get a, getdel a, get a, append a 1, get a", "+2 +3 5 5 x - +1 1"),
         ("set a 12 EX 2, get a, get a, setex a 2 1, set a 123, get a", "+2 2 - +1 +3 3"),
@@ -219,9 +220,9 @@ fn times_are_sorted_and_their_unit_and_span_are_said() {
     };
     let sorted = table([1, 2, 5], 0, 1);
     assert_eq!(sorted.notes[4], "its times, read as seconds, span 4 s");
-    for times in [[5, 2, 1], [2, 5, 1]] {
+    for (times, said) in [([5, 2, 1], "is reversed"), ([2, 5, 1], "are sorted")] {
         assert_eq!(table(times, 0, 1).facts(), sorted.facts());
-        assert!(table(times, 0, 1).notes[4].ends_with("are sorted"));
+        assert!(table(times, 0, 1).notes[4].ends_with(said));
     }
     for (first, unit, name) in [
         (1_700_000_000_000, 1000, "milliseconds"),
@@ -230,8 +231,14 @@ fn times_are_sorted_and_their_unit_and_span_are_said() {
     ] {
         assert!(table([1, 2, 5], first, unit).notes[4].ends_with(&format!("{name}, span 4 s")));
     }
-    let backwards = read("time,op,key,size\n2,get,a,\n2,set,a,7\n1,set,a,5\n").unwrap();
-    assert_eq!(backwards.run, [Step(Put, 0, 5), Step(Put, 0, 7), Step(Get, 0, 7)]);
+    let backwards = read("time,op,key,size\n2,get,a,\n2,set,a,7\n1,set,a,5\n0,del,a,0").unwrap();
+    assert_eq!(backwards.run[1..], [Step(Put, 0, 5), Step(Put, 0, 7), Step(Get, 0, 7)]);
+    let one_late = read("time,op,key,size\n2,set,b,1\n1,set,a,7\n,get,a,\n").unwrap();
+    assert_eq!(one_late.run, [Step(Put, 0, 7), Step(Get, 0, 7), Step(Put, 1, 1)]);
+    let short = TracePart { seconds: Some(5.0), ..timed };
+    let error =
+        read_part("time,op,key,size\n8,set,a,1\n9,set,a,1\n0,set,a,1\n", short).unwrap_err();
+    assert!(error.contains("line 4: the time goes back by 9 s"), "{error}");
 }
 
 #[test]
@@ -239,7 +246,8 @@ fn limits_count_repeats_and_reads_without_a_size() {
     let part = TracePart { bytes: 1000, ..TracePart::first(u64::MAX) };
     let repeated = "op,key,size,op_count\nset,a,100,1000000000000000\n";
     let reads = capture(&format!("set a {}{}", "v".repeat(100), ", get a".repeat(50)));
-    for text in [repeated, &reads] {
+    let deletes = String::from_iter((0..50).map(|key| format!("delete,{key},100\n")));
+    for text in [repeated, &reads, &format!("op,key,size\n{deletes}")] {
         let trace = read_part(text, part).unwrap();
         assert!(trace.run.len() == 10 && trace.is_cut, "{:?}", trace.notes);
     }

@@ -37,16 +37,18 @@ pub(super) fn seconds(cell: &[u8], unit: &mut Option<Unit>) -> Option<f64> {
     Some(number * unit.get_or_insert(likely).0)
 }
 
-/// Sorts `operations` by their times, and returns how often these went back.
-pub(super) fn sort(operations: &mut [Operation]) -> usize {
+/// Sorts `operations` by their times, and says so unless they were in order.
+pub(super) fn sort(operations: &mut [Operation]) -> Option<String> {
     let back = operations.windows(2).filter(|pair| pair[1].seconds < pair[0].seconds).count();
-    if back > 0 && operations.is_sorted_by(|one, next| one.seconds >= next.seconds) {
+    if back > 1 && operations.is_sorted_by(|one, next| one.seconds >= next.seconds) {
         // A log with its newest line first has those of equal times backwards, too.
         operations.reverse();
-    } else if back > 0 {
-        operations.sort_by(|one, other| one.seconds.total_cmp(&other.seconds));
+        return Some("the newest line comes first, so their order is reversed".to_owned());
     }
-    back
+    (back > 0).then(|| {
+        operations.sort_by(|one, other| one.seconds.total_cmp(&other.seconds));
+        format!("they go back in {back} places, and are sorted")
+    })
 }
 
 /// A span of so many seconds in words.
