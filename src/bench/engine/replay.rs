@@ -132,7 +132,9 @@ mod tests {
     use super::*;
     use crate::metrics::measurement::counter;
     use crate::output::report::PhaseReport;
-    use crate::targets::target::{MemoryTarget, TargetCompletion, TargetError, TargetOp};
+    use crate::targets::target::{
+        MemoryTarget, TargetCompletion, TargetError, TargetOp, TargetOutcome,
+    };
     use crate::workload::trace::TracePart;
     use crate::workload::trace::tally::Tally;
     use distkv_core::rng::Rng;
@@ -157,8 +159,15 @@ mod tests {
             until: Instant,
         ) -> Result<(), TargetError> {
             let (client, op) = self.waiting.pop().unwrap();
+            let is_absent =
+                matches!(&op, TargetOp::Delete { key } if self.memory.value(key).is_none());
             self.memory.submit(client, op);
-            self.memory.wait(ended, until)
+            self.memory.wait(ended, until)?;
+            // As a cluster does.
+            if let Some(last) = ended.last_mut().filter(|_| is_absent) {
+                last.outcome = TargetOutcome::Value { value: None, version: None };
+            }
+            Ok(())
         }
     }
 
@@ -231,7 +240,7 @@ mod tests {
         let [_, _, again] =
             [Phase::Load, Phase::Run, Phase::Run].map(|phase| replayed(&trace, &mut store, phase));
         let said = trace.comparison(&again);
-        let answered = "the store answered: 4 operations, 1 hits, 1 misses, 7 bytes read";
+        let answered = "the store answered: 4 operations, 1 hit, 1 miss, 7 bytes read";
         assert!(said.contains(answered) && said.contains("2 reads had another answer"), "{said}");
     }
 

@@ -212,7 +212,7 @@ impl Builder {
             Verb::Get => "get",
             Verb::Put | Verb::Add | Verb::Replace | Verb::Append => "put",
             Verb::Delete => "delete",
-            Verb::Expire => "the time from which reads miss",
+            Verb::Expire => "later misses",
         });
         if matches!(row.name, b"get" | b"set" | b"put" | b"del" | b"delete") && became.is_some() {
             return;
@@ -263,8 +263,10 @@ impl Builder {
         let used = match (self.ended_at, plan.is_full()) {
             (None, false) => "all of it is used".to_owned(),
             (Some(line), false) => format!("only the part up to line {line} is used"),
-            (None, true) => "all of it is read, but only its beginning is used".to_owned(),
-            (Some(line), true) => format!("it is read up to line {line}, and less is used"),
+            (None, true) => "only its first operations are used".to_owned(),
+            (Some(line), true) => {
+                format!("only the first operations of the part up to line {line} are used")
+            }
         };
         let is_cut = self.is_full() || plan.is_full();
         let (guesses, times) = (keyspace.guesses(), self.times_note(span, order));

@@ -1,7 +1,6 @@
 //! Summarises a trace by its counts and sizes. Results store only this summary, not the trace.
 
-use super::tally::Tally;
-use super::{Action, Step, Trace};
+use super::{Action, Step, Trace, counted};
 use crate::workload::Workload;
 use crate::workload::properties::Properties;
 use serde::{Deserialize, Serialize};
@@ -70,21 +69,19 @@ impl Trace {
         let mut sizes = Vec::from_iter(self.values());
         sizes.sort_unstable();
         let [least, median, p90, most] =
-            [0, 50, 90, 100].map(|at| sizes[(sizes.len() - 1) * at / 100]);
+            [0, 50, 90, 100].map(|at| sizes[(sizes.len() * at).div_ceil(100).max(1) - 1]);
         let from =
             |least| sizes.iter().filter(|bytes| **bytes >= least).copied().map(u64::from).sum();
-        let [keys, loaded] = [self.key_bytes.len(), self.load.len()].map(|all| all - stand_ins);
-        let Tally { operations, hits, misses: missed, read_bytes, written_bytes, .. } =
-            self.tally();
+        let [keys, loaded] =
+            [self.key_bytes.len(), self.load.len()].map(|all| (all - stand_ins) as u64);
+        let (operations, keys) =
+            (counted(self.run.len() as u64, "operation"), counted(keys, "key"));
         [
             format!(
-                "{operations} operations on {keys} keys, of which {loaded} are loaded first; \
-                 {puts:.1} % put, {deletes:.1} % delete, and {misses:.1} % read a missing key"
+                "{operations} on {keys}, of which the load puts {loaded}; {puts:.1} % put, \
+                 {deletes:.1} % delete, and {misses:.1} % read a missing key"
             ),
-            format!(
-                "{hits} hits read {read_bytes} bytes, {missed} reads miss, and puts write \
-                 {written_bytes} bytes"
-            ),
+            format!("it says: {}", self.tally()),
             format!(
                 "values have {least} to {most} bytes (median {median}, p90 {p90}); \
                  hybrid would code {:.0} % of their bytes",

@@ -180,9 +180,13 @@ impl Keyspace {
     /// What was guessed, in sentences.
     pub fn guesses(&self) -> Vec<String> {
         let median = format!("the median, {} bytes", self.median.unwrap_or(0));
-        let all = self.guessed.into_iter().zip(["the size that a later line gives them", &median]);
+        let all = self.guessed.into_iter().zip(["the size from a later line", &median]);
         let sentence = |(count, size)| {
-            format!("{count} keys of unknown size are taken to exist at the start, with {size}")
+            let keys = super::counted(count, "key");
+            format!(
+                "guessed: {keys} of unknown size existed at the start, with {size}; the first \
+                 read of such a key may have been a miss"
+            )
         };
         all.filter(|(count, _)| *count > 0).map(sentence).collect()
     }

@@ -199,6 +199,18 @@ impl Trace {
     }
 }
 
+/// `1 hit` or `2 hits`.
+fn counted(count: u64, noun: &str) -> String {
+    let ending = if count == 1 {
+        ""
+    } else if noun.ends_with('s') {
+        "es"
+    } else {
+        "s"
+    };
+    format!("{count} {noun}{ending}")
+}
+
 fn too_large() -> String {
     let [operations, keys] = [OPERATIONS_MAX, KEYS_MAX].map(|most| most / 1_000_000);
     format!(

@@ -52,8 +52,8 @@ pub(super) fn is_trace(path: &Path) -> bool {
         || others.any(|line| Format::of(line).is_some())
 }
 
-/// The name that `line` sets, if it has the form of a property. Without `=`, that takes a known name, or
-/// just two words. These must have a name with a dot, unless the file `has_known` ones.
+/// The name that `line` sets, if it has the form of a property. Without `=`, that takes a known name,
+/// or just two words. These must have a name with a dot, unless the file `has_known` ones.
 fn property_name(line: &[u8], has_known: bool) -> Option<&str> {
     let is_of_name = |byte: &&u8| byte.is_ascii_alphanumeric() || b"._-".contains(byte);
     let (name, rest) = line.split_at(line.iter().take_while(is_of_name).count());

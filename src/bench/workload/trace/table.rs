@@ -93,7 +93,8 @@ impl Columns {
             let split = cells.split(text, self.delimiter);
             let is_remark = text.trim_ascii_start().starts_with(b"#")
                 && verb(&cells.text(text, self.op, self.op).to_ascii_lowercase()).is_none();
-            if is_remark || split.is_ok() && cells.filled(text) == 0 {
+            let is_rule = text.iter().all(|byte| b"|-: \r".contains(byte));
+            if is_remark || is_rule || split.is_ok() && cells.filled(text) == 0 {
                 continue;
             }
             match split.and_then(|()| self.row(text, &cells, &mut name)) {

@@ -1,6 +1,6 @@
 //! Counts what a trace says and what a store has answered to it, so that the two can be compared.
 
-use super::{Action, Step, Trace};
+use super::{Action, Step, Trace, counted};
 use crate::output::report::PhaseReport;
 use crate::targets::target::TargetOutcome;
 use std::fmt;
@@ -42,6 +42,8 @@ impl Tally {
     pub fn answer(&mut self, Step(action, _, bytes): Step, outcome: &TargetOutcome) {
         let planned = (action, u64::from(bytes));
         let answered = match outcome {
+            // Some stores tell that a deleted key was absent.
+            TargetOutcome::Value { .. } if action == Action::Delete => planned,
             TargetOutcome::Value { value: Some(value), .. } => (Action::Get, value.len() as u64),
             TargetOutcome::Value { value: None, .. } => (Action::Miss, 0),
             TargetOutcome::Done { .. } => planned,
@@ -70,10 +72,12 @@ impl Tally {
 impl fmt::Display for Tally {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { operations, hits, misses, read_bytes, written_bytes, .. } = self;
+        let [operations, hits, misses] =
+            [(operations, "operation"), (hits, "hit"), (misses, "miss")]
+                .map(|(count, noun)| counted(*count, noun));
         write!(
             f,
-            "{operations} operations, {hits} hits, {misses} misses, {read_bytes} bytes read, \
-             {written_bytes} bytes written"
+            "{operations}, {hits}, {misses}, {read_bytes} bytes read, {written_bytes} bytes written"
         )
     }
 }
@@ -92,15 +96,17 @@ impl Trace {
             true => format!("the store answered as the trace says: {own}\n"),
             false => format!("the trace says:     {own}\nthe store answered: {answered}\n"),
         };
-        let (unanswered, reads) = (own.operations - answered.operations, answered.differences);
-        if unanswered > 0 {
-            text +=
-                &format!("DIFFERENT: {unanswered} operations failed, or the run ended before\n");
+        let (left, reads) = (own.operations - answered.operations, answered.differences);
+        if left > 0 {
+            let what =
+                if run.failed() > 0 { "had no answer" } else { "remained when the run ended" };
+            text += &format!("DIFFERENT: {} {what}\n", counted(left, "operation"));
         }
         if reads > 0 {
             text += &format!(
-                "DIFFERENT: {reads} reads had another answer; for equal ones, load before each \
-                 run, read linearizably, and let nothing else write or evict\n"
+                "DIFFERENT: {} had another answer; for equal ones, load before each run, read \
+                 linearizably, and let nothing else write or evict\n",
+                counted(reads, "read")
             );
         }
         let early = answered.operations.saturating_sub(run.operations);

@@ -32,7 +32,7 @@ fn only_keys_that_are_found_before_they_are_written_are_loaded() {
         ]
     );
     assert_eq!([1, 2].map(|at| trace.key(trace.run[at])), ["-1.", "1.."]);
-    assert!(trace.notes[1].starts_with("5 operations on 2 keys, of which 1 are"));
+    assert!(trace.notes[1].starts_with("5 operations on 2 keys, of which the load puts 1;"));
     let twice = trace.for_trial(2);
     assert_eq!(twice.load, [Step(Put, 0, 5000), Step(Put, 2, 3), Step(Put, 3, 5000)]);
     assert_eq!(twice.run[5..8], [Step(Get, 3, 5000), Step(Miss, 4, 0), Step(Put, 4, 3)]);
@@ -48,7 +48,7 @@ fn every_way_to_save_a_trace_gives_the_same_one() {
         .replace(',', ";")
         .replace('\n', "\r\n;;\r\n")
         .replace("5000", "\"5.000\"");
-    let saved: [Vec<u8>; 12] = [
+    let saved: [Vec<u8>; 13] = [
         gzip.finish().unwrap(),
         [&OWN[..20], &OWN[20..]].map(|half| zstd::encode_all(half.as_bytes(), 1).unwrap()).concat(),
         format!("\u{feff}Traffic of \"May;;\r\n\r\n{sheet}").into(),
@@ -57,6 +57,7 @@ fn every_way_to_save_a_trace_gives_the_same_one() {
             .flat_map(u16::to_le_bytes)
             .collect(),
         OWN.replace('\n', "\r").into(),
+        OWN.replace(',', "|").replacen('\n', "\n---|---|--:\n", 1).into(),
         OWN.replace(',', "   ").into(),
         format!("# The op, key and size of all requests\n# {OWN}# end").into(),
         format!("op,key,size\n{}", OWN[12..].replace('\n', ",\n")).into(),
@@ -97,7 +98,7 @@ fn commands_of_redis_become_gets_puts_and_deletes() {
             "left out: 1 lpush (from line 5), the last line, which is cut off"
         ]
     );
-    assert!(trace.notes[7].starts_with("1 keys of unknown size"));
+    assert!(trace.notes[7].starts_with("guessed: 1 key of unknown size"));
     assert!(read(format!("OK\n{lines}\n")).unwrap_err().contains("line 7: "));
 }
 
