@@ -7,6 +7,7 @@
 //! session has at most one operation at the target, and none at the end of a phase; lost operations
 //! are counted as errors. If a phase ends early, its measurements until then are kept.
 
+mod answers;
 pub(super) mod arrivals;
 pub(super) mod division;
 mod operations;

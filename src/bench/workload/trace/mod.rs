@@ -200,7 +200,7 @@ impl Trace {
 }
 
 /// `1 hit` or `2 hits`.
-fn counted(count: u64, noun: &str) -> String {
+pub(crate) fn counted(count: u64, noun: &str) -> String {
     let ending = if count == 1 {
         ""
     } else if noun.ends_with('s') {

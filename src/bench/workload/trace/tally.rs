@@ -1,8 +1,6 @@
-//! Counts what a trace says and what a store has answered to it, so that the two can be compared.
+//! Counts the operations, hits, misses and bytes of a trace, or of a store's answers to it.
 
-use super::{Action, Step, Trace, counted};
-use crate::output::report::PhaseReport;
-use crate::targets::target::TargetOutcome;
+use super::{Action, Trace, counted};
 use std::fmt;
 
 /// Counts of operations that succeeded.
@@ -17,18 +15,8 @@ pub(crate) struct Tally {
     pub differences: u64,
 }
 
-/// The names of the fields among the counts of a phase.
-const NAMES: [&str; 6] = [
-    "trace_answers_count",
-    "trace_hits_count",
-    "trace_misses_count",
-    "trace_read_bytes",
-    "trace_written_bytes",
-    "trace_differences_count",
-];
-
 impl Tally {
-    fn add(&mut self, action: Action, bytes: u64) {
+    pub fn add(&mut self, action: Action, bytes: u64) {
         self.operations += 1;
         match action {
             Action::Get => (self.hits, self.read_bytes) = (self.hits + 1, self.read_bytes + bytes),
@@ -36,36 +24,6 @@ impl Tally {
             Action::Put => self.written_bytes += bytes,
             Action::Delete => {}
         }
-    }
-
-    /// Counts the store's answer to a step.
-    pub fn answer(&mut self, Step(action, _, bytes): Step, outcome: &TargetOutcome) {
-        let planned = (action, u64::from(bytes));
-        let answered = match outcome {
-            // Some stores tell that a deleted key was absent.
-            TargetOutcome::Value { .. } if action == Action::Delete => planned,
-            TargetOutcome::Value { value: Some(value), .. } => (Action::Get, value.len() as u64),
-            TargetOutcome::Value { value: None, .. } => (Action::Miss, 0),
-            TargetOutcome::Done { .. } => planned,
-            TargetOutcome::Rows { .. } | TargetOutcome::Error { .. } | TargetOutcome::Timeout => {
-                return;
-            }
-        };
-        self.add(answered.0, answered.1);
-        self.differences += u64::from(answered != planned);
-    }
-
-    pub fn named(self) -> impl Iterator<Item = (String, u64)> {
-        let Self { operations, hits, misses, read_bytes, written_bytes, differences } = self;
-        let counts = [operations, hits, misses, read_bytes, written_bytes, differences];
-        NAMES.map(str::to_owned).into_iter().zip(counts)
-    }
-
-    /// The answers that a `run` has counted.
-    pub fn of(run: &PhaseReport) -> Self {
-        let [operations, hits, misses, read_bytes, written_bytes, differences] =
-            NAMES.map(|name| run.counts.get(name).copied().unwrap_or(0));
-        Self { operations, hits, misses, read_bytes, written_bytes, differences }
     }
 }
 
@@ -87,32 +45,5 @@ impl Trace {
         let mut tally = Tally::default();
         self.run.iter().for_each(|step| tally.add(step.0, step.2.into()));
         tally
-    }
-
-    /// Lines that hold the store's answers in `run`, its warm-up included, against the trace.
-    pub fn comparison(&self, run: &PhaseReport) -> String {
-        let (own, answered) = (self.tally(), Tally::of(run));
-        let mut text = match own == answered {
-            true => format!("the store answered as the trace says: {own}\n"),
-            false => format!("the trace says:     {own}\nthe store answered: {answered}\n"),
-        };
-        let (left, reads) = (own.operations - answered.operations, answered.differences);
-        if left > 0 {
-            let what =
-                if run.failed() > 0 { "had no answer" } else { "remained when the run ended" };
-            text += &format!("DIFFERENT: {} {what}\n", counted(left, "operation"));
-        }
-        if reads > 0 {
-            text += &format!(
-                "DIFFERENT: {} had another answer; for equal ones, load before each run, read \
-                 linearizably, and let nothing else write or evict\n",
-                counted(reads, "read")
-            );
-        }
-        let early = answered.operations.saturating_sub(run.operations);
-        if run.warmup_seconds > 0.0 && early > 0 {
-            text += &format!("{early} of these operations are outside the measured time\n");
-        }
-        text
     }
 }
