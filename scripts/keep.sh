@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Copies a run into a form that is small enough to commit: the trials in one pack, the verdicts, the
-# report, the summary, the numbers of all figures, and the main figures. `distkv plot` makes the rest.
+# Copies a run into a form that is small enough to commit: the trials as packed JSON Lines and as CSV,
+# the verdicts, the report, the summary, the numbers of all figures, and the main figures. `distkv plot`
+# makes the rest.
 #   scripts/keep.sh RUN FOLDER      FOLDER must not exist; RUN stays as it is
 # The main figures are those with `paper = true`, or all if the run has none of these.
 set -euo pipefail
@@ -12,11 +13,16 @@ run="$1" to="$2"
 [ ! -e "$to" ] || fail "$to: exists already; give another folder"
 mkdir -p "$to/trials" "$to/figures"
 
+# One trial on each line. Results are indented, and older packs have the next one right after a "}".
 {
     for pack in "$run"/trials/*.json.gz; do gzip -dc "$pack"; done
     printf '%s\0' /dev/null "$run"/trials/*.json | xargs -0 cat
-} | gzip -9n > "$to/trials/all.json.gz"
+} | sed 's/^}{/}\n{/' | awk '
+    /^\{./ { print; next }
+    /^\}/ { print "}"; next }
+    { sub(/^ +/, ""); printf "%s", $0 }' | gzip -9n > "$to/trials/all.json.gz"
 cp "$run"/*.json "$run"/*.md "$run/report.html" "$to/"
+[ ! -f "$run/trials.csv" ] || cp "$run/trials.csv" "$to/"
 [ ! -d "$run/invalid" ] || cp -r "$run/invalid" "$to/"
 [ ! -d "$run/definitions" ] || cp -r "$run/definitions" "$to/"
 

@@ -100,7 +100,10 @@ pub fn number(text: &str, units: &[(&str, f64)]) -> Option<f64> {
     let text = text.trim();
     units.iter().find_map(|(unit, factor)| {
         let number = text.strip_suffix(unit)?.trim_end().parse::<f64>().ok()?;
-        number.is_finite().then_some(number * factor)
+        // A product such as 8.2 * 1e9 is off in its last digit.
+        let product =
+            if *factor == 1.0 { Ok(number) } else { format!("{:.14e}", number * factor).parse() };
+        product.ok().filter(|_| number.is_finite())
     })
 }
 

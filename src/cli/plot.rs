@@ -174,6 +174,11 @@ mod tests {
         assert!(keep());
         assert!(!keep(), "nothing is overwritten");
         assert_eq!(std::fs::read_dir(kept.join("trials")).unwrap().count(), 1);
+        let mut gzip = std::process::Command::new("gzip");
+        let lines = gzip.arg("-dc").arg(kept.join("trials/all.json.gz")).output().unwrap().stdout;
+        let lines = String::from_utf8(lines).unwrap();
+        let objects = lines.lines().flat_map(serde_json::from_str::<serde_json::Value>);
+        assert!(objects.count() == 2 && kept.join("trials.csv").is_file(), "{lines}");
         super::run(args(&kept, &[], Some(again.clone()))).unwrap();
         for file in ["summary.md", "trials.csv", "figures/e1-throughput.svg"] {
             let read = |dir: &Path| std::fs::read_to_string(dir.join(file)).unwrap();

@@ -139,10 +139,14 @@ pub(super) fn planned(
     print_plan(&plan);
     print_done(&plan);
     plan.check()?;
-    let reasons: Option<BTreeSet<_>> =
-        plan.trials.iter().map(|one| launcher.skips(&one.config)).collect();
-    if let Some(reasons) = reasons.filter(|all| !all.is_empty() && plan.existing.is_empty()) {
-        bail!("no trial can run here: {}", Vec::from_iter(reasons).join("; "));
+    let skipped = Vec::from_iter(plan.trials.iter().filter_map(|one| launcher.skips(&one.config)));
+    let reasons = Vec::from_iter(BTreeSet::from_iter(&skipped).into_iter().cloned());
+    if !skipped.is_empty() && skipped.len() == plan.trials.len() && plan.existing.is_empty() {
+        bail!("no trial can run here: {}", reasons.join("; "));
+    }
+    for reason in reasons {
+        let count = skipped.iter().filter(|own| **own == reason).count();
+        println!("{count} of these trials will be skipped: {reason}");
     }
     Ok(plan)
 }
@@ -294,8 +298,13 @@ fn print_plan(plan: &Plan) {
     if !left_out.is_empty() {
         println!("left out, unless --only names them: {}", left_out.join(", "));
     }
-    let sizes = BTreeSet::from_iter(trials.iter().map(|trial| trial.parameters().value_bytes));
-    println!("bytes of values: {}", Vec::from_iter(sizes.iter().map(u64::to_string)).join(", "));
+    let sizes = trials.iter().map(Trial::parameters);
+    let sizes =
+        BTreeSet::from_iter(sizes.map(|one| one.value_range().unwrap_or([one.value_bytes; 2])));
+    let text = |[least, most]: [u64; 2]| {
+        if least == most { least.to_string() } else { format!("{least} to {most}") }
+    };
+    println!("bytes of values: {}", Vec::from_iter(sizes.into_iter().map(text)).join(", "));
     println!(
         "total: {} trials, {}, {} % of it measuring; it needs {} MiB of free disk",
         count,

@@ -162,7 +162,8 @@ pub fn run(
     let draft = tempfile::tempdir().map_err(|error| {
         CliError::new(format!("{error}; set TMPDIR to a temporary folder that you can write to"))
     })?;
-    request.experiments = Sweep::write(&text, draft.path())?;
+    Definitions::prices_at(&out).map_err(CliError::new)?;
+    request.experiments = Sweep::draft(&text, draft.path(), &out)?;
     let drafted = planned(&Definitions::read(&request.experiments)?, request.clone(), launcher)?;
     drop(draft);
     let wanted = args.axes.wanted();

@@ -12,6 +12,9 @@ pub const NODE: &str = "node";
 pub const NANOS_IN_SNAPSHOTS: &str = "nanos_in_snapshots";
 /// Counter: the writes that a leader answered in that time.
 pub const WRITES_IN_SNAPSHOTS: &str = "writes_in_snapshots";
+/// Counter: the time for which data has waited for the window of a peer, summed over all peers.
+#[doc(hidden)]
+pub const WINDOW_WAIT_NANOS: &str = "window_wait_nanos";
 
 /// Resources that one process used.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -7,7 +7,6 @@ use super::caption::{number_text, with_unit, y_words};
 use super::data::{Distribution, FigureData, Plot, Points, StackedBars, Surface};
 use super::stats::Estimate;
 use super::table::{tex_escaped, tex_row};
-use std::fmt::Write as _;
 
 /// Marks a point that is drawn hollow.
 const HOLLOW: &str = "\u{2020}";
@@ -67,42 +66,57 @@ impl Across {
                 }
                 if data.has_several_metrics() {
                     table.what.clone_from(&data.title);
+                    // A place on x that all rows share is part of the set-up.
+                    if table.rows.iter().all(|row| row.0.last() == table.rows[0].0.last()) {
+                        table.places.pop();
+                        table.rows.iter_mut().for_each(|row| drop(row.0.pop()));
+                    }
                 }
             }
         }
         table
     }
 
-    /// A `tabular` with booktabs' rules that fits on a page, `title` as a comment above it. Series
-    /// that do not fit side by side continue below, and of too many rows it has an even selection.
+    /// A `tabular` with booktabs' rules, `title` as a comment above it. Series that do not fit side by
+    /// side continue below, and rows that do not fit on a page continue in a further `tabular`.
     pub fn tex(&self, title: &str) -> String {
         let title = title.split_whitespace().collect::<Vec<_>>().join(" ");
         let (places, (series, _)) = (self.places.len(), self.layout());
         let letters = "l".repeat(places) + &"r".repeat(series);
-        let mut text = format!("% {title}\n\\begin{{tabular}}{{{letters}}}\n\\toprule\n");
-        let across = |words: &str| {
-            format!("\\multicolumn{{{}}}{{c}}{{{}}} \\\\\n", places + series, tex_escaped(words))
+        let (columns, what) = (places + series, tex_escaped(&self.what));
+        let tabular = |lines: String| {
+            format!(
+                "\\begin{{tabular}}{{{letters}}}\n\\toprule\n\
+                 \\multicolumn{{{columns}}}{{c}}{{{what}}} \\\\\n\
+                 {lines}\\bottomrule\n\\end{{tabular}}\n"
+            )
         };
-        text.push_str(&across(&self.what));
-        let blocks = self.series.len().div_ceil(series).max(1);
-        let step =
-            self.rows.len().div_ceil(((PAGE.1 - 2) / blocks).saturating_sub(2).max(1)).max(1);
-        for block in 0..blocks {
+        let mut pieces = Vec::new();
+        for block in 0..self.series.len().div_ceil(series).max(1) {
             let row = |place: &[String], fields: &[String]| {
                 let own = fields.iter().skip(block * series).take(series);
                 let own =
                     own.map(|field| if field.is_empty() { "-".to_owned() } else { field.clone() });
-                tex_row(&Vec::from_iter(place.iter().cloned().chain(own)))
+                tex_row(&Vec::from_iter(place.iter().cloned().chain(own))) + "\n"
             };
-            let _ = writeln!(text, "\\midrule\n{}\n\\midrule", row(&self.places, &self.series));
-            for (place, fields) in self.rows.iter().step_by(step) {
-                let _ = writeln!(text, "{}", row(place, fields));
+            for rows in self.rows.chunks(PAGE.1 - 4) {
+                let rows = String::from_iter(rows.iter().map(|(place, fields)| row(place, fields)));
+                pieces.push(format!(
+                    "\\midrule\n{}\\midrule\n{rows}",
+                    row(&self.places, &self.series)
+                ));
             }
         }
-        if step > 1 {
-            text.push_str(&across(&format!("One row in {step}; the CSV file has all.")));
-        }
-        text + "\\bottomrule\n\\end{tabular}\n"
+        let pieces = if self.is_long() { pieces } else { vec![pieces.concat()] };
+        format!(
+            "% {title}\n{}",
+            Vec::from_iter(pieces.into_iter().map(tabular)).join("\n\\medskip\n")
+        )
+    }
+
+    /// True if [`Self::tex`] is longer than a page.
+    pub(crate) fn is_long(&self) -> bool {
+        self.series.len().div_ceil(self.layout().0) * (self.rows.len() + 2) > PAGE.1 - 2
     }
 
     /// Approximate width of [`Self::tex`] in letters.
@@ -208,6 +222,9 @@ fn estimate(estimate: &Estimate) -> String {
         (Some(low), Some(high)) => {
             format!("{median} ({}-{})", number_text(low), number_text(high))
         }
+        (Some(_) | None, _) if estimate.value().fract() == 0.0 => {
+            format!("{:.0}", estimate.value())
+        }
         (Some(_) | None, _) => median,
     }
 }
@@ -215,6 +232,15 @@ fn estimate(estimate: &Estimate) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn rows_beyond_a_page_go_on_in_further_tables() {
+        let mut table = Across { places: vec!["at".to_owned()], ..Across::default() };
+        (0..100).for_each(|at| table.put(vec![format!("row{at}")], "craft", "1".to_owned()));
+        let tex = table.tex("T");
+        assert!((0..100).all(|at| tex.contains(&format!("\nrow{at} & 1"))), "{tex}");
+        assert!(table.is_long() && tex.matches("\\begin{tabular}").count() == 3, "{tex}");
+    }
 
     #[test]
     fn a_series_that_begins_late_leaves_its_first_fields_open() {

@@ -1,33 +1,33 @@
-//! Summarises the experiment `kernel-links`, which compares our link emulator with links that the
-//! kernel limits. For each rate it counts the points at which the two agree.
+//! The answer of an experiment that asks whether two things agree, such as our link emulator and links
+//! that the kernel limits. For each panel it counts the ratios that are near 1.
 
 use crate::caption::doubt;
 use crate::data::{FigureData, Plot, short};
 
-const ID: &str = "E20";
-/// The emulator agrees with the kernel if their ratio is this near to 1.
-const TOLERANCE: f64 = 0.1;
-
-/// A sentence for each figure, on a line of its own; None unless they are of that experiment.
-pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Option<String> {
-    let own = figures.filter(|data| data.experiment == ID && data.adjusted.ratio);
-    let lines = Vec::from_iter(own.filter_map(sentence));
+/// A line for each figure of ratios with panels, which counts those within `tolerance` of 1.
+pub(crate) fn findings<'a>(
+    figures: impl Iterator<Item = &'a FigureData>,
+    tolerance: f64,
+) -> Option<String> {
+    let own = figures.filter(|data| data.adjusted.ratio);
+    let lines = Vec::from_iter(own.filter_map(|data| sentence(data, tolerance)));
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
-fn sentence(figure: &FigureData) -> Option<String> {
+fn sentence(figure: &FigureData, tolerance: f64) -> Option<String> {
     let Plot::Facets(facets) = &figure.plot else { return None };
     let of_rate = facets.iter().filter_map(|facet| {
         let ratios = || facet.data.ratios.iter().map(|point| point.ratio.value());
-        let near = ratios().filter(|ratio| (ratio - 1.0).abs() <= TOLERANCE).count();
+        let near = ratios().filter(|ratio| (ratio - 1.0).abs() <= tolerance).count();
         let [least, most] = [ratios().reduce(f64::min)?, ratios().reduce(f64::max)?].map(short);
         let (all, rate) = (ratios().count(), &facet.name);
         Some(format!("{near} of {all} points at {rate} (ratios of {least} to {most})"))
     });
     Some(format!(
-        "In {}, the emulator is within {:.0} % of the kernel at {}{}.",
+        "In {}, the ratio to {} is within {:.0} % of 1 at {}{}.",
         crate::caption::what(&figure.metric),
-        100.0 * TOLERANCE,
+        crate::caption::baseline(figure),
+        100.0 * tolerance,
         Vec::from_iter(of_rate).join(", "),
         doubt(figure)
     ))
@@ -39,6 +39,8 @@ mod tests {
     use distkv_experiment::Experiment;
     use distkv_experiment::sample::sample;
     use distkv_experiment::trial::{Shaper, TrialKind};
+
+    const ID: &str = "E20";
 
     #[test]
     fn points_are_counted_by_rate() {
@@ -56,10 +58,10 @@ mod tests {
                 result
             });
         let figures = crate::figure::data_of(&[experiment], &Vec::from_iter(results)).unwrap();
-        let text = findings(figures.iter()).unwrap();
+        let text = findings(figures.iter(), 0.1).unwrap();
         assert_eq!(
             text.lines().next().unwrap(),
-            "In throughput, the emulator is within 10 % of the kernel at \
+            "In throughput, the ratio to kernel is within 10 % of 1 at \
              15 of 15 points at 10 Mbit/s (ratios of 1.00 to 1.00), \
              15 of 15 points at 200 Mbit/s (ratios of 1.00 to 1.00), \
              9 of 15 points at 1000 Mbit/s (ratios of 1.00 to 1.50)."

@@ -58,6 +58,9 @@ pub struct Answer {
     /// The time that an answer is expected to take, if the budget ran out before.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub more_seconds: Option<u64>,
+    /// True if the run's profile does not ask it, so that it gets no repeats and is not shown.
+    #[serde(rename = "aside", skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_aside: bool,
     /// The points and the number of further pairs for which that time is needed.
     #[serde(skip)]
     pub(crate) more: Option<(Vec<Parameters>, usize)>,
@@ -76,7 +79,10 @@ impl Claims {
             self.decide_fixed(&found, |claim| efforts.precision(&claim.experiment).is_none());
         let answer = |((claim, found), fixed): ((&Claim, &Found<'_>), Decided)| {
             let wording = wordings.get(&claim.id).cloned().unwrap_or_default();
+            let asked = efforts.0.get(&claim.experiment).and_then(|effort| effort.claims.as_ref());
+            let is_it = |name: &String| *name == claim.id || Some(name) == wording.name.as_ref();
             let mut answer = Answer {
+                is_aside: asked.is_some_and(|names| !names.iter().any(is_it)),
                 outcome: outcome_of(fixed.verdict),
                 decided: fixed,
                 name: wording.name,

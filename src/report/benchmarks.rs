@@ -75,6 +75,7 @@ fn read(file: &Path, name: &str) -> Result<TrialResult, String> {
         (report.is_dry_run, " (dry run)"),
         (report.interrupted.is_some(), " (interrupted)"),
         (!last.invalid.is_empty(), " (invalid)"),
+        (last.counts.get(crate::quantity::TRACE_DIFFERENCES) > Some(&0), " (unlike its trace)"),
     ];
     let label =
         marks.iter().filter(|mark| mark.0).fold(name.to_owned(), |label, mark| label + mark.1);

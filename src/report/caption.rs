@@ -1,17 +1,16 @@
-//! Texts from the data of a figure: a sentence that says what it shows, its method for the caption, and
-//! a footnote that explains its marks.
+//! The method of a figure in words: its set-up, its statistics and the meaning of its marks. Also the
+//! words for its metrics and numbers.
 
 pub use crate::old_names::caption::*;
 
 use super::data::{
-    Distribution, EXACT, FigureData, HOLLOW, IN_TURNS, Origin, POOLED, Plot, Point, Points, Ratio,
-    StackedBars, Surface, TOO_FEW, Timeline, ratio_text,
+    EXACT, FigureData, HOLLOW, IN_TURNS, Origin, POOLED, Plot, Point, Points, TOO_FEW, Timeline,
 };
 use super::metric::{Metric, Unit};
-use super::remarks::{BEHIND, BEYOND_BOUND, NOT_STARTED};
+use super::remarks::{BEHIND, BEYOND_BOUND, NOT_JUDGED, NOT_STARTED};
 use super::stats::{Estimate, RANGE_BELOW, TRIALS_MIN};
+use distkv_experiment::Parameter;
 use distkv_experiment::conditions::is_distortion;
-use std::cmp::Ordering;
 
 /// A metric in words, for an axis or a sentence; without its unit.
 pub fn what(metric: &Metric) -> String {
@@ -42,7 +41,12 @@ pub(crate) fn baseline(data: &FigureData) -> &str {
     whole.split(NAMELY).next().unwrap_or(whole)
 }
 
-/// It begins that list.
+/// True if the rivals of the figure have baselines of different sizes.
+pub(crate) fn has_several_baselines(data: &FigureData) -> bool {
+    data.baseline.as_deref().is_some_and(|whole| whole != baseline(data))
+}
+
+/// It begins the list of baselines.
 pub(crate) const NAMELY: &str = " (namely ";
 
 /// Words with their unit in brackets. The units `B/B` and `x` are left out: the words imply them.
@@ -67,7 +71,7 @@ const LARGER_UNITS: [(Unit, f64, &str); 5] = [
     (Unit::Microseconds, 1e3, "ms"),
 ];
 
-/// The method of a figure, for its caption: the set-up, the statistics, remarks on the trials, and
+/// The whole method of a figure, for the report: the set-up, the statistics, remarks on the trials, and
 /// the footnote.
 pub fn note(data: &FigureData) -> String {
     let origin = &data.origin;
@@ -90,8 +94,9 @@ pub fn note(data: &FigureData) -> String {
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
         parts.push(format!("at {}{more}: {POOLED}", first.x_text));
     }
-    let is_elsewhere =
-        |remark: &str| [NOT_STARTED, BEHIND, IN_TURNS].contains(&remark) || is_in_footnote(remark);
+    let is_elsewhere = |remark: &str| {
+        [NOT_STARTED, BEHIND, IN_TURNS, NOT_JUDGED].contains(&remark) || is_in_footnote(remark)
+    };
     for (remark, count) in origin.remarks.iter().filter(|(remark, _)| !is_elsewhere(remark)) {
         parts.push(format!("{remark} in {}", trials_text(*count)));
     }
@@ -102,6 +107,37 @@ pub fn note(data: &FigureData) -> String {
     parts.retain(|part| !part.is_empty());
     parts.join("; ")
 }
+
+/// The set-up in one sentence for a caption, without the settings that only tune the trials.
+pub(crate) fn set_up(data: &FigureData) -> String {
+    let common = &data.axes[data.axes.len() - data.set_up().len()..];
+    let main = common.iter().filter(|axis| !TUNING.contains(&axis.key.as_str()));
+    let main = Vec::from_iter(main.filter_map(|axis| Some(axis.values.first()?.0.as_str())));
+    // So is the only place on x.
+    let x = data.axes.first().filter(|x| x.values.len() == 1);
+    let x = x.and_then(|x| Parameter::named(&x.key).caption_text(&x.values[0].1));
+    let main = Vec::from_iter(x.as_deref().into_iter().chain(main));
+    let modes = Vec::from_iter(data.origin.durability.iter().map(String::as_str));
+    let unsynced = modes
+        .iter()
+        .any(|mode| *mode != "sync")
+        .then(|| format!("durability {}", modes.join(" or ")));
+    let parts = [main.join(", "), unsynced.unwrap_or_default(), statistics(data), footnote(data)];
+    let parts = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty()));
+    format!("Set-up: {}.", parts.join("; "))
+}
+
+const TUNING: [&str; 9] = [
+    "records",
+    "warmup_ms",
+    "duration_ms",
+    "interval_ms",
+    "cache_bytes",
+    "datagram_bytes",
+    "links",
+    "baseline_by",
+    "trace_operations",
+];
 
 /// What the figure's numbers are, and of how many trials.
 fn statistics(data: &FigureData) -> String {
@@ -158,7 +194,7 @@ pub(crate) fn footnote(data: &FigureData) -> String {
         parts.push("broken bars go on beyond the axis".to_owned());
     }
     if origin.simulated {
-        parts.push("sim, dotted: simulated".to_owned());
+        parts.push("sim: simulated".to_owned());
     }
     if !data.absent.is_empty() {
         parts.push(format!("no valid trial: {}", data.absent.join(", ")));
@@ -225,240 +261,28 @@ pub(crate) fn trials_text(count: usize) -> String {
     if count == 1 { "one trial".to_owned() } else { format!("{count} trials") }
 }
 
-/// One sentence that says what the figure shows, from the data alone.
+/// What the figure shows, from the data alone.
 pub fn sentence(data: &FigureData) -> String {
-    let subject = match &panels(data)[0].plot {
-        _ if data.has_several_metrics() => "By panel".to_owned(),
-        Plot::Stacked(bars) => capitalised(&bars.y_label),
-        Plot::Points(_)
-        | Plot::Timeline(_)
-        | Plot::Distributions(_)
-        | Plot::Surface(_)
-        | Plot::Facets(_) => capitalised(&what(&data.metric)),
-    };
-    let text = plot_text(data);
-    // If all points have one trial, the text says so once.
-    let (text, all) = match text.contains(SINGLE) && data.origin.trials_max == 1 {
-        true => (text.replace(SINGLE, ""), "; one trial each"),
-        false => (text, ""),
-    };
-    format!("{subject}: {text}{all}{}.", doubt(data))
+    crate::sentences::answer(data)
 }
 
-fn plot_text(data: &FigureData) -> String {
-    match &data.plot {
-        Plot::Points(points) if !data.ratios.is_empty() => over_baseline(data, points),
-        Plot::Points(points) => levels(data, points),
-        Plot::Stacked(bars) => largest_parts(bars),
-        Plot::Timeline(timelines) => timeline_text(&data.metric, timelines),
-        Plot::Distributions(all) => distribution_text(&data.metric, all),
-        Plot::Surface(surface) => surface_text(surface),
-        Plot::Facets(all) => {
-            let each = all.iter().map(|one| format!("[{}] {}", one.name, plot_text(&one.data)));
-            each.collect::<Vec<_>>().join("; ")
-        }
+/// An amount with its unit, or with a larger one.
+pub(crate) fn amount_text(amount: f64, unit: Unit) -> String {
+    let (factor, unit) = scaled(unit, amount);
+    format!("{}{unit}", number_text(amount / factor))
+}
+
+/// The factor and the text of the unit in which `amount` is shown.
+fn scaled(unit: Unit, amount: f64) -> (f64, String) {
+    match larger_unit(unit, amount) {
+        Some((factor, larger)) => (factor, format!(" {larger}")),
+        None if matches!(unit, Unit::Share | Unit::Count) => (1.0, String::new()),
+        None => (1.0, format!(" {unit}")),
     }
-}
-
-/// Text after a number without an interval.
-const SINGLE: &str = " (one trial)";
-
-/// For each series, its least and greatest ratio to the baseline, and where it passes the baseline.
-fn over_baseline(data: &FigureData, points: &Points) -> String {
-    let baseline = baseline(data);
-    let mut texts = Vec::new();
-    for line in &points.series {
-        let ratios: Vec<&Ratio> =
-            data.ratios.iter().filter(|ratio| ratio.series == line.name).collect();
-        let by_median = |a: &&&Ratio, b: &&&Ratio| a.ratio.value().total_cmp(&b.ratio.value());
-        let (Some(least), Some(most)) =
-            (ratios.iter().min_by(by_median), ratios.iter().max_by(by_median))
-        else {
-            continue;
-        };
-        let at = |ratio: &Ratio| format!("{} at {}", ratio_text(&ratio.ratio), ratio.x_text);
-        let range = if ratios.len() == 1 {
-            at(least)
-        } else {
-            format!("from {} to {}", at(least), at(most))
-        };
-        let is_number = points.categories.is_none();
-        texts.push(format!("{} {range}{}", line.name, passing(&ratios, is_number)));
-    }
-    format!("relative to {baseline}, {}", texts.join("; "))
-}
-
-/// The places where the interval excludes 1, and where the ratio passes 1.
-fn passing(ratios: &[&Ratio], is_number: bool) -> String {
-    let sides: Vec<Ordering> = ratios.iter().filter_map(|ratio| ratio.side()).collect();
-    if sides.is_empty() || sides.len() < ratios.len() {
-        return String::new();
-    }
-    let all = |wanted: Ordering| sides.iter().all(|side| *side == wanted);
-    if ratios.len() > 1 && all(Ordering::Greater) {
-        return ", above it everywhere".to_owned();
-    }
-    if ratios.len() > 1 && all(Ordering::Less) {
-        return ", below it everywhere".to_owned();
-    }
-    if all(Ordering::Equal) {
-        return ", not told apart from it".to_owned();
-    }
-    let is_decided = |ratio: &&&Ratio| ratio.side() != Some(Ordering::Equal);
-    let decided: Vec<&&Ratio> = ratios.iter().filter(is_decided).collect();
-    let crossing = decided.windows(2).find_map(|pair| {
-        let is_passed = is_number && pair[0].side() != pair[1].side();
-        is_passed.then(|| format!(", passing it between {} and {}", pair[0].x_text, pair[1].x_text))
-    });
-    let undecided: Vec<&str> = ratios
-        .iter()
-        .filter(|ratio| ratio.side() == Some(Ordering::Equal))
-        .map(|ratio| ratio.x_text.as_str())
-        .collect();
-    let mut text = crossing
-        .or_else(|| if is_number { from_on(ratios, &decided) } else { None })
-        .unwrap_or_default();
-    if !undecided.is_empty() {
-        text.push_str(&format!(", not told apart at {}", undecided.join(", ")));
-    }
-    text
-}
-
-/// The text for a series that is on one side of 1 from some place on, and undecided before.
-fn from_on(ratios: &[&Ratio], decided: &[&&Ratio]) -> Option<String> {
-    let side = decided.first()?.side()?;
-    let is_all = decided.iter().all(|ratio| ratio.side() == Some(side));
-    let last = ratios.get(ratios.len().checked_sub(decided.len())?..)?;
-    let is_last = last.iter().all(|ratio| ratio.side() == Some(side));
-    let word = if side == Ordering::Greater { "above" } else { "below" };
-    (is_all && is_last).then(|| format!(", {word} it from {} on", last[0].x_text))
-}
-
-/// The range of each series, and its greatest distance from theory, for a figure without ratios.
-fn levels(data: &FigureData, points: &Points) -> String {
-    let unit = data.metric.unit_kind();
-    let range = |line: &super::data::Series| {
-        let by_median =
-            |a: &&super::data::Point, b: &&super::data::Point| a.y.value().total_cmp(&b.y.value());
-        let least = line.points.iter().min_by(by_median)?;
-        let most = line.points.iter().max_by(by_median)?;
-        let at = |point: &super::data::Point| {
-            format!("{} at {}", estimate_text(&point.y, unit), point.x_text)
-        };
-        Some(match least.x_text == most.x_text {
-            true => format!("{} {}", line.name, at(least)),
-            false => format!("{} from {} to {}", line.name, at(least), at(most)),
-        })
-    };
-    let mut texts: Vec<String> = points.series.iter().filter_map(range).collect();
-    if let [bound] = points.bounds.as_slice() {
-        let all = points.series.iter().flat_map(|line| &line.points);
-        let over = all.filter_map(|point| {
-            let is_here = |at: &&(f64, f64)| (at.0 - point.x).abs() < 1e-9;
-            let theory = bound.points.iter().find(is_here)?.1;
-            (theory != 0.0).then(|| (point.y.value() / theory - 1.0, point.x_text.clone()))
-        });
-        let furthest = over.max_by(|a, b| a.0.abs().total_cmp(&b.0.abs()));
-        if let Some((share, at)) = furthest {
-            texts.push(format!("furthest from {} by {:+.1} % at {at}", bound.name, 100.0 * share));
-        }
-    }
-    texts.join("; ")
-}
-
-/// The largest part of each bar at the ends of the axis.
-fn largest_parts(bars: &StackedBars) -> String {
-    let last = bars.categories.len().saturating_sub(1);
-    let ends = bars.stacks.iter().filter(|stack| stack.category == 0 || stack.category == last);
-    let texts = ends.filter_map(|stack| {
-        let parts = stack.parts.iter().zip(&bars.parts);
-        let measured = parts.filter_map(|(part, name)| Some((part.as_ref()?.value(), &name.name)));
-        let (height, name) = measured.max_by(|a, b| a.0.total_cmp(&b.0))?;
-        let sum = stack.total.value();
-        let share = if sum > 0.0 { 100.0 * height / sum } else { 0.0 };
-        let with = match bars.bars.len() {
-            1 => String::new(),
-            _ => format!(" with {}", bars.bars[stack.bar]),
-        };
-        let (sum, at) = (number_text(sum), &bars.categories[stack.category]);
-        Some(format!("{name} is {share:.0} % of {sum}{with} at {at}"))
-    });
-    texts.collect::<Vec<_>>().join("; ")
-}
-
-/// The median of each time line before the first event, and its worst value after that event.
-fn timeline_text(metric: &Metric, timelines: &[Timeline]) -> String {
-    let more = metric.more_is_better() == Some(true);
-    let texts = timelines.iter().map(|timeline| {
-        let first_event = timeline.events.first();
-        let until = first_event.map_or(f64::INFINITY, |event| event.0);
-        let medians = |is_after: bool| {
-            let wanted = timeline.points.iter().filter(|p| (p.to_seconds > until) == is_after);
-            wanted.map(|point| (point.y.value(), point.from_seconds)).collect::<Vec<_>>()
-        };
-        let (before, after) = (medians(false), medians(true));
-        let values: Vec<f64> = before.iter().map(|point| point.0).collect();
-        let level = super::stats::median(&values).map(number_text);
-        let by_value = |a: &&(f64, f64), b: &&(f64, f64)| a.0.total_cmp(&b.0);
-        let worst =
-            if more { after.iter().min_by(by_value) } else { after.iter().max_by(by_value) };
-        match (level, first_event, worst) {
-            (Some(level), Some((_, event)), Some((worst, at))) => {
-                let worst = number_text(*worst);
-                format!("{} {level} until '{event}', at worst {worst} at {at:.1} s", timeline.name)
-            }
-            (Some(level), _, _) => format!("{} {level} in the median", timeline.name),
-            (None, _, _) => format!("{} has no interval before the first event", timeline.name),
-        }
-    });
-    format!("in {}, {}", metric.unit_kind(), texts.collect::<Vec<_>>().join("; "))
-}
-
-fn distribution_text(metric: &Metric, all: &[Distribution]) -> String {
-    let unit = metric.unit_kind();
-    let texts = all.iter().map(|one| {
-        let median = estimate_text(&one.median, unit);
-        let most = one.values.last().copied().unwrap_or_default();
-        let high = one.quantile(0.99);
-        // The p99 of fewer than a hundred samples is the greatest one, so the text says "at most".
-        if one.values.len() < 100 {
-            return format!("{} median {median}, at most {} {unit}", one.name, number_text(most));
-        }
-        format!("{} median {median}, p99 {} {unit}", one.name, number_text(high))
-    });
-    texts.collect::<Vec<_>>().join("; ")
-}
-
-fn surface_text(surface: &Surface) -> String {
-    let by_median = |a: &&super::data::Cell, b: &&super::data::Cell| {
-        a.ratio.value().total_cmp(&b.ratio.value())
-    };
-    let at = |cell: &super::data::Cell| {
-        let (x, y) = (&surface.xs[cell.x].1, &surface.ys[cell.y].1);
-        format!("{} at {x} and {y}", ratio_text(&cell.ratio))
-    };
-    let least = surface.cells.iter().min_by(by_median).map(at).unwrap_or_default();
-    let most = surface.cells.iter().max_by(by_median).map(at).unwrap_or_default();
-    let crossings = surface.crossings();
-    let passes = match crossings.first() {
-        None if surface.is_on_one_side() => "the median never passes 1".to_owned(),
-        None => format!("the median passes 1 only along the {}", surface.y_label),
-        Some(_) => {
-            let each = crossings.iter().map(|(x, y)| format!("{} at {y}", number_text(*x)));
-            let each = each.collect::<Vec<_>>().join(", ");
-            format!("break-even near {each}, in {}", surface.x_label)
-        }
-    };
-    let (series, baseline) = (&surface.series, &surface.baseline);
-    format!("{series} over {baseline} from {least} to {most}; {passes}")
 }
 
 pub(crate) fn estimate_text(estimate: &Estimate, unit: Unit) -> String {
-    let (factor, unit) = match larger_unit(unit, estimate.value()) {
-        Some((factor, larger)) => (factor, format!(" {larger}")),
-        None if unit == Unit::Share => (1.0, String::new()),
-        None => (1.0, format!(" {unit}")),
-    };
+    let (factor, unit) = scaled(unit, estimate.value());
     let text = |amount: f64| number_text(amount / factor);
     let median = text(estimate.value());
     match (estimate.low, estimate.high) {

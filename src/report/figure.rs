@@ -10,6 +10,7 @@ use super::draw::Theme;
 use super::result::{ResultError, TrialResult, write_atomically};
 use super::table::Table;
 use distkv_experiment::spec::Experiment;
+use distkv_experiment::spec::catalogue::Catalogue;
 use std::path::Path;
 use thiserror::Error;
 
@@ -61,22 +62,37 @@ pub(crate) fn write_all(
     Ok(())
 }
 
-/// The data of all figures of `experiments` for which `results` have points.
+/// Like [`listed_data`], with the catalogue of the built-in experiments.
 pub(crate) fn data_of(
     experiments: &[Experiment],
+    results: &[TrialResult],
+) -> Result<Vec<FigureData>, FigureError> {
+    listed_data((experiments, &crate::findings::built_in_catalogue()), results)
+}
+
+/// The data of all figures of `experiments` for which `results` have points.
+pub(crate) fn listed_data(
+    (experiments, catalogue): (&[Experiment], &Catalogue),
     results: &[TrialResult],
 ) -> Result<Vec<FigureData>, FigureError> {
     let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
     let mut all = Vec::new();
     for experiment in experiments {
+        let (entry, first) = (catalogue.get(&experiment.id), all.len());
         for spec in &experiment.figures {
             let mixed =
                 |Mixed { one, other }| FigureError::Mixed { id: spec.id.clone(), one, other };
             let plain = FigureData::of(experiment, spec, &rows).map_err(mixed)?;
-            all.extend(crate::choices::rivals::figure(experiment, spec, &rows).or(plain));
+            let panels = entry.and_then(|entry| entry.panels.get(&spec.id));
+            let panelled =
+                panels.and_then(|all| crate::panels::figure(experiment, (spec, all), &rows));
+            all.extend(panelled.or(plain));
+        }
+        // The thesis has measured only the set-up of the file.
+        if entry.is_some_and(|entry| entry.is_beside_thesis) && experiment.overridden.is_empty() {
+            all[first..].iter_mut().for_each(crate::thesis::add_published);
         }
     }
-    crate::thesis::add_published(experiments, &mut all);
     Ok(all)
 }
 

@@ -1,16 +1,16 @@
 //! The directory `paper/`: the selected figures as PDF with their tables, and a LaTeX file that
 //! includes them all.
 //!
-//! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. Title
-//! and method of a figure become its caption.
+//! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. A caption
+//! has the title of its figure, the finding and the set-up.
 
 use super::across::Across;
 use super::caption::note;
 use super::data::FigureData;
 use super::draw;
 use super::figure::FigureError;
-use super::findings::shown;
 use super::result::{ResultError, write_atomically};
+use super::sentences::caption;
 use super::table::tex_escaped;
 use distkv_experiment::figure_spec::Width;
 use std::collections::BTreeSet;
@@ -103,8 +103,7 @@ pub(crate) fn fallbacks(all: &str) -> String {
 
 /// The text of `main.tex`, which includes every figure with its caption and its table.
 pub fn main_tex(figures: &[FigureData]) -> String {
-    let words =
-        |data: &FigureData| [Across::of(data).tex(&data.title), shown(data), note(data)].concat();
+    let words = |data: &FigureData| [Across::of(data).tex(&data.title), caption(data)].concat();
     let mut text = format!(
         "% Written by distkv plot --paper. Compile with: pdflatex main.tex\n\
          \\documentclass[twocolumn]{{article}}\n\\usepackage[T1]{{fontenc}}\n\
@@ -114,9 +113,7 @@ pub fn main_tex(figures: &[FigureData]) -> String {
     );
     for (index, data) in figures.iter().enumerate() {
         let id = &data.id;
-        let says = tex_escaped(&shown(data));
-        let caption =
-            format!("{}. {says} Method: {}.", tex_escaped(&data.title), tex_escaped(&note(data)));
+        let caption = tex_escaped(&format!("{}. {}", data.title, caption(data)));
         // The environments with a star span both columns.
         let (star, width) = match data.adjusted.width {
             Width::Column => ("", "\\columnwidth"),
@@ -128,6 +125,16 @@ pub fn main_tex(figures: &[FigureData]) -> String {
              \\caption{{{caption}}}\n\\label{{fig:{id}}}\n\\end{{figure{star}}}\n"
         );
         let table = Across::of(data);
+        if table.is_long() {
+            // A float cannot go on over several pages.
+            let _ = write!(
+                text,
+                "\\onecolumn\n\
+                 The points of Figure~\\ref{{fig:{id}}}, with intervals in brackets.\n\n\
+                 {{\\footnotesize\\input{{{id}.tex}}}}\n\\twocolumn\n"
+            );
+            continue;
+        }
         let star = if table.width() <= LETTERS[0] { "" } else { "*" };
         let (before, after) = match table.width() <= LETTERS[1] {
             true => ("\\footnotesize\n", ""),

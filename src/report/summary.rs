@@ -10,7 +10,7 @@ use super::remarks::{
     BEYOND_BOUND, STOLEN, VIOLATION, distortions, remarks, unlike_trace, violation,
 };
 use super::result::TrialResult;
-use super::{cost_table, findings, model_error, noise_floor};
+use super::{cost_table, findings, model_error, noise_floor, sentences};
 use distkv_bench::Phase;
 use distkv_experiment::spec::Experiment;
 use std::collections::BTreeMap;
@@ -121,7 +121,7 @@ pub(crate) fn listed(
                 text,
                 "- [{}](figures/{id}.svg): {} Method: {}.",
                 escaped(&data.title),
-                escaped(&findings::shown(data)),
+                escaped(&sentences::answer(data)),
                 escaped(&note(data))
             );
         }
@@ -190,7 +190,7 @@ pub fn brief(figures: &[FigureData]) -> String {
 
 /// A line per figure.
 pub(crate) fn sentences(figures: &[FigureData]) -> String {
-    figures.iter().map(|data| format!("{}: {}\n", data.id, findings::shown(data))).collect()
+    figures.iter().map(|data| format!("{}: {}\n", data.id, sentences::answer(data))).collect()
 }
 
 #[cfg(test)]

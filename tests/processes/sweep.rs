@@ -177,7 +177,7 @@ fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
     assert!(folder.run(&format!("{line} --x loss"), 1).contains("vary only these: code"));
     assert!(folder.run(&format!("{line} --metric heal_ms"), 1).contains("no such number"));
     let said = folder.run(&format!("{line} --x k"), 0);
-    assert!(said.contains("With the code 2+1, the throughput of coded (sim) is "), "{said}");
+    assert!(said.contains("by-k: Against the throughput of copies with as many"), "{said}");
     assert_eq!(folder.column("r/figures/sweep-gain-by-k.csv", "k"), ["2", "3", "4"]);
     assert!(folder.read("r/figures/sweep-gain.tex").contains("3 for 2+1, 5 for 3+2, 5 for 4+2"));
     assert_ne!(

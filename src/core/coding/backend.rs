@@ -73,7 +73,9 @@ impl NamedBackend {
         self.name() == "reed-solomon-simd"
     }
 
-    pub(super) fn open(self, code: Code) -> Box<dyn ErasureCode> {
+    /// The library alone, for a code with k > 1 and m > 0.
+    #[doc(hidden)]
+    pub fn open(self, code: Code) -> Box<dyn ErasureCode> {
         (TABLE[self.0].open)(code)
     }
 }

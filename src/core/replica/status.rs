@@ -6,6 +6,7 @@ use crate::kv::{
     ChangeStatus, Doubt, MemberStatus, NodeStatus, PeerStatus, Role, SealStatus, Standing,
 };
 use crate::paxos::{self, RoleName};
+use crate::resources::WINDOW_WAIT_NANOS;
 use crate::time::Instant;
 use crate::transport::TransportStats;
 use crate::types::{Ballot, NodeId, Slot, Writer};
@@ -85,6 +86,11 @@ impl Replica {
             ("repaired_values", storage.repaired_count, "Values whose shards were repaired."),
             ("reclaimed_slots", storage.reclaimed_count, ""),
             (LATE_SHARD_REQUESTS, self.paxos.late_request_count(), ""),
+            (
+                WINDOW_WAIT_NANOS,
+                self.transport.window_wait().as_nanos().try_into().unwrap_or(u64::MAX),
+                "",
+            ),
             ("cache_hits", cache_hits, ""),
             ("cache_misses", cache_misses, ""),
         ];

@@ -79,6 +79,8 @@ struct LocalEnd {
     event_bytes: usize,
     /// Reassembly charge of all peers' incomplete messages.
     held_bytes: u64,
+    /// The time for which data has waited for a window or the pace, summed over all peers.
+    window_wait: Duration,
 }
 
 impl LocalEnd {
@@ -141,6 +143,7 @@ impl Transport {
         let binding = wire::binding_of(config.cluster_id);
         Self {
             shared: LocalEnd {
+                window_wait: Duration::ZERO,
                 config,
                 local_epoch,
                 binding,
@@ -413,6 +416,11 @@ impl Transport {
     /// Number of invalid frames since the start.
     pub(crate) fn invalid_frames(&self) -> u64 {
         self.shared.stats.invalid_frames
+    }
+
+    /// The time for which data has waited for a window or the pace, summed over all peers.
+    pub(crate) const fn window_wait(&self) -> Duration {
+        self.shared.window_wait
     }
 
     /// Counters since the start.

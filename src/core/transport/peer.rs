@@ -65,6 +65,8 @@ pub(super) struct Peer {
     /// Number of datagrams that may be sent although the window is full.
     probes: u8,
     paced_until: Option<Instant>,
+    /// The time since which data has waited for the window or the pace.
+    held_since: Option<Instant>,
     /// A datagram that did not fit the segment size of the last batch.
     carry: Option<Vec<u8>>,
     /// A datagram that is to be sent a second time.
@@ -108,6 +110,7 @@ impl Peer {
             last_part: now,
             is_unreachable: false,
             probes: 0,
+            held_since: None,
             paced_until: None,
             carry: None,
             copy: None,

@@ -1,14 +1,21 @@
-//! Measures the erasure code alone, in this process on one core (E7).
+//! Measures an erasure code without a cluster, in this process on one core.
 //!
-//! It measures anything with the trait [`Codec`]. Before the measurement, encoding and decoding
-//! must return the payload; otherwise the trial fails.
+//! It measures anything with the trait [`Codec`], which makes shards and values as a node does. For a
+//! backend it also measures the library alone. Before the measurement, encoding and decoding must
+//! return the payload; otherwise the trial fails.
 
+use super::time_slices::Seat;
 use crate::model::error::{TrialError, failed};
+use crate::model::quantity;
 use crate::model::result::{CodecResult, TrialOutcome};
+use crate::model::result::{LIBRARY_PHASE, PhaseResult};
+use crate::model::stats::median;
 use crate::model::trial::{Parameters, TrialConfig};
 use distkv_bench::CancelFlag;
+use distkv_core::coding::ErasureCode;
 use distkv_core::coding::{Coder, NamedBackend};
 use distkv_core::rng::Rng;
+use distkv_core::types::ShardSet;
 use distkv_core::types::{Bytes, Code, Shard};
 use std::hint::black_box;
 use std::time::{Duration, Instant};
@@ -32,7 +39,7 @@ impl Codec for Coder {
     }
 }
 
-/// Measures `codec` for a trial of kind `codec`: first encoding, then decoding, each for the
+/// Measures `codec` for a trial of kind `codec`: encoding and decoding in turns, each for the
 /// trial's duration after a warm-up of a tenth of it. `value_bytes` is the size of a shard.
 ///
 /// # Errors
@@ -43,7 +50,7 @@ pub fn measure(
     trial: &TrialConfig,
     cancel: &CancelFlag,
 ) -> Result<TrialOutcome, TrialError> {
-    CodecPlan::of(&trial.typed())?.measure(codec, cancel)
+    CodecPlan::of(&trial.typed())?.measure(codec, None, None, cancel)
 }
 
 /// All that a trial of kind `codec` takes from its parameters.
@@ -67,51 +74,102 @@ impl CodecPlan {
         })
     }
 
-    /// Measures the backend that the plan names.
-    pub(super) fn run(&self, cancel: &CancelFlag) -> Result<TrialOutcome, TrialError> {
+    /// Measures the backend that the plan names. With a `seat`, it takes turns with other trials.
+    pub(super) fn run(
+        &self,
+        seat: Option<&Seat>,
+        cancel: &CancelFlag,
+    ) -> Result<TrialOutcome, TrialError> {
         let backend: NamedBackend = self.backend.parse().map_err(failed)?;
         backend.check_processor().map_err(failed)?;
-        self.measure(&mut Coder::named(backend, self.code), cancel)
+        let library = (self.code.k() > 1 && self.code.m() > 0).then(|| backend.open(self.code));
+        self.measure(&mut Coder::named(backend, self.code), library, seat, cancel)
     }
 
     fn measure(
         &self,
         codec: &mut dyn Codec,
+        mut library: Option<Box<dyn ErasureCode>>,
+        seat: Option<&Seat>,
         cancel: &CancelFlag,
     ) -> Result<TrialOutcome, TrialError> {
-        let Self { code, shard_bytes, time, seed, .. } = *self;
-        let payload_bytes = shard_bytes * usize::from(code.k());
-        let mut contents = vec![0; payload_bytes];
+        let Self { code, shard_bytes, seed, .. } = *self;
+        let (k, lost) = (usize::from(code.k()), code.m().min(code.k()));
+        let mut contents = vec![0; shard_bytes * k];
         Rng::new(seed).fill(&mut contents);
         let payload = Bytes::from(contents);
-        let survivors = survivors(codec.encode(&payload), code);
-        let back = codec.decode(payload_bytes, &survivors).map_err(failed)?;
-        if back != payload {
+        let shards = codec.encode(&payload);
+        let survivors = survivors(shards.clone(), code);
+        if codec.decode(payload.len(), &survivors).map_err(failed)? != payload {
             return Err(failed(format!("{} at {code} gives back other bytes", self.backend)));
         }
-        let mut encode = || {
-            black_box(codec.encode(black_box(&payload)));
+        let data = Vec::from_iter(shards.iter().take(k).map(|shard| &shard.bytes[..]));
+        let held = |index| survivors.iter().find(|shard| shard.index == index);
+        let present = Vec::from_iter((0..code.n()).map(|index| Some(&held(index)?.bytes[..])));
+        let mut buffers = vec![vec![0; data[0].len()]; code.m().into()];
+        let mut out = Vec::from_iter(buffers.iter_mut().map(Vec::as_mut_slice));
+        let count = if library.is_some() { 4 } else { 2 };
+        let mut work = |index: usize| {
+            match (index, &mut library) {
+                (0, _) => drop(black_box(codec.encode(black_box(&payload)))),
+                (2, Some(library)) => library.encode(black_box(&data), &mut out),
+                (3, Some(library)) => {
+                    let first = ShardSet::first(lost.into());
+                    library.recover(black_box(&present), first, &mut out[..lost.into()]);
+                }
+                _ => drop(black_box(
+                    codec.decode(payload.len(), black_box(&survivors)).map_err(failed)?,
+                )),
+            }
             Ok(())
         };
-        repeat(time / 10, cancel, &mut encode)?;
-        let (encodes, encode_seconds) = repeat(time, cancel, &mut encode)?;
-        let mut decode = || {
-            let back = codec.decode(payload_bytes, black_box(&survivors));
-            black_box(back.map_err(TrialError::Failed)?);
-            Ok(())
-        };
-        repeat(time / 10, cancel, &mut decode)?;
-        let (decodes, decode_seconds) = repeat(time, cancel, &mut decode)?;
-        let speed = |count: u64, seconds: f64| count as f64 * payload_bytes as f64 / seconds / 1e9;
+        let timed = self.in_turns(count, &mut work, seat, cancel)?;
+        let speed = |index: usize| timed[index].1 * payload.len() as f64 / 1e9;
         let result = CodecResult {
-            encode_gb_per_s: speed(encodes, encode_seconds),
-            decode_gb_per_s: speed(decodes, decode_seconds),
-            encodes,
-            decodes,
+            encode_gb_per_s: speed(0),
+            decode_gb_per_s: speed(1),
+            encodes: timed[0].0,
+            decodes: timed[1].0,
         };
-        Ok(TrialOutcome { codec: Some(result), ..TrialOutcome::default() })
+        let alone = [quantity::LIBRARY_ENCODE_SPEED, quantity::LIBRARY_DECODE_SPEED];
+        let phases = Vec::from_iter((count > 2).then(|| PhaseResult {
+            name: LIBRARY_PHASE.to_owned(),
+            numbers: alone.map(str::to_owned).into_iter().zip([speed(2), speed(3)]).collect(),
+            ..PhaseResult::default()
+        }));
+        Ok(TrialOutcome { codec: Some(result), phases, ..TrialOutcome::default() })
+    }
+
+    /// Does `count` kinds of `work` in turns. Returns how often each was done, and its median rate in a
+    /// turn, which a pause of the machine does not change.
+    fn in_turns(
+        &self,
+        count: usize,
+        work: &mut dyn FnMut(usize) -> Result<(), TrialError>,
+        seat: Option<&Seat>,
+        cancel: &CancelFlag,
+    ) -> Result<Vec<(u64, f64)>, TrialError> {
+        seat.inspect(|seat| seat.wait_for_warm_up());
+        for index in 0..count {
+            repeat(self.time / 10, cancel, &mut || work(index))?;
+        }
+        let turns = seat.map_or(TURNS, |seat| seat.wait_for_first_slice(TURNS));
+        let mut timed = vec![(0, Vec::new()); count];
+        for _ in 0..turns {
+            for (index, (done, rates)) in timed.iter_mut().enumerate() {
+                // Other work has displaced the buffers from the caches.
+                work(index)?;
+                let (times, seconds) = repeat(self.time / turns, cancel, &mut || work(index))?;
+                *done += times;
+                rates.push(times as f64 / seconds);
+            }
+            seat.inspect(|seat| seat.end_slice());
+        }
+        Ok(timed.into_iter().map(|(done, rates)| (done, median(&rates).unwrap_or(0.0))).collect())
     }
 }
+
+const TURNS: u32 = 9;
 
 /// The k shards that are left after the loss of as many data shards as possible, which is the most
 /// expensive case.
@@ -134,8 +192,10 @@ fn repeat(
         if cancel.is_cancelled() {
             return Err(TrialError::Cancelled);
         }
-        work()?;
-        count += 1;
+        // Reading the clock would take a tenth of the time for small shards.
+        let batch = 1 + count / 16;
+        (0..batch).try_for_each(|_| work())?;
+        count += batch;
         let elapsed = start.elapsed();
         if elapsed >= time {
             return Ok((count, elapsed.as_secs_f64().max(1e-9)));
@@ -177,6 +237,20 @@ mod tests {
         assert!(codec.encode_gb_per_s > 0.0 && codec.decodes > 0);
         let wrong = measure(&mut Copies { count: 3, is_correct: false }, &trial(), &cancel);
         assert!(matches!(wrong, Err(TrialError::Failed(_))));
+    }
+
+    #[test]
+    fn libraries_take_turns_and_are_also_timed_alone() {
+        let backends = ["rusty-erasure", "reed-solomon-simd"];
+        let outcomes = super::super::time_slices::side_by_side(2, 1, |index, seat| {
+            let (code, backend) = ("2+3".to_owned(), backends[index].to_owned());
+            let trial = Parameters { code, backend, value_bytes: 101, ..trial().typed() };
+            CodecPlan::of(&trial)?.run(Some(&seat), &CancelFlag::default())
+        });
+        for TrialOutcome { codec, phases, .. } in outcomes.into_iter().map(Result::unwrap) {
+            assert!(codec.unwrap().encodes >= TURNS.into());
+            assert_eq!(phases[0].numbers.values().filter(|speed| **speed > 0.0).count(), 2);
+        }
     }
 
     #[test]

@@ -91,7 +91,7 @@ impl TrialLauncher for ProcessLauncher {
             return Err(TrialError::Skipped(note));
         }
         self.site.with_links(trial, |site| match trial.kind {
-            TrialKind::Codec => codec::CodecPlan::of(trial)?.run(cancel),
+            TrialKind::Codec => codec::CodecPlan::of(trial)?.run(None, cancel),
             TrialKind::Failover => measure_failover(site, trial, dir, cancel),
             TrialKind::Rejoin | TrialKind::Replace => {
                 repair::measure(site, trial, &dir.join("cluster"), cancel)
@@ -129,6 +129,9 @@ impl TrialLauncher for ProcessLauncher {
         time_slices::side_by_side(trials.len(), trials[0].0.seed, |index, seat| {
             let (trial, dir) = trials[index];
             let trial = &trial.typed();
+            if trial.kind == TrialKind::Codec {
+                return codec::CodecPlan::of(trial)?.run(Some(&seat), cancel);
+            }
             sites[index]
                 .with_links(trial, |site| load::measure(site, trial, dir, Some(&seat), cancel))
         })

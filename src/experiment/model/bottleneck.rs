@@ -1,18 +1,21 @@
-//! What limited a trial, by the use of links, cores and disks that it measured.
+//! What limited a trial, by the use of links, cores, disks and windows that it measured.
 
 use super::quantity;
 use super::remarks::fell_behind;
 use super::result::{NodeResources, PhaseResult, TrialResult};
-use super::trial::{PlacementKind, TrialKind};
-use distkv_bench::Phase;
+use super::trial::{Parameters, PlacementKind, TrialKind};
+use distkv_bench::{Phase, nearest_count};
+use distkv_core::config::Limits;
 use distkv_core::netem::LinkModel;
+use distkv_core::resources::WINDOW_WAIT_NANOS;
 
-/// The words with which every [`limit`] begins.
+/// The words with which a [`limit`] begins, unless it is [`NOT_IDENTIFIED`].
 #[doc(hidden)]
 pub const LIMITED_BY: &str = "limited by ";
+const NOT_IDENTIFIED: &str = "limit not identified";
 /// Cores of the machine that a simulation's nodes share.
 pub(crate) const SHARED_CORES: u32 = 2;
-/// From this use on, a link or the cores are the limit.
+/// From this use on, a resource is a limit.
 const FULL: f64 = 0.8;
 
 /// What limited the throughput of a run under load; None if its use was not measured.
@@ -20,20 +23,56 @@ const FULL: f64 = 0.8;
 pub fn limit(result: &TrialResult) -> Option<&'static str> {
     let (trial, run) = (result.trial.parameters(), steady_run(result)?);
     let (link, of_link) = busiest_link(result).unwrap_or((0.0, ""));
-    let (cores, offered) = (cores_share(result, run)?, trial.offered_ops_per_s);
+    let (cores, offered) = (cores_share(result, run)?, trial.offered_rate());
     let is_served = trial.kind == TrialKind::Cluster
         && offered > 0.0
         && !fell_behind(offered, run.seconds, run.operations);
+    let is_full = |share: Option<f64>| share.is_some_and(|share| share >= FULL);
     Some(match () {
         () if is_served => "limited by the offered load",
-        () if link >= FULL && link.min(0.95) >= cores.min(0.95) => of_link,
+        () if link >= FULL && cores >= FULL => "limited by the links and the cores",
+        () if link >= FULL => of_link,
         () if cores >= FULL => "limited by the cores",
-        // Other stores do not tell for how long they wait for their disks.
-        () if !trial.measures_distkv() => "limited by the disk or too few clients",
+        // Other stores tell nothing of their waiting.
+        () if !trial.measures_distkv() => NOT_IDENTIFIED,
         () if disk_share(run).is_some_and(|share| share >= 0.5) => "limited by the disk",
+        () if is_full(window_share(&trial, run)) => "limited by the send windows",
+        () if is_full(in_flight_share(&trial, run)) => "limited by the bytes in flight",
         () if trial.kind == TrialKind::Capacity => "limited by the latency objective",
-        () => "limited by too few clients",
+        () if is_full(round_trip_share(&trial, run)) => "limited by the round trips",
+        () => NOT_IDENTIFIED,
     })
+}
+
+/// What a note names as the limit; None for any other note.
+#[doc(hidden)]
+pub fn limit_words(note: &str) -> Option<&str> {
+    note.strip_prefix(LIMITED_BY).or((note == NOT_IDENTIFIED).then_some("not identified"))
+}
+
+/// The greatest share of the time for which a node had data to send, but no room in the windows.
+fn window_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
+    let nodes = || run.nodes.iter().filter(|process| process.role == quantity::NODE);
+    let peers = if trial.is_relayed() { 1 } else { nodes().count().saturating_sub(1).max(1) };
+    let waited = nodes().filter_map(|node| node.count(WINDOW_WAIT_NANOS)).max()? as f64 / 1e9;
+    Some(waited / run.seconds / peers as f64)
+}
+
+/// The mean use of the leader's room for values that are not chosen yet, by Little's law. None unless
+/// the clients have more values than fit. Virtual time has no stages: a value stays for a round trip.
+fn in_flight_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
+    let stages = [quantity::STAGE_WIRE_US, quantity::STAGE_SYNC_US, quantity::STAGE_QUORUM_US];
+    let staged = stages.iter().filter_map(|stage| run.numbers.get(*stage)).sum::<f64>() / 1e6;
+    let seconds = staged.max(trial.round_trip_seconds(1.0) - 2e-3 * trial.client_delay_ms);
+    let room = (Limits::default().in_flight_bytes as u64).max(trial.value_bytes);
+    let bytes = run.user_bytes_written as f64 / run.seconds * seconds;
+    (trial.sessions() as u64 * trial.value_bytes > room).then(|| bytes / room as f64)
+}
+
+/// The share of the time that the clients of a closed loop spend in the added delays.
+fn round_trip_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
+    let waited = run.throughput_ops_per_s * trial.round_trip_seconds(trial.put_share());
+    (trial.offered_rate() <= 0.0).then(|| waited / trial.sessions() as f64)
 }
 
 /// The bound for the puts and gets that the run has made.
@@ -71,17 +110,27 @@ fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
         let bytes = nodes.map(sent).sum::<u64>() + run.user_bytes_written;
         return Some((share(bytes, 1.0), "limited by the shared link"));
     }
-    let uses = nodes.map(|node| {
-        let received = if model == LinkModel::Egress { 0 } else { node.bytes_received };
-        let used = share(sent(node).max(received), trial.rate_share(node.node as usize));
-        (node.leader && used >= FULL, used)
-    });
-    let (is_leaders, used) =
-        uses.max_by(|one, other| one.0.cmp(&other.0).then(one.1.total_cmp(&other.1)))?;
-    Some((
-        used,
-        if is_leaders { "limited by the leader's link" } else { "limited by a follower's link" },
-    ))
+    // A node does not count the datagrams that it receives. They have the mean size of those sent.
+    let [bytes, datagrams] =
+        [|node: &NodeResources| node.bytes_sent, |node: &NodeResources| node.datagrams_sent]
+            .map(|count| nodes.clone().map(count).sum::<u64>());
+    let headers = (datagrams * model.header_bytes() as u64) as f64 / bytes.max(1) as f64;
+    let uses = Vec::from_iter(nodes.map(|node| {
+        let received = if model == LinkModel::Egress {
+            0.0
+        } else {
+            node.bytes_received as f64 * (1.0 + headers)
+        };
+        let bytes = sent(node).max(nearest_count(received));
+        (node.leader, share(bytes, trial.rate_share(node.node as usize)))
+    }));
+    let full = Vec::from_iter(uses.iter().filter(|link| link.1 >= FULL).map(|link| link.0));
+    let words = match full[..] {
+        [true] => "limited by the leader's link",
+        [false] => "limited by a follower's link",
+        _ => "limited by the links",
+    };
+    Some((uses.iter().map(|link| link.1).reduce(f64::max)?, words))
 }
 
 /// The use of all cores, or that of one core by the busiest of our single-threaded processes.
@@ -105,4 +154,46 @@ fn disk_share(run: &PhaseResult) -> Option<f64> {
         [quantity::PUT, quantity::RMW].into_iter().filter_map(|kind| run.latency.get(kind));
     let writes: u64 = writes.map(|latency| latency.count).sum();
     Some(run.numbers.get(quantity::STAGE_SYNC_US)? * writes as f64 / waited_us)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::sample::sample;
+
+    /// The limit of `puts` of 64 KiB in a second, in which the leader has waited for each of four
+    /// windows for `waited` seconds, and one follower has received `received` bytes.
+    fn limit_of(trial: Parameters, puts: u32, waited: u64, received: u64) -> &'static str {
+        let mut result = sample("X", 0, Parameters { value_bytes: 65536, ..trial }.into(), 900);
+        let run = &mut result.phases[1];
+        (run.seconds, run.throughput_ops_per_s) = (1.0, puts.into());
+        run.user_bytes_written = u64::from(puts) * 65536;
+        run.numbers.clear();
+        let node = |node| NodeResources {
+            role: quantity::NODE.to_owned(),
+            node,
+            leader: node == 0,
+            ..Default::default()
+        };
+        run.nodes = (0..5).map(node).collect();
+        run.nodes[0].counts.insert(WINDOW_WAIT_NANOS.to_owned(), waited * 4_000_000_000);
+        run.nodes[3].bytes_received = received;
+        limit_words(limit(&result).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn only_what_was_full_is_named() {
+        let far = |clients| Parameters {
+            clients,
+            delay_ms: 43.0,
+            rate_mbit: 1000.0,
+            links: LinkModel::Duplex,
+            ..Parameters::default()
+        };
+        assert_eq!(limit_of(far(8), 90, 0, 0), "the round trips");
+        assert_eq!(limit_of(far(8), 40, 0, 0), "not identified");
+        assert_eq!(limit_of(far(256), 1400, 0, 0), "the bytes in flight");
+        assert_eq!(limit_of(far(256), 700, 1, 0), "the send windows");
+        assert_eq!(limit_of(far(256), 700, 1, 120_000_000), "a follower's link");
+    }
 }

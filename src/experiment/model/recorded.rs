@@ -62,7 +62,7 @@ impl Parameters {
 }
 
 /// The named counters of nodes. A test with real nodes checks that none is missing.
-const COUNTERS: [&str; 26] = [
+const COUNTERS: [&str; 27] = [
     "elections_won",
     "campaigns",
     "garbage_datagrams",
@@ -85,6 +85,7 @@ const COUNTERS: [&str; 26] = [
     "syncs_over_100ms",
     "turns_over_10ms",
     "turns_over_100ms",
+    distkv_core::resources::WINDOW_WAIT_NANOS,
     distkv_core::resources::NANOS_IN_SNAPSHOTS,
     distkv_core::resources::WRITES_IN_SNAPSHOTS,
     "stalls_over_10ms_in_snapshots",

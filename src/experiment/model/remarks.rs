@@ -1,7 +1,7 @@
 //! Remarks on valid trials: facts that a reader of their numbers must know.
 
 use super::bottleneck::bound_ops_per_s;
-pub use super::bottleneck::{LIMITED_BY, limit};
+pub use super::bottleneck::{LIMITED_BY, limit, limit_words};
 use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
@@ -86,13 +86,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     let config = &result.trial.parameters();
     // With faults and in a search for a capacity, falling behind is what the trial measures.
     let is_judged = config.kind == TrialKind::Cluster && config.faults.is_empty();
-    let offered = config.offered_ops_per_s;
-    let paced = config
-        .trace
-        .as_ref()
-        .filter(|trace| trace.millis > 0)
-        .map(|trace| trace.operations as f64 * 1e3 * config.trace_speed / trace.millis as f64);
-    let offered = paced.unwrap_or(offered);
+    let offered = config.offered_rate();
     let is_behind = is_judged && offered > 0.0 && fell_behind(offered, run.seconds, run.operations);
     let found = run.numbers.get(quantity::CLIENTS_COUNT).copied().unwrap_or(0.0);
     // The search doubles the number until it would exceed `clients_max`.

@@ -20,6 +20,9 @@ pub const SET_ASIDE: &str = "invalid";
 /// Folder of a results directory for valid results that were measured anew on request.
 pub const REPLACED: &str = "replaced";
 
+/// The name of the only phase of a trial of kind `codec`.
+pub(crate) const LIBRARY_PHASE: &str = "library";
+
 /// The whole result of one trial.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -37,8 +40,8 @@ pub struct TrialResult {
     /// Program, machine and time of the measurement.
     pub provenance: Provenance,
     /// The phases: `load`, then `run`. Trials of kind `failover`, `rejoin` and `replace`, and those
-    /// of the store `command`, have only `run`; trials of kind `codec`, and those that ended with an
-    /// error, have none.
+    /// of the store `command`, have only `run`. Trials of kind `codec` have at most `library`, with the
+    /// speeds of the library alone. Those that ended with an error have none.
     pub phases: Vec<PhaseResult>,
     /// Codec speeds, for a codec trial.
     pub codec: Option<CodecResult>,
@@ -104,7 +107,7 @@ pub struct Provenance {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhaseResult {
-    /// `load` or `run`.
+    /// `load`, `run` or `library`.
     pub name: String,
     /// Seconds: measured time, without the warm-up, and with the time for what followers still owed.
     pub seconds: f64,

@@ -23,6 +23,9 @@ pub struct Effort {
     /// The ids of the figures to draw, if these are not all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub figures: Option<Vec<String>>,
+    /// The names or ids of the claims to decide, if these are not all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub claims: Option<Vec<String>>,
 }
 
 impl Effort {

@@ -101,6 +101,7 @@ impl Plan {
         let reuse = if self.request.fresh { Reuse::Own } else { Reuse::All };
         let mut runner = Runner::new(reuse, &self.trials, launcher, &self.out, cancel)?;
         let left = self.request.allowed_time().saturating_sub(self.spent(&self.efforts));
+        runner.progress.questions.clone_from(&self.questions);
         runner.progress.allowed = Some(left).filter(|_| !self.open.is_empty());
         let (efforts, counted) = (self.efforts.clone(), Duration::ZERO);
         if !self.is_list {

@@ -58,6 +58,8 @@ pub struct Plan {
     pub open: BTreeSet<String>,
     /// The ids of the experiments whose trials must run whole.
     whole: BTreeSet<String>,
+    /// The question or else the title of each experiment, by its id.
+    pub(super) questions: BTreeMap<String, String>,
     /// True for a bare list of trials. Each is measured by itself, and no efforts are stored.
     pub(super) is_list: bool,
 }
@@ -123,7 +125,10 @@ impl Plan {
         };
         let whole = files.iter().filter(is_whole).map(|file| file.id.clone()).collect();
         let efforts = Efforts::read(&out)?;
+        let question =
+            |one: &Experiment| catalogue.question(&one.id).unwrap_or(&one.title).to_owned();
         let mut plan = Self {
+            questions: files.iter().map(|one| (one.id.clone(), question(one))).collect(),
             request,
             files,
             experiments,
@@ -154,6 +159,7 @@ impl Plan {
             efforts: Efforts::default(),
             open: BTreeSet::new(),
             whole: BTreeSet::new(),
+            questions: BTreeMap::new(),
             is_list: true,
         }
     }
@@ -179,6 +185,18 @@ impl Plan {
                 catalogue.get(&file.id).and_then(|entry| entry.figures(&self.request.profile));
             let is_listed = !self.request.names(file) && (is_new || effort.figures.is_some());
             effort.figures = listed.filter(|_| is_listed).map(<[String]>::to_vec);
+            // So do claims. Where repeats are fixed, further claims cost no time.
+            let has_run = self.existing.iter().any(|one| one.trial.experiment == file.id);
+            let earlier = if has_run { effort.claims.take() } else { Some(Vec::new()) };
+            let asked =
+                catalogue.get(&file.id).and_then(|entry| entry.claims_of(&self.request.profile));
+            let asked = asked.filter(|_| !self.request.names(file) && self.open.contains(&file.id));
+            effort.claims = earlier.zip(asked).map(|(earlier, asked)| {
+                let own = asked.iter().filter(|_| !self.request.is_for_claims(file)).cloned();
+                let named = self.request.claims.iter().filter(|claim| claim.experiment == file.id);
+                let all = earlier.into_iter().chain(own).chain(named.map(|claim| claim.id.clone()));
+                BTreeSet::from_iter(all).into_iter().collect()
+            });
         }
     }
 
@@ -420,6 +438,18 @@ mod tests {
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);
         assert_eq!(chosen("quick", &["E20"], &["repeats=3"]), [("E20".to_owned(), 3)]);
         assert_eq!(chosen("paper", &["equal-storage"], &[]), [("E1-storage".to_owned(), 3)]);
+    }
+
+    #[test]
+    fn a_profile_asks_its_own_claims_unless_the_experiment_is_named() {
+        let asked = |profile: &str, only: &[&str]| {
+            let (only, out) = (only.iter().map(ToString::to_string).collect(), Some("none".into()));
+            let plan =
+                Plan::new(Request { only, out, ..Request::new(profile) }, |_| false, &|_| ());
+            plan.unwrap().efforts.0["E1"].claims.clone()
+        };
+        assert_eq!(asked("quick", &[]), Some(vec!["large-puts".to_owned()]));
+        assert_eq!([asked("quick", &["value-size"]), asked("paper", &[])], [None, None]);
     }
 
     #[test]

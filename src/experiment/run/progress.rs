@@ -2,9 +2,12 @@
 //! left.
 
 use crate::machine::suspension::AwakeClock;
+use crate::model::parameters::Parameter;
 use crate::model::trial::Trial;
+use crate::model::trial::{Parameters, TrialKind};
 use distkv_store::system::quoting::abridged;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{IsTerminal as _, Write as _};
 use std::time::Duration;
@@ -15,6 +18,8 @@ pub(super) struct Progress {
     planned_count: usize,
     /// The name of every planned point, by experiment and parameters.
     names: BTreeMap<(String, String), String>,
+    /// The questions of the experiments, by their ids.
+    pub questions: BTreeMap<String, String>,
     pub clock: AwakeClock,
     /// Estimated time of the planned trials that have ended, without reused ones.
     expected_of_ended: Duration,
@@ -39,6 +44,7 @@ impl Progress {
             ended_count: 0,
             planned_count: trials.len(),
             names: trials.iter().map(point).zip(names(trials)).collect(),
+            questions: BTreeMap::new(),
             clock: AwakeClock::start(),
             expected_of_ended: Duration::ZERO,
             expected_of_rest: super::estimated_time(trials),
@@ -85,8 +91,9 @@ impl Progress {
     }
 
     fn name(&self, trial: &Trial) -> String {
-        let name = self.names.get(&point(trial)).unwrap_or(&trial.experiment);
-        format!("{name} repeat {}", trial.repeat)
+        let question = self.questions.get(&trial.experiment).unwrap_or(&trial.experiment);
+        let name = self.names.get(&point(trial)).map_or("", String::as_str);
+        format!("{question} ({name}, repeat {})", trial.repeat)
     }
 }
 
@@ -105,32 +112,68 @@ fn say(line: &str) {
     let _ = writeln!(std::io::stderr(), "{}", abridged(line));
 }
 
-/// A name for each trial, with the parameters that tell it from others of its experiment.
+/// A name for each trial in words: its system, and the conditions that its experiment varies.
 fn names(trials: &[Trial]) -> Vec<String> {
-    let short = |Trial { experiment, config, .. }: &Trial| {
-        // The policy of a floor ends with its code.
-        let policy = config.policy.trim_end_matches(&config.code).trim_end();
-        format!("{experiment} {policy} {} {} B {}", config.code, config.value_bytes, config.backend)
-    };
-    let all: Vec<_> =
-        trials.iter().map(|trial| (short(trial), trial.parameters().by_name())).collect();
+    let all = Vec::from_iter(trials.iter().map(|trial| (trial, trial.parameters().by_name())));
     let (mut firsts, mut varied) = (BTreeMap::new(), BTreeSet::new());
-    for (name, parameters) in &all {
-        let first = *firsts.entry(name).or_insert(parameters);
+    for (Trial { experiment, .. }, parameters) in &all {
+        let first = *firsts.entry(experiment).or_insert(parameters);
         let differing = parameters.iter().filter(|(key, value)| first.get(*key) != Some(value));
         let shown = differing.filter(|(key, _)| !UNNAMED.contains(&key.as_str()));
-        varied.extend(shown.map(|(key, _)| (name, key)));
+        varied.extend(shown.map(|(key, _)| (experiment, key)));
     }
-    let named = all.iter().map(|(name, parameters)| {
-        let own = parameters.iter().filter(|(key, _)| varied.contains(&(name, *key)));
-        let own: Vec<_> = own.map(|(key, value)| format!(" {key}={value}")).collect();
-        format!("{name}{}", own.concat().replace('"', ""))
-    });
-    named.collect()
+    let name = |(trial, parameters): &(&Trial, Map<String, Value>)| {
+        let (point, system) = (trial.parameters(), system(&trial.parameters()));
+        let own = parameters.iter().filter(|(key, _)| varied.contains(&(&trial.experiment, *key)));
+        let words = own.filter_map(|(key, value)| match (Parameter::named(key), value.as_str()) {
+            // A workload has its own sizes.
+            (row, _)
+                if !row.applies_to(&point)
+                    || key == "value_bytes" && !point.workload.is_empty() =>
+            {
+                None
+            }
+            (_, Some(name)) if name.is_empty() || name == system => None,
+            (_, Some(name)) if key == "workload" => Some(format!("workload {name}")),
+            (_, Some(name)) => Some(name.to_owned()),
+            (row, None) => row.caption_text(value),
+        });
+        Vec::from_iter([system.clone()].into_iter().chain(words.filter(|words| !words.is_empty())))
+            .join(", ")
+    };
+    all.iter().map(name).collect()
 }
 
-/// Parameters that follow from the repeat, or are too long for a line.
-const UNNAMED: [&str; 4] = ["seed", "costs", "faults", "command"];
+/// The system of a point as figures call it, such as `5 copies` or `coded 3+2`.
+fn system(point: &Parameters) -> String {
+    let Parameters { policy, code, nodes, .. } = point;
+    match policy.as_str() {
+        _ if point.kind == TrialKind::Codec => format!("the code {code} alone"),
+        _ if !point.measures_distkv() => policy.clone(),
+        _ if point.is_relayed() => format!("{policy} of {nodes}"),
+        "replicate" => format!("{nodes} copies"),
+        "craft" => format!("coded {code}"),
+        _ => format!("{policy} {code}"),
+    }
+}
+
+/// Parameters that the system's name tells, that only tune a trial, or that are too long for a line.
+const UNNAMED: [&str; 14] = [
+    "policy",
+    "code",
+    "nodes",
+    "store",
+    "kind",
+    "seed",
+    "costs",
+    "faults",
+    "command",
+    "records",
+    "warmup_ms",
+    "duration_ms",
+    "datagram_bytes",
+    "links",
+];
 
 #[cfg(test)]
 mod tests {
@@ -145,10 +188,6 @@ mod tests {
             Trial { experiment: id.to_owned(), repeat: 0, config }
         };
         let names = names(&[("A", 1, "sync"), ("A", 32, "os"), ("B", 8, "os")].map(trial));
-        let ends = names.iter().map(|name| name.split_once("-erasure").unwrap().1);
-        assert_eq!(
-            ends.collect::<Vec<_>>(),
-            [" clients=1 durability=sync", " clients=32 durability=os", ""]
-        );
+        assert_eq!(names, ["coded 3+2, 1 client, sync", "coded 3+2, 32 clients, os", "coded 3+2"]);
     }
 }

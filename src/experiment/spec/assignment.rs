@@ -67,6 +67,9 @@ impl Assignment {
 fn items(key: &str, written: &str) -> Vec<String> {
     let is_array =
         Parameters::default().by_name().get(key).is_some_and(|default| default.is_array());
+    if is_array && written.starts_with(|first: char| first.is_ascii_digit()) {
+        return vec![format!("[{written}]")];
+    }
     if is_array || Parameter::named(key).is_verbatim || key == REPEATS {
         return vec![written.to_owned()];
     }
@@ -156,7 +159,7 @@ pub(super) fn convert_units(key: &str, value: &mut toml::Value) {
 /// An integer if the number is whole, because most parameters accept only integers.
 fn shortest(number: f64) -> toml::Value {
     // Multiplication by a factor such as 0.01 leaves an error in the last digit.
-    let number = (number * 1e9).round() / 1e9;
+    let number = if number.fract() == 0.0 { number } else { (number * 1e9).round() / 1e9 };
     #[expect(clippy::cast_possible_truncation, reason = "it is whole, and in range")]
     let whole = number as i64;
     let is_whole = number.abs() < 9e15 && number.fract() == 0.0;
@@ -193,6 +196,8 @@ mod tests {
             ("value_bytes=64KiB", "value_bytes=65536"),
             ("value_bytes = 1.5 KiB", "value_bytes=1536"),
             ("value_bytes=\"1MiB\"", "value_bytes=1048576"),
+            ("stored_bytes=8.2GB", "stored_bytes=8200000000"),
+            ("node_delays_ms=0,20", "node_delays_ms=[0,20]"),
             ("value=512B", "value_bytes=512"),
             ("loss=1%", "loss_percent=1"),
             ("loss_percent=0.5%", "loss_percent=0.5"),

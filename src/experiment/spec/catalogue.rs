@@ -1,6 +1,7 @@
 //! The catalogue of a folder of experiments: the question that each answers, and their order.
 
 use super::folder::ENGINEERING;
+use super::panel::Panel;
 use super::{BUILT_IN, Experiment, SpecError};
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -26,6 +27,17 @@ pub struct Entry {
     /// The claims that stand in its file, with their defaults.
     #[serde(default)]
     pub claims: Vec<toml::Table>,
+    /// The panels of those figures that show several metrics, by the ids of the figures.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub panels: BTreeMap<String, Vec<Panel>>,
+    /// True if its figures also show the latencies that the thesis has published.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub is_beside_thesis: bool,
+    /// If given, its answer counts the ratios that are within this share of 1.
+    #[doc(hidden)]
+    pub tolerance: Option<f64>,
     #[serde(skip)]
     pub(super) has_figures: bool,
     pub(super) repeats: Option<u32>,
@@ -55,6 +67,7 @@ impl Default for DiskFailures {
 pub(super) struct ProfileEntry {
     pub(super) repeats: Option<u32>,
     pub(super) figures: Option<Vec<String>>,
+    pub(super) claims: Option<Vec<String>>,
 }
 
 impl Entry {
@@ -67,6 +80,12 @@ impl Entry {
     /// The ids of the figures that `profile` draws, if these are not all.
     pub fn figures(&self, profile: &str) -> Option<&[String]> {
         self.profile.get(profile)?.figures.as_deref()
+    }
+
+    /// The names of the claims that `profile` asks, if these are not all.
+    #[doc(hidden)]
+    pub fn claims_of(&self, profile: &str) -> Option<&[String]> {
+        self.profile.get(profile)?.claims.as_deref()
     }
 
     /// Refuses impossible disks, and a profile that names a figure which the experiment does not have.

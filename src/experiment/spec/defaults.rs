@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 /// The figures of a file without any, as far as its trials record them: the end of the id, the title,
 /// and the metric.
-const FIGURES: [(&str, &str, &str); 15] = [
+const FIGURES: [(&str, &str, &str); 18] = [
     ("capacity", "Highest load that is held", quantity::CAPACITY_OPS_PER_S),
     ("throughput", "Throughput", "throughput"),
     (GAIN, "Throughput over that of the baseline", "throughput"),
@@ -25,10 +25,13 @@ const FIGURES: [(&str, &str, &str); 15] = [
     ("get-p99", "99th percentile of the latency of reads", "get_p99"),
     ("put-p50", "Median latency of writes", "put_p50"),
     ("put-p99", "99th percentile of the latency of writes", "put_p99"),
+    ("latency-distribution", "Distribution of the latency", "all_latency"),
     ("storage", "Bytes on disk after the load", "records_after_load"),
     (SENT, "Bytes that the leader sends", "wire_leader"),
-    ("encode", "Speed of encoding", "encode_speed"),
-    ("decode", "Speed of decoding", "decode_speed"),
+    ("encode", "Speed of encoding with digests", "encode_speed"),
+    ("decode", "Speed of decoding into a value", "decode_speed"),
+    ("library-encode", "Speed of the library's encoding", quantity::LIBRARY_ENCODE_SPEED),
+    ("library-decode", "Speed of the library's decoding", quantity::LIBRARY_DECODE_SPEED),
     ("failover", "Time to the first commit", quantity::FIRST_COMMIT_MS),
     ("repair", "Time of a repair", quantity::REPAIR_SECONDS),
 ];
@@ -86,11 +89,8 @@ impl Experiment {
             return Ok(Vec::new());
         }
         let x = x.map(|name| varied(name, &points)).transpose()?;
-        let is_number =
-            |metric: &Metric| metric.latency().is_none_or(|latency| latency.1 != Statistic::Whole);
-        if let Some(metric) = metrics
-            .iter()
-            .find(|metric| !is_number(metric) || !points.iter().any(|point| point.records(metric)))
+        if let Some(metric) =
+            metrics.iter().find(|metric| !points.iter().any(|point| point.records(metric)))
         {
             return Err(format!(
                 "--metric {metric}: these trials have no such number; try throughput or all_p99"
@@ -146,12 +146,26 @@ impl Experiment {
             } else {
                 (title, y)
             };
-            let block = json!({
-                "id": format!("{stem}-{name}").replace(['_', '.'], "-"), "title": title,
-                "kind": kind, "x": x, "y": y, "x_label": x_label,
-                "series": series, "facet": facet, "ratio": name == GAIN, "width": width,
-                "y_label": y_label,
-            });
+            let id = format!("{stem}-{name}").replace(['_', '.'], "-");
+            let metric = y.parse::<Metric>().ok();
+            let block = if metric
+                .as_ref()
+                .and_then(Metric::latency)
+                .is_some_and(|one| one.1 == Statistic::Whole)
+            {
+                let (series, facet) = layout.without_x(points);
+                let width = if facet.is_some() { "text" } else { "column" };
+                json!({
+                    "id": id, "title": title, "kind": "cdf", "y": y, "series": series,
+                    "facet": facet, "width": width, "y_label": "share of operations",
+                })
+            } else {
+                json!({
+                    "id": id, "title": title, "kind": kind, "x": x, "y": y, "x_label": x_label,
+                    "series": series, "facet": facet, "ratio": name == GAIN, "width": width,
+                    "y_label": y_label,
+                })
+            };
             serde_json::from_value::<FigureSpec>(block).expect("the block has all that it needs")
         };
         // What the leader sends is the difference between policies that code.

@@ -3,6 +3,7 @@
 //! A block is parsed once, into a form that has everything its kind needs. This module draws
 //! nothing.
 
+use super::panel::{Content, Panel};
 use crate::model::metric::{Metric, Statistic};
 use distkv_store::system::quoting::one_line;
 use serde::{Deserialize, Serialize};
@@ -177,6 +178,33 @@ struct Block {
     facet: Option<String>,
     #[serde(default)]
     own_y: bool,
+    panels: Option<Vec<Panel>>,
+}
+
+/// A figure with its panels, for which [`FigureSpec`] has no field.
+#[derive(Deserialize)]
+#[serde(try_from = "Block")]
+pub(super) struct PanelledFigure {
+    pub spec: FigureSpec,
+    pub panels: Option<Vec<Panel>>,
+}
+
+impl TryFrom<Block> for PanelledFigure {
+    type Error = String;
+
+    fn try_from(mut block: Block) -> Result<Self, String> {
+        let (panels, kind) = (block.panels.take(), block.kind);
+        let spec = FigureSpec::try_from(block)?;
+        let is_plain =
+            matches!(kind, KindName::Lines | KindName::Bars) && spec.adjusted.facet.is_none();
+        let checked = panels.iter().flatten().try_for_each(|panel| match &panel.content {
+            _ if !is_plain => Err("panels belong to lines and bars without a facet".to_owned()),
+            Content::Measured(metric) => check_y(kind, metric),
+            Content::Calculated(_) => Ok(()),
+        });
+        checked.map_err(|why| format!("figure {}: {why}", spec.id))?;
+        Ok(Self { spec, panels })
+    }
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
@@ -360,6 +388,9 @@ fn adjusted(block: &Block) -> Result<Adjusted, String> {
         // This comparison also refuses NaN.
         if from.partial_cmp(&to) != Some(Ordering::Less) || !(to - from).is_finite() {
             return Err(format!("{name}_range must rise: [from, to]"));
+        }
+        if [from, to].iter().any(|end| *end != 0.0 && !(1e-12..=1e18).contains(&end.abs())) {
+            return Err(format!("{name}_range must have ends of 0, or of 1e-12 to 1e18"));
         }
         if axis.scale == Some(ScaleKind::Log) && from <= 0.0 {
             return Err(format!("{name}_range must begin above 0 where {name}_scale = \"log\""));

@@ -1,8 +1,8 @@
 //! The form of an experiment file, which becomes an [`Experiment`] and its [`Entry`].
 
 use super::catalogue::{DiskFailures, Entry, ProfileEntry};
-use super::figure::FigureSpec;
-use super::{Experiment, Profile, Values, first_round};
+use super::figure::PanelledFigure;
+use super::{BUILT_IN, Experiment, Profile, Values, first_round};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -22,7 +22,9 @@ struct ExperimentFile {
     axes: Option<BTreeMap<String, Vec<toml::Value>>>,
     cases: Option<Vec<Values>>,
     claims: Option<Vec<toml::Table>>,
-    figures: Option<Vec<FigureSpec>>,
+    figures: Option<Vec<PanelledFigure>>,
+    beside_thesis: Option<bool>,
+    tolerance: Option<f64>,
     profile: Option<BTreeMap<String, ProfileBlock>>,
 }
 
@@ -34,15 +36,43 @@ struct ProfileBlock {
     axes: BTreeMap<String, Vec<toml::Value>>,
     cases: Vec<Values>,
     figures: Option<Vec<String>>,
+    claims: Option<Vec<String>>,
+}
+
+impl ExperimentFile {
+    /// Released copies of the built-in files lack `panels`, `beside_thesis` and `tolerance`. They get
+    /// those of the built-in file with their id and title.
+    fn complete_released_copy(&mut self, text: &str) {
+        let head = format!(
+            "id = {:?}\ntitle = {:?}\n",
+            self.id,
+            self.title.as_deref().unwrap_or_default()
+        );
+        let built_in = BUILT_IN.iter().find(|known| known.1.starts_with(&head) && known.1 != text);
+        let Some(Ok(built_in)) = built_in.map(|known| toml::from_str::<Self>(known.1)) else {
+            return;
+        };
+        self.beside_thesis = self.beside_thesis.or(built_in.beside_thesis);
+        self.tolerance = self.tolerance.or(built_in.tolerance);
+        for own in self.figures.iter_mut().flatten().filter(|own| own.panels.is_none()) {
+            let same = built_in.figures.iter().flatten().find(|other| other.spec.id == own.spec.id);
+            own.panels = same.and_then(|other| other.panels.clone());
+        }
+    }
 }
 
 pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> {
-    let file: ExperimentFile = toml::from_str(text)?;
+    let mut file: ExperimentFile = toml::from_str(text)?;
+    file.complete_released_copy(text);
+    let panelled = file.figures.iter().flatten();
+    let panels = panelled
+        .filter_map(|figure| Some((figure.spec.id.clone(), figure.panels.clone()?)))
+        .collect();
     let (mut profiles, mut listed) = (BTreeMap::new(), BTreeMap::new());
     for (name, block) in file.profile.unwrap_or_default() {
-        let ProfileBlock { repeats, fixed, axes, cases, figures } = block;
+        let ProfileBlock { repeats, fixed, axes, cases, figures, claims } = block;
         profiles.insert(name.clone(), Profile { repeats, fixed, axes, cases });
-        listed.insert(name, ProfileEntry { repeats, figures });
+        listed.insert(name, ProfileEntry { repeats, figures, claims });
     }
     let entry = Entry {
         id: file.id.clone(),
@@ -52,6 +82,9 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         turns: file.turns,
         disks: file.disks,
         claims: file.claims.unwrap_or_default(),
+        panels,
+        is_beside_thesis: file.beside_thesis == Some(true),
+        tolerance: file.tolerance,
         has_figures: file.figures.is_some(),
         repeats: file.repeats,
         profile: listed,
@@ -66,7 +99,7 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         fixed: file.fixed.unwrap_or_default(),
         axes: file.axes.unwrap_or_default(),
         cases: file.cases.unwrap_or_default(),
-        figures: file.figures.unwrap_or_default(),
+        figures: file.figures.into_iter().flatten().map(|figure| figure.spec).collect(),
         profile: profiles,
         overridden: Vec::new(),
     };

@@ -79,6 +79,21 @@ impl Layout {
             facet: facet.map(str::to_owned),
         }
     }
+
+    /// The series and the panels of a figure that has an x axis of its own. The condition on x gives
+    /// the panels, while compared systems stay together.
+    pub fn without_x(&self, points: &[Parameters]) -> (Vec<String>, Option<String>) {
+        let x = if ["k", "m"].contains(&self.x.as_str()) { "code" } else { &self.x }.to_owned();
+        let values =
+            BTreeSet::from_iter(points.iter().map(|one| one.for_figures()[&x].to_string()));
+        let mut series = self.series.clone();
+        if values.len() > 1 && !Parameters::is_compared(&x) {
+            series.extend(self.facet.clone());
+            return (series, Some(x));
+        }
+        series.extend((!series.contains(&x)).then_some(x));
+        (series, self.facet.clone())
+    }
 }
 
 /// The parameter that `name` stands for, which may be that of an option. It must vary among `points`.

@@ -16,6 +16,8 @@ pub mod kept;
 mod layout;
 pub(super) mod limits;
 pub mod overrides;
+#[doc(hidden)]
+pub mod panel;
 mod points;
 #[doc(hidden)]
 pub mod recorded;
@@ -57,7 +59,8 @@ pub(crate) const fn first_round() -> u32 {
 }
 
 /// The seed of all trials of one repeat, in a run with `seed`.
-pub(crate) fn seed_of_repeat(seed: u64, repeat: u32) -> u64 {
+#[doc(hidden)]
+pub fn seed_of_repeat(seed: u64, repeat: u32) -> u64 {
     // Kept under 2^53 so that any JSON reader holds it exactly.
     Rng::new(seed.wrapping_add(u64::from(repeat))).next_u64() >> 11
 }
@@ -160,7 +163,8 @@ impl Experiment {
         let figure_keys = experiment.figures.iter().flat_map(FigureSpec::parameters);
         let keys = experiment.fixed.keys().chain(experiment.axes.keys());
         let cases = experiment.cases.iter().flat_map(BTreeMap::keys);
-        for key in keys.chain(cases).chain(profile_keys).chain(figure_keys) {
+        let panel_keys = entry.panels.values().flatten().flat_map(|panel| panel.only.keys());
+        for key in keys.chain(cases).chain(profile_keys).chain(figure_keys).chain(panel_keys) {
             if !known.contains(key) {
                 return Err(unknown_key(file, key, &known));
             }
@@ -169,6 +173,9 @@ impl Experiment {
         (experiment.title, experiment.claim) =
             (one_line(&experiment.title), one_line(&experiment.claim));
         experiment.convert_units();
+        for (key, value) in entry.panels.values_mut().flatten().flat_map(|panel| &mut panel.only) {
+            assignment::convert_units(key, value);
+        }
         experiment.fill_in(&mut entry)?;
         experiment.check_baseline()?;
         entry.check(&experiment)?;

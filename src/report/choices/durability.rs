@@ -4,7 +4,7 @@ use distkv_core::types::Code;
 use distkv_experiment::spec::catalogue::DiskFailures;
 
 /// The probability that, in a year, more than m of a code's disks fail within one time of replacement.
-pub(super) fn yearly_loss(code: Code, disks: DiskFailures) -> f64 {
+pub(crate) fn yearly_loss(code: Code, disks: DiskFailures) -> f64 {
     let periods = 365.0 / disks.replacement_days;
     // The probabilities are so small that 1 - x would lose all their digits.
     let of_disk = -(-disks.failure_rate / periods).exp_m1();

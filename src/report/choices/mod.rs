@@ -1,9 +1,9 @@
 //! The table that tells which configuration to deploy: what each tolerates, stores, achieves, costs and
 //! risks, and whether another one beats it under the same conditions.
 
-mod durability;
+pub(crate) mod durability;
 mod formats;
-pub(crate) mod rivals;
+mod panels;
 
 use crate::baseline::{self, Found};
 use crate::caption::number_text;
@@ -12,7 +12,7 @@ use crate::data::words;
 use crate::data::{ERROR_SHARE_BOUND, ERRORS, legend, notes_of, paired_ratio, parameter_text};
 use crate::metric::{Metric, error_share};
 use crate::quantity::{ALL_KINDS, LINK_USE_SHARE};
-use crate::remarks::{BEYOND_BOUND, LIMITED_BY};
+use crate::remarks::{BEYOND_BOUND, NOT_JUDGED, limit_words};
 use crate::result::TrialResult;
 
 use crate::table::{Column, Field, Table};
@@ -27,8 +27,10 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct Choices {
     pub experiment: String,
     pub table: Table,
-    /// What the columns mean and assume, in sentences.
-    pub notes: Vec<String>,
+    /// What the columns mean and assume, in sentences, each with the name of its column.
+    notes: Vec<(&'static str, String)>,
+    /// The columns for which the user has given assumptions. A terminal leaves out others first.
+    asked: Vec<&'static str>,
 }
 
 /// The columns of numbers: name, heading, and the side on which a number is better.
@@ -70,9 +72,8 @@ impl Choices {
         results: &[TrialResult],
         prices: &Prices,
     ) -> Option<Self> {
-        let Some(disks) = catalogue.get(&experiment.id)?.disks else {
-            return rivals::table(experiment, results);
-        };
+        let entry = catalogue.get(&experiment.id)?;
+        let Some(disks) = entry.disks else { return panels::table(experiment, entry, results) };
         let mut points: BTreeMap<String, Vec<&TrialResult>> = BTreeMap::new();
         for result in results.iter().filter(|one| one.trial.experiment == experiment.id) {
             if result.is_valid() && Metric::Throughput.of(result).is_some() {
@@ -113,17 +114,32 @@ impl Choices {
         let simulated = rows.iter().filter(|row| row.trials[0].provenance.simulated).count();
         match rows.len() {
             0 => return None,
-            all if simulated == all => notes.push("These trials were simulated.".to_owned()),
-            all => notes.extend(
-                (simulated > 0).then(|| format!("{simulated} of {all} rows were simulated.")),
-            ),
+            all if simulated == all => {
+                notes.push(("configuration", "These trials were simulated.".to_owned()))
+            }
+            all => {
+                notes.extend((simulated > 0).then(|| {
+                    ("configuration", format!("{simulated} of {all} rows were simulated."))
+                }))
+            }
         }
         let marks = BTreeSet::from_iter(rows.iter().flat_map(|row| notes_of(&row.trials)));
-        let marks = Vec::from_iter(marks.into_iter().filter(|mark| !mark.starts_with(LIMITED_BY)));
-        notes.extend(
-            (!marks.is_empty()).then(|| format!("Trials have these notes: {}.", marks.join("; "))),
+        let marks = Vec::from_iter(
+            marks.into_iter().filter(|mark| limit_words(mark).is_none() && *mark != NOT_JUDGED),
         );
+        notes.extend(
+            (!marks.is_empty()).then(|| {
+                ("configuration", format!("Trials have these notes: {}.", marks.join("; ")))
+            }),
+        );
+        let has_own_prices = Prices::built_in().is_ok_and(|built_in| built_in != *prices);
+        let asked = [
+            has_own_prices.then_some("cost_of_gb_month"),
+            has_own_prices.then_some("cost_of_million"),
+            (disks != DiskFailures::default()).then_some("yearly_loss"),
+        ];
         Some(Self {
+            asked: asked.into_iter().flatten().collect(),
             experiment: experiment.id.clone(),
             table: table(&rows, &system, &conditions, experiment.baseline.as_deref()),
             notes,
@@ -241,7 +257,7 @@ fn table(
         let has_errors = row.trials.iter().any(|one| error_share(one) > ERROR_SHARE_BOUND);
         let mut fields = Vec::from_iter(conditions.iter().zip(&row.conditions).map(named));
         let mut notes = notes_of(&row.trials);
-        let limit = notes.pop_if(|last| last.starts_with(LIMITED_BY));
+        let limit = notes.pop_if(|last| limit_words(last).is_some());
         let marks = [(has_errors, ERRORS), (notes.contains(&BEYOND_BOUND), BEYOND_BOUND)];
         let marks = marks.iter().filter(|mark| mark.0);
         fields.push(Field::Text(
@@ -262,7 +278,7 @@ fn table(
             gain.map_or(Field::Empty, Field::Number),
             text(base),
             number(link.map(|share| (100.0 * share.value()).round())),
-            text(limit.and_then(|limit| limit.strip_prefix(LIMITED_BY))),
+            text(limit.and_then(limit_words)),
             text(Some(if row.trials[0].provenance.simulated { "simulated" } else { "measured" })),
             Field::Text(notes.join("; ")),
         ]);
@@ -280,21 +296,28 @@ const fn disk_note(is_steady: bool) -> &'static str {
     }
 }
 
-fn notes(Prices { currency, source, .. }: &Prices, disks: DiskFailures, disk: &str) -> Vec<String> {
-    vec![
-        "A cluster goes on serving while that many nodes are absent. Its data outlasts that many \
-         lost disks, if need be by 'distkv salvage'."
-            .to_owned(),
-        disk.to_owned(),
-        "A beaten row has no better mean than another under the same conditions. That may be \
-         chance: 'within' is the reach of the 95 % interval of op/s."
-            .to_owned(),
-        "The gain is in op/s. 'link' is the use of the busiest limited link. \
-         A p99 needs 100 operations."
-            .to_owned(),
-        format!("Costs are in {currency}. Prices: {source}."),
-        loss_note(disks),
-    ]
+fn notes(
+    Prices { currency, source, .. }: &Prices,
+    disks: DiskFailures,
+    disk: &str,
+) -> Vec<(&'static str, String)> {
+    let plain = [
+        ("absent_nodes", "A cluster goes on serving while that many nodes are absent."),
+        ("lost_disks", "Its data outlasts that many lost disks, if need be by 'distkv salvage'."),
+        ("disk_per_user_byte", disk),
+        ("throughput_within_percent", "'within' is the reach of the 95 % interval of op/s."),
+        (
+            "beaten_by",
+            "A beaten row has no better mean than another under the same conditions. That may be \
+             chance.",
+        ),
+        ("gain", "The gain is in op/s."),
+        ("link_use_percent", "'link' is the use of the busiest limited link."),
+        ("p99_ms", "A p99 needs 100 operations."),
+    ];
+    let costs = ("cost_of_million", format!("Costs are in {currency}. Prices: {source}."));
+    let plain = plain.into_iter().map(|(column, note)| (column, note.to_owned()));
+    plain.chain([costs, ("yearly_loss", loss_note(disks))]).collect()
 }
 
 fn loss_note(disks: DiskFailures) -> String {

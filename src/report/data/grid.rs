@@ -370,7 +370,11 @@ pub(super) fn in_file(experiment: &Experiment, key: &str) -> Vec<Value> {
     let lists = [axes].into_iter().chain(of_profiles.map(|one| &one.axes));
     let all = single.filter_map(|values| values.get(key));
     let all = all.chain(lists.filter_map(|axes| axes.get(key)).flatten());
-    all.filter_map(|value| serde_json::to_value(value).ok()).collect()
+    // The code of full copies follows from the number of nodes.
+    let sizes = if key == "code" { in_file(experiment, "nodes") } else { Vec::new() };
+    let copies = sizes.iter().filter_map(Value::as_u64).map(|nodes| nodes.saturating_sub(1));
+    let copies = copies.map(|further| format!("1+{further}").into());
+    all.filter_map(|value| serde_json::to_value(value).ok()).chain(copies).collect()
 }
 
 fn series_name(spec: &FigureSpec, key: &[Value]) -> String {

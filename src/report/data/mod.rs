@@ -20,6 +20,7 @@ pub(crate) use points::{HOLLOW, notes_of};
 pub use problems::unmatched;
 pub(crate) use problems::{PlanProblem, plan_problem};
 pub use surface::{Cell, Level, Surface};
+pub(crate) use timelines::without_count;
 pub use timelines::{Distribution, Timeline, TimelineEstimate};
 pub(crate) use words::{legend, store_name};
 
@@ -252,9 +253,9 @@ impl FigureData {
         common.filter_map(|axis| Some(axis.values.first()?.0.as_str())).collect()
     }
 
-    /// True if its panels show different metrics, which their names then tell.
+    /// True if each of its panels has a metric of its own, which its name then tells.
     pub(crate) fn has_several_metrics(&self) -> bool {
-        crate::caption::panels(self).iter().any(|panel| panel.metric != self.metric)
+        self.adjusted.facet.as_deref() == Some(crate::panels::QUANTITY)
     }
 
     /// Names of the series in the order of the legend, without theoretical lines.

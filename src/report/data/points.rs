@@ -6,7 +6,7 @@ use crate::bound::{Bound, bounds};
 use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::{Metric, Unit, failed_share};
-use distkv_experiment::remarks::{BEHIND, BEYOND_BOUND, LIMITED_BY, NOT_STARTED, notes};
+use distkv_experiment::remarks::{BEHIND, BEYOND_BOUND, NOT_STARTED, limit_words, notes};
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::stats::Estimate;
 use std::collections::BTreeMap;
@@ -137,7 +137,7 @@ pub(crate) const HOLLOW: [&str; 4] = [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND]
 pub(crate) fn notes_of(trials: &[&TrialResult]) -> Vec<&'static str> {
     let is_bad = trials.iter().any(|result| failed_share(result) > ERROR_SHARE_BOUND);
     let all = trials.iter().flat_map(|result| notes(result));
-    let (limits, marks): (Vec<_>, Vec<_>) = all.partition(|note| note.starts_with(LIMITED_BY));
+    let (limits, marks): (Vec<_>, Vec<_>) = all.partition(|note| limit_words(note).is_some());
     let mut own = Vec::from_iter(is_bad.then_some(ERRORS));
     for mark in marks {
         if !own.contains(&mark) {

@@ -173,7 +173,9 @@ pub fn unmatched(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -
         Ok(None)
             if rows.iter().any(|row| is_measured(row) && spec.y.lacks_operations(row.result)) =>
         {
-            found.push(format!("not drawn: too few operations for {}; raise duration_ms", spec.y));
+            let is_of_trace = rows.iter().all(|row| row.result.trial.parameters().is_of_trace());
+            let length = if is_of_trace { "trace_operations" } else { "duration_ms" };
+            found.push(format!("not drawn: too few operations for {}; raise {length}", spec.y));
         }
         Ok(None) if is_of_ratios && rows.iter().any(is_measured) => {
             found.push(format!("not drawn: {}", no_ratio(experiment, spec, &rows)));

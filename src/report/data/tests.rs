@@ -110,8 +110,8 @@ fn what_was_not_served_is_hollow_and_what_disturbed_a_trial_is_said() {
     let seen: Vec<_> = craft.points.iter().map(|at| (at.hollow, at.notes.clone())).collect();
     let expected = [
         (true, vec![ERRORS, remarks::NOT_JUDGED]),
-        (true, vec![remarks::NOT_JUDGED, remarks::NOT_STARTED, "limited by too few clients"]),
-        (false, vec![remarks::NOT_JUDGED, remarks::ELECTION, "limited by too few clients"]),
+        (true, vec![remarks::NOT_JUDGED, remarks::NOT_STARTED, "limit not identified"]),
+        (false, vec![remarks::NOT_JUDGED, remarks::ELECTION, "limit not identified"]),
     ];
     assert_eq!(seen, expected);
     assert!(craft.points[0].y.median.abs() < 1e-9, "no throughput is drawn as none");
@@ -162,12 +162,13 @@ fn a_percentile_of_few_operations_is_left_out_and_two_trials_have_no_interval() 
 }
 
 #[test]
-fn the_break_even_line_is_not_denied_where_it_runs_along_an_axis() {
+fn a_map_counts_the_points_that_each_side_wins() {
     let experiment = experiment(
         "kind = \"surface\"\nx = \"value_bytes\"\ny_axis = \"rate_mbit\"\ny = \"throughput\"",
     );
     let mut all = results(&[(1024, 10.0), (1024, 100.0), (4096, 10.0), (4096, 100.0)]);
-    assert!(sentence(&figure(&experiment, &all)).contains("never passes 1"));
+    let said = sentence(&figure(&experiment, &all));
+    assert!(said.contains(" at 4 of 4 points, and 5 copies at none;"), "{said}");
     let is_it = |result: &&mut TrialResult| {
         result.trial.config.policy == "craft" && result.trial.config.rate_mbit > 50.0
     };
@@ -175,7 +176,7 @@ fn the_break_even_line_is_not_denied_where_it_runs_along_an_axis() {
         result.phases[1].throughput_ops_per_s /= 4.0;
     }
     let said = sentence(&figure(&experiment, &all));
-    assert!(said.contains("passes 1 only along the link rate"), "{said}");
+    assert!(said.contains(" at 2 of 4 points, and 5 copies at 2;"), "{said}");
 }
 
 #[test]
@@ -194,9 +195,11 @@ fn a_caption_of_cases_tells_of_the_worst_wherever_it_stands() {
         }
     }
     assert_eq!(
-        crate::findings::shown(&figure(&experiment, &all)),
-        "With 0 failed nodes, the throughput of coded 3+2 is 2.00 times that of 5 copies \
-         (2 trials). With 1 failed node, the factor is 0.50 (2 trials)."
+        sentence(&figure(&experiment, &all)),
+        "In throughput, the winner is coded 3+2 with failed nodes = 0, 5 copies with \
+         failed nodes = 1, and none is clearly ahead with failed nodes = 2. Against the \
+         throughput of 5 copies, the ratio of coded 3+2 goes from 0.50 (2 trials) with failed \
+         nodes = 1 to 2.00 (2 trials) with failed nodes = 0."
     );
 }
 
@@ -283,7 +286,7 @@ fn the_answer_on_offered_load_names_the_highest_that_was_served() {
         }
     }
     let data = figure(&experiment("x = 'offered_ops_per_s'\ny = 'put_p99'"), &all);
-    let said = crate::findings::answer(&data);
+    let said = sentence(&data);
     assert!(said.contains("coded 3+2 serves 600 op/s at a put latency p99 of 2.1"), "{said}");
     assert!(said.ends_with(" ms (2 trials), but not 5000 op/s."), "{said}");
 }

@@ -45,6 +45,11 @@ pub struct Distribution {
 }
 
 impl Distribution {
+    /// The name of its series, without the number of samples.
+    pub(crate) fn series(&self) -> &str {
+        without_count(&self.name)
+    }
+
     /// The least value with at least this share of samples at or below it.
     pub fn quantile(&self, share: f64) -> f64 {
         let count = self.values.len() as f64;
@@ -92,6 +97,11 @@ pub(super) fn distributions(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Distribut
 
 /// Number of the quantiles that stand for a histogram.
 const QUANTILES: u32 = 200;
+
+/// The name without the number of samples: `craft` for `craft, n=210`.
+pub(crate) fn without_count(name: &str) -> &str {
+    name.rsplit_once(", n=").map_or(name, |split| split.0)
+}
 
 fn latencies(operation: &str, group: &Group<'_>) -> Option<Distribution> {
     let mut all = trials(group).into_iter().filter_map(|trial| trial.latencies(operation));

@@ -2,17 +2,18 @@
 //!
 //! Readers know "coded 3+2" and "5 copies", where experiment files say `craft` and `replicate`.
 
-use super::AxisValues;
 use super::grid::{parameter_text, same};
+use super::{AxisValues, FigureData};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
+use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::trial::TrialKind;
 use distkv_experiment::{Parameter, Parameters};
 use serde_json::Value;
 
 /// A parameter's value as a place on an axis.
-pub(super) fn place_text(key: &str, value: &Value) -> String {
+pub(crate) fn place_text(key: &str, value: &Value) -> String {
     let text = parameter_text(key, value);
     match (key, text.as_str()) {
         ("policy", "replicate") => "copies".to_owned(),
@@ -53,6 +54,24 @@ pub(super) fn panel_text(key: &str, value: &Value) -> String {
             )
         }
         Some(_) | None => text,
+    }
+}
+
+/// A value of `key` in the figure `data`, whose `text` is on an axis, as part of a sentence.
+pub(crate) fn place_words(data: &FigureData, key: &str, value: &Value, text: &str) -> String {
+    let label = data.adjusted.x.label.as_ref().filter(|_| data.axes[0].key == key);
+    match (key, condition(key, value), label) {
+        (PERCENTILE, ..) => format!("at the percentile {text}"),
+        (crate::thesis::MEASURED_BY, ..) => format!("in {text}"),
+        ("value_bytes", ..) if data.origin.durability.is_empty() => {
+            format!("with shards of {text}")
+        }
+        (_, Some(words), _) => format!("with {words}"),
+        ("label", None, Some(label)) => format!("with {label} = {text}"),
+        ("label", None, None) => format!("in the case '{text}'"),
+        ("workload", ..) => format!("in the workload {text}"),
+        (_, None, _) if !value.is_string() || key == "code" => format!("with {text}"),
+        (_, None, _) => format!("with the {} {text}", key.replace('_', " ")),
     }
 }
 

@@ -73,7 +73,7 @@ pub(super) fn part<'a>(
         draw_one(area, panel, data)?;
         draw_bounds(area, panel, (points, shared), FILLED / 2.0)
     };
-    (entries, SheetPart::new(x_axis(data, points), y, 0, body))
+    (entries, SheetPart::new(x_axis(data, points, shared), y, 0, body))
 }
 
 /// Breaks a bar at each end where the axis cuts it off.

@@ -34,8 +34,14 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    fn width(&self) -> i32 {
+    pub fn width(&self) -> i32 {
         self.sample_width() + GAP + text_width(&self.name, TEXT)
+    }
+
+    /// The factor for the size of its name with which it fits on a sheet of `width`.
+    fn shrunk(&self, width: i32) -> f64 {
+        let room = width - self.sample_width() - 2 * GAP;
+        (f64::from(room) / f64::from(text_width(&self.name, TEXT).max(1))).min(1.0)
     }
 
     fn sample_width(&self) -> i32 {
@@ -71,10 +77,10 @@ pub(super) fn draw(area: &Area<'_>, rows: &[Vec<Entry>], top: i32, width: i32) -
     for row in rows {
         let between = BETWEEN * i32::try_from(row.len().saturating_sub(1)).unwrap_or(0);
         let used: i32 = row.iter().map(Entry::width).sum::<i32>() + between;
-        let mut x = (width - used) / 2;
+        let mut x = (width - used).max(GAP) / 2;
         for entry in row {
             draw_sample(area, entry, (x, y))?;
-            let style = text_style(TEXT, HPos::Left, VPos::Center);
+            let style = text_style(TEXT * entry.shrunk(width), HPos::Left, VPos::Center);
             let at = (x + entry.sample_width() + GAP, y);
             area.draw(&Text::new(entry.name.clone(), at, style))?;
             x += entry.width() + BETWEEN;

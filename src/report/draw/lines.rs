@@ -9,6 +9,7 @@ use super::style::Look;
 use super::{Area, Drawn, inline_svg};
 use crate::caption::y_words;
 use crate::data::{FigureData, Point, Points};
+use crate::metric::Unit;
 use distkv_experiment::figure_spec::{AxisSpec, PERCENTILE, ScaleKind};
 use plotters::prelude::PathElement;
 use plotters::style::{BLACK, Color as _};
@@ -51,7 +52,7 @@ pub(super) fn part<'a>(
         }
         inline_svg::series(area, None)
     };
-    let (x, y) = (x_axis(data, points), y_axis(data, shared));
+    let (x, y) = (x_axis(data, points, shared), y_axis(data, shared));
     (legend(points, shared, sample), SheetPart::new(x, y, 0, body))
 }
 
@@ -65,11 +66,12 @@ pub(super) fn legend(
         sample: sample(shared.look(&line.name)),
         name: line.name.clone(),
     };
-    points.series.iter().map(entry).chain(theory(points, shared)).collect()
+    let is_seen = |line: &&crate::data::Series| shared.is_seen(&line.points, points.as_bars);
+    points.series.iter().filter(is_seen).map(entry).chain(theory(points, shared)).collect()
 }
 
 pub(super) fn theory(points: &Points, shared: &Shared) -> Vec<Entry> {
-    let bounds = points.bounds.iter();
+    let bounds = points.bounds.iter().filter(|bound| shared.crosses(&bound.points));
     let entry = |bound: &crate::bound::Bound| Entry {
         sample: Sample::Bound(shared.bound(&bound.name)),
         name: bound.name.clone(),
@@ -78,7 +80,7 @@ pub(super) fn theory(points: &Points, shared: &Shared) -> Vec<Entry> {
 }
 
 /// The x axis, with a tick at every measured x.
-pub(super) fn x_axis(data: &FigureData, points: &Points) -> Axis {
+pub(super) fn x_axis(data: &FigureData, points: &Points, shared: &Shared) -> Axis {
     if let Some(names) = &points.categories {
         let name = |(index, name): (usize, &String)| (index as f64, short_text(name));
         let ticks: Vec<Tick> = names.iter().enumerate().map(name).collect();
@@ -88,7 +90,7 @@ pub(super) fn x_axis(data: &FigureData, points: &Points) -> Axis {
     let mut all: Vec<&Point> = points.series.iter().flat_map(|line| &line.points).collect();
     all.sort_by(|one, other| one.x.total_cmp(&other.x));
     all.dedup_by(|one, other| one.x.total_cmp(&other.x).is_eq());
-    let xs: Vec<f64> = all.iter().map(|point| point.x).collect();
+    let xs = Vec::from_iter(all.iter().map(|point| point.x).chain(shared.xs.iter().copied()));
     let mut adjusted = data.adjusted.x.clone();
     if points.x_key == PERCENTILE {
         adjusted = AxisSpec { scale: Some(ScaleKind::Log), ..adjusted };
@@ -140,7 +142,11 @@ const UNITS_OF_AXES: [&str; 7] = ["%", "Mbit/s", "ms", "clients", "op/s", "faile
 pub(super) fn y_axis(data: &FigureData, shared: &Shared) -> Axis {
     let (what, unit) = y_words(data);
     let scale = Scale::adjusted(&shared.ys, true, &data.adjusted.y);
-    Axis::of_amounts(scale, &what, unit, shared.most)
+    let mut axis = Axis::of_amounts(scale, &what, unit, shared.most);
+    if unit == Unit::Count && shared.ys.iter().all(|count| count.fract() == 0.0) {
+        axis.ticks.retain(|tick| tick.0.fract() == 0.0);
+    }
+    axis
 }
 
 /// Draws the line at 1 if y is a ratio.

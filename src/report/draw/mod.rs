@@ -110,7 +110,7 @@ fn sheet(data: &FigureData, is_bare: bool, theme: &Theme) -> Result<String, Figu
         parts.extend(part);
     }
     let has_one_baseline = all.iter().all(|one| baseline(one) == baseline(data));
-    if data.adjusted.ratio && has_one_baseline {
+    if data.adjusted.ratio && has_one_baseline && parts.iter().any(|part| part.y.holds(1.0)) {
         legend.push(Entry { sample: legend::Sample::Contour, name: baseline(data).to_owned() });
     }
     if let Plot::Facets(facets) = &data.plot {
@@ -127,6 +127,10 @@ fn sheet(data: &FigureData, is_bare: bool, theme: &Theme) -> Result<String, Figu
             }
             if data.has_several_metrics() {
                 part.y.label.clear();
+                // The one place that all bars of a panel share is part of the set-up.
+                if part.x.is_named && part.x.ticks.len() == 1 {
+                    (part.x.ticks, part.x.label) = Default::default();
+                }
             }
         }
     }

@@ -2,6 +2,7 @@
 
 use super::style::{Look, looks};
 use crate::caption::panels;
+pub(super) use crate::data::without_count;
 use crate::data::{FigureData, Plot, Point, SeriesKey, Stack, Timeline, TimelineEstimate};
 use crate::stats::Estimate;
 
@@ -11,6 +12,10 @@ pub(super) struct Shared {
     bounds: Vec<String>,
     /// All values that the y axis must include.
     pub ys: Vec<f64>,
+    /// All values that the x axis of latencies must include.
+    pub xs: Vec<f64>,
+    /// The ends of the x and the y axis, where the figure sets them.
+    ranges: [Option<[f64; 2]>; 2],
     /// The greatest y of all panels, which decides their common unit.
     pub most: f64,
     pub is_alone: bool,
@@ -47,9 +52,27 @@ impl Shared {
                 whole.iter().copied().fold(0.0, f64::max)
             },
             ys: if data.adjusted.own_y { ys(one) } else { whole },
+            xs: all.iter().flat_map(|panel| latency_xs(panel)).collect(),
+            ranges: [data.adjusted.x.range, data.adjusted.y.range],
             is_alone: all.len() == 1,
             room,
         }
+    }
+
+    /// True if any part of a series with these points is within the axes.
+    pub fn is_seen(&self, points: &[Point], as_bars: bool) -> bool {
+        let tops = points.iter().map(|point| (point.x, point.y.value()));
+        let feet = points.iter().filter(|_| as_bars).map(|point| (point.x, 0.0));
+        self.crosses(&Vec::from_iter(tops.chain(feet)))
+    }
+
+    /// True unless all of a line is beyond one end of an axis.
+    pub fn crosses(&self, line: &[(f64, f64)]) -> bool {
+        let reaches = |range: Option<[f64; 2]>, of: fn(&(f64, f64)) -> f64| {
+            let [from, to] = range.unwrap_or([f64::NEG_INFINITY, f64::INFINITY]);
+            line.iter().any(|at| of(at) >= from) && line.iter().any(|at| of(at) <= to)
+        };
+        reaches(self.ranges[0], |at| at.0) && reaches(self.ranges[1], |at| at.1)
     }
 
     pub fn look(&self, name: &str) -> Look {
@@ -66,11 +89,6 @@ impl Shared {
     pub fn bound(&self, name: &str) -> usize {
         self.bounds.iter().position(|known| known == name).unwrap_or(0)
     }
-}
-
-/// The name without the number of samples: `craft` for `craft, n=210`.
-pub(super) fn without_count(name: &str) -> &str {
-    name.rsplit_once(", n=").map_or(name, |split| split.0)
 }
 
 /// For each series its name in the legend, the parameters behind the name, and true if it is
@@ -103,6 +121,23 @@ pub(super) fn names(data: &FigureData) -> Vec<(String, String, bool)> {
 /// The heights of the parts of a bar, from the axis upwards.
 pub(super) fn heights(stack: &Stack) -> impl Iterator<Item = f64> {
     stack.parts.iter().map(|part| part.map_or(0.0, |part| part.value().max(0.0)))
+}
+
+/// The ends of what a distribution or a plot of percentiles has on x, so that panels can be compared.
+fn latency_xs(data: &FigureData) -> Vec<f64> {
+    match &data.plot {
+        Plot::Distributions(all) => {
+            all.iter().flat_map(|one| [one.values[0], one.quantile(1.0)]).collect()
+        }
+        Plot::Points(points) if points.x_key == crate::figure_spec::PERCENTILE => {
+            points.series.iter().flat_map(|line| &line.points).map(|point| point.x).collect()
+        }
+        Plot::Points(_)
+        | Plot::Stacked(_)
+        | Plot::Timeline(_)
+        | Plot::Surface(_)
+        | Plot::Facets(_) => Vec::new(),
+    }
 }
 
 fn ys(data: &FigureData) -> Vec<f64> {

@@ -121,7 +121,8 @@ impl Scale {
             (true, _) => value.max(1e-12).log10(),
             (false, _) => value,
         };
-        (at - self.low) / (self.high - self.low)
+        // Places far beyond the axis must still fit into the units of the sheet.
+        ((at - self.low) / (self.high - self.low)).clamp(-1e4, 1e4)
     }
 
     /// The value that bars start at.

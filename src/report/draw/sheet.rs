@@ -65,6 +65,8 @@ pub(super) struct Panel<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct Format {
     width: i32,
+    /// True if the user has asked for this width, at which text keeps its size.
+    is_width_given: bool,
     /// The height of the whole sheet, if that is given.
     height: Option<i32>,
     panel_height: i32,
@@ -148,7 +150,14 @@ impl Format {
         };
         let [given, height] = size_cm.map(|cm| Some(to_units(cm? / 2.54 / inches_per_unit)));
         let columns = given.map_or(columns, |width| usize::try_from(width / 1600).unwrap_or(1));
-        Self { width: given.unwrap_or(width), height, panel_height, columns, inches_per_unit }
+        Self {
+            width: given.unwrap_or(width),
+            is_width_given: given.is_some(),
+            height,
+            panel_height,
+            columns,
+            inches_per_unit,
+        }
     }
 
     /// The approximate width of a panel if there are `panels` of them.
@@ -166,6 +175,12 @@ impl Format {
 impl Sheet<'_> {
     /// The sheet as SVG with text, every part drawn inside its panel.
     pub fn draw(&self) -> Result<String, String> {
+        let label = self.parts.first().map_or(0, |part| text_width(&part.x.label, TEXT) + Y_LABEL);
+        let least = self.legend.iter().map(Entry::width).fold(label, i32::max) + 2 * EDGE;
+        if self.format.is_width_given && least > self.format.width {
+            let least = (f64::from(least) * self.format.inches_per_unit * 2.54).ceil();
+            return Err(format!("its legend or label does not fit; give --width {least}"));
+        }
         // Panels side by side are lower, so that each is about as wide as high.
         let is_low = self.format.cells(self.parts.len()).0 > 1;
         self.draw_with(self.format.panel_height * if is_low { 4 } else { 5 } / 5)
@@ -183,7 +198,7 @@ impl Sheet<'_> {
         };
         let rows = placed.iter().map(|one| one.labels.rows).max().unwrap_or(1);
         let under = last.panel.bottom + under(rows);
-        let note_top = under + TEXT_LINE + 35;
+        let note_top = under + if first.part.x.label.is_empty() { 0 } else { TEXT_LINE + 35 };
         let height = note_top + NOTE_LINE * count(note.len()) + 15;
         let rows = count(placed.len().div_ceil(format.cells(placed.len()).0));
         let fitting = panel_height + format.height.map_or(0, |given| (given - height) / rows);

@@ -93,8 +93,7 @@ pub(super) fn distributions<'a>(
     all: &'a [Distribution],
     shared: &'a Shared,
 ) -> (Vec<Entry>, SheetPart<'a>) {
-    let values: Vec<f64> = all.iter().flat_map(|one| one.values.iter().copied()).collect();
-    let x = Scale::adjusted(&values, false, &data.adjusted.x);
+    let x = Scale::adjusted(&shared.xs, false, &data.adjusted.x);
     let y = Axis {
         ticks: [0.0, 0.25, 0.5, 0.75, 1.0].map(|share| (share, share.to_string())).into(),
         scale: Scale::between(0.0, 1.03),

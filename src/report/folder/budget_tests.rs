@@ -136,17 +136,21 @@ fn every_claim_gets_an_answer_and_pairs_go_where_it_is_open() {
     assert!(launcher.together.iter().all(is_pair));
     assert_eq!(launcher.together.len() as u64, pairs.iter().sum::<u64>());
     let lines: Vec<&str> = text.lines().collect();
-    assert!(lines[0] == "Does it pay?" && lines[1].starts_with("  Coding is 3.0"), "{text}");
+    assert!(
+        lines[0].starts_with("Does it pay? In") && lines[1].starts_with("  Coding is 3.0"),
+        "{text}"
+    );
     let mut results = TrialResult::read_all(&bench.out().join("trials")).unwrap();
     results.retain(|result| result.trial.config.value_bytes < 4096);
     let experiments = Definitions::read(bench.0.path()).unwrap().experiments;
-    assert_eq!(
-        crate::findings::trend(&figure::data_of(&experiments, &results).unwrap()[0]).unwrap(),
-        "With values of 2 KiB, the throughput of coded 3+2 is lower than that of 5 copies."
+    let said = crate::sentences::answer(&figure::data_of(&experiments, &results).unwrap()[0]);
+    assert!(
+        said.ends_with("Coded 3+2 falls below the baseline between 1 KiB and 2 KiB."),
+        "{said}"
     );
     assert!(
         lines[3].contains(" times as fast (95 % interval ")
-            && lines[3].ends_with("). [at least 1: near threshold]"),
+            && lines[3].ends_with("was at least 1, and the result is near that threshold."),
         "{text}"
     );
     assert_eq!(lines[4], "Claims (holds: 1, does not hold: 1, near threshold: 1)");
@@ -179,7 +183,7 @@ fn a_claim_is_undecided_only_until_a_larger_budget_goes_on() {
     let (tally, text) = bench.run(&mut launcher, |_| ()).unwrap();
     assert_eq!((tally.run, bench.outcomes()), (0, vec![("undecided".to_owned(), 3); 3]));
     assert!(
-        text.contains(": undecided, needs ") && text.contains("; to go on: --budget "),
+        text.contains("which is undecided and needs ") && text.contains("; to go on: --budget "),
         "{text}"
     );
     let (tally, text) = bench.run(&mut launcher, budget(3600)).unwrap();
@@ -222,7 +226,7 @@ fn a_point_that_always_fails_is_given_up() {
 }
 
 #[test]
-fn quick_asks_nine_questions_in_thirteen_figures_and_leaves_time_for_its_claims() {
+fn quick_asks_nine_questions_in_fourteen_figures_and_leaves_time_for_its_claims() {
     let defined = Definitions::read(Path::new("no-such-folder")).unwrap();
     let plan_of = |profile: &str| {
         let mut request = Request::new(profile);
@@ -238,7 +242,7 @@ fn quick_asks_nine_questions_in_thirteen_figures_and_leaves_time_for_its_claims(
     plan.efforts.keep_wanted_figures(&mut plan.experiments);
     let run = plan.experiments.iter().filter(|one| plan.open.contains(&one.id) && one.repeats == 3);
     let figures: Vec<usize> = run.map(|one| one.figures.len()).collect();
-    assert!(figures.len() == 9 && figures.iter().sum::<usize>() <= 13, "{figures:?}");
+    assert!(figures.len() == 9 && figures.iter().sum::<usize>() <= 14, "{figures:?}");
     let claims = defined.claims.claims.iter().filter(|claim| {
         let has = |side| {
             plan.trials

@@ -77,6 +77,25 @@ impl Definitions {
             }));
             claim.is_none()
         });
+        for entry in &self.catalogue.entries {
+            let own = self.wordings.values().filter(|wording| {
+                self.claims
+                    .claims
+                    .iter()
+                    .any(|one| one.id == wording.id && one.experiment == entry.id)
+            });
+            let is_known = |name: &&String| {
+                own.clone().any(|one| one.id == **name || one.name.as_ref() == Some(name))
+            };
+            // A file of claims may be for other experiments altogether.
+            let asked = entry.claims_of(&request.profile).filter(|_| own.clone().next().is_some());
+            for name in asked.into_iter().flatten().filter(|name| !is_known(name)) {
+                notice(&format!(
+                    "{}: its profile asks the claim '{name}', which it does not have",
+                    entry.id
+                ));
+            }
+        }
         Plan::new(request, |trial| self.claims.need(trial), notice)
     }
 
@@ -157,7 +176,13 @@ impl Definitions {
         for one in &mut all.experiments {
             for figure in &mut one.figures {
                 if !taken.insert(figure.id.to_ascii_lowercase()) {
-                    figure.id = format!("{}-{}", file_name_part(&one.id), figure.id);
+                    let new = format!("{}-{}", file_name_part(&one.id), figure.id);
+                    let old = std::mem::replace(&mut figure.id, new.clone());
+                    for entry in all.catalogue.entries.iter_mut().filter(|entry| entry.id == one.id)
+                    {
+                        let panels = entry.panels.remove(&old);
+                        entry.panels.extend(panels.map(|panels| (new.clone(), panels)));
+                    }
                 }
             }
         }

@@ -90,7 +90,8 @@ impl<'a> LiveReport<'a> {
     fn draw_page(&self) -> Result<(), FolderError> {
         let folder = RunFolder::read(&self.plan.out, None, self.plan.drawn(), &|_| ())?;
         folder.decide()?;
-        let figures = figure::data_of(&folder.wanted_experiments(), &folder.results)?;
+        let listed = (&folder.wanted_experiments()[..], &folder.defined.catalogue);
+        let figures = figure::listed_data(listed, &folder.results)?;
         Ok(folder.write_page(&self.plan.out, &figures).map(drop)?)
     }
 }

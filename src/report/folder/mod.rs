@@ -25,7 +25,7 @@ use distkv_core::config::NamedPolicy;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
 use distkv_experiment::spec::recorded::RecordedWorkloads;
-use distkv_experiment::spec::{Experiment, SpecError};
+use distkv_experiment::spec::{Experiment, SpecError, seed_of_repeat};
 use distkv_experiment::trial::DISTKV;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -156,6 +156,7 @@ impl<'a> RunFolder<'a> {
             folder.keep_former_links();
             folder.remove_stale();
         });
+        folder.remove_other_seeds()?;
         folder.check_known(given.is_some())?;
         Ok(folder)
     }
@@ -177,10 +178,11 @@ impl<'a> RunFolder<'a> {
             selected(experiments, &wanted.only)?
         };
         let chosen = &if is_new { self.with_asked_figures(chosen, wanted)? } else { chosen };
-        let figures = figure::data_of(chosen, results)?;
+        let figures = figure::listed_data((chosen, catalogue), results)?;
         // A part of the figures keeps the looks of the whole.
-        let whole =
-            is_part.then(|| figure::data_of(&self.wanted_experiments(), results).ok()).flatten();
+        let whole = is_part
+            .then(|| figure::listed_data((&self.wanted_experiments(), catalogue), results).ok())
+            .flatten();
         let theme = wanted.theme(whole.as_ref().unwrap_or(&figures)).with(&figures);
         figure::write_all(&figures, &out.join("figures"), &theme)?;
         theme.lacking_letters(&figures).inspect(|line| (self.notice)(line));
@@ -330,6 +332,33 @@ impl<'a> RunFolder<'a> {
                 }
             }
         }
+    }
+
+    /// Where runs with several seeds have measured the same repeat of a point, removes the trials of
+    /// all but the last run of that experiment.
+    fn remove_other_seeds(&mut self) -> Result<(), FolderError> {
+        for (id, options) in page::RunState::read(self.dir)?.options {
+            let seed = options.iter().find(|option| option.0 == "--seed");
+            let Some(Ok(seed)) = seed.map(|option| option.1.parse()) else { continue };
+            let is_other = |one: &TrialResult| {
+                one.trial.experiment == id
+                    && one.trial.parameters().seed != seed_of_repeat(seed, one.trial.repeat)
+            };
+            let (own, mut seen) =
+                (self.results.iter().filter(|one| one.trial.experiment == id), BTreeSet::new());
+            let is_mixed = self.results.iter().any(is_other)
+                && !own
+                    .into_iter()
+                    .all(|one| seen.insert((one.trial.point_key(), one.trial.repeat)));
+            if is_mixed {
+                let left = self.results.extract_if(.., |one| is_other(one)).count();
+                (self.notice)(&format!(
+                    "{id}: {left} trials of other seeds than {seed} are left out; to draw them, \
+                     run it with their --seed again"
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Refuses a run without any known experiment. If some are unknown, gives a notice, unless the

@@ -23,6 +23,7 @@ impl RunFolder<'_> {
         let json = serde_json::to_string_pretty(&answers);
         let json = json.map_err(|error| FolderError::Other(error.to_string()))? + "\n";
         write_atomically(&dir.join("claims.json"), json.as_bytes())?;
+        let aside = Vec::from_iter(answers.extract_if(.., |answer| answer.is_aside));
         for Answer { decided, name, store, beyond_bound, .. } in &mut answers {
             decided.claim.extend(beyond_bound.map(|_| format!("; {BEYOND_BOUND}")));
             decided.claim.extend(store.iter().map(|store| format!("; {store}")));
@@ -30,10 +31,18 @@ impl RunFolder<'_> {
         }
         let [claims, checks] = [false, true].map(|is_check| {
             let stated = claims.claims.iter().filter(|claim| claim.check == is_check).count();
+            let own = aside.iter().filter(|one| one.decided.check == is_check);
+            let names =
+                Vec::from_iter(own.map(|one| one.name.as_ref().unwrap_or(&one.decided.id).clone()));
             table(
                 &Vec::from_iter(answers.iter().filter(|answer| answer.decided.check == is_check)),
-                stated,
-            )
+                stated - names.len(),
+            ) + &names
+                .into_iter()
+                .reduce(|all, one| all + ", " + &one)
+                .map_or_else(String::new, |names| {
+                    format!("\nThe profile does not ask these, but --only does: {names}.\n")
+                })
         });
         write_atomically(&dir.join("claims.md"), claims.as_bytes())?;
         if !checks.is_empty() {

@@ -22,7 +22,10 @@ impl Guide for LiveReport<'_> {
         if !plan.overrides.is_of(experiment) {
             let answers =
                 self.defined.claims.answer(results, &plan.efforts, &self.defined.wordings);
-            let asked = answers.into_iter().flatten().filter(|one| is_asked(&one.decided.id));
+            let asked = answers
+                .into_iter()
+                .flatten()
+                .filter(|one| !one.is_aside && is_asked(&one.decided.id));
             wishes.extend(asked.filter_map(|answer| {
                 let (points, pairs) = answer.more?;
                 let points = points.into_iter().map(Into::into).collect();

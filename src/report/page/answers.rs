@@ -4,7 +4,7 @@
 use super::claims::{ShownClaim, counted};
 use crate::caption::capitalised;
 use crate::data::FigureData;
-use crate::findings;
+use crate::sentences;
 use distkv_experiment::effort::{Efforts, budget_text};
 use distkv_experiment::spec::Experiment;
 use distkv_experiment::spec::catalogue::Catalogue;
@@ -15,7 +15,7 @@ pub(super) struct Answered<'a> {
     /// Empty for claims whose experiment is unknown.
     pub experiment: &'a str,
     pub question: String,
-    /// What its main figure shows, as far as its claims do not say it; may be empty.
+    /// What its main figure shows; empty if it has none.
     pub text: String,
     /// Its figures with `paper = true`, or else its first one.
     pub figures: Vec<&'a FigureData>,
@@ -37,12 +37,10 @@ impl<'a> Answered<'a> {
             let mut figures = Vec::from_iter(own().filter(|data| data.adjusted.paper));
             figures.extend(own().next().filter(|_| figures.is_empty()));
             let claims = Vec::from_iter(claims().filter(|claim| claim.experiment() == one.id));
-            let is_told = claims.iter().any(|claim| claim.answer().is_some());
-            let text = figures.first().and_then(|data| {
-                if is_told { findings::trend(data) } else { Some(findings::answer(data)) }
-            });
-            let text =
-                crate::thesis::findings(own()).or(crate::agreement::findings(own())).or(text);
+            let text = figures.first().map(|data| sentences::answer(data));
+            let tolerance = catalogue.get(&one.id).and_then(|entry| entry.tolerance);
+            let agreement = tolerance.and_then(|share| crate::agreement::findings(own(), share));
+            let text = crate::thesis::findings(own()).or(agreement).or(text);
             let question = catalogue.question(&one.id).map(str::to_owned);
             let question = question.unwrap_or_else(|| format!("{}: {}.", one.id, one.title));
             Self { experiment: &one.id, question, text: text.unwrap_or_default(), figures, claims }

@@ -44,7 +44,7 @@ pub(super) struct ShownClaim<'a> {
     pub figure: Option<&'a crate::data::FigureData>,
 }
 
-/// Reads all claims; None without a `claims.json`.
+/// Reads the claims that the run was asked; None without a `claims.json`.
 pub(super) fn read<'a>(
     text: Option<&str>,
     figure_of: impl Fn(&Row) -> Option<&'a crate::data::FigureData>,
@@ -57,7 +57,11 @@ pub(super) fn read<'a>(
         let row = value.as_object().ok_or_else(|| ClaimsError("a claim is no object".into()))?;
         Ok(ShownClaim { row: row.clone(), figure: figure_of(row) })
     };
-    list.iter().map(claim).collect::<Result<_, _>>().map(Some)
+    list.iter()
+        .filter(|value| value.get("aside").is_none())
+        .map(claim)
+        .collect::<Result<_, _>>()
+        .map(Some)
 }
 
 impl ShownClaim<'_> {
@@ -105,9 +109,8 @@ impl ShownClaim<'_> {
     /// What was measured, as a sentence without its full stop; None without a ratio.
     pub fn answer(&self) -> Option<String> {
         let ratio = number_text(self.row.get("ratio")?.as_f64()?);
-        let mut ends = ["corrected", "interval"].into_iter().filter_map(|key| self.row.get(key));
         let pairs = self.count("pairs");
-        let behind = match ends.find(|ends| !ends.is_null()) {
+        let behind = match self.deciding_interval() {
             Some(ends) => format!(" (95 % interval {})", shown(Some(ends))),
             None if pairs == 1 => " (one pair of trials)".to_owned(),
             None if pairs > 1 => format!(" ({pairs} pairs of trials)"),
@@ -130,23 +133,46 @@ impl ShownClaim<'_> {
         Some(sentence + if is_simulated { " (simulated)" } else { "" })
     }
 
-    /// The answer and the verdict in one line.
-    pub fn line(&self) -> String {
-        let more = self.more_time().map(|time| format!(", needs {} more", budget_text(time)));
-        let (verdict, threshold) = (self.verdict().replace('_', " "), self.text(&["threshold"]));
-        let sentence = self.answer().unwrap_or_else(|| self.words().to_owned());
-        format!("{sentence}. [{threshold}: {verdict}{}]", more.unwrap_or_default())
+    /// The interval that holds together with those of all claims, unless it seems to contradict the
+    /// verdict. With a fixed number of pairs, Holm's test may decide what that interval leaves open.
+    fn deciding_interval(&self) -> Option<&Value> {
+        let ends = self.row.get("corrected")?;
+        let [low, high] = serde_json::from_value::<[f64; 2]>(ends.clone()).ok()?;
+        let threshold =
+            self.text(&["threshold"]).rsplit(' ').next().and_then(|text| text.parse().ok());
+        let is_open = matches!(
+            outcome_named(self.verdict()),
+            Some(Outcome::Undecided | Outcome::NearThreshold)
+        );
+        threshold
+            .is_none_or(|threshold| (low..=high).contains(&threshold) == is_open)
+            .then_some(ends)
     }
 
-    /// The threshold, the pairs, and what is to be said about them.
+    /// The answer, the prediction and then its verdict, in one line.
+    pub fn line(&self) -> String {
+        let verdict = match outcome_named(self.verdict()) {
+            Some(Outcome::Holds) => "which holds",
+            Some(Outcome::ReachesItsBound) => "which holds and reaches its bound",
+            Some(Outcome::DoesNotHold) => "which does not hold",
+            Some(Outcome::NearThreshold) => "and the result is near that threshold",
+            Some(Outcome::Undecided) | None => "which is undecided",
+        };
+        let more = self.more_time().map(|time| format!(" and needs {} more", budget_text(time)));
+        let (threshold, more) = (self.text(&["threshold"]), more.unwrap_or_default());
+        let sentence = self.answer().unwrap_or_else(|| self.words().to_owned());
+        format!("{sentence}. The prediction was {threshold}, {verdict}{more}.")
+    }
+
+    /// What was predicted.
+    pub fn prediction(&self) -> &str {
+        if self.text(&["answer"]).is_empty() { self.text(&["threshold"]) } else { self.words() }
+    }
+
+    /// The pairs, and what is to be said about them.
     pub fn details(&self) -> String {
         let [pairs, drifted, stolen] = ["pairs", "drifted", "stolen"].map(|key| self.count(key));
-        let claimed = match self.text(&["answer"]) {
-            "" => self.text(&["threshold"]),
-            _ => self.words(),
-        };
         let parts = [
-            (!claimed.is_empty()).then(|| format!("Claimed: {claimed}")),
             (pairs > 1).then(|| format!("{pairs} pairs")),
             self.row.get("why").and_then(Value::as_str).map(str::to_owned),
         ];
@@ -291,6 +317,22 @@ mod tests {
     }
 
     #[test]
+    fn no_line_has_an_interval_that_contradicts_its_verdict() {
+        let line = |rest: &str| {
+            let row =
+                r#""answer": "It takes {}", "ratio": 0.34, "pairs": 3, "threshold": "at most 0.4""#;
+            super::read(Some(&format!("[{{{row}, {rest}}}]")), |_| None).unwrap().unwrap()[0].line()
+        };
+        assert_eq!(
+            line(r#""verdict": "undecided", "interval": [0.338, 0.341], "corrected": null"#),
+            "It takes 0.340 (3 pairs of trials). The prediction was at most 0.4, which is \
+             undecided."
+        );
+        assert!(!line(r#""verdict": "holds", "corrected": [0.28, 0.41]"#).contains("interval"));
+        assert!(line(r#""verdict": "holds", "corrected": [0.3, 0.39]"#).contains("0.300 to 0.390"));
+    }
+
+    #[test]
     fn claims_come_first_with_a_tally_and_checks_come_last() {
         let text = r#"[
             {"id": "C1", "claim": "harness", "verdict": "holds", "check": true},
@@ -301,8 +343,9 @@ mod tests {
         let text = page(text).unwrap();
         let tally = text.lines().find(|line| line.contains("class=\"tally\"")).unwrap();
         assert!(tally.contains("holds: 1<") && tally.contains("reaches its bound: 1<"), "{tally}");
-        let details = "Claimed: a; 9 pairs; no steady state in 2 of 9 pairs; over 5 % of CPU time \
-                       stolen in 3 of 9 pairs";
+        assert!(text.contains("<small>Predicted: a.</small> <span class=\"verdict"), "{text}");
+        let details = "9 pairs; no steady state in 2 of 9 pairs; over 5 % of CPU time stolen in \
+                       3 of 9 pairs";
         assert!(
             text.contains("It is 2.50 times as fast (95 % interval 2.40 to 2.60).")
                 && text.contains(details)

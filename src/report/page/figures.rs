@@ -4,7 +4,7 @@ use super::Grid;
 use super::claims::ShownClaim;
 use crate::caption::note;
 use crate::data::FigureData;
-use crate::findings::shown;
+use crate::sentences::{answer, caption};
 use crate::table::Table;
 use askama::Template;
 use distkv_experiment::spec::Experiment;

@@ -189,7 +189,7 @@ fn page_of(
     let choices = content.experiments.iter().filter_map(|one| {
         let choices = Choices::of(one, catalogue, content.results, content.prices)?;
         let (headings, rows) = choices.texts();
-        Some((one.name(), Grid::of(headings, rows), choices.notes.join(" ")))
+        Some((one.name(), Grid::of(headings, rows), choices.notes()))
     });
     let html = Html {
         run: content.run_name(),

@@ -3,6 +3,8 @@
 use super::{SYSTEMS, credit, is_published, published};
 use crate::caption::{doubt, number_text};
 use crate::data::{Facet, FigureData, Plot, short};
+use crate::metric::Statistic;
+use crate::quantity::{GET, PUT};
 
 /// The mean latencies of both systems at one rate and size.
 #[derive(Clone, Copy)]
@@ -17,10 +19,16 @@ struct Place {
 /// A paragraph on each line; None unless these are the figures of the thesis's experiment.
 pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Option<String> {
     let figures = Vec::from_iter(figures.filter(|data| credit(data).is_some()));
-    let figure = |id: &str| figures.iter().find(|data| data.id == id);
-    let of_writes = figure("thesis-write-by-rate")?;
-    let (writes, reads) =
-        (places(of_writes), figure("thesis-read-by-rate").map(|data| places(data)));
+    // The mean latency of an operation over the rate.
+    let figure = |operation: &str| {
+        figures.iter().find(|data| {
+            data.metric.latency() == Some((operation, Statistic::Mean))
+                && data.axes[0].key == "rate_mbit"
+                && !places(data).is_empty()
+        })
+    };
+    let of_writes = figure(PUT)?;
+    let (writes, reads) = (places(of_writes), figure(GET).map(|data| places(data)));
     let some = |is_large: bool, from: f64, to: f64| {
         let is_wanted =
             |place: &&Place| place.is_large == is_large && (from..=to).contains(&place.rate_mbit);
@@ -41,26 +49,21 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
     });
     let costs = range(fast.iter().map(|place| place.ours[0]), number_text).map(|ours| {
         format!(
-            "The thesis's code makes that difference: its large coded writes take 207 to 470 ms \
-             even at 10 Gbit/s, and ours {ours} ms."
+            "At 10 Gbit/s, the thesis's large coded writes take 207 to 470 ms, and ours {ours} ms."
         )
     });
     let all = [
         finding(
             "coding writes large values faster at up to 25 Mbit/s",
             &some(true, 1.0, 25.0),
-            "Arithmetic gives 0.6. The thesis's client sends a third more, because it uses base64.",
+            "Arithmetic gives 0.6. The thesis's client sends its values in base64.",
         ),
         finding(
             "coding stops paying between 40 and 70 Mbit/s",
             &lost(limited),
             &costs.unwrap_or_default(),
         ),
-        finding(
-            "copies write large values faster at 10 Gbit/s",
-            &fast,
-            "The machine decides this, and not the link.",
-        ),
+        finding("copies write large values faster at 10 Gbit/s", &fast, ""),
         finding(
             "copies write 1 KiB faster from 10 Mbit/s on",
             &some(false, 10.0, 1e4),
@@ -69,8 +72,8 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
         finding(
             "copies read faster",
             &reads.unwrap_or_default(),
-            "The set-ups differ here. The thesis does not limit the answers to its client, so its \
-             reads hardly depend on the rate. Ours cross the link, and have no cache.",
+            "The set-ups differ here. The thesis does not limit the answers to its client. \
+             Ours cross the link, and have no cache.",
         ),
     ];
     Some(all.into_iter().flatten().fold(arithmetic, |text, one| text + "\n" + one.trim_end()))

@@ -9,11 +9,9 @@ use crate::data::{Facet, FigureData, Origin, Plot, Point, Series, SeriesKey};
 use crate::metric::Statistic;
 use crate::quantity::PUT;
 use crate::stats::Estimate;
-use distkv_experiment::Experiment;
 
-const ID: &str = "E22";
 /// It begins the name of a series that the thesis has measured.
-pub(crate) const PREFIX: &str = "thesis: ";
+const PREFIX: &str = "thesis: ";
 /// The key of the two panels that show our map and that of the thesis.
 pub(crate) const MEASURED_BY: &str = "measured_by";
 /// The compared systems, in the order of every pair in this module: the policy, and its name.
@@ -21,7 +19,8 @@ const SYSTEMS: [(&str, &str); 2] = [("craft", "coded 2+3"), ("replicate", "5 cop
 
 /// True for the name of a series that the thesis has measured.
 pub(crate) fn is_published(data: &FigureData, name: &str) -> bool {
-    data.experiment == ID && name.starts_with(PREFIX)
+    let key = panels(data).into_iter().flat_map(|one| &one.keys).find(|key| key.name == name);
+    key.is_some_and(|key| key.parameters.last().is_some_and(|last| last.0 == MEASURED_BY))
 }
 
 /// The source of the published series, if the figure has any.
@@ -31,24 +30,15 @@ pub(crate) fn credit(data: &FigureData) -> Option<String> {
     has_any.then(|| format!("{PREFIX}data of MuhamadAjiW/DistKV-Erasure-Coding, commit bd22625"))
 }
 
-/// Adds the published points to the figures of the experiment, unless `--set` has changed its set-up.
-pub(crate) fn add_published(experiments: &[Experiment], figures: &mut [FigureData]) {
-    if !experiments
-        .iter()
-        .any(|one| one.id == ID && one.name() == "thesis" && one.overridden.is_empty())
-    {
-        return;
-    }
-    for data in figures.iter_mut().filter(|data| data.experiment == ID) {
-        if let Plot::Facets(all) = &mut data.plot {
-            all.iter_mut().for_each(add_series);
-        } else if let Some(theirs) = published_map(data) {
-            let facet =
-                |name: &str, data| Facet { value: name.into(), name: name.to_owned(), data };
-            data.plot =
-                Plot::Facets(vec![facet("this run", data.clone()), facet("the thesis", theirs)]);
-            data.adjusted.facet = Some(MEASURED_BY.to_owned());
-        }
+/// Adds the published points to a figure of ours.
+pub(crate) fn add_published(data: &mut FigureData) {
+    if let Plot::Facets(all) = &mut data.plot {
+        all.iter_mut().for_each(add_series);
+    } else if let Some(theirs) = published_map(data) {
+        let facet = |name: &str, data| Facet { value: name.into(), name: name.to_owned(), data };
+        data.plot =
+            Plot::Facets(vec![facet("this run", data.clone()), facet("the thesis", theirs)]);
+        data.adjusted.facet = Some(MEASURED_BY.to_owned());
     }
 }
 
@@ -96,6 +86,7 @@ fn add_key(data: &mut FigureData, system: usize) -> String {
     for (key, value) in &mut parameters {
         *value = (key == "policy").then_some(policy).into();
     }
+    parameters.push((MEASURED_BY.to_owned(), "thesis".into()));
     let name = format!("{PREFIX}{name}");
     data.keys.push(SeriesKey { name: name.clone(), simulated: false, parameters });
     name

@@ -98,6 +98,10 @@ impl Peer {
         }
         let (config, datagram_bytes) = (&shared.config, self.datagram_bytes());
         let has_data = self.may_send_data(now);
+        let is_held = !has_data && !self.is_unreachable && self.outbox.has_sendable();
+        if let Some(since) = std::mem::replace(&mut self.held_since, is_held.then_some(now)) {
+            shared.window_wait += now.since(since);
+        }
         if self.in_flight.is_empty() {
             self.pings.due = None;
         }

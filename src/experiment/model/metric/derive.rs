@@ -1,6 +1,7 @@
 //! Computes the values of metrics from a result.
 
 use crate::model::quantity::{self, GET};
+use crate::model::result::LIBRARY_PHASE;
 use crate::model::result::{NodeResources, PhaseResult, StoredLatency, TimelinePoint, TrialResult};
 use crate::model::stats::median;
 use crate::model::trial::TrialKind;
@@ -179,4 +180,9 @@ fn counted(result: &TrialResult, name: &str) -> Option<f64> {
     let (run, name) = (result.phase(Phase::Run)?, name.strip_suffix("_per_op")?);
     let counts = run.storing().filter_map(|node| node.count(name));
     ratio(counts.reduce(|one, other| one + other)?, run.served())
+}
+
+/// A speed of the library alone, in a trial of kind `codec`.
+pub(super) fn of_library(result: &TrialResult, name: &str) -> Option<f64> {
+    result.phases.iter().find(|phase| phase.name == LIBRARY_PHASE)?.numbers.get(name).copied()
 }

@@ -106,14 +106,14 @@ metrics! {
     "cpu_per_operation", number(has_run).variant(&Metric::CpuPerOperation)
         .words("CPU per operation").unit(Unit::Microseconds).derived(derive::cpu_per_operation)
         .column(0, "cpu_s_per_op", 1e6);
-    /// Speed of encoding alone, without a cluster.
-    "encode_speed", number(is_codec).variant(&Metric::EncodeSpeed).words("encoding speed")
-        .unit(Unit::GigabytesPerSecond)
+    /// Speed of making a value's shards as a node does, with their buffers and digests.
+    "encode_speed", number(is_codec).variant(&Metric::EncodeSpeed)
+        .words("encoding speed with digests").unit(Unit::GigabytesPerSecond)
         .derived(|result| Some(result.codec.as_ref()?.encode_gb_per_s))
         .column(0, "encode_bytes_per_s", 1e-9);
-    /// Speed of decoding alone, without a cluster.
-    "decode_speed", number(is_codec).variant(&Metric::DecodeSpeed).words("decoding speed")
-        .unit(Unit::GigabytesPerSecond)
+    /// Speed of rebuilding a value as a node does, with its buffer and the copies into it.
+    "decode_speed", number(is_codec).variant(&Metric::DecodeSpeed)
+        .words("speed of rebuilding a value").unit(Unit::GigabytesPerSecond)
         .derived(|result| Some(result.codec.as_ref()?.decode_gb_per_s))
         .column(0, "decode_bytes_per_s", 1e-9);
     /// Number, mean per write at the leader: wait for room among the slots in flight.
@@ -213,17 +213,17 @@ metrics! {
     /// Number: operations that the generator started late.
     "late_count", number(has_load);
     /// Number: operations of a trace that the store answered.
-    "trace_answers_count" as TRACE_ANSWERS, number(has_trace);
+    "trace_answers_count" as TRACE_ANSWERS, number(Parameters::is_of_trace);
     /// Number: those of them that found a value.
-    "trace_hits_count", number(has_trace);
+    "trace_hits_count", number(Parameters::is_of_trace);
     /// Number: those of them that found none.
-    "trace_misses_count", number(has_trace);
+    "trace_misses_count", number(Parameters::is_of_trace);
     /// Number: bytes of the values that they found.
-    "trace_read_bytes", number(has_trace);
+    "trace_read_bytes", number(Parameters::is_of_trace);
     /// Number: bytes of the values that they put.
-    "trace_written_bytes", number(has_trace);
+    "trace_written_bytes", number(Parameters::is_of_trace);
     /// Number: reads whose answer was not that of the trace.
-    "trace_differences_count" as TRACE_DIFFERENCES, number(has_trace);
+    "trace_differences_count" as TRACE_DIFFERENCES, number(Parameters::is_of_trace);
     /// Derived: the most operations per second that the rates and delays of the links allow.
     "bound_ops_per_s", number(has_load).derived(bottleneck::bound_ops_per_s)
         .column(9, "bound_ops_per_s", 1.0);
@@ -250,6 +250,16 @@ metrics! {
     /// Number: operations of a trial with faults that were checked and found linearizable.
     "linearizable_count" as LINEARIZABLE_COUNT, number(|trial| !is_codec(trial))
         .column(21, "linearizable_count", 1.0);
+    /// Speed of the coding library alone, which computes the parity into buffers that exist.
+    "library_encode_speed" as LIBRARY_ENCODE_SPEED, number(is_codec).words("encoding speed")
+        .unit(Unit::GigabytesPerSecond)
+        .derived(|result| derive::of_library(result, names::LIBRARY_ENCODE_SPEED))
+        .column(22, "library_encode_bytes_per_s", 1e-9);
+    /// Speed of the coding library alone, which computes as many lost data shards as the code allows.
+    "library_decode_speed" as LIBRARY_DECODE_SPEED, number(is_codec).words("decoding speed")
+        .unit(Unit::GigabytesPerSecond)
+        .derived(|result| derive::of_library(result, names::LIBRARY_DECODE_SPEED))
+        .column(23, "library_decode_bytes_per_s", 1e-9);
 }
 
 /// A row of the table. Each field is described at the function that sets it.
@@ -336,10 +346,6 @@ impl Row {
 
 fn has_load(trial: &Parameters) -> bool {
     trial.has_load()
-}
-
-const fn has_trace(trial: &Parameters) -> bool {
-    trial.trace.is_some()
 }
 
 fn has_run(trial: &Parameters) -> bool {

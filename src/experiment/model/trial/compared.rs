@@ -39,7 +39,7 @@ impl Parameters {
             || self.cold_reads
             || self.has_unequal_nodes()
             || self.has_slow_disks();
-        is_real && is_steady && !piles_up
+        is_real && (self.kind == TrialKind::Codec || is_steady && !piles_up)
     }
 
     /// True if there are several points, all of which can be interleaved, and their idle nodes are not
@@ -55,7 +55,7 @@ impl Parameters {
     #[doc(hidden)]
     pub fn time_together(points: &[Self], interleaved: bool) -> Duration {
         let whole: Duration = points.iter().map(|point| point.estimated_time()).sum();
-        if !interleaved || !Self::can_all_be_interleaved(points) {
+        if !interleaved || !Self::can_all_be_interleaved(points) || !points[0].has_load() {
             return whole;
         }
         whole.saturating_sub(SAVED_START * (u32::try_from(points.len()).unwrap_or(1) - 1))

@@ -134,7 +134,7 @@ impl Parameters {
                 warm + round + (self.window(round) + round / 2).max(round) + duration / 2 * tries
             }
             TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
-            TrialKind::Codec => duration * 2,
+            TrialKind::Codec => duration * 4,
             TrialKind::Failover => START_TIME + KILL_TIME * self.kills + busy,
             TrialKind::Rejoin | TrialKind::Replace => {
                 let repair = self.link_time(self.records as f64 * self.value_bytes as f64);

@@ -26,6 +26,21 @@ impl Parameters {
             .cloned()
     }
 
+    /// True if the trial replays a trace.
+    #[doc(hidden)]
+    pub const fn is_of_trace(&self) -> bool {
+        self.trace.is_some()
+    }
+
+    /// The operations that are due in a second, also by the times of a trace; 0 in a closed loop.
+    pub(crate) fn offered_rate(&self) -> f64 {
+        let timed = self.trace.as_ref().filter(|trace| trace.millis > 0);
+        let paced = |trace: &TraceFacts| {
+            trace.operations as f64 * 1e3 * self.trace_speed / trace.millis as f64
+        };
+        timed.map_or(self.offered_ops_per_s, paced)
+    }
+
     /// Lets the records and the mean size of an operation follow from the trace.
     pub(super) fn normalise_trace(&mut self) {
         let Some(facts) = &self.trace else { return };

@@ -1,12 +1,13 @@
 //! The experiment file of a sweep: its text, and its place among the results.
 
 use super::{CLUSTER, FILE, Sweep};
+use crate::model::calibration::Calibration;
 use crate::model::result::REPLACED;
 use crate::results::atomic_file::ResultError;
 use crate::spec::catalogue::DiskFailures;
 use crate::spec::folder::{CALIBRATION_FILE, USUAL};
 use crate::spec::kept::write_within;
-use crate::spec::{Experiment, Values};
+use crate::spec::{Experiment, SpecError, Values};
 use std::fs;
 use std::path::{Path, PathBuf};
 use toml::Value;
@@ -63,6 +64,21 @@ impl Sweep {
         let trials = text.split("[disks]").next().unwrap_or_default();
         format!("results/sweep-{:06x}", xxh3_64(format!("{trials}{hosts:?}").as_bytes()) >> 40)
             .into()
+    }
+
+    /// Like [`Self::write`] into the empty folder `draft`, with the calibration that `out` has.
+    #[doc(hidden)]
+    pub fn draft(text: &str, draft: &Path, out: &Path) -> Result<PathBuf, SpecError> {
+        let own = out.join(CALIBRATION_FILE);
+        let refused = |why: &dyn ToString| SpecError::Value {
+            file: own.display().to_string(),
+            reason: why.to_string(),
+        };
+        if let Ok(bytes) = fs::read(&own) {
+            Calibration::read(&own).map_err(|error| refused(&error))?;
+            write_within(draft, CALIBRATION_FILE, &bytes).map_err(super::refused)?;
+        }
+        Self::write(text, draft).map_err(super::refused)
     }
 
     /// Writes an [experiment](Self::experiment) into the folder `out`, with the user's calibration and

@@ -92,7 +92,7 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
     let found = findings(&refs);
     assert_eq!(found.len(), 5);
     assert_eq!(found[0].question, "From which size does coding pay?");
-    assert!(found[0].answer.contains(" times that of 5 copies"), "{}", found[0].answer);
+    assert!(found[0].answer.contains("Against the throughput of 5 copies"), "{}", found[0].answer);
     assert_eq!(found[3].figure.id, "e3-disk", "it is marked for the paper");
     for one in &found {
         assert!(one.answer.ends_with('.') && one.answer.contains(char::is_numeric), "{one:?}");
@@ -110,19 +110,22 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
 #[test]
 fn a_sentence_says_what_the_data_show() {
     let text = sentence(&figure("g-size-throughput"));
-    assert!(text.starts_with("Throughput: relative to 5 copies"), "{text}");
-    assert!(text.contains("above it from 4 KiB on, not told apart at 1 KiB"), "{text}");
-    assert!(text.contains("at 1 MiB"), "{text}");
+    assert!(
+        text.starts_with("In throughput, ") && text.contains("of 5 copies, the ratio"),
+        "{text}"
+    );
+    assert!(text.contains("none is clearly ahead with values of 1 KiB"), "{text}");
+    assert!(text.contains("with values of 1 MiB") && !text.contains("between"), "{text}");
     let text = sentence(&figure("g-surface"));
-    assert!(text.contains("break-even near") && text.contains("10 Mbit/s"), "{text}");
+    assert!(text.contains("the winner is coded 3+2 at") && text.contains("10 Mbit/s"), "{text}");
     let text = sentence(&figure("g-stages"));
-    assert!(text.contains(" with coded 3+2 at 4 KiB"), "{text}");
+    assert!(text.contains(" with coded 3+2 and values of 4 KiB"), "{text}");
     let text = sentence(&figure("g-facets-own"));
-    assert!(text.contains(" at copies") && !text.contains(" with "), "one bar each: {text}");
+    assert!(text.contains("copies") && !text.contains("measured"), "one bar each: {text}");
     let text = sentence(&figure("g-failure-throughput"));
-    assert!(text.contains("until 'kill leader', at worst 0 at 3.0 s"), "{text}");
+    assert!(text.contains("until 'kill leader', and at worst 0 op/s at 3.0 s"), "{text}");
     let text = sentence(&figure("g-failure-first-commit"));
-    assert!(text.contains("n=90 median"), "{text}");
+    assert!(text.contains("the median of 5 copies is"), "{text}");
 }
 
 #[test]
@@ -174,9 +177,7 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
     let bounds = bounds[0].points.iter().map(|(x, y)| format!("{x} {y:.1}"));
     assert!(bounds.eq(["0 2.0", "1 2.0", "2 3.0", "3 3.2", "4 4.0", "5 4.5", "6 6.2"]));
     // These are single trials, which the sentence says, and no star.
-    assert!(
-        findings(&[&drawn("e1-gain")])[0].answer.contains("copies (one trial). With values of")
-    );
+    assert!(findings(&[&drawn("e1-gain")])[0].answer.ends_with("Each point is one trial."));
     assert!(!distkv_report::draw::for_page(&drawn("e2-break-even")).unwrap().contains('*'));
 }
 

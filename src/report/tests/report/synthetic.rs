@@ -96,7 +96,13 @@ fn result(trial: Trial) -> TrialResult {
             encodes: 100,
             decodes: 100,
         });
-        result.phases.clear();
+        let alone = [("library_encode_speed", 3.0 * speed), ("library_decode_speed", speed)];
+        result.phases = vec![PhaseResult {
+            name: "library".to_owned(),
+            numbers: alone.map(|(name, speed)| (name.to_owned(), speed)).into(),
+            ..PhaseResult::default()
+        }];
+        return result;
     }
     for phase in &mut result.phases {
         extend(phase, &result.trial.config, noise);
