@@ -130,7 +130,7 @@ pub fn main_tex(figures: &[FigureData]) -> String {
             let _ = write!(
                 text,
                 "\\onecolumn\n\
-                 The points of Figure~\\ref{{fig:{id}}}, with intervals in brackets.\n\n\
+                 The points of Figure~\\ref{{fig:{id}}}, with any intervals in brackets.\n\n\
                  {{\\footnotesize\\input{{{id}.tex}}}}\n\\twocolumn\n"
             );
             continue;
@@ -143,7 +143,7 @@ pub fn main_tex(figures: &[FigureData]) -> String {
         let _ = write!(
             text,
             "\\begin{{table{star}}}[ht]\n\\centering\n{before}\\input{{{id}.tex}}{after}\n\
-                 \\caption{{The points of Figure~\\ref{{fig:{id}}}, with intervals in brackets.}}\n\
+                 \\caption{{The points of Figure~\\ref{{fig:{id}}}, with any intervals in brackets.}}\n\
                  \\end{{table{star}}}\n"
         );
         if (index + 1) % FIGURES_PER_PAGE == 0 {

@@ -17,9 +17,13 @@ impl Plan {
             check_writable(new.unwrap_or(&path))?;
         }
         self.overrides_of_folder()?;
-        let folder = self.out.ancestors().find(|part| part.exists()).unwrap_or(Path::new("."));
-        guard::check_space(folder, guard::needed_bytes(&self.trials))?;
+        self.check_space()?;
         Ok(guard::check_lock()?)
+    }
+
+    pub(super) fn check_space(&self) -> Result<(), RunError> {
+        let folder = self.out.ancestors().find(|part| part.exists()).unwrap_or(Path::new("."));
+        Ok(guard::check_space(folder, guard::needed_bytes(&self.trials))?)
     }
 
     /// Takes the locks of the run. Simulated runs share the machine with each other, but no folder.

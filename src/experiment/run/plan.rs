@@ -209,9 +209,11 @@ impl Plan {
         if left.is_zero() || least <= budget {
             return Ok(());
         }
+        let also = self.check_space().err().map(|full| format!(". Besides, {full}"));
+        let also = also.unwrap_or_default();
         Err(PlanError::Refused(format!(
             "--budget {} is too small for a first round of every point: give at least --budget {}, \
-             or ask for fewer experiments or values",
+             or ask for fewer experiments or values{also}",
             budget_text(budget),
             budget_text(least)
         )))

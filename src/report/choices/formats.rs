@@ -25,6 +25,11 @@ impl Choices {
         let (mut table, mut left_out) = (self.table.clone(), Vec::new());
         let is_wide =
             |table: &Table| aligned(table).lines().any(|line| line.chars().count() > COLUMNS);
+        for (at, column) in table.columns.iter_mut().enumerate() {
+            if table.rows.iter().all(|row| matches!(row[at], Field::Empty)) {
+                column.heading.clear();
+            }
+        }
         let mut order = LEAST_NEEDED_FIRST;
         order.sort_by_key(|name| self.asked.contains(name));
         for name in order {
@@ -140,11 +145,11 @@ const LEAST_NEEDED_FIRST: [&str; 17] = [
     "get_p99_ms",
     "put_p99_ms",
     "link_use_percent",
-    "get_p50_ms",
-    "put_p50_ms",
     "absent_nodes",
     "baseline",
     "p99_ms",
+    "get_p50_ms",
+    "put_p50_ms",
     "throughput_within_percent",
     "disk_per_user_byte",
     "p50_ms",

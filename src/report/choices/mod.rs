@@ -218,7 +218,12 @@ fn table(
     conditions: &[String],
     baseline: Option<&str>,
 ) -> Table {
-    let names = conditions.iter().map(|key| (key.as_str(), key.as_str()));
+    // A heading leaves the unit out if the cells have it.
+    let names = conditions.iter().map(|key| {
+        let bare = ["_mbit", "_bytes", "_percent", "_ms"].map(|unit| key.strip_suffix(unit));
+        let bare = bare.into_iter().flatten().find(|_| parameter_text(key, &1.into()) != "1");
+        (key.as_str(), bare.unwrap_or(key))
+    });
     let names = names
         .chain([("configuration", "configuration")])
         .chain(system.iter().map(|key| (key.as_str(), "")));

@@ -140,13 +140,24 @@ impl<'g, 'a> Comparison<'g, 'a> {
             };
             let config =
                 |spot: &Spot<'_, 'a>| Some(spot.trials.values().next()?.trial.parameters());
-            let sizes = self
-                .pairs
-                .iter()
-                .filter_map(|[own, base]| Some((config(base)?.nodes, config(own)?.code)));
-            let each = BTreeSet::from_iter(sizes)
+            let points = Vec::from_iter(
+                self.pairs
+                    .iter()
+                    .filter_map(|[own, base]| Some((config(base)?.nodes, config(own)?))),
+            );
+            // One code may tolerate fewer failures under another policy.
+            let named = |(nodes, own): &(u8, Parameters)| {
+                let is_ambiguous =
+                    points.iter().any(|one| one.1.code == own.code && one.0 != *nodes);
+                match super::words::place_text("policy", &own.policy.as_str().into()) {
+                    policy if own.is_relayed() => (*nodes, format!("the {policy}")),
+                    policy if is_ambiguous => (*nodes, format!("{policy} {}", own.code)),
+                    _ => (*nodes, own.code.clone()),
+                }
+            };
+            let each = BTreeSet::from_iter(points.iter().map(named))
                 .into_iter()
-                .map(|(nodes, code)| format!("{nodes} for {code}"));
+                .map(|(nodes, name)| format!("{nodes} for {name}"));
             return format!(
                 "{plain} {alike}{}{})",
                 crate::caption::NAMELY,

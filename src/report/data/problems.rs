@@ -186,7 +186,13 @@ pub fn unmatched(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -
         Ok(Some(_))
             if is_of_ratios || matches!(spec.kind, FigureKind::Lines | FigureKind::Bars) =>
         {
-            found.extend(missing_ratios(experiment, spec, &rows));
+            // A baseline that was measured may only have too few operations for a percentile.
+            let is_measured = || {
+                let any = FigureSpec { y: Metric::Throughput, ..spec.clone() };
+                spec.y.latency().is_some() && missing_ratios(experiment, &any, &rows).is_none()
+            };
+            let missing = missing_ratios(experiment, spec, &rows);
+            found.extend(missing.filter(|_| is_of_ratios || !is_measured()));
         }
         Ok(_) | Err(_) => {}
     }

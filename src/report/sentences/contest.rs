@@ -32,11 +32,14 @@ pub(super) struct Entrant<'a> {
     is_ordered: bool,
 }
 
-/// The rivals at one place. Those that no other is clearly ahead of lead together.
+/// The rivals at one place.
 pub(super) struct Standing<'a> {
     pub arena: &'a str,
-    pub leaders: Vec<&'a str>,
-    pub behind: Vec<&'a str>,
+    /// The rival with the best value.
+    pub first: &'a str,
+    /// The others that it is not clearly ahead of, and the number of those that it is.
+    pub near: Vec<&'a str>,
+    pub behind_count: usize,
 }
 
 impl Entrant<'_> {
@@ -99,12 +102,14 @@ impl<'a> Contest<'a> {
                     _ => side(one.1, other.1),
                 }
         };
-        let names = |is_behind: bool| {
-            let own =
-                all.iter().filter(|one| all.iter().any(|other| is_ahead(other, one)) == is_behind);
-            own.map(|one| one.0).collect()
-        };
-        (all.len() > 1).then(|| Standing { arena, leaders: names(false), behind: names(true) })
+        all.sort_by(|one, other| one.1.value().total_cmp(&other.1.value()));
+        if better == Ordering::Greater {
+            all.reverse();
+        }
+        let (first, others) = all.split_first().filter(|(_, others)| !others.is_empty())?;
+        let near =
+            Vec::from_iter(others.iter().filter(|one| !is_ahead(first, one)).map(|one| one.0));
+        Some(Standing { arena, first: first.0, behind_count: others.len() - near.len(), near })
     }
 
     /// The least and the greatest point of each rival. If there are ratios, baselines are left out.

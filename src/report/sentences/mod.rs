@@ -128,14 +128,12 @@ fn leaders(contest: &Contest<'_>) -> Option<String> {
 fn lead(contest: &Contest<'_>) -> Option<String> {
     let standings = contest.standings()?;
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
-    for Standing { arena, leaders, behind } in &standings {
-        let who = match (&leaders[..], &behind[..]) {
-            (_, []) => TIE.to_owned(),
-            ([winner], _) => format!("{WINNER}{winner}"),
-            ([_, _, _, ..], _) if behind.len() < leaders.len() => {
-                format!("all but {} share the lead", listed(behind))
-            }
-            _ => format!("{} share the lead", listed(leaders)),
+    for Standing { arena, first, near, behind_count } in &standings {
+        let who = match (near.len(), behind_count) {
+            (0, _) => format!("{WINNER}{first}"),
+            (_, 0) => TIE.to_owned(),
+            (1 | 2, _) => format!("{first} is first, but not clearly ahead of {},", listed(near)),
+            (count, _) => format!("{first} is first, but not clearly ahead of {count} others,"),
         };
         match groups.iter_mut().find(|group| group.0 == who) {
             Some(group) => group.1.push(arena),
@@ -160,7 +158,16 @@ fn lead(contest: &Contest<'_>) -> Option<String> {
     let rest: usize = groups.iter().skip(GROUPS_MAX).map(|group| group.1.len()).sum();
     clauses.extend((rest > 0).then(|| format!("others or none lead at {rest} more")));
     let last = clauses.pop()?;
-    Some(if clauses.is_empty() { last } else { format!("{}, and {last}", clauses.join(", ")) })
+    let last = last.trim_end_matches(',');
+    // Commas would not separate clauses that have their own.
+    let mark = if clauses.iter().any(|one| one.contains(',')) { ";" } else { "," };
+    let text = match clauses.join(&format!("{mark} ")) {
+        earlier if earlier.is_empty() => last.to_owned(),
+        earlier => format!("{earlier}{mark} and {last}"),
+    };
+    let sizes = standings.iter().map(|standing| standing.near.len() + standing.behind_count);
+    let has_gaps = sizes.clone().min() != sizes.max();
+    Some(if has_gaps { text + " (some rivals have no value at some points)" } else { text })
 }
 
 /// The least and the greatest value of each rival: its ratio to the baseline, if there is one.

@@ -40,10 +40,10 @@ fn a_dip_between_level_ends_is_named_with_its_conditions() {
 }
 
 #[test]
-fn the_winner_is_named_whatever_its_name_and_near_ones_share_the_lead() {
+fn the_winner_is_named_whatever_its_name_and_a_small_lead_makes_none() {
     let said = answer(&figure(&[("craft", &[1.5, 1.5, 2.0]), ("hybrid", &[2.0, 2.0, 2.02])]));
-    let lead = "In throughput, the winner is hybrid 3+2 at 2 of 3 points, and coded 3+2 and hybrid \
-        3+2 share the lead with 2 % loss.";
+    let lead = "In throughput, the winner is hybrid 3+2 at 2 of 3 points, and hybrid 3+2 is first, \
+        but not clearly ahead of coded 3+2, with 2 % loss.";
     assert!(
         said.starts_with(lead) && said.contains("; that of hybrid 3+2 goes from 2.00"),
         "{said}"
@@ -58,6 +58,12 @@ fn a_threshold_needs_clear_points_on_both_sides() {
     for gains in [&[1.3, 1.0, 1.3][..], &[1.0, 1.3, 1.4]] {
         assert!(!said(gains).contains("between"), "{}", said(gains));
     }
+}
+
+#[test]
+fn a_rival_without_a_value_is_not_taken_for_beaten() {
+    let said = answer(&figure(&[("craft", &[1.5, 1.5]), ("hybrid", &[3.0])]));
+    assert!(said.contains("(some rivals have no value at some points)"), "{said}");
 }
 
 #[test]

@@ -141,7 +141,7 @@ impl<'a> Parameter<'a> {
             (Text::Seconds, Some(ms)) => format!("{} s", ms as f64 / 1000.0),
             (Text::Seconds, None) => plain,
             (Text::Flag(words), _) => if plain == "true" { words } else { "" }.to_owned(),
-            (Text::Pattern(pattern), _) => pattern.replace("{}", &plain),
+            (Text::Pattern(pattern), _) => singular(pattern.replace("{}", &plain)),
         }
     }
 
@@ -149,12 +149,15 @@ impl<'a> Parameter<'a> {
     pub fn caption_text(&self, value: &Value) -> Option<String> {
         let pattern = self.zero.filter(|_| *value == 0.0).map_or(self.caption?, |zero| zero[1]);
         let pattern = pattern.replace("{name}", self.name).replace("{value}", &value.to_string());
-        let text = pattern.replace("{}", &self.value_text(value));
-        let plurals = ["1 clients", "1 nodes", "1 records"];
-        Some(match plurals.into_iter().find(|plural| text.starts_with(plural)) {
-            Some(plural) => text.replacen(plural, plural.trim_end_matches('s'), 1),
-            None => text,
-        })
+        Some(singular(pattern.replace("{}", &self.value_text(value))))
+    }
+}
+
+/// `text` with `1 client` for `1 clients`, and the like.
+fn singular(text: String) -> String {
+    match ["1 clients", "1 nodes", "1 records"].into_iter().find(|one| text.starts_with(one)) {
+        Some(plural) => text.replacen(plural, plural.trim_end_matches('s'), 1),
+        None => text,
     }
 }
 
