@@ -46,7 +46,8 @@ fn the_published_table_of_claims_is_that_of_the_run() {
 #[test]
 fn the_page_of_results_shows_every_main_figure() {
     let page = fs::read_to_string("docs/results.md").unwrap();
-    let files = fs::read_dir(format!("{RUN}/figures")).unwrap();
+    let folders = ["figures", "backends/figures"].map(|folder| format!("{RUN}/{folder}"));
+    let files = folders.iter().flat_map(|folder| fs::read_dir(folder).unwrap());
     let files = files.map(|file| file.unwrap().path().display().to_string());
     let figures = Vec::from_iter(files.filter(|file| file.ends_with(".svg")));
     assert!(figures.len() == 20 && figures.iter().all(|file| page.contains(file)), "{figures:?}");
