@@ -143,8 +143,8 @@ pub fn main_tex(figures: &[FigureData]) -> String {
         let _ = write!(
             text,
             "\\begin{{table{star}}}[ht]\n\\centering\n{before}\\input{{{id}.tex}}{after}\n\
-                 \\caption{{The points of Figure~\\ref{{fig:{id}}}, with any intervals in brackets.}}\n\
-                 \\end{{table{star}}}\n"
+             \\caption{{The points of Figure~\\ref{{fig:{id}}}, with any intervals in brackets.}}\n\
+             \\end{{table{star}}}\n"
         );
         if (index + 1) % FIGURES_PER_PAGE == 0 {
             text.push_str("\\clearpage\n");

@@ -17,14 +17,17 @@ fn pdflatex_sets_the_paper() {
     let drawn = draw_all(&experiments, &results, &run.path().join("figures")).unwrap();
     let main = paper::write(run.path(), &drawn).unwrap();
     let dir = main.parent().unwrap();
-    // Every table also fits on a page of its own, even one of many series and rows.
+    // Every table also fits on a page of its own. One of many series and rows has pieces that do.
     let (series, fields) =
         (vec!["coded 10+4".to_owned(); 9], vec!["1234 (1000-1500)".to_owned(); 9]);
     let rows = vec![(vec!["256 KiB".to_owned()], fields); 60];
     let large = Across { what: "y".to_owned(), places: vec!["x".to_owned()], series, rows };
     let tables = drawn.iter().map(Across::of).chain([large]);
-    let floats = tables
-        .map(|table| format!("\\begin{{table}}\n{}\\end{{table}}\\clearpage\n", table.tex("t")));
+    let texts = Vec::from_iter(tables.map(|table| table.tex("t")));
+    assert_eq!(texts.last().unwrap().matches("1234 (1000-1500)").count(), 60 * 9);
+    let pieces = texts.iter().flat_map(|text| text.split("\\medskip"));
+    let floats =
+        pieces.map(|piece| format!("\\begin{{table}}\n{piece}\\end{{table}}\\clearpage\n"));
     let head = "\\documentclass{article}\\usepackage{booktabs}\\begin{document}\n";
     let page = head.to_owned() + &String::from_iter(floats) + "\\end{document}\n";
     std::fs::write(dir.join("tables.tex"), page).unwrap();
