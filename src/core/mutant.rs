@@ -222,6 +222,10 @@ pub enum LaterMutant {
     ReadsBeforeReadPoint,
     /// Rule 26: a change takes effect although too few of its members have answered.
     ChangesWithoutRollCall,
+    /// Rule 28: a member accepts the first dispersed shards that it holds, whatever their value.
+    AcceptsOtherShards,
+    /// Rules 6 and 28: a leader that lacks a dispersed value proposes a no-op at the same ballot.
+    GivesUpSlot,
 }
 
 #[cfg(debug_assertions)]

@@ -3,6 +3,7 @@
 
 use super::ClientMachine;
 use super::backlog::SMALL_BYTES_MAX;
+use super::entry_nodes::LOOKS_PER_ELECTION;
 use super::long_waits::Prospect;
 use super::operation::{ClientOutcome, OperationState, PendingOperation, Token};
 use crate::kv::{Op, Read, Refusal, Request};
@@ -13,7 +14,9 @@ use std::net::SocketAddr;
 
 impl ClientMachine {
     pub(super) fn start_attempt(&mut self, now: Instant, token: Token) {
+        let may_spread = self.may_spread_writes(now);
         let Some(operation) = self.operations.get_mut(&token) else { return };
+        operation.is_spread &= may_spread;
         if self.leader.is_none() {
             // Only such a read shows which node leads, and that node is to be spared.
             operation.read_from = crate::types::ReadFrom::Leader;
@@ -22,8 +25,11 @@ impl ClientMachine {
         let member = match operation.fixed_member {
             Some(member) => member,
             None if operation.is_anywhere() => self.choose_reader(now, mode),
+            None if operation.is_spread => self.choose_entry_node(),
             None => self.guess,
         };
+        // The leader takes a put as ever, and may drop it without an answer.
+        self.operations[&token].is_spread &= self.leader != Some(member);
         self.attempt_at(now, token, member);
     }
 
@@ -42,8 +48,9 @@ impl ClientMachine {
         let at_least = operation.at_least.unwrap_or(self.sessions[operation.session].seen);
         let read = Read { mode: operation.read_mode, at_least };
         let request = Request { session, sequence, answered_below, read, op };
-        let is_spread = operation.is_anywhere() && read.mode != ReadMode::Eventual;
-        let message = if is_spread { request.for_any_node() } else { request }.encode();
+        let is_spread =
+            operation.is_spread || operation.is_anywhere() && read.mode != ReadMode::Eventual;
+        let message = if is_spread { request.encode_for_any_node() } else { request.encode() };
         match self.transport.send(now, to, &message) {
             Ok(message) => {
                 self.stats.attempts += 1;
@@ -66,7 +73,14 @@ impl ClientMachine {
 
     fn await_answer(&mut self, now: Instant, token: Token) {
         let election = self.config.cluster.timing.election();
-        let silence = if self.is_new() { election / FIRST_WAIT_PARTS } else { election };
+        let parts = if self.is_new() {
+            FIRST_WAIT_PARTS
+        } else if self.operations.get(&token).is_some_and(|operation| operation.is_spread) {
+            LOOKS_PER_ELECTION
+        } else {
+            1
+        };
+        let silence = election / parts;
         self.set_timer(token, now + self.config.attempt_timeout.min(silence));
     }
 
@@ -110,6 +124,9 @@ impl ClientMachine {
             return self.end(now, token, Slot::ZERO, outcome);
         }
         let state = operation.state;
+        if operation.is_spread && state.member().is_some() {
+            return self.watch_entry_node(now, token, state);
+        }
         let is_on_its_way = self.is_on_its_way(now, state);
         let prospect = self.watch(now, token);
         let Some(operation) = self.operations.get_mut(&token) else { return };
@@ -232,7 +249,7 @@ impl ClientMachine {
         if operation.is_anywhere() {
             self.health[member].observe(now, now.since(at));
         }
-        operation.is_uncertain = true;
+        (operation.is_uncertain, operation.is_spread) = (true, false);
         operation.choose_mode(false);
         self.stats.attempts_lost += 1;
         self.transport.cancel(self.members[member].address, message);
@@ -253,6 +270,7 @@ impl ClientMachine {
         let is_elsewhere = |operation: &PendingOperation| {
             operation.fixed_member.is_none()
                 && !operation.is_anywhere()
+                && !operation.is_spread
                 && operation.state.member().is_some_and(is_other)
         };
         let elsewhere = self.operations.iter().filter(|(_, operation)| is_elsewhere(operation));
@@ -331,6 +349,7 @@ impl ClientMachine {
         let may_lead = !has_restarted && self.leader == Some(lost);
         for token in self.attempts_at(lost) {
             if may_lead && self.operations[&token].op.value_bytes() > SMALL_BYTES_MAX {
+                self.operations[&token].is_spread = false;
                 self.send_scout(now);
             } else {
                 self.lose_attempt(now, token);

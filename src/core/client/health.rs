@@ -147,6 +147,23 @@ impl ClientMachine {
         if cost(other) < cost(one) { other } else { one }
     }
 
+    /// The place of the member that gets a large put. Members take turns, because all links must carry
+    /// as much. A slow one is passed over while it has far more open requests than most.
+    pub(super) fn choose_entry_node(&mut self) -> usize {
+        let mut usable = self.places(|health| health.suspected == Instant::ZERO);
+        let open = |place: &usize| self.health[*place].outstanding;
+        let mut counts = Vec::from_iter(usable.iter().map(open));
+        counts.sort_unstable();
+        let median = counts.get(counts.len().saturating_sub(1) / 2).copied().unwrap_or(0);
+        usable.retain(|place| open(place) <= 2 * median + 1);
+        let next = match self.entry_nodes.last {
+            Some(last) => usable.iter().find(|place| **place > last).or(usable.first()).copied(),
+            None => self.draw(&usable),
+        };
+        self.entry_nodes.last = next;
+        next.unwrap_or(self.guess)
+    }
+
     /// Places of the members for which `is_wanted` holds.
     fn places(&self, is_wanted: impl Fn(&NodeHealth) -> bool) -> Vec<usize> {
         let all = self.health.iter().enumerate();

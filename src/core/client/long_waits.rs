@@ -25,6 +25,11 @@ pub(super) struct Watch {
 }
 
 impl Watch {
+    /// True if the node led at its last status.
+    pub const fn is_leading(&self) -> bool {
+        self.leads_at.is_some()
+    }
+
     pub fn note(&mut self, now: Instant, status: &NodeStatus) {
         let leads_at = (status.role == Role::Leader).then_some(status.ballot);
         if leads_at.is_none() || self.leads_at.is_some_and(|before| Some(before) != leads_at) {

@@ -17,6 +17,7 @@
 
 mod attempts;
 mod backlog;
+mod entry_nodes;
 mod first_contact;
 mod health;
 mod long_waits;
@@ -126,6 +127,7 @@ pub enum SubmitError {
 pub struct ClientMachine {
     config: ClientConfig,
     read_from: ReadFrom,
+    entry_nodes: entry_nodes::EntryNodes,
     transport: Transport,
     rng: Rng,
     /// Draws the first sequence of each session.
@@ -191,6 +193,7 @@ impl ClientMachine {
             ),
             read_bytes: 0,
             read_from: ReadFrom::Leader,
+            entry_nodes: entry_nodes::EntryNodes::NONE,
             operations: LinkedHashMap::default(),
             by_request: LinkedHashMap::default(),
             timers: BTreeSet::new(),

@@ -66,6 +66,8 @@ pub(super) struct PendingOperation {
     pub(super) read_mode: ReadMode,
     /// The nodes that the next attempt of a strong read may go to.
     pub(super) read_from: ReadFrom,
+    /// True if it is a put whose next or present attempt may go to any node.
+    pub(super) is_spread: bool,
     /// The last slot that its session had seen when the operation began.
     pub(super) seen: Slot,
     /// The oldest state that may answer an eventual read; `None` for the last slot seen.
@@ -98,6 +100,7 @@ impl PendingOperation {
             wanted_mode: ReadMode::default(),
             read_mode: ReadMode::default(),
             read_from: ReadFrom::Leader,
+            is_spread: false,
             seen: Slot::ZERO,
             at_least: None,
             fixed_member,

@@ -2,7 +2,7 @@
 
 use super::ClientMachine;
 use super::operation::{ClientOutcome, OperationState, Token};
-use crate::kv::{Op, Outcome, Refusal, Response};
+use crate::kv::{GIVEN_UP, Op, Outcome, Refusal, Response};
 use crate::mutant::{Mutant, breaks};
 use crate::time::Instant;
 use crate::types::{NodeId, ReadFrom, Slot};
@@ -45,6 +45,14 @@ impl ClientMachine {
                 self.health[member].observe(now, self.config.backoff_max);
                 self.start_attempt(now, token);
             }
+            // The node has given the put up, or is too old to know of puts for any node.
+            Outcome::Controlled { answer } if operation.is_spread && is_current => {
+                operation.is_uncertain |= answer == GIVEN_UP;
+                operation.is_spread = false;
+                self.take_attempt(token);
+                self.pause_spreading(now);
+                self.start_attempt(now, token);
+            }
             Outcome::Refused(refusal) => {
                 // Only a refusal of the attempt in flight counts: one that was given up may still
                 // take effect.
@@ -83,7 +91,10 @@ impl ClientMachine {
         // Any node can answer these.
         let is_anyones = matches!(operation.op, Op::Status | Op::Control { .. })
             || matches!(outcome, Outcome::Controlled { .. });
-        let is_leaders = !is_anyones && !operation.is_anywhere();
+        // An entry node also answers a put that has gone to the leader meanwhile.
+        let is_entered = operation.is_spread
+            || self.entry_nodes.takes(&operation.op) && operation.state.member() != Some(member);
+        let is_leaders = !is_anyones && !operation.is_anywhere() && !is_entered;
         let is_anew = operation.is_of_another_cluster(served_at);
         if let OperationState::Sent { member: asked, message, at } = operation.state {
             if asked != member {
@@ -159,6 +170,11 @@ impl ClientMachine {
         operation.note_refusal(refusal);
         operation.choose_mode(refusal == Refusal::Behind);
         operation.read_from = ReadFrom::Leader;
+        // A busy node has room again soon, and the leader has no more.
+        if refusal != Refusal::Busy && std::mem::take(&mut operation.is_spread) {
+            self.pause_spreading(now);
+        }
+        let Some(operation) = self.operations.get_mut(&token) else { return };
         match refusal {
             Refusal::NotLeader { leader } => {
                 self.stats.refusals += 1;

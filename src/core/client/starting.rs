@@ -25,6 +25,7 @@ impl ClientMachine {
         self.stats.submitted += 1;
         operation.seen = session.seen;
         operation.read_from = self.read_from;
+        operation.is_spread = self.is_for_entry_node(&operation.op);
         let token = self.insert(operation);
         if !self.hold(now, token) {
             self.start(now, token);

@@ -26,6 +26,7 @@ pub use flow::{Cut, Flow, FlowLimits};
 pub use inquiry::{CodeUse, Finding, Inquiry, KeyPage, Redundancy};
 pub use key_change::{ChangeStep, KeyChange, LastChange, Versioned};
 pub use key_order::KeyOrder;
+pub(crate) use request::GIVEN_UP;
 pub use request::{Op, Read, Request};
 pub use response::{Outcome, Refusal, Response, Row};
 pub use state::{Applied, Entry, Execution, State, value_digest};

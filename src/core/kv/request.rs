@@ -107,11 +107,7 @@ impl Request {
 
     /// The request as message parts; the value is not copied.
     pub fn encode(&self) -> Vec<Bytes> {
-        let mut to = Writer::new();
-        to.u8(Self::KIND);
-        to.u64(self.session);
-        to.u64(self.sequence);
-        to.u64(self.answered_below);
+        let mut to = self.head();
         match &self.op {
             Op::OpenSession => to.u8(0),
             Op::Get { key } => {
@@ -161,14 +157,29 @@ impl Request {
         to.finish()
     }
 
-    /// This read as one that any node may answer. A request has no room to say so, and so travels in a
-    /// command, which an older node answers with an error.
-    pub(crate) fn for_any_node(self) -> Self {
-        let command = [vec![ANY_NODE], self.encode().concat()].concat().into();
-        Self { op: Op::Control { command }, ..self }
+    /// Encodes a read or a put that any node may take. A request has no room to say so, and so travels
+    /// in a command, which an older node answers with an error or a referral to the leader.
+    pub(crate) fn encode_for_any_node(&self) -> Vec<Bytes> {
+        let mut parts = self.encode();
+        let bytes = 1 + parts.iter().map(Bytes::len).sum::<usize>();
+        let mut to = self.head();
+        to.u8(KIND_CONTROL);
+        to.u32(u32::try_from(bytes).unwrap_or(u32::MAX));
+        to.u8(ANY_NODE);
+        parts.insert(0, to.into_bytes());
+        parts
     }
 
-    /// Undoes [`Self::for_any_node`], and leaves any other request as it is.
+    fn head(&self) -> Writer {
+        let mut to = Writer::new();
+        to.u8(Self::KIND);
+        to.u64(self.session);
+        to.u64(self.sequence);
+        to.u64(self.answered_below);
+        to
+    }
+
+    /// Undoes [`Self::encode_for_any_node`], and leaves any other request as it is.
     pub(crate) fn unwrapped(self) -> (Self, ReadFrom) {
         if let Op::Control { command } = &self.op
             && command.first() == Some(&ANY_NODE)
@@ -226,8 +237,10 @@ pub(super) fn expect_kind(from: &mut Reader, kind: u8) -> Result<(), DecodeError
 
 /// Kind byte for the operation and the outcome of driver commands, apart from those of the store.
 pub(super) const KIND_CONTROL: u8 = 64;
-/// The first byte of a command that holds a read. No other command begins with it.
+/// The first byte of a command that holds a request. No other command begins with it.
 const ANY_NODE: u8 = 0xFD;
+/// The answer of an entry node that no longer waits for a put, which may still take effect.
+pub(crate) const GIVEN_UP: &[u8] = &[ANY_NODE];
 
 #[cfg(test)]
 mod tests {

@@ -49,6 +49,12 @@ impl State {
         let known = session.results.back().map_or(session.floor, |(last, _)| *last);
         known > 0 && sequence.abs_diff(known) > SEQUENCES_APART
     }
+
+    /// True if the request was applied, or its client has gone beyond it.
+    pub(crate) fn has_passed(&self, session: u64, sequence: u64) -> bool {
+        let known = self.sessions.get(&session);
+        known.is_some_and(|known| sequence < known.floor || known.result(sequence).is_some())
+    }
 }
 
 /// Largest distance between a client's new requests and those already applied.

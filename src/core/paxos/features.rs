@@ -23,6 +23,8 @@ pub(crate) enum Feature {
     ReadIndex = 5,
     /// It tells of its full disk in greetings, and as a newcomer acts on such reports (rule M4).
     FullDiskReports = 6,
+    /// It takes part in puts that a follower disperses (rule 28).
+    Dispersal = 7,
 }
 
 /// The features of one program. Bits that only later programs know are ignored.
@@ -31,7 +33,7 @@ pub(crate) struct Features(pub(crate) u32);
 
 impl Features {
     /// The features of this program.
-    pub(crate) const OWN: Self = Self::up_to(Feature::FullDiskReports);
+    pub(crate) const OWN: Self = Self::up_to(Feature::Dispersal);
 
     /// The features of the program that introduced `last`.
     pub(crate) const fn up_to(last: Feature) -> Self {
@@ -41,18 +43,27 @@ impl Features {
 
 /// The peers that have each feature.
 #[derive(Debug, Default)]
-pub(crate) struct PeerFeatures([NodeSet; Features::OWN.0.count_ones() as usize]);
+pub(crate) struct PeerFeatures {
+    by_feature: [NodeSet; Features::OWN.0.count_ones() as usize],
+    greeted: NodeSet,
+}
 
 impl PeerFeatures {
     /// Notes what the latest greeting of `node` has named.
     pub(crate) fn note(&mut self, node: u8, features: Features) {
-        for (bit, nodes) in self.0.iter_mut().enumerate() {
+        self.greeted.insert(node);
+        for (bit, nodes) in self.by_feature.iter_mut().enumerate() {
             nodes.set(node, features.0 & (1 << bit) != 0);
         }
     }
 
     /// The peers that have `feature`.
     pub(crate) const fn with(&self, feature: Feature) -> NodeSet {
-        self.0[feature as usize]
+        self.by_feature[feature as usize]
+    }
+
+    /// The peers that have greeted without `feature`.
+    pub(crate) const fn without(&self, feature: Feature) -> NodeSet {
+        self.greeted.without(self.with(feature))
     }
 }

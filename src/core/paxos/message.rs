@@ -4,9 +4,12 @@
 //! name value ids, codes and digests (rule 10). A decoded shard is a slice of the received bytes;
 //! the receiver verifies its digest before it uses the shard.
 
+mod dispersal;
 mod parts;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use dispersal::{Advice, DispersalId, DispersalMessage};
 
 use crate::config::Configuration;
 use crate::types::{

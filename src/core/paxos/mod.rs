@@ -14,6 +14,7 @@ mod candidate;
 mod catch_up;
 mod choice;
 mod coders;
+mod dispersal;
 mod features;
 mod leader;
 mod links;
@@ -29,8 +30,10 @@ pub use acceptor::effects::Ticket;
 pub use candidate::Reach;
 pub use catch_up::gather::Gathered;
 pub use choice::is_chosen;
+pub(crate) use dispersal::Ending;
 pub(crate) use features::{Feature, Features};
 pub(crate) use leader::chain::Route;
+pub(crate) use leader::offers::Offered;
 pub(crate) use leader::room::Room;
 pub(crate) use links::Links;
 pub(crate) use members::closing::Obstacle;
@@ -38,6 +41,7 @@ pub(crate) use members::roll_call::{Absentees, RollCall};
 pub(crate) use members::surplus::held_by_all;
 pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
+pub(crate) use message::{DispersalId, DispersalMessage};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};
 
 use crate::coding::Backend;
@@ -161,6 +165,7 @@ pub struct Paxos {
     elections: Elections,
     granted: Granted,
     promising: Promising,
+    dispersals: dispersal::Dispersals,
 
     gathers: Gathers,
     gathered: VecDeque<Gathered>,
@@ -230,6 +235,7 @@ impl Paxos {
             elections: Elections::new(now, seed),
             granted: Granted::at_start(now, config.timing.lease()),
             promising: Promising::default(),
+            dispersals: Default::default(),
             gathers: Gathers::default(),
             gathered: VecDeque::new(),
             repaired: VecDeque::new(),
@@ -425,6 +431,7 @@ impl Paxos {
     pub fn check_invariants(&self) {
         self.acceptor.check_invariants();
         self.effects.check_invariants();
+        self.check_dispersals();
         match &self.role {
             Role::Leader(leader) => {
                 leader.check_invariants();

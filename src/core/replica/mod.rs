@@ -186,6 +186,7 @@ pub struct Replica {
     transport: Transport,
     cache: Cache,
     writes: Writes,
+    entry: writes::entry::Entry,
     reads: Reads,
     stages: Stages,
     /// Addresses of nodes that the log does not name; at most [`NODES_MAX`].
@@ -292,6 +293,7 @@ impl Replica {
             transport: Transport::with_seal(transport, epoch, seed, seal),
             cache,
             writes: Writes::default(),
+            entry: Default::default(),
             reads: Reads::default(),
             stages: Stages::default(),
             strangers: BTreeMap::new(),
@@ -425,6 +427,7 @@ impl Replica {
         self.tell_under_way(now);
         self.tick_admission(now);
         self.paxos.handle_timeout(now);
+        self.tick_entry(now);
         self.tick_reads(now);
         self.tick_scrub(now);
         self.advance(now);
@@ -468,6 +471,7 @@ impl Replica {
             // They may have chosen a value.
             self.advance(now);
         }
+        self.send_dispersals(now);
         while let Some((route, accept)) = self.paxos.poll_relayed() {
             self.relay(now, &route, accept);
         }
@@ -506,7 +510,7 @@ impl Replica {
         let sends = if is_held { transport.next_timer() } else { transport.poll_timeout() };
         let others =
             [sends, self.reads_timeout(), self.scrub_timeout(), self.snapshots.poll_timeout()];
-        for other in others.into_iter().flatten() {
+        for other in others.into_iter().flatten().chain(self.entry.look_at) {
             at = at.min(other);
         }
         Some(at)
@@ -542,6 +546,7 @@ impl Replica {
         self.advance_reads(now);
         self.advance_roll_call(now);
         self.propose_waiting(now);
+        self.advance_entry(now);
         self.advance_snapshots(now);
     }
 

@@ -2,7 +2,7 @@
 
 use super::greeting::Greeting;
 use super::reads::read_index;
-use super::writes::Caller;
+use super::writes::{Caller, entry};
 use super::{Replica, relay};
 use crate::events::REFUSES_PEER;
 use crate::kv::{Op, Refusal, Request};
@@ -38,9 +38,9 @@ impl Replica {
 
     fn handle_message(&mut self, now: Instant, (from, party): (SocketAddr, Party), bytes: Bytes) {
         let is_taken = match bytes.first() {
-            Some(&(Envelope::KIND | Greeting::KIND | relay::KIND | read_index::KIND))
-                if !enforced(Rule::OnlyMembersSpeakPaxos, party != Party::Client) =>
-            {
+            Some(
+                &(Envelope::KIND | Greeting::KIND | relay::KIND | read_index::KIND | entry::KIND),
+            ) if !enforced(Rule::OnlyMembersSpeakPaxos, party != Party::Client) => {
                 self.false_member_count += 1;
                 return;
             }
@@ -54,6 +54,7 @@ impl Replica {
             },
             Some(&relay::KIND) => self.handle_relayed(now, from, &bytes),
             Some(&read_index::KIND) => self.handle_read_index(now, from, &bytes),
+            Some(&entry::KIND) => self.handle_dispersal(now, from, &bytes),
             Some(&Request::KIND) => match Request::decode(bytes) {
                 Ok(request) => {
                     self.answer(now, from, request);

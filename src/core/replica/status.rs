@@ -91,6 +91,9 @@ impl Replica {
                 self.transport.window_wait().as_nanos().try_into().unwrap_or(u64::MAX),
                 "",
             ),
+            ("entered_puts", self.entry.taken_count, "Puts taken as their entry node."),
+            ("returned_puts", self.entry.returned_count, "Such puts left to the leader after all."),
+            ("recalled_values", self.paxos.recalled_count(), ""),
             ("cache_hits", cache_hits, ""),
             ("cache_misses", cache_misses, ""),
         ];

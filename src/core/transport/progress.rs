@@ -20,6 +20,11 @@ impl Transport {
         (!peer.outbox.has(id.0)).then(|| !peer.outbox.may_be_dropped(id.0))
     }
 
+    /// True if `peer` has spoken to this side, and can be answered.
+    pub(crate) fn knows(&self, peer: SocketAddr) -> bool {
+        self.peer(peer).is_some_and(|peer| peer.remote_epoch.is_some())
+    }
+
     /// True if the message is still being sent, and `to` has acknowledged something within
     /// `lately`.
     #[must_use]

@@ -18,7 +18,7 @@ pub use durability::Durability;
 pub use id::{Ballot, Epoch, NodeId, Slot, ValueId};
 pub(crate) use named::known_by_name;
 pub use pack::{pack, unpack};
-pub use read_mode::{ReadFrom, ReadMode};
+pub use read_mode::{ReadFrom, ReadMode, WriteTo};
 pub use sets::{NODES_MAX, NodeSet, ShardSet};
 pub(crate) use slot_groups::SlotGroups;
 pub(crate) use value::Shape;

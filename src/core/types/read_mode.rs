@@ -1,4 +1,4 @@
-//! The consistency of a read, and the nodes that may answer it.
+//! The consistency of a read, and the nodes that may answer reads and take writes.
 
 use serde::{Deserialize, Serialize};
 
@@ -71,5 +71,32 @@ impl std::str::FromStr for ReadFrom {
             "any" => Ok(Self::Any),
             _ => Err(format!("'{text}' is neither leader nor any")),
         }
+    }
+}
+
+/// The nodes that take puts from clients. The leader orders all writes in any case.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub enum WriteTo {
+    /// The leader takes every value, and sends the others their shards.
+    #[default]
+    Leader,
+    /// Any node takes a value of 4 KiB or more, and sends the shards. This costs a round trip more.
+    Any,
+}
+
+impl WriteTo {
+    /// Shorter values always go to the leader, since the further messages would outweigh them.
+    #[doc(hidden)]
+    pub const LEAST_BYTES: usize = 4096;
+}
+
+impl std::str::FromStr for WriteTo {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        Ok(if text.parse::<ReadFrom>()? == ReadFrom::Any { Self::Any } else { Self::Leader })
     }
 }

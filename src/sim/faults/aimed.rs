@@ -3,10 +3,24 @@
 
 use crate::scenario::fault::{Act, Fault, Moment};
 use crate::world::World;
+use crate::world::load::index;
 use crate::world::node::SimNode;
 use distkv_core::replica::Replica;
 use distkv_core::time::Duration;
-use distkv_core::types::{Ballot, Epoch, Slot};
+use distkv_core::types::{Ballot, Durability, Epoch, Slot};
+
+impl Act {
+    /// What a node with this durability survives, the likelier ones twice.
+    pub(crate) const fn survived_with(durability: Durability) -> &'static [Self] {
+        match durability {
+            Durability::Sync => {
+                &[Self::Crash, Self::PowerCut, Self::PowerCut, Self::Pause, Self::Isolate]
+            }
+            Durability::Os => &[Self::Crash, Self::Pause, Self::Isolate],
+            Durability::Memory => &[Self::Pause, Self::Isolate],
+        }
+    }
+}
 
 /// A fault that waits for a moment.
 #[derive(Clone, Copy, Debug)]
@@ -54,6 +68,7 @@ impl NodeState {
 impl World {
     /// Called after each step of `rank`. Begins a fault that waits for what the node has just done.
     pub(crate) fn begin_aimed_faults(&mut self, rank: usize) {
+        self.aim_at_entry_node(rank);
         if self.aimed_faults.is_empty() {
             return;
         }
@@ -63,9 +78,29 @@ impl World {
         let has_done = |aimed: &Aimed| seen.has_done(&before, aimed.moment);
         let Some(at) = self.aimed_faults.iter().position(has_done) else { return };
         let Aimed { act, delay, span, .. } = self.aimed_faults.remove(at);
-        let kind = "aimed at a moment";
-        self.totals.note_effect(kind);
-        let (node, span) = (rank, span);
+        self.totals.note_effect("aimed at a moment");
+        self.act_on(rank, act, delay, span);
+    }
+
+    /// Lets a node fail in the middle of the puts that it has taken. The faults leave time to recover.
+    fn aim_at_entry_node(&mut self, rank: usize) {
+        let has_puts = self.nodes[rank].replica().is_some_and(|node| node.entered_puts() > 0);
+        if !has_puts || self.is_healed() || self.now < self.entry_fault_until {
+            return;
+        }
+        if self.scenario.entry_fault_chance().is_some_and(|chance| self.rng.chance(chance)) {
+            let acts = Act::survived_with(self.scenario.cluster.durability_mode());
+            let act = acts[index(self.rng.below(acts.len() as u64))];
+            let span = Duration::from_millis(self.rng.range(5, 600));
+            self.entry_fault_until = self.now + span / 2;
+            *self.totals.faults.entry(AT_ENTRY_NODE).or_default() += 1;
+            self.totals.note_effect(AT_ENTRY_NODE);
+            self.act_on(rank, act, Duration::ZERO, span);
+        }
+    }
+
+    fn act_on(&mut self, rank: usize, act: Act, delay: Duration, span: Duration) {
+        let node = rank;
         let fault = match act {
             Act::Crash => Fault::Crash { node, down: span },
             Act::PowerCut => Fault::PowerCut { node, down: span },
@@ -97,3 +132,5 @@ impl World {
         self.node_states[rank] = self.nodes.get(rank).and_then(SimNode::replica).map(NodeState::of);
     }
 }
+
+const AT_ENTRY_NODE: &str = "aimed at an entry node";

@@ -83,6 +83,7 @@ pub(super) fn scenario(seed: u64, policy: Option<NamedPolicy>) -> Scenario {
     draw_missing(seed, &mut scenario);
     draw_aimed(seed, &mut scenario);
     rare::scenario(seed, &mut scenario);
+    draw_entry_nodes(seed, &mut scenario);
     scenario
 }
 
@@ -91,6 +92,18 @@ fn draw_bounds(seed: u64, scenario: &mut Scenario) {
     let mut rng = Rng::new(seed ^ 0xB0_5EED);
     scenario.ack_delay = Duration::from_millis([1, 5, 25][pick(&mut rng, 3)]);
     scenario.cluster.limits.reading_bytes = [2000, 128 << 20, 128 << 20][pick(&mut rng, 3)];
+}
+
+/// In some runs any node takes puts. In some of these, nodes have room for only a few values.
+fn draw_entry_nodes(seed: u64, scenario: &mut Scenario) {
+    let mut rng = Rng::new(seed ^ 0xE2_7E12);
+    if rng.chance(0.4) {
+        scenario.write_to_any([0.0, 0.002, 0.01][pick(&mut rng, 3)]);
+        if rng.chance(0.3) {
+            let limit = &mut scenario.cluster.limits.waiting_bytes;
+            *limit = usize::try_from(3 * scenario.value_bytes_max).unwrap_or(*limit).min(*limit);
+        }
+    }
 }
 
 /// Limits the network cards in some runs, so that they are full now and then.
@@ -126,11 +139,7 @@ fn draw_protection(seed: u64, scenario: &mut Scenario) {
 fn draw_aimed(seed: u64, scenario: &mut Scenario) {
     let mut rng = Rng::new(seed ^ 0xA1_3ED);
     let end_ms = u64::try_from(scenario.heal_at.as_millis()).unwrap_or(u64::MAX);
-    let acts: &[Act] = match scenario.cluster.durability_mode() {
-        Durability::Sync => &[Act::Crash, Act::PowerCut, Act::PowerCut, Act::Pause, Act::Isolate],
-        Durability::Os => &[Act::Crash, Act::Pause, Act::Isolate],
-        Durability::Memory => &[Act::Pause, Act::Isolate],
-    };
+    let acts = Act::survived_with(scenario.cluster.durability_mode());
     if rng.chance(0.4) {
         for _ in 0..rng.range(1, 6) {
             let moment = Moment::ALL[pick(&mut rng, Moment::ALL.len() as u64)];

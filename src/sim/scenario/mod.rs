@@ -135,6 +135,8 @@ struct Raw {
     sync_time_us: Duration,
     #[serde(with = "micros")]
     heal_at_us: Duration,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    entry_fault_chance: Option<f64>,
     link: LinkConfig,
     cluster: toml::Table,
     #[serde(default)]
@@ -175,6 +177,17 @@ impl Scenario {
         cluster.limits.sessions += more;
         cluster.limits.session_window += more;
         cluster.into()
+    }
+
+    /// Lets clients put at any node. Each step of a node with such puts is followed by a crash, a pause
+    /// or a partition of that node with the probability `fault_chance`.
+    pub fn write_to_any(&mut self, fault_chance: f64) {
+        self.cluster.tables.insert(ENTRY_FAULTS.to_owned(), fault_chance.into());
+    }
+
+    /// What [`Self::write_to_any`] has set; `None` if all puts go to the leader.
+    pub(super) fn entry_fault_chance(&self) -> Option<f64> {
+        self.cluster.tables.get(ENTRY_FAULTS)?.as_float()
     }
 
     /// The transport settings of clients.
@@ -263,7 +276,8 @@ impl ScenarioFile {
         let syntax = |error: &dyn fmt::Display| ScenarioError::Syntax(error.to_string());
         let raw: Raw = toml::from_str(text).map_err(|error| syntax(&error))?;
         let cluster = toml::to_string(&raw.cluster).map_err(|error| syntax(&error))?;
-        let cluster = ClusterConfig::from_toml(&cluster)?;
+        let mut cluster = ClusterConfig::from_toml(&cluster)?;
+        cluster.tables.extend(raw.entry_fault_chance.map(|p| (ENTRY_FAULTS.to_owned(), p.into())));
         raw.link.validate()?;
         card(&cluster, raw.card_mbit).validate()?;
         netem::Topology::of(&cluster).map_err(ScenarioError::Syntax)?;
@@ -330,6 +344,7 @@ impl ScenarioFile {
             sync_time_us: scenario.sync_time,
             heal_at_us: scenario.heal_at,
             missing: scenario.missing,
+            entry_fault_chance: self.scenario.entry_fault_chance(),
             link: scenario.link,
             cluster: cluster.expect("a cluster file is TOML"),
             clocks: scenario.clocks,
@@ -365,6 +380,9 @@ impl fmt::Display for Scenario {
         let (ack, think, sync) = (self.ack_delay, self.think_time, self.sync_time);
         writeln!(f, "acknowledgements after {ack:?}, think {think:?}, sync up to {sync:?}")?;
         writeln!(f, "processes wake up every {:?} (0: at once)", self.wake_every)?;
+        if let Some(chance) = self.entry_fault_chance() {
+            writeln!(f, "any node takes puts, and then fails with a chance of {chance} a step")?;
+        }
         if let Some(max_peers) = self.max_peers() {
             writeln!(f, "nodes keep state for {max_peers} peers")?;
         }
@@ -403,6 +421,8 @@ const fn default_ack_delay() -> Duration {
     Duration::from_millis(1)
 }
 
+/// A released scenario gains no field, so this setting stands among the tables of its cluster.
+const ENTRY_FAULTS: &str = "entry_fault_chance";
 /// The most clients; their addresses differ in one byte.
 const CLIENTS_MAX: u64 = 100;
 const SESSIONS_MAX: u64 = 100;

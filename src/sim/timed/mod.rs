@@ -370,6 +370,11 @@ impl TimedCluster {
         self.client.machine.set_read_from(from);
     }
 
+    /// Sets the nodes that may take the puts that follow.
+    pub fn set_write_to(&mut self, to: distkv_core::types::WriteTo) {
+        self.client.machine.set_write_to(to);
+    }
+
     fn next_event(&self) -> Instant {
         let mut next = self.client.due;
         for timed in &self.nodes {

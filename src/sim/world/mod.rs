@@ -5,7 +5,7 @@
 
 pub(super) mod clock;
 pub(super) mod former;
-pub(super) mod load;
+pub(crate) mod load;
 pub(super) mod node;
 pub(super) mod operator;
 pub(super) mod outsider;
@@ -94,6 +94,8 @@ pub(super) struct World {
     pub(super) faults: Vec<(Instant, Fault)>,
     pub(super) fault_ends: Vec<(Instant, FaultEnd)>,
     pub(super) aimed_faults: Vec<Aimed>,
+    /// No fault is aimed at an entry node before this time.
+    pub(super) entry_fault_until: Instant,
     pub(super) node_states: Vec<Option<NodeState>>,
     pub(super) phase: SimPhase,
     pub(super) phase_timeout: PhaseTimeout,
@@ -193,6 +195,7 @@ impl World {
             faults: faults.rev().map(|(at, f)| (Instant::ZERO + *at, f.clone())).collect(),
             fault_ends: Vec::new(),
             aimed_faults: Vec::new(),
+            entry_fault_until: Instant::ZERO,
             phase: SimPhase::Faulty,
             phase_timeout: PhaseTimeout::of(SimPhase::Faulty, Instant::ZERO),
             resting: Rng::new(seed ^ 0x2E57).chance(0.25).then(Default::default),

@@ -97,7 +97,7 @@ found_in_simulation! {
         scenarios::forgetful, 60, 150;
     slots_without_a_snapshot_are_forgotten: ForgetsUncovered, "progress",
         scenarios::outrun, 0, 60;
-    a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", Scenario::draw, 117, 60;
+    a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", scenarios::swarm, 117, 60;
     what_a_snapshot_replaces_is_kept: KeepsReplaced, "the bound on storage",
         scenarios::restored, 0, 20;
     the_log_lets_nothing_go: NeverFrees, "the bound on storage", scenarios::wasteful, 0, 20;
@@ -289,7 +289,8 @@ const SECOND_LINE: &[Stated] = &[(Mutant::ClosesByOldAlone, "script", "one value
 /// Mutant, place, scenarios and checker.
 type Later = (LaterMutant, &'static str, fn(u64) -> Scenario, &'static str);
 
-const LATER: [Later; 6] = [
+const LATER: [Later; 7] = [
+    (LaterMutant::GivesUpSlot, "entered", scenarios::entered, "one value per slot"),
     (LaterMutant::ChangesWithoutRollCall, "bold", scenarios::bold, "service after a change"),
     (LaterMutant::ReadsBeforeReadPoint, "churn", scenarios::churn, "order"),
     (LaterMutant::DropsEarly, "outage", scenarios::outage, "enough shards"),

@@ -26,6 +26,24 @@ pub fn wide(seed: u64) -> Scenario {
     churned(scenario, rng)
 }
 
+/// What the simulator draws itself, but with all puts at the leader.
+pub fn swarm(seed: u64) -> Scenario {
+    let mut scenario = Scenario::draw(seed);
+    scenario.cluster.tables.remove("entry_fault_chance");
+    scenario
+}
+
+/// Any node takes puts and often fails meanwhile. In some runs, nodes have room for only a few values.
+pub fn entered(seed: u64) -> Scenario {
+    let mut rng = Rng::new(seed);
+    let policy = pick(&mut rng, &[Policy::Craft, Policy::Crossword, Policy::Replicate]);
+    let mut scenario = quick(&mut rng, 5, policy);
+    (scenario.value_bytes_max, scenario.sessions_per_client) = (8, 4);
+    scenario.cluster.limits.waiting_bytes = pick(&mut rng, &[32, 1 << 20]);
+    scenario.write_to_any(0.02);
+    scenario
+}
+
 /// A node is away until the faults end, while the others write many keys and take snapshots.
 pub fn outage(seed: u64) -> Scenario {
     let mut scenario = quick(&mut Rng::new(seed), 3, Policy::Craft);

@@ -89,6 +89,11 @@ impl Paxos {
         !self.catching_up.senders.is_empty()
     }
 
+    /// True while a large message of one of `nodes` is coming in.
+    pub(super) fn is_receiving_from(&self, nodes: NodeSet) -> bool {
+        !self.catching_up.senders.intersection(nodes).is_empty()
+    }
+
     /// True while a large answer of `peer` may be coming in. A leader's messages count as proposals
     /// if one has come since `asked_at`.
     pub(super) fn is_receiving_answer(&self, peer: u8, asked_at: Instant) -> bool {
@@ -112,7 +117,9 @@ impl Paxos {
     /// large message comes in, only slots before the last one that came were missed, and the rest
     /// may be on its way. To fetch that from others would double the load of slow links.
     pub(super) fn missed_until(&self) -> Slot {
-        let commit = self.acceptor.commit;
+        let awaited = self.first_awaited(self.catching_up.senders);
+        let before = awaited.map_or(u64::MAX, |slot| slot.0.saturating_sub(1));
+        let commit = self.acceptor.commit.min(Slot(before));
         let leader = self.leader.map(|ballot| ballot.owner().0);
         if !leader.is_some_and(|leader| self.catching_up.senders.contains(leader)) {
             return commit;

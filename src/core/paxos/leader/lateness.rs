@@ -34,7 +34,7 @@ impl Lateness {
         self.late.remove(node);
     }
 
-    fn timeout(&self, now: Instant, least: Duration) -> Duration {
+    pub(super) fn timeout(&self, now: Instant, least: Duration) -> Duration {
         least * (1 << self.calm_at.since(now).as_secs().div_ceil(ALARM_SECONDS).min(5))
     }
 }
@@ -48,9 +48,8 @@ impl Leader {
         if holders < self.rules().quorums().working as usize {
             return NodeSet::EMPTY;
         }
-        // The other policies fall back on full copies, so that an error costs them more.
-        let part = if self.rules().policy.is_adaptive() { 20 } else { 4 };
-        let timeout = self.lateness.timeout(now, timing.election() / part);
+        let least = self.rules().policy.lateness(timing, !self.offers.is_empty());
+        let timeout = self.lateness.timeout(now, least);
         let silent = self.voters().filter(|(_, peer)| peer.is_able() && peer.silence >= timeout);
         silent.map(|(node, _)| node).filter(|node| !has_it(*node)).collect()
     }
@@ -86,6 +85,7 @@ impl Paxos {
             self.trace(|| format!("bypasses a relay to reach {cut_off:?}"));
             self.send_again(now, Resend::To(cut_off));
         }
+        self.tick_recalls(now);
     }
 }
 

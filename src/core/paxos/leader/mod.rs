@@ -8,10 +8,11 @@
 pub(super) mod chain;
 pub(super) mod confirmers;
 mod lateness;
-
 pub(super) mod lease;
+pub(super) mod offers;
 pub(super) mod proposal;
 pub(super) mod propose;
+mod recall;
 pub(super) mod room;
 mod sending;
 
@@ -72,6 +73,7 @@ pub(super) struct Leader {
     /// The commit, and since when the put behind it has lacked room.
     stuck_since: Option<(Slot, Instant)>,
     chain: chain::Chain,
+    pub(super) offers: offers::Offers,
     lateness: lateness::Lateness,
 }
 

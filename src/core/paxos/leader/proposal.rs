@@ -1,6 +1,7 @@
 //! Tracks each proposed value: which shards each node has acknowledged, and whether it is chosen.
 
 use super::PeerState;
+use super::recall::Dispersed;
 use crate::config::{Configuration, Limits, Seat};
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::choice::is_chosen;
@@ -22,7 +23,9 @@ pub(in crate::paxos) struct InFlight {
 #[derive(Debug)]
 pub(in crate::paxos) struct Proposal {
     pub(in crate::paxos) meta: ValueMeta,
+    /// All shards in their order, or only some while the value is `dispersed`.
     pub(in crate::paxos) shards: Vec<Shard>,
+    pub(in crate::paxos) dispersed: Option<Box<Dispersed>>,
     pub(in crate::paxos) acks: Acks,
     /// The members that a configuration starts, and their Q1, if the list of members changes. The
     /// entry must be chosen among the old members and among these (rule M5).
@@ -40,7 +43,7 @@ pub(in crate::paxos) struct Proposal {
 
 /// Durable shards of one value, indexed by node id. The list is only as long as the highest id
 /// needs, because there is one list for each slot in flight.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(in crate::paxos) struct Acks(Vec<ShardSet>);
 
 impl InFlight {

@@ -7,7 +7,9 @@ use super::chain::Chain;
 use super::confirmers::Confirmers;
 use super::lateness::Lateness;
 use super::lease::HeartbeatTimes;
+use super::offers::Offers;
 use super::proposal::{Acks, InFlight, Proposal};
+use super::recall::Dispersed;
 use super::{Leader, PeerState, TIMEOUT_RESENDS, cut, place_of};
 use crate::config::policies::Pick;
 use crate::config::policies::delay_model::DelayModel;
@@ -19,11 +21,11 @@ use crate::paxos::acceptor::{configuration, is_near};
 use crate::paxos::assignment::{due, grown, leader_copy};
 use crate::paxos::candidate::promises::SlotDecision;
 use crate::paxos::members::closing::{Closing, CommitHistory};
-use crate::paxos::message::ShardedValue;
+use crate::paxos::message::{DispersalMessage, ShardedValue};
 use crate::paxos::{Feature, Paxos, Role};
 use crate::time::Instant;
 use crate::types::{
-    Ballot, Bytes, NODES_MAX, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
+    Ballot, Bytes, Code, NODES_MAX, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
 };
 use std::collections::BTreeMap;
 
@@ -75,6 +77,7 @@ impl Paxos {
             lacking_since: None,
             stuck_since: None,
             chain: Chain::default(),
+            offers: Offers::default(),
             lateness: Lateness::default(),
         }));
         self.elections.note_won();
@@ -172,20 +175,33 @@ impl Paxos {
     pub(in crate::paxos) fn propose_next(&mut self, now: Instant, header: Bytes, payload: &Bytes) {
         let Role::Leader(leader) = &self.role else { return };
         let Pick { code, c } = self.policy().pick(&leader.policy_input(), payload.len());
+        let id = ValueId { origin: leader.ballot, slot: leader.next_slot };
+        let ShardedValue { meta, shards } = self.code_value(id, code, header, payload);
+        self.start(now, meta, shards, c, None);
+    }
+
+    /// A new value of the epoch in force, with all its shards.
+    pub(in crate::paxos) fn code_value(
+        &mut self,
+        id: ValueId,
+        code: Code,
+        header: Bytes,
+        payload: &Bytes,
+    ) -> ShardedValue {
         let kind = self.config.digest;
         let shards = self.coders.encode(code, kind, payload);
         let has_list = self.config.cross_checksum && code.k() > 1;
         let listed = has_list.then(|| shards.iter().map(|shard| shard.digest).collect());
         let meta = ValueMeta {
-            id: ValueId { origin: leader.ballot, slot: leader.next_slot },
-            epoch: leader.rules().epoch,
+            id,
+            epoch: self.epoch().epoch,
             code,
             payload_bytes: u32::try_from(payload.len()).expect("values are at most 16 MiB"),
             digest: kind.payload(payload),
             protection: Protection { kind, shards: listed },
             header,
         };
-        self.start(now, meta, shards, c);
+        ShardedValue { meta, shards }
     }
 
     /// Proposes a recovered value again. It keeps its value id and its code (rule 3).
@@ -209,15 +225,25 @@ impl Paxos {
         let shards = self.coders.encode(meta.code, meta.protection.kind, &payload);
         let Role::Leader(leader) = &self.role else { return };
         let c = grown(&leader.policy_input(), meta.code, 1);
-        self.start(now, meta, shards, c);
+        self.start(now, meta, shards, c, None);
     }
 
-    fn start(&mut self, now: Instant, meta: ValueMeta, shards: Vec<Shard>, c: u8) {
+    /// Sends a value to the followers. Of a `dispersed` one, `shards` are only the leader's own.
+    pub(super) fn start(
+        &mut self,
+        now: Instant,
+        meta: ValueMeta,
+        shards: Vec<Shard>,
+        c: u8,
+        dispersed: Option<Dispersed>,
+    ) {
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
         let timeout = self.config.timing.resend() * TIMEOUT_RESENDS;
         let message_bytes = self.limits().message_bytes();
         let is_relayed = meta.code.k() == 1 && meta.payload_bytes > 0 && self.policy().is_relayed();
         let Role::Leader(leader) = &mut self.role else { return };
+        // Followers that disperse values of their own have no room on their links to relay others.
+        let is_relayed = is_relayed && leader.offers.is_empty();
         let slot = meta.slot();
         assert_eq!(slot, leader.next_slot, "slots are proposed in order");
         leader.next_slot = slot.next();
@@ -241,7 +267,18 @@ impl Paxos {
         let is_able =
             |peer: &PeerState| peer.is_able() && is_near(peer.applied, meta.slot(), ahead_slots);
         let mut served = NodeSet::one(own);
-        if is_relayed {
+        let mut bare = Vec::new();
+        if let Some(Dispersed { id, holders, .. }) = dispersed {
+            served = NodeSet::ALL;
+            for (to, _) in peers.iter().filter(|(to, peer)| **to != own && is_able(peer)) {
+                let is_counted = holders.contains(*to);
+                bare.push((
+                    *to,
+                    id,
+                    DispersalMessage::AcceptHeld { meta: meta.clone(), is_counted },
+                ));
+            }
+        } else if is_relayed {
             // A node that has answered a heartbeat follows this ballot.
             let able = peers.iter().filter(|(_, peer)| is_able(peer) && peer.confirmed > 0);
             let able: NodeSet = able.map(|(node, _)| *node).collect();
@@ -261,10 +298,15 @@ impl Paxos {
         }
         // More shards on the leader do no harm: the choice rule counts what each node acknowledged.
         let copy = self.config.leader_copy.then(|| leader_copy(&meta, home(own), message_bytes));
-        let own = cut(&shards, copy.unwrap_or_else(|| due_to(own)));
+        let is_watched = dispersed.is_some() || is_relayed || meta.code.k() > 1;
+        let own = match dispersed {
+            Some(_) => shards.clone(),
+            None => cut(&shards, copy.unwrap_or_else(|| due_to(own))),
+        };
         let proposal = Proposal {
             meta: meta.clone(),
             shards,
+            dispersed: dispersed.map(Box::new),
             acks: Acks::new(peers),
             also,
             c,
@@ -274,9 +316,10 @@ impl Paxos {
             is_chosen: false,
         };
         leader.in_flight.insert(proposal);
-        if is_relayed || meta.code.k() > 1 {
+        if is_watched {
             leader.lateness.watch(now, &self.config.timing);
         }
+        bare.into_iter().for_each(|(to, id, message)| self.tell(to, id, message));
         self.accept_own(ballot, ShardedValue { meta, shards: own });
         self.advance_commit();
     }

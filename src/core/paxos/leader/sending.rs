@@ -21,6 +21,8 @@ pub(in crate::paxos) enum Resend {
     To(NodeSet),
     /// The values above a slot, to one node that has come near enough to accept them.
     Above(u8, Slot),
+    /// One value, to all nodes, because the leader has recalled it.
+    Only(Slot),
 }
 
 impl Paxos {
@@ -49,7 +51,7 @@ impl Paxos {
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
 
         let Role::Leader(leader) = &mut self.role else { return };
-        let mut to_self = Vec::new();
+        let (mut to_self, mut dispersed) = (Vec::new(), Vec::new());
         let Leader { configuration, peers, in_flight, delays, chain, .. } = &mut **leader;
         for proposal in in_flight.open_mut() {
             let to_whom = match what {
@@ -59,7 +61,8 @@ impl Paxos {
                     without_under_way(peers, proposal.sent_at + resend)
                         .without(chain.awaiting(proposal.meta.slot()))
                 }
-                Resend::Everything => NodeSet::ALL,
+                Resend::Only(slot) if proposal.meta.slot() != slot => continue,
+                Resend::Everything | Resend::Only(_) => NodeSet::ALL,
                 Resend::To(nodes) => nodes,
                 Resend::Above(_, slot) if proposal.meta.slot() <= slot => continue,
                 Resend::Above(node, _) => NodeSet::one(node),
@@ -75,6 +78,10 @@ impl Paxos {
                     peer.is_able() && is_near(peer.applied, proposal.meta.slot(), ahead_slots);
                 if missing.is_empty() || !is_able || !to_whom.contains(to) {
                     continue;
+                }
+                if proposal.dispersed.is_some() {
+                    dispersed.push(proposal.meta.id);
+                    break;
                 }
                 let shards = cut(&proposal.shards, missing);
                 let value = ShardedValue { meta: proposal.meta.clone(), shards };
@@ -95,13 +102,14 @@ impl Paxos {
                 Resend::Above(..) if is_sent => {
                     proposal.send_again_at = proposal.send_again_at.min(now + timeout);
                 }
-                Resend::Everything | Resend::To(_) | Resend::Above(..) => {}
+                Resend::Everything | Resend::To(_) | Resend::Above(..) | Resend::Only(_) => {}
             }
         }
         let ballot = leader.ballot;
         for value in to_self {
             self.accept_own(ballot, value);
         }
+        dispersed.into_iter().for_each(|value| self.recall(now, value));
     }
 
     /// Notes that `node` has applied up to `applied`, and sends it what is now near enough.

@@ -105,7 +105,7 @@ impl Replica {
         };
         let refusal = match answer {
             Some(ChangeAnswer::Proposed(id)) => {
-                let payload = Bytes::new();
+                let payload = Some(Bytes::new());
                 self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
                 return;
             }

@@ -1,6 +1,7 @@
 //! Client requests: refused, answered from stored results, proposed, or queued.
 
 mod changes;
+pub(super) mod entry;
 #[cfg(test)]
 mod tests;
 
@@ -10,7 +11,7 @@ use crate::kv::{
     Admin, Applied, Bounds, Command, Execution, Inquiry, Op, Operation, Outcome, Refusal, Request,
     Response,
 };
-use crate::paxos::{RoleName, Room, SlotWindow};
+use crate::paxos::{Offered, RoleName, Room, SlotWindow};
 use crate::time::{Duration, Instant};
 use crate::transport::HEAD_BYTES;
 use crate::types::{Bytes, ReadFrom, Slot, ValueId, ValueMeta, pack};
@@ -66,14 +67,44 @@ pub(super) struct Writes {
 struct Waiting {
     arrived: Instant,
     caller: Caller,
-    request: Request,
+    write: Write,
+}
+
+#[derive(Debug)]
+enum Write {
+    Whole(Request),
+    /// A put whose shards the members hold. It counts as `known` only once it is proposed, so that a
+    /// client that turns to the leader does not depend on it.
+    Dispersed(Offered),
+}
+
+impl Write {
+    fn value_bytes(&self) -> usize {
+        match self {
+            Self::Whole(request) => request.op.value_bytes(),
+            Self::Dispersed(offered) => offered.payload_bytes,
+        }
+    }
+
+    /// The bytes that it takes in the queue.
+    fn queued_bytes(&self) -> usize {
+        if matches!(self, Self::Whole(_)) { self.value_bytes() } else { 0 }
+    }
+
+    const fn is_put(&self) -> bool {
+        match self {
+            Self::Whole(request) => is_put(&request.op),
+            Self::Dispersed(_) => true,
+        }
+    }
 }
 
 #[derive(Debug)]
 struct Proposed {
     id: ValueId,
     caller: Caller,
-    payload: Bytes,
+    /// `None` if the value was dispersed.
+    payload: Option<Bytes>,
 }
 
 impl Replica {
@@ -118,7 +149,7 @@ impl Replica {
             | Op::Put { .. }
             | Op::Delete { .. }
             | Op::CompareAndSet { .. }
-            | Op::CompareAndDelete { .. } => self.handle_write_request(now, caller, request),
+            | Op::CompareAndDelete { .. } => self.handle_write_request(now, caller, request, from),
         }
     }
 
@@ -145,7 +176,13 @@ impl Replica {
         }
     }
 
-    fn handle_write_request(&mut self, now: Instant, caller: Caller, request: Request) {
+    fn handle_write_request(
+        &mut self,
+        now: Instant,
+        caller: Caller,
+        request: Request,
+        from: ReadFrom,
+    ) {
         let name = caller.name();
         if caller.session != 0
             && let Some((slot, applied)) = self.state.result(name.0, name.1)
@@ -153,8 +190,10 @@ impl Replica {
             return self.reply(now, caller, slot, outcome_of(applied));
         }
         if self.paxos.role() != RoleName::Leader {
-            let leader = self.paxos.leader().map(|node| node.0);
-            return self.refuse(now, caller, Refusal::NotLeader { leader });
+            return match from {
+                ReadFrom::Any => self.enter(now, caller, request),
+                ReadFrom::Leader => self.refer_to_leader(now, caller),
+            };
         }
         // The request is already in progress: the answer goes to the address that sent it last.
         if let Some(slot) = self.writes.known.get(&name) {
@@ -171,8 +210,9 @@ impl Replica {
             return self.refuse(now, caller, refusal);
         }
         let value_bytes = request.op.value_bytes();
+        let waiting = Waiting { arrived: now, caller, write: Write::Whole(request) };
         if self.writes.waiting.is_empty() && self.paxos.can_propose(value_bytes) {
-            return self.propose(now, Waiting { arrived: now, caller, request });
+            return self.propose(now, waiting);
         }
         let limits = &self.config.cluster.limits;
         let writes = &mut self.writes;
@@ -184,7 +224,28 @@ impl Replica {
         writes.known.insert(name, None);
         writes.waiting_bytes += value_bytes;
         writes.long_bytes += long_bytes(value_bytes);
-        writes.waiting.push_back(Waiting { arrived: now, caller, request });
+        writes.waiting.push_back(waiting);
+    }
+
+    fn refer_to_leader(&mut self, now: Instant, caller: Caller) {
+        let leader = self.paxos.leader().map(|node| node.0);
+        self.refuse(now, caller, Refusal::NotLeader { leader });
+    }
+
+    /// Lets the dispersed puts that enough members hold wait behind the other writes.
+    fn queue_offered(&mut self, now: Instant) {
+        while let Some(offered) = self.paxos.poll_offered() {
+            let (session, sequence) = offered.id.request;
+            let caller = Caller { address: offered.client, session, sequence };
+            if self.writes.waiting.len() >= self.config.cluster.limits.waiting_requests
+                || self.state.is_anothers(session, sequence)
+            {
+                self.paxos.decline_offer(offered.id);
+            } else {
+                let write = Write::Dispersed(offered);
+                self.writes.waiting.push_back(Waiting { arrived: now, caller, write });
+            }
+        }
     }
 
     /// Why the disks cannot take a put now, if they cannot. Deletes are always taken.
@@ -197,32 +258,23 @@ impl Replica {
     }
 
     fn propose(&mut self, now: Instant, waiting: Waiting) {
-        let Waiting { arrived, caller, request } = waiting;
-        let (operation, payload) = match request.op {
-            Op::OpenSession => (Operation::OpenSession(self.session_bounds()), Bytes::new()),
-            Op::Put { key, value } => (Operation::Put { key }, value),
-            Op::Delete { key } => (Operation::Delete { key }, Bytes::new()),
-            Op::CompareAndSet { key, expected, value } => {
-                (Operation::CompareAndSet { key, expected }, value)
+        let Waiting { arrived, caller, write } = waiting;
+        let (encoded, value_bytes) = (self.paxos.coding_times().encode_nanos, write.value_bytes());
+        let (id, payload) = match write {
+            Write::Whole(request) => {
+                let Some((command, payload)) = command_of(request, self.session_bounds()) else {
+                    return;
+                };
+                (self.paxos.propose(now, command.encode(), &payload), Some(payload))
             }
-            Op::CompareAndDelete { key, expected } => {
-                (Operation::CompareAndDelete { key, expected }, Bytes::new())
-            }
-            Op::Get { .. } | Op::Scan { .. } | Op::Status | Op::Admin(_) | Op::Control { .. } => {
-                return;
-            }
+            // The entry node answers when another attempt of the request is applied.
+            Write::Dispersed(_) if self.writes.known.contains_key(&caller.name()) => return,
+            Write::Dispersed(offered) => (self.paxos.propose_offer(now, offered.id), None),
         };
-        let command = Command {
-            session: request.session,
-            sequence: request.sequence,
-            answered_below: request.answered_below,
-            operation,
-        };
-        let encoded = self.paxos.coding_times().encode_nanos;
-        let Some(id) = self.paxos.propose(now, command.encode(), &payload) else { return };
+        let Some(id) = id else { return };
         let encode = Duration::from_nanos(self.paxos.coding_times().encode_nanos - encoded);
         self.stages.proposed(id.slot, (arrived, now), encode);
-        self.writes.proposed_bytes += payload.len();
+        self.writes.proposed_bytes += value_bytes;
         self.writes.known.insert(caller.name(), Some(id.slot));
         self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
     }
@@ -236,28 +288,32 @@ impl Replica {
 
     /// Proposes waiting writes while there is room, and lets clients send more.
     pub(super) fn propose_waiting(&mut self, now: Instant) {
+        self.queue_offered(now);
         let lack_of_room = self.writes.waiting.front().and_then(|_| self.lack_of_room());
-        while let Some(waiting) = self.writes.waiting.front() {
-            let value_bytes = waiting.request.op.value_bytes();
-            let refusal = lack_of_room.filter(|_| is_put(&waiting.request.op));
-            if refusal.is_none() && !self.paxos.can_propose(value_bytes) {
+        while let Some(Waiting { write, .. }) = self.writes.waiting.front() {
+            let refusal = lack_of_room.filter(|_| write.is_put());
+            if refusal.is_none() && !self.paxos.can_propose(write.value_bytes()) {
                 break;
             }
-            if let Some(waiting) = self.writes.waiting.pop_front() {
-                self.writes.waiting_bytes -= value_bytes;
-                self.writes.long_bytes -= long_bytes(value_bytes);
-                match refusal {
-                    Some(refusal) => {
-                        self.writes.known.remove(&waiting.caller.name());
-                        self.refuse(now, waiting.caller, refusal);
-                    }
-                    None => self.propose(now, waiting),
+            let Some(waiting) = self.writes.waiting.pop_front() else { break };
+            self.writes.waiting_bytes -= waiting.write.queued_bytes();
+            self.writes.long_bytes -= long_bytes(waiting.write.queued_bytes());
+            match (refusal, &waiting.write) {
+                (None, _) => self.propose(now, waiting),
+                (Some(_), Write::Dispersed(offered)) => self.paxos.decline_offer(offered.id),
+                (Some(refusal), Write::Whole(_)) => {
+                    self.writes.known.remove(&waiting.caller.name());
+                    self.refuse(now, waiting.caller, refusal);
                 }
             }
         }
         // The other half is for short values, the last grant, and what comes without a grant.
         let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
-        self.transport.admit(now, half.saturating_sub(self.writes.long_bytes));
+        let room = match self.paxos.entered_count() {
+            0 => half.saturating_sub(self.writes.long_bytes),
+            _ => self.paxos.room_to_disperse(),
+        };
+        self.transport.admit(now, room);
     }
 
     /// Executes the chosen slots and answers the clients that wait here.
@@ -272,6 +328,7 @@ impl Replica {
             }
             self.note_garbage(&meta, execution);
             self.answer_write(now, &meta, execution);
+            self.answer_entered(now, &meta, execution);
             if self.config.is_observed {
                 self.executed.push_back(Executed { meta, execution });
             }
@@ -291,8 +348,13 @@ impl Replica {
             let outcome = Outcome::Written { version: meta.slot().0 };
             return self.reply(now, proposed.caller, meta.slot(), outcome);
         };
-        if execution.slot == meta.slot() && meta.payload_bytes > 0 {
-            self.cache.insert(meta.slot(), proposed.payload);
+        match proposed.payload {
+            Some(payload) if execution.slot == meta.slot() && meta.payload_bytes > 0 => {
+                self.cache.insert(meta.slot(), payload);
+            }
+            // Only the entry node can reach this client.
+            None if !self.transport.knows(proposed.caller.address) => return,
+            Some(_) | None => {}
         }
         self.reply(now, proposed.caller, execution.slot, outcome_of(execution.applied));
     }
@@ -302,10 +364,10 @@ impl Replica {
     pub(super) fn drop_writes(&mut self, now: Instant) {
         let writes = std::mem::take(&mut self.writes);
         self.stages.clear();
-        let leader = self.paxos.leader().map(|node| node.0);
-        let waiting = writes.waiting.into_iter().map(|waiting| waiting.caller);
-        for caller in waiting.chain(writes.change.map(|asked| asked.caller)) {
-            self.refuse(now, caller, Refusal::NotLeader { leader });
+        // Entry nodes notice the change by themselves.
+        let whole = writes.waiting.iter().filter(|w| matches!(w.write, Write::Whole(_)));
+        for caller in whole.map(|w| w.caller).chain(writes.change.map(|asked| asked.caller)) {
+            self.refer_to_leader(now, caller);
         }
     }
 
@@ -343,9 +405,9 @@ impl Writes {
     pub(super) fn check_invariants(&self, limits: &Limits) {
         assert!(self.waiting.len() <= limits.waiting_requests, "too many waiting requests");
         assert!(self.waiting_bytes <= limits.waiting_bytes, "waiting requests over their bytes");
-        let bytes: usize = self.waiting.iter().map(|w| w.request.op.value_bytes()).sum();
+        let bytes: usize = self.waiting.iter().map(|w| w.write.queued_bytes()).sum();
         assert_eq!(bytes, self.waiting_bytes, "bytes of waiting requests");
-        let long: usize = self.waiting.iter().map(|w| long_bytes(w.request.op.value_bytes())).sum();
+        let long: usize = self.waiting.iter().map(|w| long_bytes(w.write.queued_bytes())).sum();
         assert_eq!(long, self.long_bytes, "bytes of long values");
         for (slot, proposed) in self.proposed.iter() {
             assert_eq!(slot, proposed.id.slot, "misfiled write");
@@ -359,6 +421,26 @@ impl Writes {
 const NO_OPERATOR: &str = "only operators change this cluster, and your key file has no \
      operators' key: have one made with 'distkv keys --operator-of cluster.keys operator.keys' \
      where the nodes' key file is, and name it in your cluster file (key_file)";
+
+/// The command of a write, and its payload. `bounds` are those of a session that it opens.
+fn command_of(request: Request, bounds: Bounds) -> Option<(Command, Bytes)> {
+    let Request { session, sequence, answered_below, op, .. } = request;
+    let (operation, payload) = match op {
+        Op::OpenSession => (Operation::OpenSession(bounds), Bytes::new()),
+        Op::Put { key, value } => (Operation::Put { key }, value),
+        Op::Delete { key } => (Operation::Delete { key }, Bytes::new()),
+        Op::CompareAndSet { key, expected, value } => {
+            (Operation::CompareAndSet { key, expected }, value)
+        }
+        Op::CompareAndDelete { key, expected } => {
+            (Operation::CompareAndDelete { key, expected }, Bytes::new())
+        }
+        Op::Get { .. } | Op::Scan { .. } | Op::Status | Op::Admin(_) | Op::Control { .. } => {
+            return None;
+        }
+    };
+    Some((Command { session, sequence, answered_below, operation }, payload))
+}
 
 const fn is_put(op: &Op) -> bool {
     matches!(op, Op::Put { .. } | Op::CompareAndSet { .. })

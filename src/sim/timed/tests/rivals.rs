@@ -3,7 +3,7 @@
 use super::*;
 use distkv_core::config::NamedPolicy;
 use distkv_core::netem::{LinkModel, Topology};
-use distkv_core::types::ReadFrom;
+use distkv_core::types::{ReadFrom, WriteTo};
 
 const VALUE_BYTES: usize = 64 << 10;
 /// The values that one link carries in a second, without headers.
@@ -13,19 +13,39 @@ const LINK_VALUES: f64 = 25e6 / VALUE_BYTES as f64;
 struct Loaded {
     cluster: TimedCluster,
     sessions: usize,
+    /// The time for which each run starts operations.
+    span: Duration,
 }
 
 impl Loaded {
     fn new(policy: &str, sessions: usize, adjust: impl FnOnce(&mut ClusterConfig)) -> Self {
+        Self::of(policy, (3, 5), 200.0, sessions, adjust)
+    }
+
+    /// The same, with puts at any node.
+    fn spread(policy: &str, sessions: usize) -> Self {
+        let mut loaded = Self::new(policy, sessions, |_| {});
+        loaded.cluster.set_write_to(WriteTo::Any);
+        loaded.run(None, |_| {});
+        loaded
+    }
+
+    fn of(
+        policy: &str,
+        (k, nodes): (u8, u8),
+        rate_mbit: f64,
+        sessions: usize,
+        adjust: impl FnOnce(&mut ClusterConfig),
+    ) -> Self {
         let policy: NamedPolicy = policy.parse().unwrap();
-        let mut config =
-            TimedConfig { rate_mbit: 200.0, sessions, ..config(policy.family(), 3, 5) };
+        let mut config = TimedConfig { rate_mbit, sessions, ..config(policy.family(), k, nodes) };
         let file = Arc::make_mut(&mut config.cluster);
         file.tables.insert("policy".to_owned(), policy.name().into());
         file.limits.cache_bytes = 0;
         Topology { model: LinkModel::Duplex, client_link: None }.write_to(file);
         adjust(file);
-        let mut loaded = Self { cluster: TimedCluster::start(config).unwrap(), sessions };
+        let (cluster, span) = (TimedCluster::start(config).unwrap(), Duration::from_secs(1));
+        let mut loaded = Self { cluster, sessions, span };
         loaded.idle();
         loaded.run(None, |_| {});
         loaded.idle();
@@ -36,7 +56,7 @@ impl Loaded {
         self.cluster.run_until(self.cluster.now() + Duration::from_secs(2)).unwrap();
     }
 
-    /// Puts or reads for a second, with `fault` after the twentieth operation. Returns the operations
+    /// Puts or reads for its span, with `fault` after the twentieth operation. Returns the operations
     /// per second, and the longest time without one after the fault.
     fn run(
         &mut self,
@@ -66,7 +86,7 @@ impl Loaded {
                 20 => fault(cluster),
                 _ => pause = pause.max(cluster.now().since(before)),
             }
-            match cluster.now() < start + Duration::from_secs(1) {
+            match cluster.now() < start + self.span {
                 true => submit(cluster, ended.session_index),
                 false => open -= 1,
             }
@@ -160,6 +180,70 @@ fn reads_fetch_only_data_shards_whichever_node_leads() {
                 if to < 3 { 2 } else { fetched_at_parity },
                 "{backend} at n{to}"
             );
+        }
+    }
+}
+
+#[test]
+#[ignore = "long"]
+fn puts_at_any_node_come_near_what_all_links_together_allow() {
+    for (policy, (k, nodes), sessions) in [
+        ("craft", (3, 5), 64),
+        ("hybrid", (3, 5), 64),
+        ("craft", (6, 9), 128),
+        ("replicate", (1, 5), 32),
+        ("chain", (1, 5), 32),
+    ] {
+        let mut loaded = Loaded::of(policy, (k, nodes), 200.0, sessions, |_| {});
+        loaded.cluster.set_write_to(WriteTo::Any);
+        loaded.run(None, |_| {});
+        loaded.span *= 4;
+        let links = f64::from(nodes) / (1.0 + f64::from(nodes - 1) / f64::from(k));
+        let share = loaded.run(None, |_| {}).0 / (links * LINK_VALUES);
+        println!("{policy} with k = {k}: {share:.3} of the bound");
+        assert!((0.85..1.0).contains(&share), "{policy} with k = {k}: {share}");
+    }
+}
+
+#[test]
+fn clients_wait_at_the_bound_on_memory_and_do_not_turn_to_the_leader() {
+    let mut loaded = Loaded::new("craft", 64, |file| file.limits.waiting_bytes = 2 << 20);
+    loaded.cluster.set_write_to(WriteTo::Any);
+    let (puts, _) = loaded.run(None, |_| {});
+    let count = |name| loaded.cluster.resources().iter().map(|node| node.counts[name]).sum::<u64>();
+    assert!(puts > 1.2 * LINK_VALUES && count("returned_puts") == 0, "{puts}");
+}
+
+#[test]
+fn a_put_at_any_node_takes_at_most_a_round_trip_more() {
+    for policy in ["replicate", "craft"] {
+        let [at_leader, at_any] = [WriteTo::Leader, WriteTo::Any].map(|to| {
+            let mut loaded = Loaded::new(policy, 1, |_| {});
+            loaded.cluster.set_network(LinkConfig { delay_ms: 20.0, ..Default::default() }, 200.0);
+            loaded.cluster.set_write_to(to);
+            (0..8).for_each(|_| _ = loaded.run(None, |_| {}));
+            1e3 / loaded.run(None, |_| {}).0
+        });
+        assert!(at_any > at_leader && at_any < at_leader + 41.0, "{policy}: {at_leader} {at_any}");
+    }
+}
+
+#[test]
+#[ignore = "long"]
+fn a_dead_or_paused_entry_node_holds_the_others_up_briefly_and_its_puts_go_elsewhere() {
+    let faults: [fn(&mut TimedCluster, NodeId); 2] = [TimedCluster::kill, TimedCluster::pause];
+    for policy in ["replicate", "craft", "hybrid", "flexraft"] {
+        for (place, fault) in [1, 3].into_iter().zip(faults) {
+            let mut loaded = Loaded::spread(policy, 16);
+            let (_, pause) = loaded.run(None, |cluster| fault(cluster, follower(cluster, place)));
+            let spread = loaded.run(None, |_| {}).0;
+            loaded.cluster.set_write_to(WriteTo::Leader);
+            let at_leader = loaded.run(None, |_| {}).0;
+            println!("{policy}: a pause of {pause:?}, then {spread:.0} and {at_leader:.0} puts");
+            // Those that fall back on full copies must first send them for all open puts.
+            let most_ms = if ["craft", "flexraft"].contains(&policy) { 200 } else { 150 };
+            assert!(pause <= Duration::from_millis(most_ms), "{policy} {place}: {pause:?}");
+            assert!(spread > at_leader, "{policy} {place}: {spread} {at_leader}");
         }
     }
 }

@@ -243,6 +243,9 @@ impl World {
         } else {
             ReadFrom::Leader
         });
+        let is_spread =
+            self.scenario.entry_fault_chance().is_some() && !client.issued.is_multiple_of(5);
+        machine.spread_writes_from(if is_spread { 1 } else { usize::MAX });
         // Some sessions rely on the machine's record of what they have seen; others pass their own.
         let submitted = if is_balancer {
             machine.submit_read_since(self.now, machine.idlest_session(), op, mode, session.seen)

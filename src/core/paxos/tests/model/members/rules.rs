@@ -248,6 +248,7 @@ fn table(configuration: &Configuration, also: Option<&Configuration>) -> Vec<boo
         let proposal = Proposal {
             meta: meta(NEXT, 1, configuration, configuration),
             shards: Vec::new(),
+            dispersed: None,
             acks,
             also: also.clone(),
             c: 1,

@@ -1,0 +1,200 @@
+//! Puts that a follower takes from clients, and the transport of messages about them (rule 28).
+//!
+//! The follower answers its client when it has applied the request. The leader answers too if it knows
+//! that client, which saves half a round trip.
+
+use super::{Caller, Replica, command_of, outcome_of};
+use crate::kv::{Command, Execution, GIVEN_UP, Outcome, Refusal, Request};
+use crate::paxos::{DispersalId, DispersalMessage, Ending, Feature};
+use crate::time::Instant;
+use crate::transport::MessageId;
+use crate::types::{Bytes, Content, NODES_MAX, NodeId, NodeSet, Reader, ValueMeta, Writer};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+/// The first byte of a message about a dispersal. The sender and its incarnation follow.
+pub(in crate::replica) const KIND: u8 = 8;
+
+#[derive(Debug, Default)]
+pub(in crate::replica) struct Entry {
+    /// The puts that this node has taken, by session and sequence.
+    taken: BTreeMap<(u64, u64), Taken>,
+    /// The number of puts taken since the start, and of those that ended without being applied.
+    pub(in crate::replica) taken_count: u64,
+    pub(in crate::replica) returned_count: u64,
+    /// The time of the next look; `None` while this node has no part in any dispersal.
+    pub(in crate::replica) look_at: Option<Instant>,
+}
+
+#[derive(Debug)]
+struct Taken {
+    caller: Caller,
+    /// The messages with its shards, and their receivers.
+    sent: Vec<(u8, SocketAddr, MessageId)>,
+}
+
+impl Replica {
+    /// Takes a put as its entry node, or refers the client to the leader.
+    pub(super) fn enter(&mut self, now: Instant, caller: Caller, request: Request) {
+        let name = (caller.session, caller.sequence);
+        if let Some(taken) = self.entry.taken.get_mut(&name) {
+            taken.caller = caller;
+            return;
+        }
+        let reached = self.reached(now);
+        let Some((command, payload)) = command_of(request, self.session_bounds())
+            .filter(|(_, payload)| !payload.is_empty() && self.paxos.can_disperse(reached))
+            .filter(|_| !self.state.has_passed(name.0, name.1))
+        else {
+            return self.refer_to_leader(now, caller);
+        };
+        if !self.paxos.has_room_to_disperse(payload.len()) {
+            return self.refuse(now, caller, Refusal::Busy);
+        }
+        self.entry.taken_count += 1;
+        let number = self.greetings.life.wrapping_add(self.entry.taken_count);
+        let id = DispersalId { request: name, entry: self.config.node.0, number };
+        self.entry.taken.insert(name, Taken { caller, sent: Vec::new() });
+        self.writes.proposed_bytes += payload.len();
+        self.paxos.disperse(now, (id, caller.address), (command.encode(), &payload), reached);
+    }
+
+    /// This node, its leader, and the others that take shards from it and are not silent. Silence
+    /// counts only beyond that of most nodes, because a queue on the own link delays them all.
+    fn reached(&mut self, now: Instant) -> NodeSet {
+        let able = self.paxos.contacts().intersection(self.paxos.features.with(Feature::Dispersal));
+        let mut silences = Vec::from_iter(able.iter().filter_map(|node| {
+            let address = self.greeted_address(now, node)?;
+            Some((self.transport.silence(now, address), node))
+        }));
+        silences.sort_unstable();
+        let usual = silences.get(silences.len().saturating_sub(1) / 2).map(|(silence, _)| *silence);
+        let timeout = self.paxos.epoch().policy.lateness(&self.config.cluster.timing, true);
+        silences.retain(|(silence, node)| {
+            *silence < usual.unwrap_or_default() + timeout
+                || self.paxos.leader() == Some(NodeId(*node))
+        });
+        silences.into_iter().map(|(_, node)| node).chain([self.config.node.0]).collect()
+    }
+
+    /// Ends the dispersals of the request that was applied as `meta`.
+    pub(super) fn answer_entered(
+        &mut self,
+        now: Instant,
+        meta: &ValueMeta,
+        execution: Option<Execution>,
+    ) {
+        if !self.paxos.has_dispersals() || meta.payload_bytes == 0 {
+            return;
+        }
+        let (Content::Command, Ok(command), Some(execution)) =
+            (meta.content(), Command::decode(meta.header.clone()), execution)
+        else {
+            return;
+        };
+        let name = (command.session, command.sequence);
+        self.paxos.forget_dispersals(name);
+        if let Some(taken) = self.entry.taken.remove(&name) {
+            self.reply(now, taken.caller, execution.slot, outcome_of(execution.applied));
+        }
+    }
+
+    /// Answers the clients whose puts have ended otherwise, and makes sure that a look follows.
+    pub(in crate::replica) fn advance_entry(&mut self, now: Instant) {
+        while let Some((id, ending)) = self.paxos.poll_ended() {
+            let Some(Taken { caller, sent }) = self.entry.taken.remove(&id.request) else {
+                continue;
+            };
+            self.entry.returned_count += 1;
+            self.trace(|| format!("returns {:?} to its client: {ending:?}", id.request));
+            for (_, address, message) in sent {
+                self.transport.cancel(address, message);
+            }
+            match ending {
+                Ending::Declined => self.refer_to_leader(now, caller),
+                Ending::GivenUp => {
+                    let outcome = Outcome::Controlled { answer: Bytes::from_static(GIVEN_UP) };
+                    self.reply(now, caller, self.state.applied(), outcome);
+                }
+            }
+        }
+        if self.entry.look_at.is_none() && self.paxos.has_dispersals() {
+            let interval = self.config.cluster.timing.election() / LOOKS_PER_ELECTION;
+            self.entry.look_at = Some(now + interval);
+        }
+    }
+
+    pub(in crate::replica) fn tick_entry(&mut self, now: Instant) {
+        if self.entry.look_at.take_if(|at| *at <= now).is_none() {
+            return;
+        }
+        self.paxos.tick_dispersals(now);
+        if self.entry.taken.is_empty() {
+            return;
+        }
+        self.tell_links(now);
+        let (reached, taken, transport) = (self.reached(now), &self.entry.taken, &self.transport);
+        let is_under_way = |(node, address, message): &(u8, SocketAddr, MessageId)| {
+            reached.contains(*node) && transport.has_arrived(*address, *message).is_none()
+        };
+        self.paxos.tick_entered(now, reached, |id| {
+            taken.get(&id.request).is_some_and(|taken| taken.sent.iter().any(is_under_way))
+        });
+    }
+
+    /// Sends the waiting messages about dispersals. A put whose message is lost ends by its time.
+    pub(in crate::replica) fn send_dispersals(&mut self, now: Instant) {
+        while let Some((to, id, message)) = self.paxos.poll_dispersal() {
+            let is_able = self.paxos.features.with(Feature::Dispersal).contains(to);
+            let Some(address) = self.greeted_address(now, to).filter(|_| is_able) else { continue };
+            let mut parts = Writer::new();
+            parts.u8(KIND);
+            parts.u8(self.config.node.0);
+            parts.u64(self.incarnation);
+            message.write(id, &mut parts);
+            if let Ok(sent) = self.transport.send(now, address, &parts.finish())
+                && let DispersalMessage::Disperse { .. } = message
+                && let Some(taken) = self.entry.taken.get_mut(&id.request)
+            {
+                taken.sent.push((to, address, sent));
+            }
+        }
+    }
+
+    /// Handles a message about a dispersal. Returns false if it is garbage.
+    pub(in crate::replica) fn handle_dispersal(
+        &mut self,
+        now: Instant,
+        from: SocketAddr,
+        bytes: &Bytes,
+    ) -> bool {
+        let mut reader = Reader::new(bytes.slice(1..));
+        let (Ok(node @ 0..NODES_MAX), Ok(incarnation), Ok(message)) =
+            (reader.u8("sender"), reader.u64("incarnation"), DispersalMessage::read(&mut reader))
+        else {
+            return false;
+        };
+        if reader.finish().is_err() || !self.hears(now, from, (NodeId(node), incarnation)) {
+            return false;
+        }
+        // Shards that come after their request was applied would only take room.
+        let (session, sequence) = message.0.request;
+        let is_offer = matches!(
+            message.1,
+            DispersalMessage::Disperse { .. } | DispersalMessage::Holding { .. }
+        );
+        if !is_offer || !self.state.has_passed(session, sequence) {
+            self.paxos.handle_dispersal(now, node, message);
+        }
+        true
+    }
+
+    /// The number of puts that this node has taken as their entry node, and not answered yet.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn entered_puts(&self) -> usize {
+        self.paxos.entered_count()
+    }
+}
+
+const LOOKS_PER_ELECTION: u32 = 50;
