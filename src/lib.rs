@@ -31,7 +31,7 @@ pub use distkv_core::{driver, mutant, netem, paxos, replica, resources, rng, tra
 pub use distkv_sim as sim;
 
 #[doc(inline)]
-pub use distkv_core::types::ReadFrom;
+pub use distkv_core::types::{ReadFrom, WriteTo};
 #[cfg(feature = "client")]
 pub use distkv_store::node;
 #[cfg(feature = "client")]

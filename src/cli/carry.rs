@@ -6,13 +6,14 @@ pub use super::CliError as CarryCommandError;
 use super::kv::on_one_line;
 use super::quantity::{self, Quantity};
 use crate::client::{
-    Carried, CarryError, Client, ClientError, export, export_readable, import, verify,
+    Carried, CarryError, Client, ClientError, export, export_readable, import_through, verify,
 };
 use crate::config::ClusterConfig;
 use crate::experiment::CancelFlag;
 use crate::experiment::atomic_file::Destination;
 use crate::kv::Refusal;
 use crate::node::tables::read_cluster_file;
+use crate::types::WriteTo;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, IsTerminal as _, Seek as _, SeekFrom, Write as _};
@@ -54,6 +55,9 @@ pub struct ImportArgs {
     /// Skip keys that the cluster already has
     #[arg(long)]
     pub only_absent: bool,
+    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    #[arg(long, value_name = "leader|any", default_value = "leader")]
+    pub write_to: WriteTo,
 }
 
 /// Runs `distkv export` until it is done or `cancel` is set; an unfinished file is removed. If
@@ -166,7 +170,7 @@ pub fn run_import(args: &ImportArgs, cancel: &CancelFlag) -> Result<(), CliError
         !cancel.is_cancelled()
     };
     let (timeout, from) = (args.timeout.seconds(), BufReader::new(from));
-    let imported = import(&cluster, timeout, from, args.only_absent, shown);
+    let imported = import_through(args.write_to, &cluster, timeout, from, args.only_absent, shown);
     bar.finish_and_clear();
     let done = imported.map_err(CliError::in_file(&args.file))?;
     let skipped = match done.skipped {

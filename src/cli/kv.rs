@@ -8,7 +8,7 @@ use super::quantity::{self, Quantity};
 use crate::client::{Client, ClientError};
 use crate::kv::Refusal;
 use crate::node::tables::read_cluster_file;
-use crate::types::{ReadFrom, ReadMode};
+use crate::types::{ReadFrom, ReadMode, WriteTo};
 use std::fs::File;
 use std::io::{self, IsTerminal as _, Read as _, Write};
 use std::path::{Path, PathBuf};
@@ -32,6 +32,9 @@ pub struct KvArgs {
     /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
     #[arg(long, value_name = "leader|any", default_value = "leader", global = true)]
     pub read_from: ReadFrom,
+    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    #[arg(long, value_name = "leader|any", default_value = "leader", global = true)]
+    pub write_to: WriteTo,
     #[command(subcommand)]
     pub command: KvCommand,
 }
@@ -98,6 +101,7 @@ pub fn run(args: &KvArgs) -> Result<(), CliError> {
     let mut client = Client::new(&cluster, args.timeout.seconds())?;
     client.set_read_mode(args.read);
     client.set_read_from(args.read_from);
+    client.set_write_to(args.write_to);
     let mut out = io::stdout().lock();
     let printed = match &args.command {
         KvCommand::Put { key, value, file } => {

@@ -9,7 +9,7 @@ use crate::client::{AsyncClient, ClientOptions};
 use crate::experiment::CancelFlag;
 use crate::node::tables::read_cluster_file;
 use crate::node::{LocalProxy, process};
-use distkv_core::types::ReadFrom;
+use distkv_core::types::{ReadFrom, WriteTo};
 use distkv_proxy::{Cluster, Proxy, Settings, Tls, Workers};
 use distkv_store::system::text;
 use std::net::SocketAddr;
@@ -56,6 +56,9 @@ pub struct ProxyArgs {
     /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
     #[arg(long, value_name = "leader|any", default_value = "leader")]
     pub read_from: ReadFrom,
+    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    #[arg(long, value_name = "leader|any", default_value = "leader")]
+    pub write_to: WriteTo,
     /// Maximum memory for requests and answers in progress, in MiB; commands beyond it wait
     #[arg(long, value_name = "MIB", default_value_t = 1024,
         value_parser = clap::value_parser!(u32).range(128..))]
@@ -106,6 +109,7 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     };
     let client = AsyncClient::connect_within(&cluster, &options, &workers.runtimes())?;
     client.set_read_from(args.read_from);
+    client.set_write_to(args.write_to);
     let store = Cluster::new(client, options.max_outstanding, options.deadline);
     let proxy = Proxy::new(store, settings);
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {

@@ -30,8 +30,15 @@ pub(crate) fn find<'a, T>(
     own: &ParameterValues,
     candidates: impl Iterator<Item = (T, &'a ParameterValues)>,
 ) -> Found<T> {
+    // Where routes are compared, all have one baseline, whose puts go to the leader.
+    let is_at_leader =
+        |values: &ParameterValues| values.get(ROUTE).is_some_and(|to| to == "leader");
+    let candidates = Vec::from_iter(candidates);
+    let has_routes =
+        shown.contains(&ROUTE) && name != "any" && candidates.iter().any(|one| is_at_leader(one.1));
     let named = |values: &ParameterValues| {
-        shown.iter().copied().find(|key| values.get(*key).is_some_and(|v| v == name))
+        let key = shown.iter().copied().find(|key| values.get(*key).is_some_and(|v| v == name));
+        key.filter(|_| !has_routes || is_at_leader(values))
     };
     if named(own).is_some() {
         return Found::Unwanted;
@@ -41,7 +48,9 @@ pub(crate) fn find<'a, T>(
         let differing = own.keys().filter(|other| own.get(*other) != base.get(*other));
         let differing: Vec<&str> = differing.map(String::as_str).collect();
         let count = differing.len();
-        let is_misfit = |other: &&str| !may_differ(key, other, shown, [own, base]);
+        let is_misfit = |other: &&str| {
+            !(has_routes && *other == ROUTE || may_differ(key, other, shown, [own, base]))
+        };
         let mut misfits: Vec<&str> = differing.into_iter().filter(is_misfit).collect();
         if own.get("baseline_by").is_some_and(|by| by != "nodes") {
             let class = |values: &ParameterValues| {
@@ -54,7 +63,7 @@ pub(crate) fn find<'a, T>(
         }
         Some(((misfits.len(), count), misfits, candidate))
     };
-    let mut judged: Vec<_> = candidates.filter_map(judge).collect();
+    let mut judged: Vec<_> = candidates.into_iter().filter_map(judge).collect();
     judged.sort_by_key(|one| one.0);
     let is_tie = judged.get(1).is_some_and(|second| second.0 == judged[0].0);
     match judged.into_iter().next() {
@@ -88,7 +97,7 @@ fn may_differ(named: &str, key: &str, shown: &[&str], both: [&ParameterValues; 2
         ("label", "nodes") => {
             both[0].get("policy") == both[1].get("policy") && !shown.contains(&key)
         }
-        ("label", "code" | "leader_copy") => true,
+        ("label", "code" | "leader_copy" | "write_to") => true,
         ("label", _) | (_, "label") => !shown.contains(&key),
         ("policy" | "store", _) => is_of_system(key),
         ("front", _) => ["balancers", "connections"].contains(&key),
@@ -96,6 +105,8 @@ fn may_differ(named: &str, key: &str, shown: &[&str], both: [&ParameterValues; 2
         _ => false,
     }
 }
+
+const ROUTE: &str = "write_to";
 
 /// Parameters that follow from the system. Full copies have a code of their own, always a copy at
 /// the leader, and no use for a coding library.
@@ -137,6 +148,16 @@ mod tests {
         let (shown, strong) = (["read_mode", "code"], [point("linearizable", "2+3")]);
         let found = found("linearizable", &shown, point("eventual", "3+2"), &strong);
         assert!(matches!(found, Found::Missing(why) if why.contains("code")));
+    }
+
+    #[test]
+    fn routes_that_are_compared_have_one_baseline() {
+        let point = |policy: &str, to: &str| json!({ "policy": policy, "write_to": to });
+        let copies = [point("replicate", "any"), point("replicate", "leader")];
+        for own in [point("craft", "any"), point("craft", "leader"), copies[0].clone()] {
+            assert_eq!(found("replicate", &["policy", "write_to"], own, &copies), Found::Base(1));
+        }
+        assert_eq!(found("replicate", &["policy"], point("craft", "any"), &copies), Found::Base(0));
     }
 
     #[test]

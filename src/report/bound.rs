@@ -98,12 +98,17 @@ impl Classes {
             BoundKind::RoundTripAndSync => "round trip + sync",
         };
         let is_coded = shares(config) > 1.0;
-        match &self.only_code {
+        let name = match &self.only_code {
             _ if config.is_relayed() => format!("{what}, {}", config.policy),
             _ if !is_coded => format!("{what}, full copies"),
             Some(code) => format!("{what}, {code}"),
             None if self.codes_at_one_x > 1 => format!("{what}, {}", config.code),
             None => format!("{what}, coded"),
+        };
+        if config.has_entry_nodes() && kind != BoundKind::NOverK {
+            name + ", any node"
+        } else {
+            name
         }
     }
 }

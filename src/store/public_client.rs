@@ -8,7 +8,7 @@ use crate::client::{self, ClientOptions, DriverError, RequestError, wait_for};
 use crate::system::tables::{ClusterFileError, read_cluster_file};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::Refusal;
-use distkv_core::types::{Bytes, ReadFrom};
+use distkv_core::types::{Bytes, ReadFrom, WriteTo};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -103,6 +103,11 @@ impl AsyncClient {
         self.0.set_read_from(from);
     }
 
+    /// Sets the nodes that take the large puts of this client and its clones, with equal guarantees.
+    pub fn set_write_to(&self, to: WriteTo) {
+        self.0.set_write_to(to);
+    }
+
     /// The entry of `key`; `None` if the key does not exist.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Entry>, Error> {
         let key = owned(key);
@@ -160,6 +165,11 @@ impl Client {
     /// Sets the nodes that answer the reads of this client and its clones. They stay linearizable.
     pub fn set_read_from(&self, from: ReadFrom) {
         self.0.set_read_from(from);
+    }
+
+    /// Sets the nodes that take the large puts of this client and its clones, with equal guarantees.
+    pub fn set_write_to(&self, to: WriteTo) {
+        self.0.set_write_to(to);
     }
 
     /// The entry of `key`; `None` if the key does not exist.

@@ -17,7 +17,7 @@ use distkv::node::launcher::LocalCluster;
 use distkv::node::tables::allow_netem_control;
 use distkv::replica::client_machine::ClientOutcome;
 use distkv::rng::Rng;
-use distkv::types::{NodeId, ReadMode};
+use distkv::types::{NodeId, ReadMode, WriteTo};
 use rustix::process::Signal;
 use std::path::Path;
 use std::process::Command;
@@ -207,6 +207,31 @@ impl Breaker<'_> {
     }
 
     /// Cuts single links, without dividing the cluster into two sides.
+    /// Kills or pauses each follower in turn while it takes puts, and then the leader.
+    fn strike_entry_nodes(&mut self) {
+        for step in 1..2 * NODES {
+            let (leader, what) = (self.leader(), "an entry node has failed");
+            let node = NodeId((leader.0 + step) % NODES);
+            let has_taken = || {
+                let reports = self.cluster.reports().unwrap();
+                node == leader || reports[&node].resources.counts["entered_puts"] > 0
+            };
+            start::until("no follower takes puts", PROGRESS_LIMIT, has_taken);
+            if step % 2 == 0 {
+                self.cluster.signal(node, Signal::STOP).unwrap();
+                self.answers(what);
+                self.cluster.signal(node, Signal::CONT).unwrap();
+            } else {
+                self.cluster.kill(node).unwrap();
+                self.answers(what);
+            }
+            self.mend(what);
+        }
+        self.cluster.nodes().into_iter().for_each(|node| self.cluster.kill(node).unwrap());
+        Self::pause(900, &mut self.rng);
+        self.mend("all are killed");
+    }
+
     fn part_in_shapes(&mut self) {
         let cut = |nodes: Vec<u8>| NetemCommand { cut: nodes, ..NetemCommand::default() };
         for node in self.cluster.nodes() {
@@ -309,6 +334,10 @@ fn is_refused_for_space(outcome: &ClientOutcome) -> bool {
 }
 
 fn survive(policy: Policy, k: u8) {
+    survive_with(policy, k, WriteTo::Leader);
+}
+
+fn survive_with(policy: Policy, k: u8, to: WriteTo) {
     let disk = SmallDisk::mount();
     let dir = tempfile::tempdir().unwrap();
     let cluster = start(disk.as_ref().map_or(dir.path(), SmallDisk::path), policy, k);
@@ -324,13 +353,18 @@ fn survive(policy: Policy, k: u8) {
             let (config, answered, stop) = (&config, &answered, &stop);
             scope.spawn(move || {
                 let mut loader = Loader::new(config, id, origin, answered);
+                if to == WriteTo::Any {
+                    loader.write_to_any();
+                }
                 loader.run(stop);
                 loader.lines
             })
         };
         let loaders: Vec<_> = (0..LOADERS).map(load).collect();
         // The load must end in any case, or the scope would wait for ever.
-        let broken = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| breaker.rounds()));
+        let faults = if to == WriteTo::Any { Breaker::strike_entry_nodes } else { Breaker::rounds };
+        let broken =
+            std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| faults(&mut breaker)));
         stop.store(true, Ordering::Relaxed);
         let histories: Vec<_> = loaders.into_iter().map(|loader| loader.join().unwrap()).collect();
         if let Err(panic) = broken {
@@ -343,7 +377,7 @@ fn survive(policy: Policy, k: u8) {
     histories.push(last.lines);
     breaker.settle();
     histories.push(std::mem::take(&mut breaker.probe.lines));
-    judge(&policy.to_string(), &histories);
+    judge(&format!("{policy}-{to:?}"), &histories);
 }
 
 /// Writes the histories to files and runs `distkv check` on them, as a user would. They are kept if
@@ -415,6 +449,13 @@ fn crossword_survives_crashes_pauses_and_partitions() {
 #[ignore = "long"]
 fn hybrid_survives_crashes_pauses_and_partitions() {
     survive(Policy::Hybrid, 3);
+}
+
+#[test]
+#[ignore = "long"]
+fn puts_at_any_node_survive_the_failures_of_their_entry_nodes() {
+    survive_with(Policy::Craft, 3, WriteTo::Any);
+    survive_with(Policy::Replicate, 1, WriteTo::Any);
 }
 
 #[test]

@@ -32,6 +32,8 @@ pub struct Loader<'a> {
     outstanding: BTreeMap<Token, Line>,
     versions: BTreeMap<String, u64>,
     written: u64,
+    /// One in so many values is long.
+    long_in: u64,
     /// The outcome of the operation that ended last.
     ended: Option<ClientOutcome>,
     pub lines: Vec<Line>,
@@ -54,9 +56,16 @@ impl<'a> Loader<'a> {
             outstanding: BTreeMap::new(),
             versions: BTreeMap::new(),
             written: 0,
+            long_in: 10,
             ended: None,
             lines: Vec::new(),
         }
+    }
+
+    /// Makes half of the values long, and puts these at any node.
+    pub fn write_to_any(&mut self) {
+        self.long_in = 2;
+        self.driver.set_write_to(distkv::WriteTo::Any);
     }
 
     /// Keeps every session busy until `stop` is set, then waits for the outstanding operations.
@@ -148,7 +157,7 @@ impl<'a> Loader<'a> {
     /// A new value, different from all others and sometimes longer than a datagram.
     fn value(&mut self) -> Bytes {
         self.written += 1;
-        let length = if self.rng.below(10) == 0 { 30_000 } else { self.rng.below(2000) };
+        let length = if self.rng.below(self.long_in) == 0 { 30_000 } else { self.rng.below(2000) };
         let mut value = vec![0; length as usize + 16];
         self.rng.fill(&mut value);
         value[..8].copy_from_slice(&self.id.to_le_bytes());

@@ -7,7 +7,7 @@
 
 use crate::targets::target::{Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use distkv_core::rng::Rng;
-use distkv_core::types::{Bytes, ReadFrom, ReadMode};
+use distkv_core::types::{Bytes, ReadFrom, ReadMode, WriteTo};
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
 
@@ -50,6 +50,10 @@ impl Target for Watched<'_> {
 
     fn set_read_from(&mut self, from: ReadFrom) {
         self.inner.set_read_from(from);
+    }
+
+    fn set_write_to(&mut self, to: WriteTo) {
+        self.inner.set_write_to(to);
     }
 
     fn set_put_attempts(&mut self, attempts: u32) {

@@ -5,7 +5,7 @@ use crate::cancel::CancelFlag;
 use distkv_core::client::{ClientOutcome, SubmitError, Token};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::{Op, Outcome, Refusal};
-use distkv_core::types::{NodeId, ReadFrom, ReadMode};
+use distkv_core::types::{NodeId, ReadFrom, ReadMode, WriteTo};
 use distkv_store::client::{ClientDriver, DriverError};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -78,6 +78,10 @@ impl Target for ClusterTarget {
 
     fn set_read_from(&mut self, from: ReadFrom) {
         self.driver.set_read_from(from);
+    }
+
+    fn set_write_to(&mut self, to: WriteTo) {
+        self.driver.set_write_to(to);
     }
 
     fn set_put_attempts(&mut self, attempts: u32) {

@@ -7,7 +7,7 @@
 //! tests and for measuring the cost of the generator itself. It does not model a cluster.
 
 use crate::cancel::CancelFlag;
-use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode};
+use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode, WriteTo};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::time::Instant;
@@ -98,6 +98,9 @@ pub trait Target {
 
     /// Sets the nodes that answer later strong reads. Has no effect on stores of one server.
     fn set_read_from(&mut self, _from: ReadFrom) {}
+
+    /// Sets the nodes that take later puts. Has an effect only on DistKV.
+    fn set_write_to(&mut self, _to: WriteTo) {}
 
     /// Lets the store's client, if it can, try every put up to `attempts` times before the put
     /// counts as failed. This is for loading, where a missing record spoils everything that

@@ -4,7 +4,7 @@
 use super::{BenchArgs, CliError, Results, output};
 use crate::bench::{BenchReport, Phase};
 use crate::experiment::result::{ResultError, check_writable, write_atomically};
-use distkv_core::types::ReadFrom;
+use distkv_core::types::{ReadFrom, WriteTo};
 use distkv_store::system::quoting::abridged;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -16,6 +16,7 @@ pub(super) struct ResultFiles {
     json: Option<ResultFile>,
     hlogs: Vec<(Phase, ResultFile)>,
     read_from: Option<ReadFrom>,
+    write_to: Option<WriteTo>,
 }
 
 /// The JSON file: the report, and the settings that its released type has no fields for.
@@ -25,6 +26,8 @@ struct Published<'a> {
     report: &'a BenchReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     read_from: Option<ReadFrom>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    write_to: Option<WriteTo>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trace: Option<distkv_bench::TraceFacts>,
 }
@@ -46,7 +49,8 @@ impl ResultFiles {
         let hlog = |phase: &Phase| Ok((*phase, ResultFile::checked(&hlog_path(base, *phase))?));
         let hlogs = logged.iter().map(hlog).collect::<Result<Vec<_>, CliError>>()?;
         let read_from = Some(args.read_from).filter(|from| *from != ReadFrom::Leader);
-        let files = Self { json, hlogs, read_from };
+        let write_to = Some(args.write_to).filter(|to| *to != WriteTo::Leader);
+        let files = Self { json, hlogs, read_from, write_to };
         files.refuse_used_twice(args)?;
         Ok(files)
     }
@@ -92,6 +96,7 @@ impl ResultFiles {
             match serde_json::to_string_pretty(&Published {
                 report,
                 read_from: self.read_from,
+                write_to: self.write_to,
                 trace,
             }) {
                 Ok(text) => errors.extend(file.write((text + "\n").as_bytes()).err()),

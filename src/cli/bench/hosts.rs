@@ -41,7 +41,7 @@ pub(super) fn run(
     } else {
         sessions
     };
-    let mut generators = fleet.generators(&sessions)?.reading_from(args.read_from);
+    let mut generators = fleet.generators(&sessions)?.routed(args.read_from, args.write_to);
     let workload = results.report.workload.clone();
     for phase in phases {
         let (measured, broken_off) = match phase {

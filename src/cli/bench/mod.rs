@@ -16,7 +16,7 @@ use crate::bench::{
 };
 use crate::client::{Client, ClusterTarget, StoreAddress, StoreAddressError, StoreOptions};
 use crate::node::tables::read_cluster_file;
-use crate::types::{ReadFrom, ReadMode};
+use crate::types::{ReadFrom, ReadMode, WriteTo};
 use files::ResultFiles;
 use std::ffi::OsStr;
 use std::path::PathBuf;
@@ -94,6 +94,9 @@ pub struct BenchArgs {
     /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
     #[arg(long, value_name = "leader|any", default_value = "leader")]
     pub read_from: ReadFrom,
+    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    #[arg(long, value_name = "leader|any", default_value = "leader")]
+    pub write_to: WriteTo,
     /// Store to measure: distkv (the cluster of --cluster), redis://HOST:PORT,
     /// etcd://HOST:PORT,HOST:PORT,... or memory (to measure the load generator itself)
     #[arg(long, value_name = "STORE", default_value_t = StoreAddress::Distkv)]
@@ -284,6 +287,7 @@ impl Measurement<'_> {
     ) -> Result<(), CliError> {
         target.set_read_mode(self.args.read_mode);
         target.set_read_from(self.args.read_from);
+        target.set_write_to(self.args.write_to);
         let mut workload = results.report.workload.clone();
         for phase in phases {
             let mut progress = progress_printer(workload.status_interval_seconds);

@@ -14,7 +14,7 @@ use crate::model::trial::Parameters;
 use distkv_bench::{
     CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, PhaseDetails, PhaseReport, Workload,
 };
-use distkv_core::types::ReadFrom;
+use distkv_core::types::{ReadFrom, WriteTo};
 use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ pub struct Generators {
     workloads: Vec<Workload>,
     /// The details of the other generators' phases that were not taken yet.
     details: Mutex<PhaseDetails>,
-    read_from: ReadFrom,
+    route: (ReadFrom, WriteTo),
 }
 
 /// A phase that begins at the same time on all hosts.
@@ -76,7 +76,7 @@ impl Generators {
             own,
             workloads: Vec::new(),
             details: Mutex::default(),
-            read_from: ReadFrom::Leader,
+            route: Default::default(),
         };
         all.places.truncate(sessions.clients.saturating_sub(own));
         let clients = sessions.clients.div_ceil(all.count().max(1));
@@ -99,15 +99,15 @@ impl Generators {
         let places: Vec<Place> = hosts.into_iter().chain(threads).collect();
         let is_divided = !places.is_empty() && trial.is_load_divisible();
         is_divided
-            .then(|| Ok(Self::open(places, 1, sessions)?.reading_from(trial.read_from)))
+            .then(|| Ok(Self::open(places, 1, sessions)?.routed(trial.read_from, trial.write_to)))
             .transpose()
     }
 
-    /// Sets the nodes that answer the strong reads of all runs.
+    /// Sets the nodes that answer the strong reads of all runs, and those that take the puts.
     #[doc(hidden)]
     #[must_use]
-    pub fn reading_from(mut self, from: ReadFrom) -> Self {
-        self.read_from = from;
+    pub fn routed(mut self, from: ReadFrom, to: WriteTo) -> Self {
+        self.route = (from, to);
         self
     }
 
@@ -145,7 +145,7 @@ impl Generators {
             let mut own = self.workloads[index].clone();
             own.operation_count = workload.operation_count;
             let part = LoadPart::of(own, Phase::Run, config.part(number, count));
-            let part = LoadPart { read_from: self.read_from, ..part };
+            let part = LoadPart { route: self.route, ..part };
             place.ask(LoadAsk::Run(Box::new(part), start_ms + ahead))?;
             ahead_ms.push(ahead);
         }
@@ -274,7 +274,7 @@ impl LoadPart {
             Some(OfferedLoad::Constant(_) | OfferedLoad::Ramp { .. } | OfferedLoad::Steps(_))
             | None => Vec::new(),
         };
-        Self { workload, phase, config, due_seconds, put_attempts: 1, read_from: ReadFrom::Leader }
+        Self { workload, phase, config, due_seconds, put_attempts: 1, route: Default::default() }
     }
 }
 

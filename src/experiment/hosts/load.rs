@@ -14,7 +14,7 @@ use distkv_bench::{
     run_phase_in_detail,
 };
 use distkv_core::config::ClusterConfig;
-use distkv_core::types::{ReadFrom, ReadMode};
+use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
 use distkv_store::client::Client;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -85,7 +85,7 @@ pub(crate) struct LoadPart {
     /// The due times of a trace, which `config` leaves out when it is sent.
     pub due_seconds: Vec<f64>,
     pub put_attempts: u32,
-    pub read_from: ReadFrom,
+    pub route: (ReadFrom, WriteTo),
 }
 
 /// The result of a part.
@@ -193,12 +193,13 @@ fn run(
     start_ms: f64,
     stop: &CancelFlag,
 ) -> Result<Done, String> {
-    let LoadPart { workload, phase, mut config, due_seconds: due, put_attempts, read_from } = part;
+    let LoadPart { workload, phase, mut config, due_seconds: due, put_attempts, route } = part;
     if let Some(OfferedLoad::Trace { due_seconds, .. }) = &mut config.offered {
         *due_seconds = due.into();
     }
     target.set_put_attempts(put_attempts);
-    target.set_read_from(read_from);
+    target.set_read_from(route.0);
+    target.set_write_to(route.1);
     let left = || Duration::try_from_secs_f64((start_ms - now_ms()) / 1e3).unwrap_or_default();
     let wait = || thread::sleep(left());
     let (phase, stop) = ((phase, &config), Some(stop));

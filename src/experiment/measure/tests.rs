@@ -42,6 +42,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("clients_max", "4", ""),
     ("read_mode", "'lease'", "read_share = 0.5"),
     ("read_from", "'any'", "read_share = 0.5"),
+    ("write_to", "'any'", "value_bytes = 8000"),
     ("distribution", "'zipfian'", ""),
     ("workload", "'a'", ""),
     ("offered_ops_per_s", "300", ""),

@@ -62,13 +62,16 @@ impl Parameters {
 }
 
 /// The named counters of nodes. A test with real nodes checks that none is missing.
-const COUNTERS: [&str; 27] = [
+const COUNTERS: [&str; 30] = [
     "elections_won",
     "campaigns",
     "garbage_datagrams",
     "repaired_values",
     "reclaimed_slots",
     distkv_core::replica::LATE_SHARD_REQUESTS,
+    "entered_puts",
+    "returned_puts",
+    "recalled_values",
     "cache_hits",
     "cache_misses",
     "stage_queue",

@@ -8,7 +8,7 @@ use crate::model::quantity;
 use crate::model::result::NodeResources;
 use distkv_bench::targets::{self, StoreOptions};
 use distkv_bench::{CancelFlag, Target};
-use distkv_core::types::ReadFrom;
+use distkv_core::types::{ReadFrom, WriteTo};
 use distkv_store::node::{LocalProxy, LocalProxyError};
 use distkv_store::system::process;
 use std::net::SocketAddr;
@@ -35,10 +35,14 @@ impl Balancers {
         let address = |port| (SocketAddr::from(([127, 0, 0, 1], port)), None);
         let timeout = format!("--timeout={}ms", plan.sessions.timeout.as_millis());
         let spread = (plan.read_from == ReadFrom::Any).then(|| "--read-from=any".to_owned());
+        let entered = (plan.write_to == WriteTo::Any).then(|| "--write-to=any".to_owned());
         let mut balancers = Self {
             executable: executable.to_owned(),
             nice: plan.nice,
-            options: plan.is_limited.then_some(timeout).into_iter().chain(spread).collect(),
+            options: [plan.is_limited.then_some(timeout), spread, entered]
+                .into_iter()
+                .flatten()
+                .collect(),
             cluster_file,
             all: ports.into_iter().map(address).collect(),
         };

@@ -17,7 +17,7 @@ use distkv_bench::targets::ClusterTarget;
 use distkv_bench::{CancelFlag, Target};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::{Admin, Inquiry, NodeStatus};
-use distkv_core::types::{NodeId, ReadFrom};
+use distkv_core::types::{NodeId, ReadFrom, WriteTo};
 use distkv_store::client::Client;
 use distkv_store::node::launcher::CLUSTER_FILE;
 use distkv_store::system::control::NetemCommand;
@@ -50,6 +50,7 @@ pub(crate) struct ProcessPlan {
     pub generators: u32,
     pub sessions: Sessions,
     pub read_from: ReadFrom,
+    pub write_to: WriteTo,
     /// True if the links have a rate, so that balancers may need the timeout of the sessions.
     pub is_limited: bool,
     /// The pause between evictions, in which a disk reads about a tenth of the data.
@@ -67,6 +68,7 @@ impl ProcessPlan {
             generators,
             sessions: Sessions::of(trial),
             read_from: trial.read_from,
+            write_to: trial.write_to,
             is_limited: trial.link_model().is_some(),
             cold_pause: trial.cold_reads.then(|| {
                 Duration::from_nanos(trial.records * trial.value_bytes / 4)
@@ -161,7 +163,7 @@ pub(crate) fn replace_links(
 
 /// Sessions that speak to the nodes directly.
 fn direct(
-    ProcessPlan { sessions, read_from, .. }: &ProcessPlan,
+    ProcessPlan { sessions, read_from, write_to, .. }: &ProcessPlan,
     cluster: &Cluster,
     cancel: &CancelFlag,
 ) -> Result<Box<dyn Target>, TrialError> {
@@ -170,6 +172,7 @@ fn direct(
     target.set_cancel(cancel.clone());
     target.set_read_mode(sessions.read_mode);
     target.set_read_from(*read_from);
+    target.set_write_to(*write_to);
     Ok(Box::new(target))
 }
 

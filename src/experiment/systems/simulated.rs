@@ -53,6 +53,7 @@ impl SimulatedStore {
             cluster: TimedCluster::start_with_log(config, &log).map_err(failed)?,
         };
         target.cluster.set_read_from(trial.read_from);
+        target.cluster.set_write_to(trial.write_to);
         target.wait_for_leader()?;
         let mut store = Self { target, trial: trial.clone(), link, rate_mbit, killed: Vec::new() };
         store.let_lead(trial.leader())?;

@@ -15,7 +15,7 @@ use super::inbox::{Inbox, InboxReader};
 use distkv_core::client::{ClientStats, NodeLoad};
 use distkv_core::config::{ClusterConfig, Limits};
 use distkv_core::kv::{Op, Outcome, Refusal, Row};
-use distkv_core::types::{Bytes, ReadFrom, ReadMode, Slot};
+use distkv_core::types::{Bytes, ReadFrom, ReadMode, Slot, WriteTo};
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -278,7 +278,12 @@ impl AsyncClient {
 
     /// Sets the nodes that may answer the strong reads that follow, for all clones of this client.
     pub fn set_read_from(&self, from: ReadFrom) {
-        self.machines.all.iter().for_each(|(inbox, _)| inbox.set_read_from(from));
+        self.machines.all.iter().for_each(|(inbox, _)| inbox.set(move |m| m.set_read_from(from)));
+    }
+
+    /// Sets the nodes that may take the puts that follow, for all clones of this client.
+    pub fn set_write_to(&self, to: WriteTo) {
+        self.machines.all.iter().for_each(|(inbox, _)| inbox.set(move |m| m.set_write_to(to)));
     }
 
     /// The limits of the cluster, such as the longest key and the longest value.

@@ -13,7 +13,7 @@ use distkv_core::client::{ClientMachine, SubmitError, Token};
 use distkv_core::config::{ClusterConfig, Limits, Member};
 use distkv_core::kv::{Admin, Finding, Inquiry, NodeStatus, Op, Outcome, Refusal, Row};
 use distkv_core::time::{Duration, Instant};
-use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot};
+use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot, WriteTo};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -302,6 +302,11 @@ impl Client {
     /// Sets the nodes that may answer the strong reads that follow.
     pub fn set_read_from(&mut self, from: ReadFrom) {
         self.inner.set_read_from(from);
+    }
+
+    /// Sets the nodes that may take the puts that follow.
+    pub fn set_write_to(&mut self, to: WriteTo) {
+        self.inner.set_write_to(to);
     }
 
     /// Asks the leader for a change of the cluster. Returns the slot at which the change took

@@ -10,7 +10,7 @@ use super::driver::ClientDriver;
 use distkv_core::client::{ClientOutcome, Token};
 use distkv_core::config::{ClusterConfig, Limits};
 use distkv_core::kv::{Op, Outcome};
-use distkv_core::types::Bytes;
+use distkv_core::types::{Bytes, WriteTo};
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -207,10 +207,24 @@ pub fn import(
     timeout: Duration,
     from: impl Read,
     is_absent_only: bool,
+    progress: impl FnMut(Carried) -> bool,
+) -> Result<Carried, CarryError> {
+    import_through(WriteTo::Leader, cluster, timeout, from, is_absent_only, progress)
+}
+
+/// As [`import`], with the nodes that take the values.
+#[doc(hidden)]
+pub fn import_through(
+    write_to: WriteTo,
+    cluster: &Arc<ClusterConfig>,
+    timeout: Duration,
+    from: impl Read,
+    is_absent_only: bool,
     mut progress: impl FnMut(Carried) -> bool,
 ) -> Result<Carried, CarryError> {
     let mut archive = ArchiveReader::new(from)?;
-    let driver = ClientDriver::new(cluster, SESSIONS, timeout).map_err(ClientError::from)?;
+    let mut driver = ClientDriver::new(cluster, SESSIONS, timeout).map_err(ClientError::from)?;
+    driver.set_write_to(write_to);
     let mut writer = RowWriter {
         driver,
         window: Window::new(&cluster.limits),

@@ -10,7 +10,7 @@ use crate::system::timer::Timer;
 use distkv_core::client::{ClientConfig, ClientMachine, Completion, SubmitError, Token};
 use distkv_core::config::ClusterConfig;
 use distkv_core::kv::Op;
-use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot};
+use distkv_core::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot, WriteTo};
 use std::future::{Future, pending};
 use std::net::SocketAddr;
 use std::panic::resume_unwind;
@@ -97,6 +97,11 @@ impl ClientDriver {
     /// Sets the nodes that may answer the strong reads that follow.
     pub fn set_read_from(&mut self, from: ReadFrom) {
         self.io.machine.set_read_from(from);
+    }
+
+    /// Sets the nodes that may take the puts that follow.
+    pub fn set_write_to(&mut self, to: WriteTo) {
+        self.io.machine.set_write_to(to);
     }
 
     /// Puts the client on the other side of a partition from `nodes`: from now on it sends them

@@ -10,7 +10,7 @@ use distkv_core::client::{
 };
 use distkv_core::kv::Op;
 use distkv_core::time::Instant as MachineTime;
-use distkv_core::types::{ReadFrom, ReadMode, Slot};
+use distkv_core::types::{ReadMode, Slot};
 use std::collections::HashMap;
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -128,10 +128,9 @@ impl Inbox {
         self.within_task(|_, io| io.with_machine(work)).await
     }
 
-    /// Sets the nodes that may answer the reads of later calls.
-    pub(super) fn set_read_from(&self, from: ReadFrom) {
-        let set =
-            Visit(Box::new(move |_, io| io.with_machine(|machine, _| machine.set_read_from(from))));
+    /// Changes a setting of the machine for later calls.
+    pub(super) fn set(&self, change: impl FnOnce(&mut ClientMachine) + Send + 'static) {
+        let set = Visit(Box::new(move |_, io| io.with_machine(|machine, _| change(machine))));
         // This fails only if the machine has ended.
         let _ = self.tell(|unread| unread.visits.push(set));
     }

@@ -25,7 +25,7 @@ mod waiting;
 pub use archive::{ArchiveError, ArchiveReader, ArchiveRow, ArchiveWriter};
 pub use asynchronous::{Answer, AsyncClient, AsyncClientStats, ClientOptions, RequestError};
 pub use blocking::{Client, ClientError};
-pub use carry::{Carried, CarryError, export, import, verify};
+pub use carry::{Carried, CarryError, export, import, import_through, verify};
 pub use distkv_core::client::{ClientStats, NodeLoad};
 pub use driver::{ClientDriver, DriverError};
 #[doc(hidden)]

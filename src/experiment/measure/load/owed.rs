@@ -31,7 +31,7 @@ impl PlainTrial<'_> {
     pub(super) fn note_owed(&mut self, run: &mut Measurement) {
         let in_time = std::mem::take(&mut self.received_bytes) as f64;
         let written = writes_of(run) as f64 * self.trial.value_bytes as f64;
-        let least = written * self.trial.least_spread_bytes().unwrap_or(0.0);
+        let least = written * self.trial.least_follower_bytes().unwrap_or(0.0);
         // Heartbeats arrive later too, so no more is due than arithmetic asks for.
         let due = least.min(received(&run.processes) as f64);
         if in_time > 0.0 && due > 0.0 && run.leader_at_start == Leadership::among(&run.processes) {

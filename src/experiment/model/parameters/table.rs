@@ -14,7 +14,7 @@ use distkv_bench::{CLIENTS_MAX, TraceFacts, VALUE_BYTES_MAX, Workload};
 use distkv_core::coding::NamedBackend;
 use distkv_core::config::{Limits, SyncThread};
 use distkv_core::netem::{DEFAULT_CARD_QUEUE_BYTES, LinkModel};
-use distkv_core::types::{ReadFrom, ReadMode};
+use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
 use distkv_sim::timed::Costs;
 use serde::{Deserialize, Serialize};
 
@@ -84,6 +84,9 @@ parameters! {
     /// The nodes that answer linearizable reads: the `leader`, or `any`.
     read_from: ReadFrom = ReadFrom::Leader,
         of(scope::READ_MODES).compared().text("reads at {}").caption("{} node").column_group(13);
+    /// The nodes that take puts of 4 KiB and more: the `leader`, or `any`.
+    write_to: WriteTo = WriteTo::Leader,
+        of(scope::LOADED_NODES).compared().text("writes at {}").caption("{} node").column_group(24);
     /// Distribution of the keys of raw loads: `uniform`, `zipfian` (YCSB's) or `zipfian-true`. A
     /// YCSB workload has the distribution of its file.
     distribution: String = "uniform".to_owned(), of(scope::DRAWN_KEYS);

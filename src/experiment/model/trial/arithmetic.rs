@@ -7,7 +7,7 @@ use super::Parameters;
 use distkv_bench::LengthDistribution;
 use distkv_core::config::{NamedPolicy, Policy, Quorums};
 use distkv_core::netem::LinkModel;
-use distkv_core::types::{ReadFrom, ReadMode};
+use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
 
 /// How a leader spreads a value if it sends the least that its policy allows.
 struct Spread {
@@ -19,16 +19,37 @@ struct Spread {
 }
 
 impl Parameters {
-    /// The least bytes that all followers together receive for a byte that is put.
+    /// The least bytes that nodes send each other for a byte that is put.
     #[doc(hidden)]
     pub fn least_spread_bytes(&self) -> Option<f64> {
         self.spread().map(|spread| spread.share * spread.followers)
     }
 
-    /// The least bytes that the leader sends for a byte that is put.
+    /// The least bytes that the leader sends for a byte that is put, if it takes its part of the puts.
     #[doc(hidden)]
     pub fn least_leader_bytes(&self) -> Option<f64> {
-        self.least_spread_bytes().map(|all| if self.is_relayed() { all.min(1.0) } else { all })
+        let all = self.least_spread_bytes()?;
+        Some(if self.is_relayed() { all.min(1.0) } else { all } / self.entry_nodes())
+    }
+
+    /// The least bytes that all followers together receive for a byte that is put, also from clients.
+    pub(crate) fn least_follower_bytes(&self) -> Option<f64> {
+        let (spread, entries) = (self.least_spread_bytes()?, self.entry_nodes());
+        Some(if entries > 1.0 { (1.0 + spread) * (1.0 - 1.0 / entries) } else { spread })
+    }
+
+    /// True if every node takes puts, and sends their shards.
+    #[doc(hidden)]
+    pub fn has_entry_nodes(&self) -> bool {
+        let is_long = self.value_bytes >= WriteTo::LEAST_BYTES as u64 || !self.has_one_length();
+        self.write_to == WriteTo::Any && is_long && !self.leader_copy
+    }
+
+    /// The number of nodes that take puts.
+    fn entry_nodes(&self) -> f64 {
+        self.spread()
+            .filter(|_| self.has_entry_nodes())
+            .map_or(1.0, |spread| spread.followers + 1.0)
     }
 
     /// The most operations per second that the links allow; None if nothing limits them.
@@ -67,9 +88,16 @@ impl Parameters {
             puts + spread + gets + fetched
         } else {
             let from_leader = if self.is_relayed() { spread.min(puts) } else { spread };
+            let nodes = followers + 1.0;
             let (sent, received) = match self.reads_at_leader() {
+                // Puts may avoid the leader, but its reads cannot.
+                at_leader if self.has_entry_nodes() => {
+                    let own = f64::from(u8::from(at_leader));
+                    let mean = |all: f64, of_reads: f64| (all / nodes).max(own * of_reads);
+                    (mean(spread + gets + fetched, gets), mean(puts + spread + fetched, fetched))
+                }
                 true => (from_leader + gets, puts + fetched),
-                false => (from_leader.max((spread + gets + fetched) / (followers + 1.0)), puts),
+                false => (from_leader.max((spread + gets + fetched) / nodes), puts),
             };
             if self.links == LinkModel::Egress { sent } else { sent.max(received) }
         };
@@ -80,7 +108,11 @@ impl Parameters {
     pub(crate) fn round_trip_seconds(&self, puts: f64) -> f64 {
         let Some(Spread { awaited, .. }) = self.spread() else { return 0.0 };
         let is_confirmed = self.read_mode == ReadMode::Linearizable && self.tolerated() > Some(0);
-        let trips = if is_confirmed { 1.0 } else { puts } * awaited.min(1.0);
+        // A put at a follower takes a round trip more, or half of one if no third node must answer.
+        // The leader answers sooner, and so may get more than its part of the puts.
+        let (nodes, longer) = (self.entry_nodes(), if awaited > 1.0 { 2.0 } else { 1.5 });
+        let further = puts * (nodes / (1.0 + (nodes - 1.0) / longer) - 1.0);
+        let trips = (if is_confirmed { 1.0 } else { puts } + further) * awaited.min(1.0);
         2e-3 * (self.client_delay_ms + trips * (self.delay_ms - self.jitter_ms).max(0.0))
     }
 
@@ -95,10 +127,12 @@ impl Parameters {
 
     /// True if the model holds for a whole run: its conditions stay, and its values have one size.
     pub(crate) fn has_bound(&self) -> bool {
+        self.faults.is_empty() && self.has_one_length()
+    }
+
+    fn has_one_length(&self) -> bool {
         let lengths = self.named_workload().map(|workload| workload.field_length_distribution);
-        self.faults.is_empty()
-            && self.trace.is_none()
-            && lengths.is_none_or(|length| length == LengthDistribution::Constant)
+        self.trace.is_none() && lengths.is_none_or(|length| length == LengthDistribution::Constant)
     }
 
     fn reads_at_leader(&self) -> bool {
@@ -178,6 +212,11 @@ mod tests {
             ("policy = 'hybrid', failed_nodes = 1", 2.0),
             ("policy = 'flexraft', failed_nodes = 1", 1.5),
             ("code = '5+0', links = 'duplex'", 1.0),
+            ("write_to = 'any', links = 'duplex'", 7.0 / 15.0),
+            ("write_to = 'any', links = 'duplex', nodes = 9, code = '6+3'", 7.0 / 27.0),
+            ("write_to = 'any', links = 'duplex', policy = 'replicate'", 1.0),
+            ("write_to = 'any', links = 'duplex', leader_copy = true", 4.0 / 3.0),
+            ("write_to = 'any', links = 'shared'", 7.0 / 3.0),
             ("read_mode = 'eventual', read_share = 1", 0.2),
         ] {
             assert!(
