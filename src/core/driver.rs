@@ -343,12 +343,17 @@ impl<D: Disk> NodeDriver<D> {
     }
 
     fn check_space(&mut self, now: Instant) {
-        if now < self.space_due && self.unchecked_bytes < SPACE_CHECK_BYTES {
+        let is_due = now >= self.space_due || self.unchecked_bytes >= SPACE_CHECK_BYTES;
+        // Below the reserve, one value may not fit into what another program has left since the last
+        // look, and a write that fails stops the node.
+        if is_due || self.replica.is_low() {
+            self.replica.handle_free_bytes(self.log.free_bytes(), self.config.reserve_bytes);
+        }
+        if !is_due {
             return;
         }
         self.space_due = now + self.config.space_interval;
         self.unchecked_bytes = 0;
-        self.replica.handle_free_bytes(self.log.free_bytes(), self.config.reserve_bytes);
         // A disk that does not tell is not short of space.
         if let Ok(Some(is_low)) = self.log.is_low(self.config.reserve_bytes) {
             self.replica.handle_space(now, is_low || self.is_told_low);
@@ -473,6 +478,20 @@ mod tests {
             })
             .collect();
         assert_eq!(waits, [false, true]);
+    }
+
+    #[test]
+    fn a_node_below_its_reserve_looks_at_the_free_space_in_every_iteration() {
+        let mut disk = SimDisk::new();
+        let (log, _) = Log::open(disk.clone(), LogOptions::default(), 1).unwrap();
+        let bounds =
+            NodeDriverConfig { reserve_bytes: 48 << 20, space_interval: Duration::from_secs(1) };
+        let mut driver = NodeDriver::new(first_of_three(), log, bounds, Instant::ZERO);
+        for free in [40 << 20, 2 << 20] {
+            disk.set_free_bytes(Some(free));
+            driver.turn(&mut Nowhere(Instant::ZERO)).unwrap();
+            assert_eq!(driver.replica.free_bytes, Some(free));
+        }
     }
 
     #[test]

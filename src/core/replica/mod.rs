@@ -215,7 +215,7 @@ pub struct Replica {
     false_member_count: u64,
     is_low: bool,
     /// The free space of the disk, if it is known.
-    free_bytes: Option<u64>,
+    pub(crate) free_bytes: Option<u64>,
     traces: VecDeque<String>,
     /// Messages for the operator; a handful at most.
     notices: VecDeque<String>,
@@ -411,6 +411,11 @@ impl Replica {
         }
         self.paxos.handle_space(is_low);
         self.paxos.leave_full_disk(now);
+    }
+
+    /// True if the free disk space is below the reserve.
+    pub(crate) const fn is_low(&self) -> bool {
+        self.is_low
     }
 
     /// Handles the free space of the disk. The last part of the reserve is kept for deletes and for
