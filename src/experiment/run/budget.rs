@@ -62,7 +62,8 @@ pub struct RunEnd {
     pub is_cut_short: bool,
 }
 
-/// While claims are open, they get so many times the time of checks and figures together.
+/// While claims are open, they get so many times the time of checks and figures together. In `quick`,
+/// which has no time to spare, they get all of it.
 const CLAIMS_TIMES: u32 = 4;
 /// Points are given up after so many added repeats in a row without a valid result.
 const FAILURES_MAX: u32 = 2;
@@ -177,6 +178,7 @@ impl PlanRun<'_> {
         let mut candidates: Vec<Candidate> = candidates.collect();
         let mut failures: BTreeMap<Vec<String>, u32> = BTreeMap::new();
         let (mut of_claims, mut of_others) = (Duration::ZERO, Duration::ZERO);
+        let is_quick = self.plan.request.profile == "quick";
         while !self.runner.is_cancelled() {
             let spent = self.plan.spent(&self.efforts)
                 + (self.runner.progress.clock.elapsed() - self.counted);
@@ -185,7 +187,7 @@ impl PlanRun<'_> {
                 one.time <= left
                     && failures.get(&one.wished).is_none_or(|count| *count < FAILURES_MAX)
             });
-            let is_for_claim = of_claims <= of_others * CLAIMS_TIMES;
+            let is_for_claim = is_quick || of_claims <= of_others * CLAIMS_TIMES;
             let best = candidates.iter().max_by(|one, other| {
                 let [first, second] =
                     [one, other].map(|candidate| candidate.is_for_claim == is_for_claim);
