@@ -106,7 +106,7 @@ impl Classes {
             None => format!("{what}, coded"),
         };
         if config.has_entry_nodes() && kind != BoundKind::NOverK {
-            name + ", any node"
+            name + " via any node"
         } else {
             name
         }
