@@ -142,7 +142,8 @@ fn remove_empty_places(Points { categories, series, bounds, .. }: &mut Points) {
 /// The theoretical gain of coding: all other lines divided by the line of full copies. Empty
 /// without a line of full copies.
 fn bounds_over_full_copies(points: &Points) -> Vec<Bound> {
-    let is_full = |bound: &&Bound| bound.name.ends_with("full copies");
+    // Of two such lines, that of the leader comes before that of any node.
+    let is_full = |bound: &&Bound| bound.name.contains("full copies");
     let Some(full) = points.bounds.iter().find(is_full) else { return Vec::new() };
     let over = |bound: &Bound| {
         let at = |(x, y): &(f64, f64)| {
@@ -151,7 +152,7 @@ fn bounds_over_full_copies(points: &Points) -> Vec<Bound> {
         };
         Bound { name: bound.name.clone(), points: bound.points.iter().filter_map(at).collect() }
     };
-    points.bounds.iter().filter(|bound| !is_full(bound)).map(over).collect()
+    points.bounds.iter().filter(|bound| bound.name != full.name).map(over).collect()
 }
 
 impl Origin {
@@ -169,5 +170,28 @@ impl Origin {
             *both.remarks.entry(remark).or_default() += count;
         }
         both
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn copies_from_any_node_are_the_base_of_a_theoretical_gain_too() {
+        let line = |name: &str, y: f64| Bound { name: name.to_owned(), points: vec![(0.0, y)] };
+        let points = Points {
+            x_key: String::new(),
+            x_label: String::new(),
+            categories: None,
+            as_bars: true,
+            series: Vec::new(),
+            bounds: vec![
+                line("link, coded via any node", 15.0),
+                line("link, full copies via any node", 7.5),
+            ],
+        };
+        let gains = bounds_over_full_copies(&points).into_iter().map(|bound| bound.points);
+        assert_eq!(Vec::from_iter(gains), [[(0.0, 2.0)]]);
     }
 }
