@@ -60,7 +60,7 @@ pub use workload::offered::{OfferedError, OfferedLoad, RateStep};
 pub use workload::pipe::is_pipe;
 pub use workload::properties::{Origin, Properties, PropertiesError, Property};
 #[doc(hidden)]
-pub use workload::trace::{Trace, TraceError, TraceFacts, TracePart};
+pub use workload::trace::{Cells, Trace, TraceError, TraceFacts, TracePart};
 pub use workload::{
     CLIENTS_MAX, OwnInserts, Proportions, VALUE_BYTES_MAX, WORKLOADS, Workload, WorkloadError,
     WorkloadWarning, built_in_workload,

@@ -19,7 +19,7 @@ pub struct CalibrateArgs {
     /// Directory for the data of the trials, on the disk to measure; it is removed at the end
     #[arg(long, value_name = "DIR", default_value = "calibration-work")]
     pub data: PathBuf,
-    /// Measured time of each of the 24 trials, in milliseconds
+    /// Measured time of each of the 32 trials, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 1500)]
     pub duration_ms: u64,
     /// Measure the machines of this file instead of this one (see docs/machines.md)

@@ -15,6 +15,7 @@ use std::time::Duration;
     distkv sweep --code 2+1,3+2,6+3 --loss 0,1%,5% --value 64KiB --rate 200mbit --out mine\n  \
     distkv sweep --backend reed-solomon-erasure,reed-solomon-simd,rusty-erasure\n  \
     distkv sweep --tolerate 2 --workload cachelib\n  \
+    distkv sweep --sites east-us,central-us,west-europe\n  \
     distkv sweep --nodes 3,5,9 --set target=sim --set placement=apart\n\n\
     All combinations of the lists are measured. Run the same command again to resume.")]
 pub struct SweepArgs {
@@ -45,6 +46,19 @@ pub struct SweepArgs {
     /// One-way delays between nodes, in milliseconds: 0,500us,5ms
     #[arg(long, value_name = "LIST", num_args = 1..)]
     delay: Vec<String>,
+    /// Sites that the nodes take in turn, such as east-us,central-us,west-europe; repeat the option to
+    /// compare placements (see docs/regions.md)
+    #[arg(long, value_name = "LIST")]
+    sites: Vec<String>,
+    /// A table of the round trips between sites of your own [default: seven regions of a cloud]
+    #[arg(long, value_name = "FILE", requires = "sites")]
+    round_trips: Option<String>,
+    /// Sites of the leader [default: the first of --sites]
+    #[arg(long, value_name = "LIST", num_args = 1.., requires = "sites")]
+    leader_site: Vec<String>,
+    /// Sites of the clients [default: the first of --sites]
+    #[arg(long, value_name = "LIST", num_args = 1.., requires = "sites")]
+    client_site: Vec<String>,
     /// Numbers of clients [default: 8]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     clients: Vec<String>,
@@ -114,6 +128,10 @@ impl SweepArgs {
             ("rate_mbit", self.rate.join(" ")),
             ("links", self.links.join(",")),
             ("delay_ms", self.delay.join(" ")),
+            ("sites", self.sites.join(";")),
+            ("round_trips", self.round_trips.clone().unwrap_or_default()),
+            ("leader_site", self.leader_site.join(",")),
+            ("client_site", self.client_site.join(",")),
             ("clients", self.clients.join(" ")),
             ("workload", self.workload.join(",")),
             ("trace_speed", self.speed.join(" ")),

@@ -31,10 +31,10 @@ pub use model::error::TrialError;
 #[doc(hidden)]
 pub use model::parameters::Parameter;
 pub use model::result::TrialOutcome;
-#[doc(hidden)]
-pub use model::sample;
 pub use model::trial::{Parameters, StoreKind, Trial, TrialConfig, TrialKind};
 pub use model::{metric, quantity, remarks, stats, steady};
+#[doc(hidden)]
+pub use model::{sample, sites};
 pub use old_names::modules::*;
 pub use results::{atomic_file, effort, trials_csv};
 pub use run::budget::{Guide, RunEnd, Wish};
@@ -43,6 +43,6 @@ pub use run::request::{ClaimPoints, Request};
 pub use run::share;
 pub use spec::sweep::Sweep;
 pub use spec::{Experiment, SpecError, figure as figure_spec, folder};
-#[doc(hidden)]
-pub use systems::floor::raw_file::RawFile;
 pub use systems::stores::{ExternalStore, StoreError};
+#[doc(hidden)]
+pub use systems::{floor::raw_file::RawFile, processes::let_lead};

@@ -11,6 +11,7 @@ use super::remarks::{BEHIND, BEYOND_BOUND, NOT_JUDGED, NOT_STARTED};
 use super::stats::{Estimate, RANGE_BELOW, TRIALS_MIN};
 use distkv_experiment::Parameter;
 use distkv_experiment::conditions::is_distortion;
+use distkv_experiment::figure_spec::PERCENTILE;
 
 /// A metric in words, for an axis or a sentence; without its unit.
 pub fn what(metric: &Metric) -> String {
@@ -127,7 +128,8 @@ pub(crate) fn set_up(data: &FigureData) -> String {
     format!("Set-up: {}.", parts.join("; "))
 }
 
-const TUNING: [&str; 9] = [
+const TUNING: [&str; 10] = [
+    "round_trips",
     "records",
     "warmup_ms",
     "duration_ms",
@@ -195,6 +197,9 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     }
     if origin.simulated {
         parts.push("sim: simulated".to_owned());
+        let has_tail = matches!(inner.plot, Plot::Distributions(_))
+            || data.axes.first().is_some_and(|x| x.key == PERCENTILE);
+        parts.extend(has_tail.then(|| "a simulated tail is no prediction".to_owned()));
     }
     if !data.absent.is_empty() {
         parts.push(format!("no valid trial: {}", data.absent.join(", ")));
@@ -205,7 +210,7 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     if origin.shared_machine {
         parts.push("all nodes share one machine".to_owned());
     }
-    parts.extend(crate::thesis::credit(data));
+    parts.extend(crate::published::credit(data));
     parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
     parts.retain(|part| !part.is_empty());
     parts.join("; ")

@@ -88,9 +88,13 @@ pub(crate) fn listed_data(
                 panels.and_then(|all| crate::panels::figure(experiment, (spec, all), &rows));
             all.extend(panelled.or(plain));
         }
-        // The thesis has measured only the set-up of the file.
-        if entry.is_some_and(|entry| entry.is_beside_thesis) && experiment.overridden.is_empty() {
-            all[first..].iter_mut().for_each(crate::thesis::add_published);
+        // Others have measured only the set-up of the file.
+        let entry = entry.filter(|_| experiment.overridden.is_empty());
+        if entry.is_some_and(|entry| entry.is_beside_thesis) {
+            all[first..].iter_mut().for_each(crate::published::thesis::add_published);
+        }
+        if entry.is_some_and(|entry| entry.is_beside_flexraft) {
+            all[first..].iter_mut().for_each(crate::published::flexraft::add_published);
         }
     }
     Ok(all)

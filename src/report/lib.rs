@@ -32,12 +32,12 @@ pub mod page;
 pub mod paired;
 mod panels;
 pub mod paper;
+mod published;
 pub mod reproduced;
 mod sentences;
 mod sequential;
 pub mod summary;
 pub mod table;
-mod thesis;
 
 pub use distkv_experiment::result::{SCHEMA_VERSION, TrialResult};
 pub use distkv_experiment::{figure_spec, metric, phase_parts, quantity, remarks, result, stats};

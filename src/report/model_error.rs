@@ -2,10 +2,11 @@
 //! and where the CPU is. One number for both would be true of neither.
 
 use super::metric::Metric;
-use super::result::TrialResult;
+use super::remarks::{NO_PREDICTION, remarks};
+use super::result::{CALIBRATION_KEY, TrialResult};
 use super::stats::median;
 use distkv_experiment::trial::TrialTarget;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 const REGIMES: [&str; 2] = ["over emulated links", "on bare loopback"];
@@ -44,6 +45,26 @@ pub(super) fn paragraph(results: &[TrialResult]) -> String {
     )
 }
 
+/// A paragraph on the machine whose costs were simulated, and on the trials that rest on them.
+pub(super) fn costs(results: &[TrialResult]) -> String {
+    let simulated = || results.iter().filter(|one| one.is_valid() && one.provenance.simulated);
+    let origins = simulated().filter_map(|one| one.provenance.crate_versions.get(CALIBRATION_KEY));
+    let origins =
+        Vec::from_iter(BTreeSet::from_iter(origins.map(String::as_str))).join(", and of ");
+    let mut sentences = Vec::new();
+    sentences
+        .extend((!origins.is_empty()).then(|| format!("Virtual time has the costs of {origins}.")));
+    let marked = simulated().filter(|one| remarks(one).contains(&NO_PREDICTION)).count();
+    sentences.extend((marked > 0).then(|| {
+        format!(
+            "{marked} of {} simulated trials are no prediction, because the network is not known \
+             to be their limit.",
+            simulated().count()
+        )
+    }));
+    if sentences.is_empty() { String::new() } else { format!("\n{}\n", sentences.join(" ")) }
+}
+
 /// Simulated throughput divided by measured throughput, as medians, for each point that has both;
 /// by regime.
 fn ratios(results: &[TrialResult]) -> [Vec<f64>; 2] {
@@ -51,10 +72,12 @@ fn ratios(results: &[TrialResult]) -> [Vec<f64>; 2] {
     for result in results.iter().filter(|result| result.is_valid()) {
         let Some(value) = Metric::Throughput.of(result) else { continue };
         let config = &result.trial.parameters();
-        let is_linked =
-            config.rate_mbit > 0.0 || config.delay_ms > 0.0 || config.loss_percent > 0.0;
+        let is_linked = config.rate_mbit > 0.0
+            || config.least_round_trips_ms(true) > 0.0
+            || config.loss_percent > 0.0;
         let mut same = config.clone();
-        (same.target, same.costs) = (TrialTarget::Processes, None);
+        same.target = TrialTarget::Processes;
+        same.normalise();
         let point = points.entry(result.trial.experiment.clone() + &same.point_key());
         let (_, values) = point.or_insert_with(|| (usize::from(!is_linked), Default::default()));
         values[usize::from(config.target == TrialTarget::Sim)].push(value);

@@ -149,7 +149,11 @@ pub fn warnings(results: &[TrialResult]) -> String {
     let said = |(warning, count)| {
         format!("\nWarning for {count} of {} trials: {warning}\n", valid().count())
     };
-    counts.into_iter().map(said).chain([stolen_time(results)]).collect()
+    counts
+        .into_iter()
+        .map(said)
+        .chain([stolen_time(results), model_error::costs(results)])
+        .collect()
 }
 
 /// A paragraph on the histories of the trials with faults; empty if there are none.

@@ -265,7 +265,7 @@ fn estimate(data: &FigureData, estimate: &Estimate) -> [Field; 5] {
 /// `measured`, `simulated`, `published` or `theory`.
 fn source(data: &FigureData, name: &str) -> Field {
     match data.keys.iter().find(|key| key.name == name) {
-        _ if crate::thesis::is_published(data, name) => text("published"),
+        _ if crate::published::is_published(data, name) => text("published"),
         Some(key) if key.simulated => text("simulated"),
         Some(_) => text("measured"),
         None => text("theory"),

@@ -228,6 +228,13 @@ fn a_cluster_started_again_has_the_network_asked_for_and_only_nohup_keeps_it_fro
     ends(child);
     let text = std::fs::read_to_string(&file).unwrap();
     assert!(text.contains("loss = 0.07") && text.contains("delay_ms = 2.0"), "{text}");
+    let sites = ["--sites", "north-europe,west-europe", "--leader-site", "west-europe"];
+    let (child, first) = start_by_hand(dir.path(), &[], &sites);
+    assert!(first.starts_with("n1 leads"), "{first}");
+    signal(&child, Signal::TERM);
+    ends(child);
+    let text = std::fs::read_to_string(&file).unwrap();
+    assert!(text.contains("loss = 0.07") && text.contains("ms = 17.0"), "{text}");
     for (option, value) in [("--policy", "craft"), ("--port", "7"), ("--durability", "os")] {
         let (child, _) = start_by_hand(dir.path(), &[], &[option, value]);
         let (status, why) = ends(child);

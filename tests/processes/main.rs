@@ -36,6 +36,7 @@ mod released;
 mod released_harness;
 mod sealed;
 mod shell;
+mod sites;
 mod slurm;
 mod small_disk;
 mod start;

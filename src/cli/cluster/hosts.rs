@@ -26,6 +26,7 @@ pub(super) fn run(args: &ClusterArgs, hosts: &Path, cancel: &CancelFlag) -> Resu
     let config = configuration(args, |nodes| site.members(nodes))?;
     let mut cluster = site.start(config.clone(), 0, &args.data)?;
     let leader = cluster.wait_for_leader(START_TIMEOUT)?;
+    let leader = args.sites.place_leader(cluster.cluster(), leader)?;
     // Writes only the files of the cluster: no node runs here.
     let written = LocalCluster::open(Path::new(""), 0, config, &args.data)?;
     let _ = write!(out, "{leader} leads {}\n{}", description(cluster.cluster()), usage(&file));

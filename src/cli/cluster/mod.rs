@@ -1,6 +1,7 @@
 //! `distkv cluster`: a whole cluster on this machine, until Ctrl-C.
 
 pub(super) mod hosts;
+mod sites;
 
 use super::CliError;
 #[doc(hidden)]
@@ -62,6 +63,8 @@ pub struct ClusterArgs {
     /// egress (only what each node sends) [default: as before, and duplex for a new limit]
     #[arg(long, value_name = "MODEL", value_parser = link_model)]
     pub links: Option<LinkModel>,
+    #[command(flatten)]
+    pub sites: sites::SiteArgs,
     /// Allow 'distkv admin netem' to cut and slow down links while the cluster runs
     #[arg(long)]
     pub netem_control: bool,
@@ -110,6 +113,7 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     tables::check_processor(&config)?;
     let mut cluster = LocalCluster::start(&executable, config, &args.data)?;
     let leader = cluster.wait_for_leader(START_TIMEOUT + recovery_time(&args.data))?;
+    let leader = args.sites.place_leader(cluster.cluster(), leader)?;
     let start = |listen| {
         let log = args.data.join("proxy.log");
         let timeout = args
@@ -222,12 +226,17 @@ fn emulate(args: &ClusterArgs, config: &mut ClusterConfig, file: &Path) -> Resul
         topology.model = LinkModel::Duplex;
     }
     topology.model = args.links.unwrap_or(topology.model);
-    if args.links.is_some() || args.loss.is_some() || args.delay.is_some() || args.rate.is_some() {
+    let sites = args.sites.placed(config)?.map(|(sites, _)| sites);
+    let is_changed = [args.loss, args.delay, args.rate].iter().any(Option::is_some)
+        || args.links.is_some()
+        || sites.is_some();
+    topology.sites = sites.or(topology.sites);
+    if is_changed {
         let found = network_of(config)?;
         let Some(mut network) = found else {
             bail!(
-                "{}: its [netem] table has settings that --loss, --delay and --rate cannot keep: \
-                 edit the file, and omit these options",
+                "{}: its [netem] table has settings that --loss, --delay, --rate and --sites \
+                 cannot keep: edit the file, and omit these options",
                 file.display()
             );
         };
@@ -316,13 +325,14 @@ fn check_same(args: &ClusterArgs, found: &ClusterConfig, file: &Path) -> Result<
 pub(super) fn description(config: &ClusterConfig) -> String {
     let quorums = config.quorums();
     format!(
-        "{} nodes, policy {}, code {}, durability {}{}; {}",
+        "{} nodes, policy {}, code {}, durability {}{}; {}{}",
         quorums.nodes,
         config.named_policy(),
         config.code,
         config.durability,
         if config.keys.is_some() { ", sealed" } else { "" },
-        super::status::tolerance(quorums.tolerated)
+        super::status::tolerance(quorums.tolerated),
+        sites::description(config)
     )
 }
 
@@ -360,6 +370,8 @@ Examples:
     distkv cluster --hosts hosts.toml --data /tmp/spread
   Emulate a slow network between the nodes that loses datagrams:
     distkv cluster --loss 1% --delay 5ms --rate 200mbit --data /tmp/lossy
-To continue an existing cluster, run the command with the same --data. Only --loss, --delay, --rate,
---links, --netem-control and --proxy may then differ.
+  Emulate nodes in three regions:
+    distkv cluster --sites east-us,central-us,west-europe --data /tmp/regions
+To continue an existing cluster, run the command with the same --data. Only the options of the
+emulated network and --proxy may then differ.
 With nohup, the cluster keeps running when its terminal is closed.";

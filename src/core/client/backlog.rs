@@ -8,6 +8,7 @@
 //! busy with the operations of other machines.
 
 use super::operation::Token;
+use crate::config::InFlightLimit;
 use crate::time::{Duration, Instant};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,18 +16,18 @@ use std::collections::{BTreeMap, BTreeSet};
 type Name = (Instant, Token);
 
 /// The large writes or the large reads that have not ended.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Backlog {
     held: BTreeSet<Name>,
-    /// With the lengths of their values.
-    started: BTreeMap<Name, usize>,
+    /// With the lengths of their values, and the times of their starts.
+    started: BTreeMap<Name, (usize, Instant)>,
     started_bytes: usize,
-    bytes_max: usize,
+    limit: InFlightLimit,
 }
 
 impl Backlog {
-    pub(super) fn new(bytes_max: usize) -> Self {
-        Self { bytes_max, ..Self::default() }
+    pub(super) const fn new(limit: InFlightLimit) -> Self {
+        Self { held: BTreeSet::new(), started: BTreeMap::new(), started_bytes: 0, limit }
     }
 
     /// Holds an operation until [`Self::start_next`] returns it. False if it need not wait: it has
@@ -51,25 +52,33 @@ impl Backlog {
         let mut timely = self.held.range((now + timeout / 2, Token(0))..);
         let name = *timely.next().unwrap_or(newest);
         let bytes = value_bytes(name.1);
-        if !self.started.is_empty() && self.started_bytes + bytes > self.bytes_max {
+        if !self.started.is_empty() && self.started_bytes + bytes > self.limit.bytes() {
             return None;
         }
         self.held.remove(&name);
-        self.started.insert(name, bytes);
+        self.started.insert(name, (bytes, now));
         self.started_bytes += bytes;
         Some(name.1)
+    }
+
+    /// Lets the limit learn from a write that has succeeded, before it ends.
+    pub(super) fn note_written(&mut self, now: Instant, name: Name) {
+        if let Some((bytes, began)) = self.started.get(&name) {
+            self.limit.note_written(now, *began, *bytes);
+        }
     }
 
     /// Forgets an operation. False if it was not here.
     pub(super) fn end(&mut self, name: Name) -> bool {
         let started = self.started.remove(&name);
-        self.started_bytes -= started.unwrap_or(0);
+        self.started_bytes -= started.map_or(0, |(bytes, _)| bytes);
         started.is_some() || self.held.remove(&name)
     }
 
     pub(super) fn check_invariants(&self) {
-        assert_eq!(self.started.values().sum::<usize>(), self.started_bytes, "started bytes");
-        let is_within = self.started_bytes <= self.bytes_max || self.started.len() == 1;
+        let bytes: usize = self.started.values().map(|(bytes, _)| bytes).sum();
+        assert_eq!(bytes, self.started_bytes, "started bytes");
+        let is_within = self.started_bytes <= self.limit.most_bytes() || self.started.len() == 1;
         assert!(is_within, "started values over their bound");
     }
 }

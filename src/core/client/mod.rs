@@ -34,7 +34,7 @@ pub use health::NodeLoad;
 pub use operation::{ClientOutcome, Completion, Token};
 pub use stats::ClientStats;
 
-use crate::config::{ClusterConfig, Member};
+use crate::config::{ClusterConfig, InFlightLimit, Member};
 use crate::kv::{Op, Response};
 use crate::rng::Rng;
 use crate::time::{Duration, Instant};
@@ -179,18 +179,16 @@ impl ClientMachine {
         let transport = Transport::with_seal(transport, local_epoch, rng.next_u64(), seal);
         let members = config.cluster.members.clone();
         let (count, limits) = (members.len(), &config.cluster.limits);
+        // A node's queue to this client also has answers that are not acknowledged yet.
+        let read_bytes = limits.reading_bytes.min(config.transport.max_send_bytes_per_peer / 2);
         let guess = usize::try_from(rng.below(count as u64)).unwrap_or(0);
         Self {
             transport,
             rng,
             beginnings: Rng::new(!seed ^ local_epoch.rotate_left(32)),
             sessions: (0..config.sessions).map(|_| ClientSession::default()).collect(),
-            // Values that add up to this fit the leader's slots in flight, or its queue.
-            large_writes: Backlog::new(limits.waiting_bytes.max(limits.in_flight_bytes)),
-            // A node's queue to this client also has answers that are not acknowledged yet.
-            large_reads: Backlog::new(
-                limits.reading_bytes.min(config.transport.max_send_bytes_per_peer / 2),
-            ),
+            large_writes: Backlog::new(InFlightLimit::of_client(&config.cluster)),
+            large_reads: Backlog::new(InFlightLimit::new(read_bytes, read_bytes)),
             read_bytes: 0,
             read_from: ReadFrom::Leader,
             entry_nodes: entry_nodes::EntryNodes::NONE,
@@ -453,7 +451,12 @@ impl ClientMachine {
             }
         }
         match &outcome {
-            ClientOutcome::Done(_) => self.stats.done += 1,
+            ClientOutcome::Done(_) => {
+                self.stats.done += 1;
+                if let Some(deadline) = operation.deadline() {
+                    self.large_writes.note_written(now, (deadline, token));
+                }
+            }
             ClientOutcome::Unknown => self.stats.unknown += 1,
             ClientOutcome::Failed(_) => self.stats.failed += 1,
         }

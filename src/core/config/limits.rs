@@ -17,13 +17,14 @@ pub struct Limits {
     pub sessions: usize,
     /// Results kept per session.
     pub session_window: usize,
-    /// Slots proposed and not yet chosen.
+    /// Slots proposed and not yet chosen. Long paths raise it with `in_flight_bytes`, up to a quarter
+    /// of `accept_ahead_slots`.
     pub in_flight_slots: usize,
     /// A node accepts values at most this far above its last applied slot, which bounds its
     /// promises.
     pub accept_ahead_slots: u64,
-    /// Payload bytes proposed and not yet chosen (one value may exceed it alone). Gathers have
-    /// about the same bound.
+    /// Payload bytes proposed and not yet chosen (one value may exceed it alone). Long paths raise it
+    /// up to `transport.max_in_flight_bytes`. Gathers have about the same bound.
     pub in_flight_bytes: usize,
     /// Writes that wait for a free slot, and reads that wait to be answered; beyond that, clients
     /// are told `busy`.

@@ -4,6 +4,7 @@
 //! emulate nothing, so the node also does their part.
 
 use super::shaper::Shaper;
+use super::sites::Distance;
 use super::{CardConfig, CardRoom, LinkConfig, LinkModel, Netem, Topology, address_key};
 use crate::time::Instant;
 use std::net::SocketAddr;
@@ -101,6 +102,14 @@ impl Netem {
         }
     }
 
+    /// What the sites add to a link, unless its sender has added it.
+    pub(super) fn distance(&self, from: SocketAddr, to: SocketAddr) -> Distance {
+        let sites = self.topology.sites.as_ref().filter(|sites| {
+            self.is_here(from) || self.is_client(from) && sites.place(from).is_none()
+        });
+        sites.map(|sites| sites.distance(from, to)).unwrap_or_default()
+    }
+
     fn is_here(&self, address: SocketAddr) -> bool {
         self.local.is_none_or(|local| local == address)
     }
@@ -134,7 +143,7 @@ mod tests {
     /// Three nodes at the ports 1 to 3, whose links carry one packet of the tests in a millisecond.
     fn network(model: LinkModel, local: Option<u16>) -> Netem {
         let card = CardConfig { rate_mbit: 8.0, queue_bytes: 300_000 };
-        let topology = Topology { model, client_link: None };
+        let topology = Topology { model, ..Topology::default() };
         let mut netem = Netem::new(NetemConfig { card, ..NetemConfig::default() }, 1)
             .with_topology(topology, local.map(address));
         netem.set_nodes(&[1, 2, 3].map(address));

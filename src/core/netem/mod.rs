@@ -13,6 +13,7 @@
 mod cards;
 mod config;
 mod shaper;
+mod sites;
 mod topology;
 
 pub use crate::old_names::netem::*;
@@ -21,6 +22,7 @@ pub use config::{
     CardConfig, CardOverride, LinkConfig, LinkOverride, NetemConfig, NetemConfigError,
 };
 pub use shaper::bucket_bytes;
+pub use sites::{NodeSite, RoundTrip, Sites};
 pub use topology::{LinkModel, Topology};
 
 use crate::rng::Rng;
@@ -28,6 +30,7 @@ use crate::time::Instant;
 use cards::Card;
 use config::millis;
 use shaper::Shaper;
+use sites::Distance;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use std::net::SocketAddr;
@@ -100,6 +103,8 @@ pub struct Netem {
     queued_bytes: usize,
     sequence: u64,
     stats: NetemStats,
+    /// The bytes that have crossed between sites, by the place of the node that counts them.
+    crossed_bytes: BTreeMap<usize, u64>,
 }
 
 /// An address as numbers, which compare several times faster: the IP address, then port, scope and
@@ -109,6 +114,7 @@ type AddressKey = (u128, u64);
 #[derive(Debug)]
 struct Link {
     config: LinkConfig,
+    distance: Distance,
     is_clear: bool,
     /// The link was set at run time, so changes of the default do not affect it.
     is_explicit: bool,
@@ -156,6 +162,7 @@ impl Netem {
             queued_bytes: 0,
             sequence: 0,
             stats: NetemStats::default(),
+            crossed_bytes: BTreeMap::new(),
         }
     }
 
@@ -167,7 +174,8 @@ impl Netem {
         match self.links.get_mut(&(address_key(from), address_key(to))) {
             Some(known) => known.change(link, true),
             None => {
-                self.links.insert((address_key(from), address_key(to)), Link::new(link, true));
+                let new = Link::new(link, self.distance(from, to), true);
+                self.links.insert((address_key(from), address_key(to)), new);
             }
         }
     }
@@ -257,6 +265,14 @@ impl Netem {
         self.stats
     }
 
+    /// The bytes that `node` has sent to other sites, and received from clients there. None unless it
+    /// is at a site.
+    #[doc(hidden)]
+    pub fn bytes_between_sites(&self, node: SocketAddr) -> Option<u64> {
+        let place = self.topology.sites.as_ref()?.place(node)?;
+        Some(self.crossed_bytes.get(&place).copied().unwrap_or(0))
+    }
+
     /// Panics if the bytes in flight are miscounted or above their bound.
     pub fn check_invariants(&self) {
         let bytes: usize = self.under_way.iter().map(|u| u.delivery.bytes.len()).sum();
@@ -297,7 +313,7 @@ impl Netem {
             self.stats.overflowed += 1;
             return;
         }
-        let config = link.config.clone();
+        let (config, distance) = (link.config.clone(), link.distance);
         if config.longest_bytes > 0 && delivery.bytes.len() as u64 > config.longest_bytes {
             self.stats.too_long += 1;
             return;
@@ -311,6 +327,10 @@ impl Netem {
             None => self.stats.overflowed += 1,
             Some(leaves_link) => {
                 self.stats.throttled += u64::from(leaves_link > now);
+                let leaves_link = leaves_link + distance.delay;
+                if let Some(place) = distance.counted_by {
+                    *self.crossed_bytes.entry(place).or_default() += delivery.bytes.len() as u64;
+                }
                 if rng.chance(config.duplicate) {
                     self.stats.duplicated += 1;
                     let at = leaves_link + self.draw_delay(&config, &mut rng);
@@ -352,7 +372,8 @@ impl Netem {
             if self.links.len() >= self.config.max_links {
                 self.links.retain(|_, link| link.is_explicit);
             }
-            self.links.insert(between, Link::new(self.configured_link(from, to), false));
+            let new = Link::new(self.configured_link(from, to), self.distance(from, to), false);
+            self.links.insert(between, new);
         }
         self.links.get_mut(&between).expect("inserted above")
     }
@@ -375,20 +396,21 @@ fn address_key(address: SocketAddr) -> AddressKey {
 }
 
 impl Link {
-    fn new(config: LinkConfig, is_explicit: bool) -> Self {
+    fn new(config: LinkConfig, distance: Distance, is_explicit: bool) -> Self {
         let shaper = Shaper::new(
             LinkModel::Egress,
             config.rate_mbit,
             config.queue_bytes,
             DEFAULT_LINK_QUEUE_BYTES,
         );
-        Self { is_clear: config.is_clear(), config, is_explicit, in_burst: false, shaper }
+        let is_clear = config.is_clear() && distance == Distance::default();
+        Self { is_clear, config, distance, is_explicit, in_burst: false, shaper }
     }
 
     /// Changes the settings; datagrams that wait for the bandwidth keep their place.
     fn change(&mut self, config: LinkConfig, is_explicit: bool) {
         let free_at = self.shaper.free_at;
-        *self = Self::new(config, is_explicit);
+        *self = Self::new(config, self.distance, is_explicit);
         self.shaper.free_at = free_at;
     }
 

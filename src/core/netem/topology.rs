@@ -1,6 +1,6 @@
 //! Settings of an emulated network: which traffic a rate limit applies to, and the links of clients.
 
-use super::LinkConfig;
+use super::{LinkConfig, Sites};
 use crate::config::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
@@ -41,10 +41,12 @@ pub struct Topology {
     /// The settings of both directions between a node and a client. Without it, `link` applies to
     /// what nodes send to clients.
     pub client_link: Option<LinkConfig>,
+    /// The sites of nodes and clients, and the round trips that they add to the links.
+    pub sites: Option<Sites>,
 }
 
 impl Topology {
-    pub const KEYS: [&str; 2] = ["model", "client_link"];
+    pub const KEYS: [&str; 3] = ["model", "client_link", "sites"];
 
     /// Reads the keys from a cluster's file.
     ///
@@ -56,6 +58,7 @@ impl Topology {
         let read = read.map_err(|error| error.to_string().trim_end().replace('\n', " "))?;
         let checked = read.client_link.iter().try_for_each(LinkConfig::validate);
         checked.map_err(|error| format!("client_link: {error}"))?;
+        read.sites.iter().try_for_each(Sites::validate).map_err(|why| format!("sites: {why}"))?;
         Ok(read)
     }
 

@@ -1,4 +1,5 @@
-//! Lengthens the election timeout and the heartbeat interval when links are slow (rule 23).
+//! Lengthens the election timeout and the heartbeat interval when links are slow (rule 23), and knows
+//! which nodes are far away.
 //!
 //! This affects only timing. It never changes which value is chosen.
 
@@ -7,13 +8,24 @@ use crate::time::Duration;
 use crate::types::NodeSet;
 
 /// What the transport knows of the links to the other nodes.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Links {
     /// The longest queue that has lately stood on the path to any node, and to half of them.
     pub lag: Duration,
     pub common_lag: Duration,
     /// The nodes that a long message is reaching piece by piece.
     pub receivers: NodeSet,
+    /// The round trips without queues, by node. The shortest is first.
+    pub round_trips: Vec<(Duration, u8)>,
+}
+
+impl Links {
+    /// How much longer the round trip to `node` is than the shortest; zero if that is little.
+    pub(super) fn distance(&self, node: u8) -> Duration {
+        let own = self.round_trips.iter().find(|own| own.1 == node);
+        let more = own.map(|own| own.0 - self.round_trips[0].0);
+        more.filter(|more| *more >= FAR).unwrap_or_default()
+    }
 }
 
 impl Paxos {
@@ -58,3 +70,4 @@ impl Paxos {
 /// Silence means a failure only if it is so many times as long as the queues.
 const LAGS_PER_ELECTION: u32 = 10;
 const GRACE_ELECTIONS: u32 = 10;
+const FAR: Duration = Duration::from_millis(10);

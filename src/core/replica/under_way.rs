@@ -29,6 +29,7 @@ impl Replica {
     /// Tells the protocol how long the queues are, and which long messages are moving.
     pub(super) fn tell_links(&mut self, now: Instant) {
         let (mut senders, mut receivers, mut lags) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
+        let mut round_trips = Vec::new();
         for node in self.paxos.contacts().iter() {
             let Some(address) = self.paxos.address(node) else { continue };
             let lag = self.transport.lag(now, address);
@@ -40,11 +41,13 @@ impl Replica {
                 receivers.insert(node);
             }
             lags.push(lag);
+            round_trips.extend(self.transport.base_rtt(address).map(|time| (time, node)));
         }
         lags.sort_unstable();
+        round_trips.sort_unstable();
         let [lag, common_lag] =
             [lags.last(), lags.get(lags.len() / 2)].map(|lag| lag.copied().unwrap_or_default());
-        self.paxos.links = Links { lag, common_lag, receivers };
+        self.paxos.links = Links { lag, common_lag, receivers, round_trips };
         self.paxos.handle_receiving(senders);
     }
 }

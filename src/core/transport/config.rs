@@ -8,6 +8,7 @@ use std::time::Duration;
 
 /// The UDP payload of a full Ethernet frame.
 pub(super) const ETHERNET_BYTES: usize = 1472;
+pub(super) const USUAL_MAX_WINDOW_BYTES: usize = 32 << 20;
 
 /// The transport's settings. The defaults suit loopback and a local network.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -46,7 +47,8 @@ pub struct TransportConfig {
     pub initial_window_datagrams: usize,
     /// Smallest congestion window that random loss can cause, in such datagrams.
     pub min_window_datagrams: usize,
-    /// Largest congestion window.
+    /// Largest congestion window. With the default, a window also stays within 2 MiB for each
+    /// millisecond of the round trip, but may always reach 4 MiB.
     pub max_window_bytes: usize,
     /// Longest time for which an acknowledgement waits for data to carry it.
     pub ack_delay_us: u64,
@@ -90,7 +92,7 @@ impl Default for TransportConfig {
             max_control_datagrams: 64,
             initial_window_datagrams: 4,
             min_window_datagrams: 32,
-            max_window_bytes: 4 << 20,
+            max_window_bytes: USUAL_MAX_WINDOW_BYTES,
             ack_delay_us: 1_000,
             lossless_ack_delay_us: 25_000,
             initial_rtt_us: 30_000,

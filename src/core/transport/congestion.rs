@@ -14,7 +14,7 @@
 //! Source: TCP Vegas and Swift for the first rule, TCP Westwood and RFC 9002 for the second.
 
 use crate::time::{Duration, Instant};
-use crate::transport::config::{ETHERNET_BYTES, TransportConfig};
+use crate::transport::config::{ETHERNET_BYTES, TransportConfig, USUAL_MAX_WINDOW_BYTES};
 use crate::transport::queueing::Queueing;
 
 #[derive(Clone, Debug)]
@@ -149,7 +149,7 @@ impl Congestion {
             () if is_free && !is_near_loss => steady.max(bytes / 8),
             () => steady,
         };
-        self.window_bytes = (window + growth).min(config.max_window_bytes);
+        self.window_bytes = (window + growth).min(self.most_bytes(config));
     }
 
     /// Handles the packets that one acknowledgement or timer has shown to be lost.
@@ -213,6 +213,17 @@ impl Congestion {
         self.tail_losses >= OVERFLOW_TAILS
     }
 
+    /// The largest window that is set, or else the largest that the length of the path can justify.
+    fn most_bytes(&self, config: &TransportConfig) -> usize {
+        if config.max_window_bytes != USUAL_MAX_WINDOW_BYTES {
+            return config.max_window_bytes;
+        }
+        let millis = usize::try_from(self.queueing.base_rtt().as_millis()).unwrap_or(usize::MAX);
+        millis
+            .saturating_mul(BYTES_PER_MILLISECOND)
+            .clamp(LOCAL_WINDOW_BYTES, USUAL_MAX_WINDOW_BYTES)
+    }
+
     fn is_recovering(&self, sent_at: Instant) -> bool {
         self.recovery_start.is_some_and(|start| sent_at <= start)
     }
@@ -238,6 +249,9 @@ fn allowance(delay_us: u64) -> u64 {
 }
 
 const LEAST_DATAGRAMS: usize = 2;
+/// On a short path, a larger window would only fill the receiver's socket.
+const LOCAL_WINDOW_BYTES: usize = 4 << 20;
+const BYTES_PER_MILLISECOND: usize = 2 << 20;
 /// Below so many datagrams, one more in each round trip would make a tenth of them overflow.
 const CROWDED_DATAGRAMS: usize = 8;
 /// A client's acknowledgements wait in the leader's queue. With the share of one follower, its values

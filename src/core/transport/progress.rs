@@ -67,6 +67,11 @@ impl Transport {
         self.peer(peer).map_or(Duration::ZERO, |peer| peer.lag(now))
     }
 
+    /// The round trip to `peer` without queues; None before it was measured.
+    pub(crate) fn base_rtt(&self, peer: SocketAddr) -> Option<Duration> {
+        Some(self.peer(peer)?.congestion.queueing.base_rtt()).filter(|time| *time < Duration::MAX)
+    }
+
     /// The time for which `peer` has owed an acknowledgement, and sent nothing at all.
     pub(crate) fn silence(&self, now: Instant, peer: SocketAddr) -> Duration {
         self.peer(peer).map_or(Duration::ZERO, |peer| peer.silence(now))

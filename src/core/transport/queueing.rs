@@ -91,6 +91,11 @@ impl Queueing {
         rtt.saturating_sub(self.base)
     }
 
+    /// The round trip without queues.
+    pub const fn base_rtt(&self) -> Duration {
+        self.base
+    }
+
     /// The shortest round trip of the last round.
     pub const fn standing_rtt(&self) -> Duration {
         self.standing

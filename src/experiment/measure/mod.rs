@@ -7,6 +7,8 @@ mod busy;
 pub(super) mod capacity;
 pub mod codec;
 pub(super) mod command;
+#[cfg(test)]
+mod distance_tests;
 pub mod failover;
 pub(super) mod faults;
 mod history;

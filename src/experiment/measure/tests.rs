@@ -29,6 +29,7 @@ const CHOICES: [&str; 5] = ["target", "store", "kind", "label", "baseline_by"];
 const SMALL: &str = "records = 20\nvalue_bytes = 600\nclients = 2\nwarmup_ms = 10\n\
     duration_ms = 40\np99_objective_ms = 10";
 const TRACE: &str = "workload = 'measure/trace.csv'\ntrace_operations = 4";
+const SITES: &str = "sites = 'a,b'\nround_trips = 'a/b=1'";
 const CHURN: &str = "value_bytes = 30000\nsegment_bytes = 65536\ngarbage_bytes = 65536\n\
     duration_ms = 150";
 
@@ -58,6 +59,12 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("client_side", "'majority'", ""),
     ("node_rate_shares", "[1, 1, 1, 1, 0.5]", "rate_mbit = 100"),
     ("node_delays_ms", "[0, 0, 0, 0, 1]", ""),
+    ("sites", "'north-europe,west-europe'", ""),
+    ("leader_site", "'b'", SITES),
+    ("client_site", "'b'", SITES),
+    ("round_trips", "'a/b=2'", SITES),
+    ("max_window_bytes", "3000", "value_bytes = 30000\ndelay_ms = 1"),
+    ("max_in_flight_bytes", "1", ""),
     ("node_disk_delays_ms", "[0, 0, 0, 0, 1]", ""),
     ("disk_tail_percent", "50", "disk_tail_percent = 10\ndisk_tail_ms = 1"),
     ("disk_tail_ms", "2", "disk_tail_percent = 10\ndisk_tail_ms = 1"),

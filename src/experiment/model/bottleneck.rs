@@ -5,7 +5,7 @@ use super::remarks::fell_behind;
 use super::result::{NodeResources, PhaseResult, TrialResult};
 use super::trial::{Parameters, PlacementKind, TrialKind};
 use distkv_bench::{Phase, nearest_count};
-use distkv_core::config::Limits;
+use distkv_core::config::{InFlightLimit, Limits};
 use distkv_core::netem::LinkModel;
 use distkv_core::resources::WINDOW_WAIT_NANOS;
 
@@ -13,6 +13,9 @@ use distkv_core::resources::WINDOW_WAIT_NANOS;
 #[doc(hidden)]
 pub const LIMITED_BY: &str = "limited by ";
 const NOT_IDENTIFIED: &str = "limit not identified";
+const CORES: &str = "limited by the cores";
+const LINKS_AND_CORES: &str = "limited by the links and the cores";
+const DISK: &str = "limited by the disk";
 /// Cores of the machine that a simulation's nodes share.
 pub(crate) const SHARED_CORES: u32 = 2;
 /// From this use on, a resource is a limit.
@@ -30,18 +33,52 @@ pub fn limit(result: &TrialResult) -> Option<&'static str> {
     let is_full = |share: Option<f64>| share.is_some_and(|share| share >= FULL);
     Some(match () {
         () if is_served => "limited by the offered load",
-        () if link >= FULL && cores >= FULL => "limited by the links and the cores",
+        () if link >= FULL && cores >= FULL => LINKS_AND_CORES,
         () if link >= FULL => of_link,
-        () if cores >= FULL => "limited by the cores",
+        () if cores >= FULL => CORES,
         // Other stores tell nothing of their waiting.
         () if !trial.measures_distkv() => NOT_IDENTIFIED,
-        () if disk_share(run).is_some_and(|share| share >= 0.5) => "limited by the disk",
+        () if disk_share(run).is_some_and(|share| share >= 0.5) => DISK,
+        () if is_full(simulated_disk_share(&trial, run)) => DISK,
         () if is_full(window_share(&trial, run)) => "limited by the send windows",
         () if is_full(in_flight_share(&trial, run)) => "limited by the bytes in flight",
         () if trial.kind == TrialKind::Capacity => "limited by the latency objective",
         () if is_full(round_trip_share(&trial, run)) => "limited by the round trips",
         () => NOT_IDENTIFIED,
     })
+}
+
+/// True for a simulated run whose speed follows from the costs of cores and disk, and not from the
+/// network. Without loss, that is also so if it stays below half of what the network allows.
+pub(super) fn rests_on_costs(result: &TrialResult) -> bool {
+    let (trial, run) = (result.trial.parameters(), result.phase(Phase::Run));
+    let Some(run) = run.filter(|_| result.provenance.simulated && trial.faults.is_empty()) else {
+        return false;
+    };
+    let has_network = trial.link_model().is_some() || trial.round_trip_seconds(1.0) > 0.0;
+    let is_lossless = trial.loss_percent + trial.client_loss_percent <= 0.0;
+    // Few clients cannot fill the links, because each waits for its own bytes.
+    let waited_ms = trial.least_latency_ms(trial.put_share() > 0.0).filter(|_| {
+        trial.put_share().fract() == 0.0 && trial.offered_rate() <= 0.0 && trial.clients_max == 0
+    });
+    let of_clients = waited_ms.map_or(f64::INFINITY, |ms| 1e3 * f64::from(trial.clients) / ms);
+    let reached =
+        bound_ops_per_s(result).map(|most| run.throughput_ops_per_s / most.min(of_clients));
+    match limit(result) {
+        _ if !has_network => true,
+        Some(CORES | LINKS_AND_CORES | DISK) => reached.is_none_or(|share| share < FULL),
+        Some(NOT_IDENTIFIED) if trial.max_window_bytes + trial.max_in_flight_bytes > 0 => false,
+        Some(NOT_IDENTIFIED) => is_lossless && reached.is_some_and(|share| share < 0.5),
+        Some(_) | None => false,
+    }
+}
+
+/// The use of the busiest disk in virtual time.
+fn simulated_disk_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
+    let written = run.nodes.iter().map(|node| node.bytes_written);
+    let bytes =
+        if trial.placement == PlacementKind::Shared { written.sum() } else { written.max()? };
+    Some(bytes as f64 * trial.costs?.sync_byte_ns / 1e9 / run.seconds)
 }
 
 /// What a note names as the limit; None for any other note.
@@ -53,18 +90,29 @@ pub fn limit_words(note: &str) -> Option<&str> {
 /// The greatest share of the time for which a node had data to send, but no room in the windows.
 fn window_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
     let nodes = || run.nodes.iter().filter(|process| process.role == quantity::NODE);
-    let peers = if trial.is_relayed() { 1 } else { nodes().count().saturating_sub(1).max(1) };
+    let followers = nodes().count().saturating_sub(1).max(1);
+    let peers =
+        if trial.is_relayed() { 1 } else { trial.blocking_followers().unwrap_or(followers) };
     let waited = nodes().filter_map(|node| node.count(WINDOW_WAIT_NANOS)).max()? as f64 / 1e9;
     Some(waited / run.seconds / peers as f64)
 }
 
 /// The mean use of the leader's room for values that are not chosen yet, by Little's law. None unless
-/// the clients have more values than fit. Virtual time has no stages: a value stays for a round trip.
+/// the clients have more values than fit. Virtual time has no stages: a value stays for a round trip
+/// and its time on the links.
 fn in_flight_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
     let stages = [quantity::STAGE_WIRE_US, quantity::STAGE_SYNC_US, quantity::STAGE_QUORUM_US];
     let staged = stages.iter().filter_map(|stage| run.numbers.get(*stage)).sum::<f64>() / 1e6;
-    let seconds = staged.max(trial.round_trip_seconds(1.0) - 2e-3 * trial.client_delay_ms);
-    let room = (Limits::default().in_flight_bytes as u64).max(trial.value_bytes);
+    let seconds = staged.max(trial.quorum_seconds() + trial.link_seconds(1.0, 0.0));
+    let usual = Limits::default().in_flight_bytes as u64;
+    let is_long = trial.quorum_seconds() >= InFlightLimit::LONG_PATH.as_secs_f64();
+    let room = match trial.max_in_flight_bytes {
+        0 if is_long => usual * InFlightLimit::GROWTH_MAX as u64,
+        0 => usual,
+        most if is_long => most,
+        most => most.min(usual),
+    };
+    let room = room.max(trial.value_bytes);
     let bytes = run.user_bytes_written as f64 / run.seconds * seconds;
     (trial.sessions() as u64 * trial.value_bytes > room).then(|| bytes / room as f64)
 }
@@ -192,7 +240,9 @@ mod tests {
         };
         assert_eq!(limit_of(far(8), 90, 0, 0), "the round trips");
         assert_eq!(limit_of(far(8), 40, 0, 0), "not identified");
-        assert_eq!(limit_of(far(256), 1400, 0, 0), "the bytes in flight");
+        assert_eq!(limit_of(far(256), 1400, 0, 0), "not identified");
+        let bounded = Parameters { max_in_flight_bytes: 8 << 20, ..far(256) };
+        assert_eq!(limit_of(bounded, 1400, 0, 0), "the bytes in flight");
         assert_eq!(limit_of(far(256), 700, 1, 0), "the send windows");
         assert_eq!(limit_of(far(256), 700, 1, 120_000_000), "a follower's link");
     }

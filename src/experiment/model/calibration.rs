@@ -66,6 +66,13 @@ impl Calibration {
         Ok(read)
     }
 
+    /// The machine and the day of its measurement, in words.
+    pub(crate) fn origin(&self) -> String {
+        let Provenance { cpu_model, cores, started_at, .. } = &self.machine;
+        let day = started_at.split('T').next().unwrap_or_default();
+        format!("{cpu_model} with {cores} cores, calibrated on {day}")
+    }
+
     /// The greatest and the median error of simulated throughput, relative to the measured one.
     pub fn throughput_errors(&self) -> (f64, f64) {
         let error = |point: &CalibrationPoint| {

@@ -13,6 +13,7 @@ pub mod remarks;
 pub mod result;
 #[doc(hidden)]
 pub mod sample;
+pub mod sites;
 pub(crate) mod spelling;
 pub mod stats;
 pub mod steady;

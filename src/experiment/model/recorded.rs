@@ -62,7 +62,8 @@ impl Parameters {
 }
 
 /// The named counters of nodes. A test with real nodes checks that none is missing.
-const COUNTERS: [&str; 30] = [
+const COUNTERS: [&str; 31] = [
+    distkv_core::resources::BYTES_BETWEEN_SITES,
     "elections_won",
     "campaigns",
     "garbage_datagrams",

@@ -1,7 +1,7 @@
 //! Remarks on valid trials: facts that a reader of their numbers must know.
 
-use super::bottleneck::bound_ops_per_s;
 pub use super::bottleneck::{LIMITED_BY, limit, limit_words};
+use super::bottleneck::{bound_ops_per_s, rests_on_costs};
 use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
@@ -42,6 +42,11 @@ pub const BEYOND_BOUND: &str = "beyond the bound of arithmetic";
 /// Operations of a trace failed, or reads had other answers than in the trace.
 #[doc(hidden)]
 pub const UNLIKE_TRACE: &str = "answers differ from the trace";
+/// More was acknowledged than the links can bring to all nodes, of which some are meant to be slow.
+const LAGGING_NODE: &str = "a slow node fell behind";
+/// A simulated trial was not limited by its network, and so depends on the modelled cores and disk.
+#[doc(hidden)]
+pub const NO_PREDICTION: &str = "no prediction";
 /// The time line has too few intervals to tell a drift from chance.
 #[doc(hidden)]
 pub const NOT_JUDGED: &str = "drift not judged";
@@ -93,12 +98,12 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     let is_at_limit =
         config.clients_max > config.clients && 2.0 * found > f64::from(config.clients_max);
     let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
+    let is_beyond = bound_ops_per_s(result)
+        .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most);
     let all = [
-        (
-            bound_ops_per_s(result)
-                .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most),
-            BEYOND_BOUND,
-        ),
+        (is_beyond && !config.has_unequal_nodes(), BEYOND_BOUND),
+        (is_beyond && config.has_unequal_nodes(), LAGGING_NODE),
+        (rests_on_costs(result), NO_PREDICTION),
         (unlike_trace(result) > 0, UNLIKE_TRACE),
         (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
         (has(quantity::FAULTS_NOT_DONE), NOT_DONE),

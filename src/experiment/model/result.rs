@@ -20,6 +20,10 @@ pub const SET_ASIDE: &str = "invalid";
 /// Folder of a results directory for valid results that were measured anew on request.
 pub const REPLACED: &str = "replaced";
 
+/// The key in [`Provenance::crate_versions`] for the origin of a simulated trial's costs.
+#[doc(hidden)]
+pub const CALIBRATION_KEY: &str = "calibration";
+
 /// The name of the only phase of a trial of kind `codec`.
 pub(crate) const LIBRARY_PHASE: &str = "library";
 
@@ -64,7 +68,8 @@ pub struct Provenance {
     /// Digest of all source files of the build; missing in older results.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
-    /// Versions of this crate and of those whose speed matters.
+    /// Versions of this crate and of those whose speed matters. In a simulated trial, `calibration`
+    /// names the machine and the day of its costs.
     pub crate_versions: BTreeMap<String, String>,
     /// Version and flags of the compiler, or null if it was unknown at build time. Older results lack
     /// the flags.

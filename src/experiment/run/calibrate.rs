@@ -18,7 +18,8 @@ use std::path::Path;
 use std::time::Duration;
 
 /// The trials to which costs are fitted: small and large values, few and many clients, replication
-/// and erasure coding.
+/// and erasure coding. Only trials that differ in the length of datagrams tell their cost from that of
+/// their bytes.
 pub fn trials(duration: Duration) -> Vec<TrialConfig> {
     let mut all = Vec::new();
     for value_bytes in [512, 8192, 65_536, 524_288] {
@@ -38,7 +39,9 @@ pub fn trials(duration: Duration) -> Vec<TrialConfig> {
             }
         }
     }
-    all
+    let is_fragmented = |trial: &&TrialConfig| trial.value_bytes > 8192 && trial.clients < 32;
+    let short = |trial: &TrialConfig| TrialConfig { datagram_bytes: 1472, ..trial.clone() };
+    [all.clone(), all.iter().filter(is_fragmented).map(short).collect()].concat()
 }
 
 /// Measures this machine: the disk under `dir` and wake-ups directly, and the CPU costs with real
@@ -96,12 +99,12 @@ fn describe(
     run: &PhaseResult,
     kind: &str,
 ) -> String {
-    let TrialConfig { policy, value_bytes, clients, .. } = config;
+    let TrialConfig { policy, value_bytes, clients, datagram_bytes, .. } = config;
     let (rate, p50) = (run.throughput_ops_per_s, p50_ms(run));
     let number = index + 1;
     format!(
-        "[{number}/{count}] {kind}: {policy} {value_bytes} B, {clients} clients: {rate:.0} op/s, \
-         p50 {p50:.2} ms"
+        "[{number}/{count}] {kind}: {policy} {value_bytes} B in datagrams of {datagram_bytes} B, \
+         {clients} clients: {rate:.0} op/s, p50 {p50:.2} ms"
     )
 }
 

@@ -10,6 +10,7 @@ use crate::machine::suspension::{SUSPENDED, watched};
 use crate::machine::{guard, provenance};
 use crate::measure::TrialLauncher;
 use crate::model::error::TrialError;
+use crate::model::result::CALIBRATION_KEY;
 use crate::model::result::{
     Provenance, REPLACED, SCHEMA_VERSION, SET_ASIDE, TrialOutcome, TrialResult,
 };
@@ -17,6 +18,7 @@ use crate::model::trial::store::StoreKind;
 use crate::model::trial::{Parameters, Trial, TrialTarget};
 use crate::model::{quantity, steady};
 use crate::results::atomic_file::{check_writable, write_atomically};
+use crate::spec::kept;
 use distkv_bench::{CancelFlag, Phase};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -301,13 +303,18 @@ impl<'a> Runner<'a> {
 
     fn result(&self, trial: &Trial, mut outcome: TrialOutcome, started_at: &str) -> TrialResult {
         steady::note(&trial.parameters(), &mut outcome.phases);
-        let provenance = Provenance {
+        let mut provenance = Provenance {
             durability: trial.parameters().durability.clone(),
             simulated: trial.parameters().target == TrialTarget::Sim,
             store_version: trial.parameters().external_store().and_then(StoreKind::version),
             started_at: started_at.to_owned(),
             ..self.machine.clone()
         };
+        if let Some(costs) = trial.parameters().costs {
+            let own = kept::calibrations(self.out).into_iter().find(|one| one.costs == costs);
+            let origin = own.map_or("an unknown machine".to_owned(), |one| one.origin());
+            provenance.crate_versions.insert(CALIBRATION_KEY.to_owned(), origin);
+        }
         TrialResult {
             schema_version: SCHEMA_VERSION,
             id: trial.id(),

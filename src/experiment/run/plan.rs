@@ -68,16 +68,34 @@ impl Plan {
     /// Plans `request`, and writes nothing. Trials for which `decides_claim` holds may get more
     /// repeats. `notice` gets what the user should know beside the plan.
     pub fn new(
-        mut request: Request,
+        request: Request,
         decides_claim: impl Fn(&Trial) -> bool,
         notice: &dyn Fn(&str),
     ) -> Result<Self, PlanError> {
-        let ((files, catalogue), mut overrides) = (request.chosen()?, Overrides::default());
+        let (mut files, catalogue) = request.chosen()?;
+        let plan = Self::of_files(request, (files.clone(), &catalogue), &decides_claim, notice)?;
+        let kept = files.iter_mut().map(|file| file.keep_costs(&plan.existing));
+        if plan.request.fresh || kept.filter(|is_kept| *is_kept).count() == 0 {
+            return Ok(plan);
+        }
+        notice(
+            "virtual time keeps the earlier costs of this folder; --fresh takes the present ones",
+        );
+        Self::of_files(plan.request, (files, &catalogue), &decides_claim, &|_| ())
+    }
+
+    fn of_files(
+        mut request: Request,
+        (files, catalogue): (Vec<Experiment>, &Catalogue),
+        decides_claim: &dyn Fn(&Trial) -> bool,
+        notice: &dyn Fn(&str),
+    ) -> Result<Self, PlanError> {
+        let mut overrides = Overrides::default();
         let path = &request.experiments;
         if !crate::spec::folder::resolved(path).exists() && path != Path::new(USUAL) {
             notice(&format!("{}: not found; using the built-in experiments", path.display()));
         }
-        let open = files.iter().filter(|file| request.is_open(&file.id, &catalogue));
+        let open = files.iter().filter(|file| request.is_open(&file.id, catalogue));
         let mut open: BTreeSet<String> = open.map(|file| file.id.clone()).collect();
         let experiments =
             files.iter().map(|file| request.applied(file, open.contains(&file.id), &mut overrides));
@@ -141,7 +159,7 @@ impl Plan {
             whole,
             is_list: false,
         };
-        plan.note_wanted(&catalogue);
+        plan.note_wanted(catalogue);
         plan.check_budget()?;
         Ok(plan)
     }
@@ -434,7 +452,8 @@ mod tests {
 
     #[test]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
-        assert_eq!(Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1)), [3; 20]);
+        let repeats = Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1));
+        assert_eq!(repeats, [[3; 21].as_slice(), &[1]].concat());
         let usual = chosen("quick", &[], &[]);
         let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);

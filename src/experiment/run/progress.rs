@@ -135,8 +135,8 @@ fn names(trials: &[Trial]) -> Vec<String> {
             }
             (_, Some(name)) if name.is_empty() || name == system => None,
             (_, Some(name)) if key == "workload" => Some(format!("workload {name}")),
-            (_, Some(name)) => Some(name.to_owned()),
-            (row, None) => row.caption_text(value),
+            (_, Some(name)) if !key.contains("site") => Some(name.to_owned()),
+            (row, Some(_) | None) => row.caption_text(value),
         });
         Vec::from_iter([system.clone()].into_iter().chain(words.filter(|words| !words.is_empty())))
             .join(", ")
@@ -158,7 +158,8 @@ fn system(point: &Parameters) -> String {
 }
 
 /// Parameters that the system's name tells, that only tune a trial, or that are too long for a line.
-const UNNAMED: [&str; 14] = [
+const UNNAMED: [&str; 15] = [
+    "round_trips",
     "policy",
     "code",
     "nodes",

@@ -6,6 +6,7 @@
 use super::points::{DATA_BYTES, RECORDS_MAX, keys_of_files};
 use super::{SpecError, unknown_key};
 use crate::model::parameters::{Parameter, Parameters};
+use crate::model::sites::site_list;
 use distkv_bench::units::{self, Unit};
 use std::collections::BTreeSet;
 
@@ -59,7 +60,8 @@ impl Assignment {
                 values.push(value);
             }
         }
-        Ok(Self { text: format!("{key}={}", texts.join(",")), key, values })
+        let list = texts.join(if key == SITES { ";" } else { "," });
+        Ok(Self { text: format!("{key}={list}"), key, values })
     }
 }
 
@@ -69,6 +71,10 @@ fn items(key: &str, written: &str) -> Vec<String> {
         Parameters::default().by_name().get(key).is_some_and(|default| default.is_array());
     if is_array && written.starts_with(|first: char| first.is_ascii_digit()) {
         return vec![format!("[{written}]")];
+    }
+    if key == SITES {
+        // Each item is a list itself.
+        return written.split(';').map(str::to_owned).collect();
     }
     if is_array || Parameter::named(key).is_verbatim || key == REPEATS {
         return vec![written.to_owned()];
@@ -103,6 +109,8 @@ fn typed(key: &str, written: &str) -> Result<toml::Value, String> {
     }
 }
 
+pub(super) const SITES: &str = "sites";
+
 /// Key for the number of repeats of every trial. It is set like a parameter, but is not one.
 pub(super) const REPEATS: &str = "repeats";
 
@@ -136,10 +144,14 @@ fn name_by_unit(key: &str, written: &str, known: &BTreeSet<String>) -> Option<St
     })
 }
 
-/// The number in the unit of the parameter `key`, if `written` is one with a unit that fits.
+/// The number in the unit of the parameter `key`, if `written` is one with a unit that fits. Sites get
+/// their one spelling.
 fn in_own_unit(key: &str, written: &str) -> Option<toml::Value> {
     if Parameter::named(key).is_count || key == RECORDS_MAX {
         return units::count(written).map(|count| shortest(count as f64));
+    }
+    if key == SITES || key.ends_with("_site") {
+        return Some(site_list(written).into());
     }
     let (_, unit) = UNITS.iter().find(|(ending, _)| key.ends_with(ending))?;
     unit.read(&written.replace('_', "")).map(shortest)

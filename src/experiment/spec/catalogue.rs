@@ -35,6 +35,10 @@ pub struct Entry {
     #[doc(hidden)]
     #[serde(default)]
     pub is_beside_thesis: bool,
+    /// The same for the latencies of the FlexRaft paper.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub is_beside_flexraft: bool,
     /// If given, its answer counts the ratios that are within this share of 1.
     #[doc(hidden)]
     pub tolerance: Option<f64>,

@@ -24,6 +24,7 @@ struct ExperimentFile {
     claims: Option<Vec<toml::Table>>,
     figures: Option<Vec<PanelledFigure>>,
     beside_thesis: Option<bool>,
+    beside_flexraft: Option<bool>,
     tolerance: Option<f64>,
     profile: Option<BTreeMap<String, ProfileBlock>>,
 }
@@ -84,6 +85,7 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         claims: file.claims.unwrap_or_default(),
         panels,
         is_beside_thesis: file.beside_thesis == Some(true),
+        is_beside_flexraft: file.beside_flexraft == Some(true),
         tolerance: file.tolerance,
         has_figures: file.figures.is_some(),
         repeats: file.repeats,

@@ -7,6 +7,7 @@
 
 use super::folder::{CALIBRATION_FILE, USUAL, folder_of, resolved};
 use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
+use crate::model::calibration::Calibration;
 use crate::model::trial::{CALIBRATION, Parameters, Trial};
 use crate::results::atomic_file::{ResultError, write_atomically};
 
@@ -58,6 +59,10 @@ pub(crate) fn write(
             fs::read(folder_of(given).join(name)).unwrap_or(built_in.into()),
         );
     }
+    let copy = Calibration::read(&to.join(CALIBRATION_FILE));
+    if copy.is_ok_and(|copy| trials.iter().any(|trial| trial.config.costs == Some(copy.costs))) {
+        files.remove(CALIBRATION_FILE);
+    }
     let earlier = Experiment::all_in(&to).unwrap_or_default();
     let earlier = || earlier.iter().filter(|one| Path::new(&one.file).starts_with(&to));
     for one in
@@ -72,6 +77,9 @@ pub(crate) fn write(
         let built_in = || Some(BUILT_IN.iter().find(|known| known.0 == one.file)?.1.into());
         let text = Path::new(&one.file).is_file().then(|| fs::read(&one.file).ok()).flatten();
         files.extend(text.or_else(built_in).map(|text| (name + ".toml", text)));
+        for (name, text) in one.files_of_round_trips() {
+            files.insert(workload_file(name), serde_json::json!(text).to_string().into());
+        }
     }
     for workload in trials.iter().filter_map(|trial| trial.parameters().workload_file) {
         files.insert(
@@ -129,6 +137,14 @@ pub(super) fn has_workload_of(out: &Path, point: &Parameters) -> bool {
             read(&folder.path().join(workload_file(&point.workload))).ok() == point.workload_file
         }
     })
+}
+
+/// The calibrations of which the folder `out` has copies, and the built-in one.
+pub(crate) fn calibrations(out: &Path) -> Vec<Calibration> {
+    let folders = fs::read_dir(out.join(FOLDER)).into_iter().flatten().flatten();
+    let copies =
+        folders.flat_map(|folder| Calibration::read(&folder.path().join(CALIBRATION_FILE)));
+    copies.chain(Calibration::built_in()).collect()
 }
 
 /// Reads the copy of a workload or of a trace.

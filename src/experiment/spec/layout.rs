@@ -39,7 +39,9 @@ impl Layout {
         let counts = BTreeMap::from_iter(names.iter().map(|key| (key.as_str(), count(&[key]))));
         let mut varying = Vec::from_iter(counts.keys().copied().filter(|key| counts[key] > 1));
         varying.sort_by_key(|key| {
-            (asked_x != Some(key), !is_written(key), !is_continuous(key), Reverse(counts[key]))
+            // A trial has only the round trips of its sites, which name it better.
+            let is_derived = !is_written(key) || *key == super::sites::ROUND_TRIPS;
+            (asked_x != Some(key), is_derived, !is_continuous(key), Reverse(counts[key]))
         });
         let size = if is_written("nodes") && !is_written("code") && counts["nodes"] > 1 {
             "nodes"

@@ -6,6 +6,7 @@
 
 pub(super) mod assignment;
 pub mod catalogue;
+mod costs;
 mod defaults;
 pub mod figure;
 mod file;
@@ -21,6 +22,7 @@ pub mod panel;
 mod points;
 #[doc(hidden)]
 pub mod recorded;
+mod sites;
 pub(crate) mod sweep;
 pub(crate) mod traces;
 pub(super) mod values;
@@ -32,7 +34,6 @@ pub use crate::old_names::record::seedless;
 use assignment::{Assignment, REPEATS};
 use catalogue::Entry;
 use distkv_core::rng::Rng;
-use distkv_sim::timed::Costs;
 use distkv_store::system::quoting::one_line;
 use figure::FigureSpec;
 use serde::Deserialize;
@@ -233,16 +234,6 @@ impl Experiment {
             self.cases = profile.cases;
         }
         Ok(self)
-    }
-
-    /// Sets the costs of virtual time, unless the file sets them.
-    pub(super) fn calibrate(&mut self, costs: &Costs) -> Result<(), SpecError> {
-        let value = toml::Value::try_from(costs).map_err(|error| SpecError::Value {
-            file: self.id.clone(),
-            reason: format!("costs: {error}"),
-        })?;
-        self.fixed.entry("costs".to_owned()).or_insert(value);
-        Ok(())
     }
 
     /// Overrides one parameter with `key=value`, which ends its axis, or with `key=one,two`, which

@@ -77,6 +77,7 @@ impl Experiment {
     /// The trial of one combination, which may still be impossible.
     pub(super) fn point(&self, mut table: Values) -> Result<Parameters, String> {
         complete_cluster(&mut table);
+        self.complete_sites(&mut table)?;
         let name = table.get("workload").and_then(Value::as_str).unwrap_or_default().to_owned();
         let number = |key: &str| serde_json::json!(table.get(key));
         let operations = number("trace_operations").as_u64().unwrap_or(0);
@@ -167,6 +168,7 @@ fn complete_links(config: &mut Parameters, table: &Values) {
         "client_loss_percent",
         "client_delay_ms",
         "node_delays_ms",
+        "sites",
     ];
     let mut actions = config.faults.iter().flat_map(|step| step.action.parse());
     let is_emulated = config.link_model().is_some()

@@ -75,6 +75,21 @@ impl Fault {
     }
 }
 
+/// The commands that bring a change of the whole network to `node`, and keep unequal nodes so.
+pub(super) fn commands_of(
+    trial: &Parameters,
+    node: NodeId,
+    command: &NetemCommand,
+) -> Vec<NetemCommand> {
+    let rate_mbit = command.rate_mbit.map(|rate| rate * trial.rate_share(node.0.into()));
+    let delay_ms = command.delay_ms.filter(|_| !trial.node_delays_ms.is_empty());
+    let delays = (0..trial.nodes).filter(|peer| *peer != node.0).filter_map(|peer| {
+        let delay_ms = Some(delay_ms? + trial.node_delay_ms(node.0) + trial.node_delay_ms(peer));
+        Some(NetemCommand { to: vec![peer], delay_ms, ..NetemCommand::default() })
+    });
+    [NetemCommand { rate_mbit, ..command.clone() }].into_iter().chain(delays).collect()
+}
+
 fn change_of_policy(policy: NamedPolicy, code: Code) -> (ClusterFault, String) {
     let admin =
         Admin::Policy { policy: policy.family(), k: code.k(), m: code.m(), hybrid_bytes: None };

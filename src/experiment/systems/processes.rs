@@ -4,7 +4,7 @@
 //! killed when it goes out of scope.
 
 use super::balancers::Balancers;
-use super::faults::ClusterFault;
+use super::faults::{ClusterFault, commands_of};
 use super::{Rest, TestedStore, Used};
 use crate::hosts::{Cluster, Generators, Sessions, Site};
 use crate::model::error::{TrialError, failed};
@@ -44,6 +44,7 @@ pub(crate) struct ProcessStore {
 #[derive(Debug)]
 pub(crate) struct ProcessPlan {
     pub nice: u8,
+    pub leader: u8,
     pub front: Front,
     pub balancers: u8,
     pub connections: u32,
@@ -62,6 +63,7 @@ impl ProcessPlan {
         let Parameters { nice, front, balancers, connections, generators, .. } = *trial;
         Self {
             nice,
+            leader: trial.leader(),
             front,
             balancers,
             connections,
@@ -90,7 +92,7 @@ impl ProcessStore {
         let mut cluster = site.start(config, plan.nice, dir).map_err(failed)?;
         cluster.wait_for_leader(START_TIMEOUT).map_err(failed)?;
         let mut operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
-        let_lead(trial.leader(), &mut operator)?;
+        let_lead(plan.leader, &mut operator)?;
         plan.cold_pause.map_or(Ok(()), |pause| cluster.keep_cold(pause))?;
         let program = site.executable().filter(|_| plan.front == Front::Balancer);
         let start = |program| Balancers::start(program, &plan, dir.join(CLUSTER_FILE));
@@ -277,7 +279,10 @@ impl TestedStore for ProcessStore {
                 }
                 let mut nodes = self.cluster.nodes();
                 nodes.retain(|node| self.cluster.is_running(*node) && !self.paused.contains(node));
-                nodes.into_iter().try_for_each(|node| self.tell(node, &command))?;
+                for node in nodes {
+                    let own = commands_of(&trial, node, &command);
+                    own.iter().try_for_each(|command| self.tell(node, command))?;
+                }
             }
             ClusterFault::Ask(op) => {
                 self.operator.change(op).map_err(|error| error.to_string())?;
@@ -314,7 +319,7 @@ const ELECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Hands the leadership to the node `to`.
-fn let_lead(to: u8, operator: &mut Client) -> Result<(), TrialError> {
+pub fn let_lead(to: u8, operator: &mut Client) -> Result<(), TrialError> {
     let deadline = Instant::now() + LEAD_LIMIT;
     while Instant::now() < deadline {
         let statuses = operator.statuses().map_err(failed)?;

@@ -54,6 +54,8 @@ impl SimulatedStore {
         };
         target.cluster.set_read_from(trial.read_from);
         target.cluster.set_write_to(trial.write_to);
+        let (shares, delays_ms) = (trial.node_rate_shares.clone(), trial.node_delays_ms.clone());
+        target.cluster.set_unequal_nodes(shares, delays_ms);
         target.wait_for_leader()?;
         let mut store = Self { target, trial: trial.clone(), link, rate_mbit, killed: Vec::new() };
         store.let_lead(trial.leader())?;
@@ -295,13 +297,13 @@ pub(crate) fn timed_config(trial: &Parameters) -> Result<(TimedConfig, LogOption
     let slow_syncs = tables::slow_syncs(&cluster).map_err(failed)?;
     let log = tables::log_options(&cluster, NodeId(0)).map_err(failed)?;
     let (network, _) = tables::netem_config(&cluster).map_err(failed)?.unwrap_or_default();
-    // Unequal nodes are not simulated, so the link and the bandwidth of one node are those of all.
+    // A node's link to itself has none of the delays of unequal nodes.
     let node = member(0).address;
     let config = TimedConfig {
         cluster: Arc::new(cluster),
         transport,
         link: network.link_between(node, node).clone(),
-        rate_mbit: network.card_of(node).rate_mbit,
+        rate_mbit: network.card.rate_mbit,
         segment_bytes: log.segment_bytes,
         slow_syncs,
         costs: trial.costs.unwrap_or_default(),

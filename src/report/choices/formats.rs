@@ -136,7 +136,7 @@ fn wrapped(text: &str, width: usize) -> Vec<String> {
 
 const COLUMNS: usize = 100;
 /// The columns that a terminal can do without.
-const LEAST_NEEDED_FIRST: [&str; 17] = [
+const LEAST_NEEDED_FIRST: [&str; 21] = [
     "cost_of_gb_month",
     "cost_of_million",
     "yearly_loss",
@@ -148,6 +148,10 @@ const LEAST_NEEDED_FIRST: [&str; 17] = [
     "absent_nodes",
     "baseline",
     "p99_ms",
+    "kb_between_sites_per_op",
+    "least_get_ms",
+    "least_put_ms",
+    "data_survives_a_site",
     "get_p50_ms",
     "put_p50_ms",
     "throughput_within_percent",

@@ -4,6 +4,7 @@
 pub(crate) mod durability;
 mod formats;
 mod panels;
+mod sites;
 
 use crate::baseline::{self, Found};
 use crate::caption::number_text;
@@ -12,7 +13,7 @@ use crate::data::words;
 use crate::data::{ERROR_SHARE_BOUND, ERRORS, legend, notes_of, paired_ratio, parameter_text};
 use crate::metric::{Metric, error_share};
 use crate::quantity::{ALL_KINDS, LINK_USE_SHARE};
-use crate::remarks::{BEYOND_BOUND, NOT_JUDGED, limit_words};
+use crate::remarks::{BEYOND_BOUND, NO_PREDICTION, NOT_JUDGED, limit_words};
 use crate::result::TrialResult;
 
 use crate::table::{Column, Field, Table};
@@ -123,6 +124,12 @@ impl Choices {
                 }))
             }
         }
+        notes.extend(
+            (simulated > 0).then(|| ("p99_ms", "A simulated p99 is no prediction.".to_owned())),
+        );
+        let points = Vec::from_iter(rows.iter().map(|row| row.trials[0].trial.parameters()));
+        let has_sites = points.iter().any(|point| !point.sites.is_empty());
+        notes.extend(sites::notes(&points));
         let marks = BTreeSet::from_iter(rows.iter().flat_map(|row| notes_of(&row.trials)));
         let marks = Vec::from_iter(
             marks.into_iter().filter(|mark| limit_words(mark).is_none() && *mark != NOT_JUDGED),
@@ -137,9 +144,15 @@ impl Choices {
             has_own_prices.then_some("cost_of_gb_month"),
             has_own_prices.then_some("cost_of_million"),
             (disks != DiskFailures::default()).then_some("yearly_loss"),
+            has_sites.then_some("get_p50_ms"),
+            has_sites.then_some("put_p50_ms"),
         ];
         Some(Self {
-            asked: asked.into_iter().flatten().collect(),
+            asked: asked
+                .into_iter()
+                .flatten()
+                .chain(sites::COLUMNS.map(|column| column.0))
+                .collect(),
             experiment: experiment.id.clone(),
             table: table(&rows, &system, &conditions, experiment.baseline.as_deref()),
             notes,
@@ -242,8 +255,11 @@ fn table(
         })
     };
     let is_mixed = rows.iter().any(|row| matches!(apart(row), [Some(_), _, Some(_), _]));
+    let has_sites = rows.iter().any(|row| row.parameters["sites"] != "");
+    let is_apart = is_mixed || has_sites;
     let names =
-        names.chain(APART.map(|(name, heading, ..)| (name, if is_mixed { heading } else { "" })));
+        names.chain(APART.map(|(name, heading, ..)| (name, if is_apart { heading } else { "" })));
+    let names = names.chain(sites::COLUMNS.into_iter().filter(|_| has_sites));
     let columns = names.map(|(name, heading)| Column {
         name: name.to_owned(),
         heading: heading.replace('_', " "),
@@ -263,7 +279,11 @@ fn table(
         let mut fields = Vec::from_iter(conditions.iter().zip(&row.conditions).map(named));
         let mut notes = notes_of(&row.trials);
         let limit = notes.pop_if(|last| limit_words(last).is_some());
-        let marks = [(has_errors, ERRORS), (notes.contains(&BEYOND_BOUND), BEYOND_BOUND)];
+        let marks = [
+            (has_errors, ERRORS),
+            (notes.contains(&BEYOND_BOUND), BEYOND_BOUND),
+            (notes.contains(&NO_PREDICTION), NO_PREDICTION),
+        ];
         let marks = marks.iter().filter(|mark| mark.0);
         fields.push(Field::Text(
             marks.fold(row.name.clone(), |name, mark| format!("{name} ({})", mark.1)),
@@ -288,9 +308,22 @@ fn table(
             Field::Text(notes.join("; ")),
         ]);
         fields.extend(apart(row).map(number));
+        fields.extend(sites::fields(&row.trials).into_iter().filter(|_| has_sites));
         fields
     };
-    Table { columns: columns.collect(), rows: rows.iter().map(fields).collect() }
+    let mut table = Table { columns: columns.collect(), rows: rows.iter().map(fields).collect() };
+    move_behind(&mut table, "least_get_ms", "get_p50_ms");
+    move_behind(&mut table, "least_put_ms", "put_p50_ms");
+    table
+}
+
+/// Moves the column `name`, if there is one, behind an `earlier` one.
+fn move_behind(table: &mut Table, name: &str, earlier: &str) {
+    let place = |name: &str| table.columns.iter().position(|column| column.name == name);
+    if let (Some(before), Some(at)) = (place(earlier), place(name)) {
+        table.columns[before + 1..=at].rotate_right(1);
+        table.rows.iter_mut().for_each(|row| row[before + 1..=at].rotate_right(1));
+    }
 }
 
 const fn disk_note(is_steady: bool) -> &'static str {

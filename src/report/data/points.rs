@@ -5,8 +5,10 @@ use super::{ERROR_SHARE_BOUND, ERRORS, POOLED};
 use crate::bound::{Bound, bounds};
 use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::FigureSpec;
-use distkv_experiment::metric::{Metric, Unit, failed_share};
-use distkv_experiment::remarks::{BEHIND, BEYOND_BOUND, NOT_STARTED, limit_words, notes};
+use distkv_experiment::metric::{Metric, Statistic, Unit, failed_share};
+use distkv_experiment::remarks::{
+    BEHIND, BEYOND_BOUND, NO_PREDICTION, NOT_STARTED, limit_words, notes,
+};
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::stats::Estimate;
 use std::collections::BTreeMap;
@@ -44,7 +46,8 @@ pub struct Point {
     pub x_text: String,
     /// Estimate and interval.
     pub y: Estimate,
-    /// True if errors are above the bound, or if the load was not served in full.
+    /// True if errors are above the bound, if the load was not served in full, or if a simulated
+    /// number is no prediction.
     pub hollow: bool,
     /// Notes on the point for the reader.
     pub notes: Vec<&'static str>,
@@ -103,6 +106,9 @@ impl Points {
                 cell.values().map(|result| spec.y.slack(result)).fold(0.0, f64::max);
             let y = spec.y.estimate(&trials)?.with_slack(systematic_error);
             let mut notes = notes_of(&trials);
+            if is_tail(&spec.y) && trials.iter().any(|result| result.provenance.simulated) {
+                notes.insert(0, SIMULATED_TAIL);
+            }
             let hollow = notes.iter().any(|note| HOLLOW.contains(note));
             notes.extend(
                 trials.iter().any(|result| spec.y.lacks_operations(result)).then_some(POOLED),
@@ -131,7 +137,21 @@ impl Points {
 }
 
 /// The notes for which a point is drawn hollow.
-pub(crate) const HOLLOW: [&str; 4] = [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND];
+pub(crate) const HOLLOW: [&str; 6] =
+    [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND, NO_PREDICTION, SIMULATED_TAIL];
+/// Virtual time has none of the stalls that make the tail of a real machine.
+pub(crate) const SIMULATED_TAIL: &str = "simulated tail, which is no prediction";
+
+fn is_tail(metric: &Metric) -> bool {
+    matches!(metric.latency(), Some((_, Statistic::Percentile(percent))) if percent > 50.0)
+}
+
+impl Point {
+    /// False if operations failed or fell behind, or the numbers cannot be right.
+    pub(crate) fn is_served(&self) -> bool {
+        !self.notes.iter().any(|note| [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND].contains(note))
+    }
+}
 
 /// The notes of a point. One trial is enough for a mark, and its limit is that of most trials.
 pub(crate) fn notes_of(trials: &[&TrialResult]) -> Vec<&'static str> {

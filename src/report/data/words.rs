@@ -43,6 +43,7 @@ pub(super) fn panel_text(key: &str, value: &Value) -> String {
     let text = place_text(key, value);
     match value.as_f64() {
         Some(share) if key == "read_share" => format!("{} % reads", (share * 1e4).round() / 100.0),
+        None if key.ends_with("_site") => Parameter::named(key).caption_text(value).unwrap_or(text),
         _ if text.is_empty()
             || value.is_boolean()
             || value.is_number() && text.parse::<f64>().is_ok() =>
@@ -62,7 +63,7 @@ pub(crate) fn place_words(data: &FigureData, key: &str, value: &Value, text: &st
     let label = data.adjusted.x.label.as_ref().filter(|_| data.axes[0].key == key);
     match (key, condition(key, value), label) {
         (PERCENTILE, ..) => format!("at the percentile {text}"),
-        (crate::thesis::MEASURED_BY, ..) => format!("in {text}"),
+        (crate::published::MEASURED_BY, ..) => format!("in {text}"),
         ("value_bytes", ..) if data.origin.durability.is_empty() => {
             format!("with shards of {text}")
         }
@@ -127,9 +128,13 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
             || copies(&first.code).is_none()
             || **value != Parameters::default().backend
     });
-    let rest =
-        rest.map(|(key, value)| {
-            if value.is_number() { panel_text(key, value) } else { parameter_text(key, value) }
+    let rest = rest
+        .map(|(key, value)| {
+            if value.is_number() || key.ends_with("_site") {
+                panel_text(key, value)
+            } else {
+                parameter_text(key, value)
+            }
         })
         .filter(|part| !part.is_empty());
     Some(rest.fold(system, |name, part| {

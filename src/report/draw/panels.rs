@@ -99,7 +99,7 @@ pub(super) fn names(data: &FigureData) -> Vec<(String, String, bool)> {
         let key = data
             .keys
             .iter()
-            .find(|key| key.name == name && !crate::thesis::is_published(data, name));
+            .find(|key| key.name == name && !crate::published::is_published(data, name));
         let stands_for = key.map_or_else(|| name.to_owned(), SeriesKey::written);
         (name.to_owned(), stands_for, simulated)
     };

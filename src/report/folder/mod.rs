@@ -147,6 +147,9 @@ impl<'a> RunFolder<'a> {
             Some(path) => Definitions::read(path),
             None => Definitions::of_run(dir, &results, notice),
         })?;
+        for experiment in &mut defined.experiments {
+            experiment.keep_costs(&results);
+        }
         overrides.let_follow(&mut defined.experiments);
         let efforts = Efforts::read(dir)?;
         let mut folder =

@@ -4,6 +4,7 @@
 use super::claims::{ShownClaim, counted};
 use crate::caption::capitalised;
 use crate::data::FigureData;
+use crate::published::{flexraft, thesis};
 use crate::sentences;
 use distkv_experiment::effort::{Efforts, budget_text};
 use distkv_experiment::spec::Experiment;
@@ -40,7 +41,8 @@ impl<'a> Answered<'a> {
             let text = figures.first().map(|data| sentences::answer(data));
             let tolerance = catalogue.get(&one.id).and_then(|entry| entry.tolerance);
             let agreement = tolerance.and_then(|share| crate::agreement::findings(own(), share));
-            let text = crate::thesis::findings(own()).or(agreement).or(text);
+            let published = thesis::findings(own()).or_else(|| flexraft::findings(own()));
+            let text = published.or(agreement).or(text);
             let question = catalogue.question(&one.id).map(str::to_owned);
             let question = question.unwrap_or_else(|| format!("{}: {}.", one.id, one.title));
             Self { experiment: &one.id, question, text: text.unwrap_or_default(), figures, claims }

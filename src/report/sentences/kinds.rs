@@ -92,7 +92,8 @@ fn held(data: &FigureData, points: &Points, detail: Detail) -> String {
         Detail::Plain => amount_text(point.y.value(), data.metric.unit_kind()),
     };
     let text = |Series { name, points, .. }: &Series| {
-        let (served, rest) = points.split_at(points.iter().take_while(|one| !one.hollow).count());
+        let (served, rest) =
+            points.split_at(points.iter().take_while(|one| one.is_served()).count());
         let Some(last) = served.last() else {
             return Some(format!(
                 "the cluster with {name} does not serve {}",

@@ -144,6 +144,7 @@ fn lead(contest: &Contest<'_>) -> Option<String> {
     let all = standings.len();
     let clause = |(who, places): &(String, Vec<&str>)| match &places[..] {
         _ if all == 1 && contest.places().len() == 1 => who.clone(),
+        [_, _] if all == 2 && who == TIE => format!("{who} at either point"),
         [_, _] if all == 2 => format!("{who} at both points"),
         [place] => format!("{who} {place}").trim_end().to_owned(),
         _ if places.len() == all => format!("{who} at all {all} points"),

@@ -136,7 +136,7 @@ fn slow_links(rng: &mut Rng, scenario: &mut Scenario) {
     let queue_bytes = [64_000, 1_500_000, 1_500_000][pick(rng, 3)];
     let netem = toml::toml! { card = { queue_bytes = queue_bytes } };
     scenario.cluster.tables.insert("netem".to_owned(), netem.into());
-    Topology { model, client_link: None }.write_to(&mut scenario.cluster);
+    Topology { model, ..Topology::default() }.write_to(&mut scenario.cluster);
 }
 
 /// An operator who changes to a wide code, and so raises the prepare quorum.

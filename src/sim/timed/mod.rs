@@ -24,14 +24,14 @@ use distkv_core::client::{ClientConfig, ClientMachine, Completion, SubmitError};
 use distkv_core::config::{ClusterConfig, SyncThread};
 use distkv_core::kv::{NodeStatus, Op};
 use distkv_core::netem::{LinkConfig, Netem, Topology};
-use distkv_core::resources::NodeResources;
+use distkv_core::resources::{BYTES_BETWEEN_SITES, NodeResources};
 use distkv_core::rng::Rng;
 use distkv_core::storage::{LogOptions, LogUsage, SlowSyncs, SyncDelays};
 use distkv_core::time::{Duration, Instant};
 use distkv_core::transport::{Transmit, TransportConfig, TransportStats};
 use distkv_core::types::{Durability, NodeId, ReadMode};
 use machine::Machine;
-use network::{PartitionSides, network};
+use network::{PartitionSides, UnequalNodes, network};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::net::SocketAddr;
@@ -91,6 +91,7 @@ pub struct TimedCluster {
     parcels: BTreeMap<u64, (SocketAddr, Vec<Transmit>)>,
     parcels_made: u64,
     partition: PartitionSides,
+    unequal: UnequalNodes,
 }
 
 struct TimedNode {
@@ -193,8 +194,8 @@ impl TimedCluster {
             work: Work::default(),
         };
         let machines = vec![Machine::new(cores, &config.costs); machine_count];
-        let partition = PartitionSides::default();
-        let links = network(&config, &partition, (address, &client.link));
+        let (partition, unequal) = (PartitionSides::default(), UnequalNodes::default());
+        let links = network(&config, (&partition, &unequal), (address, &client.link));
         let mut netem = Netem::new(links, rng.next_u64()).with_topology(topology, None);
         netem.set_nodes(&by_address.keys().copied().collect::<Vec<_>>());
         Ok(Self {
@@ -209,6 +210,7 @@ impl TimedCluster {
             parcels: BTreeMap::new(),
             parcels_made: 0,
             partition,
+            unequal,
         })
     }
 
@@ -290,7 +292,10 @@ impl TimedCluster {
             let (cpu_seconds, turns) = (timed.cpu.as_secs_f64(), timed.iterations);
             // A deposed leader that is paused or cut off still believes that it leads.
             let leader = self.leader() == Some(timed.node.id);
-            Some(NodeResources { leader, cpu_seconds, turns, ..timed.node.resources()? })
+            let mut used = NodeResources { leader, cpu_seconds, turns, ..timed.node.resources()? };
+            let crossed = self.netem.bytes_between_sites(timed.node.address);
+            used.counts.extend(crossed.map(|bytes| (BYTES_BETWEEN_SITES.to_owned(), bytes)));
+            Some(used)
         };
         self.nodes.iter().filter_map(used).collect()
     }
@@ -345,16 +350,26 @@ impl TimedCluster {
     /// node.
     pub fn set_network(&mut self, link: LinkConfig, rate_mbit: f64) {
         (self.config.link, self.config.rate_mbit) = (link, rate_mbit);
-        let wanted =
-            network(&self.config, &self.partition, (self.client.address, &self.client.link));
+        let wanted = network(
+            &self.config,
+            (&self.partition, &self.unequal),
+            (self.client.address, &self.client.link),
+        );
         for link in &wanted.links {
             if let (Some(from), Some(to)) = (link.from, link.to) {
                 self.netem.set_link(from, to, link.link.clone());
             }
         }
         for timed in &self.nodes {
-            self.netem.set_card(timed.node.address, &wanted.card);
+            self.netem.set_card(timed.node.address, wanted.card_of(timed.node.address));
         }
+    }
+
+    /// Gives each node, by id, a share of the bandwidth and a delay on its links to other nodes.
+    #[doc(hidden)]
+    pub fn set_unequal_nodes(&mut self, rate_shares: Vec<f64>, delays_ms: Vec<f64>) {
+        self.unequal = UnequalNodes { rate_shares, delays_ms };
+        self.set_network(self.config.link.clone(), self.config.rate_mbit);
     }
 
     /// Lets nodes and client forget their congestion windows, as if the links were new.

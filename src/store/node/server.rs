@@ -429,6 +429,10 @@ impl Server {
         let mut all = self.driver.replica.counters();
         let dropped = self.socket.stats().datagrams_dropped;
         all.push(("dropped_datagrams", dropped, "Datagrams that the system did not take."));
+        all.extend(self.socket.bytes_between_sites().map(|bytes| {
+            let help = "Bytes sent to other emulated sites, or received from clients there.";
+            (distkv_core::resources::BYTES_BETWEEN_SITES, bytes, help)
+        }));
         all.extend(self.iterations.counters());
         all
     }

@@ -336,6 +336,11 @@ impl NodeSocket {
         self.emulated.as_mut().map(|emulated| &mut emulated.netem)
     }
 
+    /// The bytes that have crossed between emulated sites; None unless this node is at one.
+    pub(crate) fn bytes_between_sites(&self) -> Option<u64> {
+        self.emulated.as_ref()?.bytes_between_sites()
+    }
+
     /// Sends the queued datagrams, as far as the kernel accepts them.
     pub fn flush(&mut self) {
         while let Some(mut transmit) = self.queue.pop_front() {

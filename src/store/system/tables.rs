@@ -1,16 +1,16 @@
 //! Converts the free-form tables of a cluster file to the settings of the layers they belong to.
 //!
-//! `[transport]` is a [`TransportConfig`], whose `cluster_id` is the cluster's. `[netem]` is a
-//! [`NetemConfig`] with the additional keys `model`, `client_link`, `seed` and `allow_control`.
-//! `[storage]` has [`LogOptions`], the node's `reserve_bytes`, `direct_writes` and `sync_thread`, and
-//! `slow_syncs` for emulated slow disks.
+//! `[transport]` is a [`TransportConfig`], whose `cluster_id` is the cluster's, with the additional key
+//! `max_in_flight_bytes`. `[netem]` is a [`NetemConfig`] with the additional keys `model`,
+//! `client_link`, `sites`, `seed` and `allow_control`. `[storage]` has [`LogOptions`], the node's
+//! `reserve_bytes`, `direct_writes` and `sync_thread`, and `slow_syncs` for emulated slow disks.
 
 use super::keys::{KeyFileError, key_path, read_key_file};
 use super::names::look_up_member;
 use super::text;
 use distkv_core::coding::NamedBackend;
 pub use distkv_core::config::SLOW_SYNCS;
-use distkv_core::config::{ClusterConfig, Member, SyncThread};
+use distkv_core::config::{ClusterConfig, InFlightLimit, Member, SyncThread};
 use distkv_core::netem::{CardConfig, LinkConfig, LinkModel, LinkOverride, NetemConfig, Topology};
 use distkv_core::storage::{Durability, LogOptions, SlowSyncs};
 use distkv_core::transport::TransportConfig;
@@ -243,7 +243,7 @@ pub fn set_netem(cluster: &mut ClusterConfig, network: &NetemConfig, seed: u64) 
 /// # Errors
 /// [`TableError`] for an unknown key or an impossible value.
 pub fn transport_config(cluster: &ClusterConfig) -> Result<TransportConfig, TableError> {
-    let mut config: TransportConfig = parse(cluster, "transport", &[])?;
+    let mut config: TransportConfig = parse(cluster, "transport", &[InFlightLimit::KEY])?;
     config.cluster_id = cluster.cluster;
     let is_given = |table: &toml::Table| table.contains_key("datagram_bytes");
     let is_given =
@@ -257,6 +257,7 @@ pub fn transport_config(cluster: &ClusterConfig) -> Result<TransportConfig, Tabl
     }
     let problem = |problem: String| TableError { table: "transport", problem };
     config.validate().map_err(|error| problem(error.to_string()))?;
+    InFlightLimit::bound_of(cluster).map_err(problem)?;
     // A value travels whole between client and leader, with its key and header. Messages between
     // nodes are no longer than that, or than a page.
     let limits = &cluster.limits;
@@ -279,8 +280,8 @@ pub fn netem_config(cluster: &ClusterConfig) -> Result<Option<(NetemConfig, u64)
     let Some(table) = cluster.tables.get("netem").and_then(toml::Value::as_table) else {
         return Ok(None);
     };
-    let others = [["seed", ALLOW_CONTROL], Topology::KEYS];
-    let config: NetemConfig = parse(cluster, "netem", others.as_flattened())?;
+    let others = [&["seed", ALLOW_CONTROL][..], &Topology::KEYS].concat();
+    let config: NetemConfig = parse(cluster, "netem", &others)?;
     let problem = |problem: String| TableError { table: "netem", problem };
     config.validate().map_err(|error| problem(error.to_string()))?;
     let seed = natural(table, "netem", "seed", 1)?;

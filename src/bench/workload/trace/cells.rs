@@ -6,8 +6,9 @@ use std::ops::Range;
 /// As a delimiter, it stands for any run of blanks and tabs.
 pub(super) const BLANKS: u8 = b' ';
 
-#[derive(Default)]
-pub(super) struct Cells(Vec<Range<usize>>);
+/// The places of the cells in one line.
+#[derive(Debug, Default)]
+pub struct Cells(Vec<Range<usize>>);
 
 impl Cells {
     /// Finds the cells of `line`. After an error, these are the ones before it.
@@ -38,6 +39,7 @@ impl Cells {
         Ok(())
     }
 
+    /// The number of cells.
     pub const fn count(&self) -> usize {
         self.0.len()
     }
@@ -56,6 +58,7 @@ impl Cells {
         }
     }
 
+    /// The texts of all cells.
     pub fn iter<'a>(&self, line: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
         (0..self.count()).map(move |at| self.text(line, at, at))
     }

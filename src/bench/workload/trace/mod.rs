@@ -18,6 +18,7 @@ pub(crate) mod tally;
 mod tests;
 mod times;
 
+pub use cells::Cells;
 pub use facts::TraceFacts;
 
 use super::kinds::Phase;

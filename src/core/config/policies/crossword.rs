@@ -13,14 +13,21 @@ use crate::time::Duration;
 use crate::types::NODES_MAX;
 
 pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
-    pick_saving(input, payload_bytes, Duration::ZERO)
+    least_good(
+        input,
+        payload_bytes,
+        |bytes, needed| expected(input, bytes, needed),
+        |best| best.saturating_mul(GAIN_MIN.0) / GAIN_MIN.1,
+    )
 }
 
-/// As [`pick`], but further shards are sent only if they also save more than `saving_min`.
-pub(super) fn pick_saving(
+/// Picks the least c whose time is within the `bound` of the best one. `expected` is the time of so
+/// many acknowledgements, with so many bytes on their way to each node.
+pub(super) fn least_good(
     input: &PolicyInput<'_>,
     payload_bytes: usize,
-    saving_min: Duration,
+    expected: impl Fn(usize, usize) -> Duration,
+    bound: impl FnOnce(Duration) -> Duration,
 ) -> Pick {
     let code = input.epoch.code;
     let (k, least) = (code.k(), least_c(input, code));
@@ -30,11 +37,9 @@ pub(super) fn pick_saving(
     let shard_bytes = code.shard_bytes(input.in_flight_bytes + payload_bytes);
     let expected_with = |c: u8| {
         let needed = input.quorums.acks_needed(u32::from(k), u32::from(c)) as usize;
-        expected(input, usize::from(c) * shard_bytes, needed)
+        expected(usize::from(c) * shard_bytes, needed)
     };
-    let best = (least..=k).map(expected_with).min().unwrap_or(Duration::ZERO);
-    let bound = best.saturating_mul(GAIN_MIN.0) / GAIN_MIN.1;
-    let bound = bound.max(best.saturating_add(saving_min));
+    let bound = bound((least..=k).map(expected_with).min().unwrap_or(Duration::ZERO));
     let is_good = |c: &u8| expected_with(*c) <= bound;
     Pick { code, c: (least..=k).find(is_good).unwrap_or(least) }
 }

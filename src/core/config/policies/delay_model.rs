@@ -6,6 +6,7 @@
 //! flight with it. In a queue a short value waits as long as the long ones ahead of it, so over its
 //! own bytes the line would be flat just where the bandwidth is short.
 
+use super::quorum_times::{Answered, QuorumTimes};
 use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
 use std::collections::VecDeque;
@@ -14,6 +15,12 @@ use std::collections::VecDeque;
 #[derive(Clone, Debug)]
 pub(crate) struct DelayModel {
     fits: Vec<Fit>,
+    /// The times of one follower, of two, and so on.
+    quorums: Vec<QuorumTimes>,
+    /// The bytes that each node was sent in all.
+    sent_bytes: u64,
+    /// The faded mean of the payloads in flight that new values have found.
+    usual_load_bytes: usize,
     /// The latest proposals, by slot. Chosen ones stay, to measure the slower nodes.
     sent: VecDeque<Sent>,
     in_flight_bytes: usize,
@@ -29,6 +36,10 @@ struct Sent {
     total_bytes: usize,
     /// The nodes that have answered, or were sent it again: they are not measured any more.
     is_done_by: NodeSet,
+    /// The number of followers that were measured.
+    answers: usize,
+    /// The model's `sent_bytes` before this value, and with it.
+    within: [u64; 2],
 }
 
 /// Faded sums of bytes x and seconds y. `base` is the time without a queue, in seconds.
@@ -45,7 +56,15 @@ struct Fit {
 impl DelayModel {
     pub(crate) fn new(nodes: usize) -> Self {
         let fits = vec![Fit::default(); nodes];
-        Self { fits, sent: VecDeque::new(), in_flight_bytes: 0 }
+        let quorums = vec![QuorumTimes::default(); nodes];
+        Self {
+            fits,
+            quorums,
+            sent_bytes: 0,
+            usual_load_bytes: 0,
+            sent: VecDeque::new(),
+            in_flight_bytes: 0,
+        }
     }
 
     /// Notes a proposal of which each node is sent `bytes`.
@@ -57,7 +76,26 @@ impl DelayModel {
         }
         self.in_flight_bytes += bytes;
         let (total_bytes, is_done_by) = (self.in_flight_bytes, NodeSet::EMPTY);
-        self.sent.push_back(Sent { slot, at: now, bytes, total_bytes, is_done_by });
+        let within = [self.sent_bytes, self.sent_bytes + bytes as u64];
+        self.sent_bytes = within[1];
+        self.sent.push_back(Sent {
+            slot,
+            at: now,
+            bytes,
+            total_bytes,
+            is_done_by,
+            answers: 0,
+            within,
+        });
+    }
+
+    /// Notes the payloads in flight before a new value.
+    pub(crate) const fn handle_load(&mut self, bytes: usize) {
+        self.usual_load_bytes = (self.usual_load_bytes * 31 + bytes) / 32;
+    }
+
+    pub(crate) const fn usual_load_bytes(&self) -> usize {
+        self.usual_load_bytes
     }
 
     /// Notes that the value is chosen: what follows does not wait behind it.
@@ -79,10 +117,32 @@ impl DelayModel {
             return;
         };
         sent.is_done_by.insert(node);
-        let (bytes, took) = (sent.total_bytes, now.since(sent.at));
+        sent.answers += 1;
+        let (bytes, took, answers) = (sent.total_bytes, now.since(sent.at), sent.answers);
         if let Some(fit) = self.fits.get_mut(usize::from(node)) {
             fit.add(bytes, took);
         }
+        self.measure_quorum(now, slot, took, answers);
+    }
+
+    /// Measures the values that `answers` followers have now acknowledged without a gap. The last of
+    /// these answers was for `slot`, and `took` so long.
+    fn measure_quorum(&mut self, now: Instant, slot: Slot, took: Duration, answers: usize) {
+        let Some(quorum) = self.quorums.get_mut(answers - 1) else { return };
+        let from = |slot: Slot| self.sent.range(self.sent.partition_point(|one| one.slot < slot)..);
+        let mut open = from(quorum.next);
+        // A node that was away never answers for the values of that time.
+        if open.clone().next().is_some_and(|first| now.since(first.at) > took + GAP_MAX) {
+            open = from(slot);
+        }
+        for sent in open.take_while(|sent| sent.answers >= answers) {
+            quorum.add(now, Answered { slot: sent.slot, sent_at: sent.at, within: sent.within });
+        }
+    }
+
+    /// Notes the round trips to the followers without queues, the shortest first.
+    pub(crate) fn handle_round_trips(&mut self, round_trips: impl Iterator<Item = Duration>) {
+        self.quorums.iter_mut().zip(round_trips).for_each(|(quorum, time)| quorum.raise_base(time));
     }
 
     fn sent(&mut self, slot: Slot) -> Option<&mut Sent> {
@@ -95,6 +155,12 @@ impl DelayModel {
     pub(crate) fn expected(&self, node: u8, bytes: usize) -> Duration {
         let fit = self.fits.get(usize::from(node)).filter(|fit| fit.weight > 0.0);
         fit.map_or(Duration::ZERO, |fit| fit.at(bytes))
+    }
+
+    /// As [`Self::expected`], until the leader and `followers` have a value and all earlier ones.
+    pub(crate) fn expected_of_quorum(&self, followers: usize, bytes: usize) -> Duration {
+        let quorum = followers.checked_sub(1).and_then(|at| self.quorums.get(at));
+        quorum.map_or(Duration::ZERO, |quorum| quorum.expected(bytes))
     }
 }
 
@@ -130,10 +196,12 @@ impl Fit {
 }
 
 /// The factor by which samples fade: half of the weight is gone after about 70 more.
-const FADE: f64 = 0.99;
-const LONGEST_SECONDS: f64 = 3600.0;
+pub(super) const FADE: f64 = 0.99;
+pub(super) const LONGEST_SECONDS: f64 = 3600.0;
 /// The most proposals that are remembered.
-const SENT_MAX: usize = 1024;
+const SENT_MAX: usize = 4096;
+/// A value that so much later ones have overtaken is not waited for.
+const GAP_MAX: Duration = Duration::from_secs(1);
 
 #[cfg(test)]
 pub(crate) mod tests {
@@ -182,6 +250,18 @@ pub(crate) mod tests {
         }
         let expected = delays.expected(1, 30_000).as_secs_f64();
         assert!((expected / 0.03 - 1.0).abs() < 0.05, "{expected}");
+    }
+
+    #[test]
+    fn one_late_answer_delays_the_quorum_of_all_for_the_values_behind_it() {
+        let mut delays = DelayModel::new(3);
+        let at = |millis| Instant::ZERO + Duration::from_millis(millis);
+        (1..=4).for_each(|slot| delays.handle_proposed(at(0), Slot(slot), 1));
+        for (millis, node, slots) in [(20, 1, 1..=4), (20, 2, 2..=4), (40, 2, 1..=1)] {
+            slots.for_each(|slot| delays.handle_acknowledged(at(millis), Slot(slot), node));
+        }
+        let millis = |followers| (delays.expected_of_quorum(followers, 1).as_micros() + 500) / 1000;
+        assert_eq!([0, 1, 2].map(millis), [0, 20, 40]);
     }
 
     #[test]

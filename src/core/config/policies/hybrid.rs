@@ -1,17 +1,24 @@
 //! `hybrid`: full copies of short values, where coding costs more than it saves. Longer ones are
-//! spread as by `crossword`, but with further shards only for slow or missing nodes.
+//! spread as by `crossword`, but by the measured times of whole quorums. So further shards are sent for
+//! far, slow or missing nodes and against loss, as long as the links have room for them.
 
 use super::{Pick, PolicyInput, crossword, replicate};
 use crate::time::Duration;
 
 pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
     if payload_bytes < input.epoch.hybrid_bytes as usize {
-        replicate::pick(input, payload_bytes)
-    } else {
-        crossword::pick_saving(input, payload_bytes, SAVING_MIN)
+        return replicate::pick(input, payload_bytes);
     }
+    // Values come in bursts. If the first of each were spread as on an idle link, they would fill it.
+    let in_flight_bytes = input.delays.usual_load_bytes().max(input.in_flight_bytes / 2);
+    crossword::least_good(
+        &PolicyInput { in_flight_bytes, ..*input },
+        payload_bytes,
+        |bytes, needed| input.delays.expected_of_quorum(needed.saturating_sub(1), bytes),
+        |best| best + SAVING_MIN.saturating_sub(best / 5).max(best / 20),
+    )
 }
 
-/// Further shards must be written now and dropped later, so they must save more time than
-/// healthy nodes differ by.
+/// Further shards must be written now and dropped later, so they must save more time than healthy local
+/// nodes differ by. For longer times, this gives way to a twentieth.
 const SAVING_MIN: Duration = Duration::from_millis(3);

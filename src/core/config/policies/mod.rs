@@ -9,6 +9,7 @@ mod crossword;
 pub(crate) mod delay_model;
 mod flexraft;
 mod hybrid;
+mod quorum_times;
 mod random;
 mod replicate;
 mod rs_paxos;

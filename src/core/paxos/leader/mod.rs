@@ -26,7 +26,7 @@ use super::message::{Ack, ShardedValue};
 use super::{Paxos, PeerView, Role};
 use crate::config::policies::PolicyInput;
 use crate::config::policies::delay_model::DelayModel;
-use crate::config::{Configuration, EpochConfig, Epochs};
+use crate::config::{Configuration, EpochConfig, Epochs, InFlightLimit};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::time::{Duration, Instant};
 use crate::types::{Ballot, Epoch, NodeSet, Shard, ShardSet, Slot, ValueId};
@@ -42,6 +42,7 @@ pub(super) struct Leader {
     /// The last slot up to which all slots are chosen.
     pub(super) commit: Slot,
     pub(super) in_flight: InFlight,
+    in_flight_limit: InFlightLimit,
     /// No read is served before this slot is applied.
     pub(super) recovered_until: Slot,
     /// Members and newcomer, by id.
@@ -273,7 +274,16 @@ impl Paxos {
         if ballot > leader.ballot || !enforced(Rule::AcksOfThisBallot, ballot == leader.ballot) {
             return;
         }
-        let Leader { configuration, peers, in_flight, delays, chain, lateness, .. } = &mut **leader;
+        let Leader {
+            configuration,
+            peers,
+            in_flight,
+            in_flight_limit,
+            delays,
+            chain,
+            lateness,
+            ..
+        } = &mut **leader;
         let Some(peer) = peers.get_mut(&from) else { return };
         lateness.hear(now, from, peer.is_alive);
         let is_first = !std::mem::replace(&mut peer.has_spoken, true);
@@ -301,6 +311,10 @@ impl Paxos {
             }
             proposal.acks.add(from, ack.held);
             proposal.is_chosen = proposal.is_chosen_in(configuration);
+            if proposal.is_chosen {
+                let bytes = proposal.meta.payload_bytes as usize;
+                in_flight_limit.note_written(now, proposal.proposed_at, bytes);
+            }
         }
         self.advance_commit();
         if from != own {
@@ -448,6 +462,9 @@ impl Paxos {
         }
         leader.heartbeat_at = now + interval;
         leader.is_heartbeat_due = true;
+        let round_trips = || self.links.round_trips.iter().map(|(time, _)| *time);
+        leader.delays.handle_round_trips(round_trips());
+        leader.in_flight_limit.note_round_trip(round_trips().next().unwrap_or_default());
         let mut back = NodeSet::EMPTY;
         let own = self.own;
         let ahead_slots = self.config.limits.accept_ahead_slots;

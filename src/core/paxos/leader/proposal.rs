@@ -2,7 +2,7 @@
 
 use super::PeerState;
 use super::recall::Dispersed;
-use crate::config::{Configuration, Limits, Seat};
+use crate::config::{Configuration, InFlightLimit, Limits, Seat};
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::choice::is_chosen;
 use crate::paxos::slot_window::SlotWindow;
@@ -32,6 +32,7 @@ pub(in crate::paxos) struct Proposal {
     pub(in crate::paxos) also: Option<(Arc<[Seat]>, u32)>,
     /// The number of shards that each node is sent. It only grows.
     pub(in crate::paxos) c: u8,
+    pub(in crate::paxos) proposed_at: Instant,
     /// The time at which the value was last sent.
     pub(in crate::paxos) sent_at: Instant,
     /// The time at which it is sent again to nodes that have not acknowledged it.
@@ -53,10 +54,16 @@ impl InFlight {
     }
 
     /// True if there is no room for `payload_bytes` more. One value alone may exceed the bound.
-    pub(super) fn is_full(&self, limits: &Limits, payload_bytes: usize) -> bool {
-        let count = self.proposals.len();
-        count >= limits.in_flight_slots
-            || (count > 0 && self.bytes + payload_bytes > limits.in_flight_bytes)
+    pub(super) fn is_full(
+        &self,
+        limits: &Limits,
+        limit: &InFlightLimit,
+        payload_bytes: usize,
+    ) -> bool {
+        let (count, slots) = (self.proposals.len(), limits.in_flight_slots);
+        let has_no_slot = count >= slots
+            && (count / slots >= limit.growth() || count as u64 >= limits.accept_ahead_slots / 4);
+        has_no_slot || (count > 0 && self.bytes + payload_bytes > limit.bytes())
     }
 
     pub(in crate::paxos) fn get(&self, slot: Slot) -> Option<&Proposal> {

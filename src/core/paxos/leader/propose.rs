@@ -13,7 +13,7 @@ use super::recall::Dispersed;
 use super::{Leader, PeerState, TIMEOUT_RESENDS, cut, place_of};
 use crate::config::policies::Pick;
 use crate::config::policies::delay_model::DelayModel;
-use crate::config::{Configuration, EpochConfig, NamedPolicy};
+use crate::config::{Configuration, EpochConfig, InFlightLimit, NamedPolicy};
 use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::acceptor::effects::Effect;
@@ -58,6 +58,7 @@ impl Paxos {
             next_slot: applied.next(),
             commit: applied,
             in_flight: InFlight::default(),
+            in_flight_limit: InFlightLimit::of_leader(&self.config),
             recovered_until: Slot(next_slot.0 - 1),
             peers,
             sequence: 0,
@@ -154,7 +155,8 @@ impl Paxos {
     pub fn can_propose(&self, payload_bytes: usize) -> bool {
         match &self.role {
             Role::Leader(leader) => {
-                leader.is_open() && !leader.in_flight.is_full(self.limits(), payload_bytes)
+                let limit = &leader.in_flight_limit;
+                leader.is_open() && !leader.in_flight.is_full(self.limits(), limit, payload_bytes)
             }
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => false,
         }
@@ -259,7 +261,7 @@ impl Paxos {
                 (leader.barrier, leader.configuration) = (None, next);
             }
         }
-        let Leader { configuration, peers, ballot, delays, chain, .. } = &mut **leader;
+        let Leader { configuration, peers, ballot, delays, chain, in_flight, .. } = &mut **leader;
         let ballot = *ballot;
         let epochs = &self.acceptor.epochs;
         let home = |node: u8| place_of(configuration, epochs, meta.epoch, node);
@@ -294,6 +296,7 @@ impl Paxos {
         }
         if configuration.rules.policy.is_adaptive() {
             let shard_bytes = shards.first().map_or(0, |shard| shard.bytes.len());
+            delays.handle_load(in_flight.bytes());
             delays.handle_proposed(now, slot, shard_bytes * usize::from(c));
         }
         // More shards on the leader do no harm: the choice rule counts what each node acknowledged.
@@ -310,6 +313,7 @@ impl Paxos {
             acks: Acks::new(peers),
             also,
             c,
+            proposed_at: now,
             sent_at: now,
             send_again_at: now + timeout,
             tries: 0,

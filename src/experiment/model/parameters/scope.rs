@@ -42,6 +42,11 @@ pub(super) const LIMITED: Scope = scope("DistKV's nodes on links with a rate", |
 pub(super) const LOSSY: Scope = scope("DistKV's nodes on links with loss", |trial| {
     has_nodes(trial) && trial.loss_percent + trial.client_loss_percent > 0.0
 });
+pub(super) const SITES: Scope =
+    scope("DistKV's nodes at `sites`", |trial| has_nodes(trial) && !trial.sites.is_empty());
+pub(super) const LOADED_SITES: Scope = scope("DistKV's nodes at `sites` under load", |trial| {
+    SITES.contains(trial) && trial.has_load()
+});
 pub(super) const REAL_NODES: Scope =
     scope("DistKV's real nodes", |trial| has_nodes(trial) && is_real(trial));
 pub(super) const LOADED_NODES: Scope =

@@ -124,7 +124,8 @@ parameters! {
     /// `replace`.
     kills: u32 = 3, of(scope::KILLS).most(10_000);
     /// Followers killed between load and run. The seed chooses them, and the leader.
-    failed_nodes: u8 = 0, of(scope::LOADED_NODES).text("{} failed");
+    failed_nodes: u8 = 0,
+        of(scope::LOADED_NODES).text("{} failed").caption("{value} of the nodes failed");
     /// If true, every record is overwritten without the failed nodes, and these start again and get
     /// what they lack before the run.
     failed_nodes_return: bool = false, of(scope::FAILED_NODES).withheld();
@@ -198,10 +199,37 @@ parameters! {
         of(scope::LIMITED).compared().caption("limited by the {}").column_group(8);
     /// The share of `rate_mbit` that each node has in both directions, by id; empty means all of
     /// it.
-    node_rate_shares: Vec<f64> = Vec::new(), of(scope::REAL_NODES);
-    /// Additional one-way delay on all links of each node, by id, in milliseconds; empty means
+    node_rate_shares: Vec<f64> = Vec::new(), of(scope::NODES);
+    /// Additional one-way delay between each node and all others, by id, in milliseconds; empty means
     /// none.
-    node_delays_ms: Vec<f64> = Vec::new(), of(scope::REAL_NODES);
+    node_delays_ms: Vec<f64> = Vec::new(), of(scope::NODES);
+    /// The sites that the nodes take in turn, with commas between them; empty means none.
+    sites: String = String::new(),
+        of(scope::NODES).caption("nodes in {}").column_group(25);
+    /// The site of the node that leads at first; empty means the first of `sites`.
+    leader_site: String = String::new(),
+        of(scope::LOADED_SITES).withheld().axis("site of the leader").caption("the leader in {}")
+            .column_group(26);
+    /// The site of all clients, which needs no node; empty means the first of `sites`.
+    client_site: String = String::new(),
+        of(scope::SITES).withheld().axis("site of the clients").caption("clients in {}")
+            .column_group(27);
+    /// The round trips between the sites: a file, or milliseconds as in `a/b=20 a/c=35 b/c=30`; empty
+    /// means those of the built-in regions.
+    round_trips: String = String::new(),
+        of(scope::SITES).withheld().verbatim().caption("round trips of {} ms").column_group(28);
+    /// The setting `transport.max_window_bytes`, which bounds the congestion window to each peer. 0
+    /// means the store's default.
+    max_window_bytes: u64 = 0,
+        of(scope::NODES).most(1 << 30).own().axis("largest window (bytes)")
+            .caption("windows of at most {}").zero("default", "the default windows")
+            .column_group(29);
+    /// The setting `transport.max_in_flight_bytes`, which bounds the values that are not chosen yet. 0
+    /// means the store's default.
+    max_in_flight_bytes: u64 = 0,
+        of(scope::NODES).most(1 << 30).own().axis("most bytes in flight")
+            .caption("at most {} in flight").zero("default", "the default bytes in flight")
+            .column_group(30);
     /// Emulated additional time of every sync of each node, by id, in milliseconds; empty means
     /// none.
     node_disk_delays_ms: Vec<f64> = Vec::new(), of(scope::NODES);

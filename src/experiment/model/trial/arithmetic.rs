@@ -4,7 +4,7 @@
 //! It counts only payload and added delays, and never asks the store's policies, which it judges.
 
 use super::Parameters;
-use distkv_bench::LengthDistribution;
+use distkv_bench::{LengthDistribution, nearest_count};
 use distkv_core::config::{NamedPolicy, Policy, Quorums};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
@@ -16,6 +16,8 @@ struct Spread {
     /// The followers that run, and those that must answer.
     followers: f64,
     awaited: f64,
+    /// The fewest that must answer, if the policy may send them more.
+    fewest_awaited: f64,
 }
 
 impl Parameters {
@@ -113,7 +115,52 @@ impl Parameters {
         let (nodes, longer) = (self.entry_nodes(), if awaited > 1.0 { 2.0 } else { 1.5 });
         let further = puts * (nodes / (1.0 + (nodes - 1.0) / longer) - 1.0);
         let trips = (if is_confirmed { 1.0 } else { puts } + further) * awaited.min(1.0);
+        let [put_ms, get_ms] = self.distance_ms().unwrap_or_default();
         2e-3 * (self.client_delay_ms + trips * (self.delay_ms - self.jitter_ms).max(0.0))
+            + 1e-3 * (puts * put_ms + (1.0 - puts) * get_ms)
+    }
+
+    /// The lowest latency that the round trips allow a put, or else a get.
+    #[doc(hidden)]
+    pub fn least_round_trips_ms(&self, is_put: bool) -> f64 {
+        1e3 * self.round_trip_seconds(f64::from(u8::from(is_put)))
+    }
+
+    /// The part of a put's round trips that the leader waits for its followers.
+    pub(crate) fn quorum_seconds(&self) -> f64 {
+        let far_ms = self.distances().map_or(0.0, |all| all.to_clients(self.leader()));
+        self.round_trip_seconds(1.0) - 1e-3 * (2.0 * self.client_delay_ms + far_ms)
+    }
+
+    /// The fewest followers that can hold up a put together; None unless some are farther than others.
+    pub(crate) fn blocking_followers(&self) -> Option<usize> {
+        let Spread { followers, fewest_awaited, .. } = self.distances().and(self.spread())?;
+        usize::try_from(nearest_count(followers - fewest_awaited + 1.0)).ok()
+    }
+
+    /// The least that sites and the delays of single nodes add to a put and to a get.
+    fn distance_ms(&self) -> Option<[f64; 2]> {
+        let (all, leader) = (self.distances()?, self.leader());
+        let awaited = usize::try_from(nearest_count(self.spread()?.fewest_awaited)).ok()?;
+        let confirmers = self.spare_nodes().filter(|_| self.read_mode == ReadMode::Linearizable);
+        let confirmed = all.to_nearest(leader, confirmers.unwrap_or(0) as usize);
+        let get_at = |node: u8| match self.read_mode {
+            ReadMode::Eventual => all.to_clients(node),
+            ReadMode::Linearizable | ReadMode::Lease => {
+                all.to_clients(node) + all.between(node, leader) + confirmed
+            }
+        };
+        let readers = (0..self.nodes).filter(|node| *node == leader || !self.reads_at_leader());
+        let get = readers.map(get_at).reduce(f64::min)?;
+        Some([all.to_clients(leader) + all.to_nearest(leader, awaited), get])
+    }
+
+    /// The nodes that may be lost at any moment without an acknowledged value, which are N - Q1.
+    #[doc(hidden)]
+    pub fn spare_nodes(&self) -> Option<u32> {
+        let family = self.policy.parse::<NamedPolicy>().ok()?.family();
+        let quorums = Quorums::of(family, self.parsed_code().ok()?, self.nodes.into());
+        quorums.nodes.checked_sub(quorums.prepare)
     }
 
     /// The share of the operations that write.
@@ -180,7 +227,10 @@ impl Parameters {
             Policy::Hybrid | Policy::Crossword => ((k + 1.0 - holders) / k, holders),
             Policy::Replicate | Policy::RsPaxos | Policy::Craft => (1.0 / k, k),
         };
-        Some(Spread { share, followers: running - 1.0, awaited: spare + holders - 1.0 })
+        let awaited = spare + holders - 1.0;
+        let may_copy = policy.family().is_adaptive() || self.has_registered_policy();
+        let fewest_awaited = if may_copy { spare } else { awaited };
+        Some(Spread { share, followers: running - 1.0, awaited, fewest_awaited })
     }
 }
 
@@ -197,6 +247,24 @@ mod tests {
         (trial.value_bytes, trial.rate_mbit, trial.clients) = (125_000, 1.0, 1);
         trial.normalise();
         trial
+    }
+
+    #[test]
+    fn the_least_latency_is_that_of_the_nearest_nodes_that_suffice() {
+        // From east-us, the followers are 0, 33, 33 and 85 ms away.
+        let three = "sites = 'east-us,central-us,west-europe'";
+        for (lines, put_and_get) in [
+            (format!("{three}, policy = 'replicate'"), [33.0, 33.0]),
+            (format!("{three}, policy = 'hybrid', read_mode = 'lease'"), [33.0, 0.0]),
+            (format!("{three}, delay_ms = 1"), [87.0, 35.0]),
+            (format!("{three}, code = '2+3', client_site = 'west-us'"), [106.0, 106.0]),
+            (format!("{three}, leader_site = 'west-europe'"), [197.0, 170.0]),
+            (format!("{three}, client_site = 'west-us', read_mode = 'eventual'"), [158.0, 42.0]),
+            ("node_delays_ms = [0,0,6,6,43]".to_owned(), [86.0, 12.0]),
+        ] {
+            let least = [true, false].map(|is_put| trial(&lines).least_round_trips_ms(is_put));
+            assert_eq!(least.map(f64::round), put_and_get, "{lines}");
+        }
     }
 
     #[test]

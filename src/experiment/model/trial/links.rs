@@ -2,8 +2,9 @@
 
 use super::faults::FaultAction;
 use super::{Front, Parameters, Shaper, TrialKind, unequal};
-use distkv_core::config::ClusterConfig;
+use distkv_core::config::{ClusterConfig, InFlightLimit};
 use distkv_core::netem::{LinkConfig, LinkModel, Topology};
+use distkv_core::transport::TransportConfig;
 use distkv_store::system::tables::{self, EmulatedNetwork};
 use std::time::Duration;
 
@@ -92,6 +93,19 @@ impl Parameters {
     pub(super) fn write_links(&self, config: &mut ClusterConfig) {
         let datagram_bytes = self.datagram_bytes;
         EmulatedNetwork { datagram_bytes, ..EmulatedNetwork::default() }.write_to(config);
+        // The queue to a peer must hold its window, and what waits behind that.
+        let usual = TransportConfig::default().max_send_bytes_per_peer as u64;
+        let queued = self.max_window_bytes.checked_mul(2);
+        let bounds = [
+            ("max_window_bytes", self.max_window_bytes),
+            (InFlightLimit::KEY, self.max_in_flight_bytes),
+            ("max_send_bytes_per_peer", queued.filter(|bytes| *bytes > usual).unwrap_or(0)),
+        ];
+        let set = bounds.into_iter().filter(|(_, bytes)| *bytes > 0);
+        if let Some(table) = config.tables.get_mut("transport").and_then(toml::Value::as_table_mut)
+        {
+            table.extend(set.map(|(key, bytes)| (key.to_owned(), bytes.cast_signed().into())));
+        }
         let is_emulated = self.shaper == Shaper::Emulator;
         let rate_mbit = if is_emulated { self.rate_mbit } else { 0.0 };
         let mut network = tables::even_network(&config.members, &self.node_link(), rate_mbit);
@@ -108,6 +122,7 @@ impl Parameters {
             (network.link, network.card.queue_bytes) = (self.node_link(), self.queue_bytes);
         }
         tables::set_netem(config, &network, self.seed);
-        Topology { model, client_link }.write_to(config);
+        let sites = self.site_layout().map(|layout| layout.emulated(&config.members));
+        Topology { model, client_link, sites }.write_to(config);
     }
 }

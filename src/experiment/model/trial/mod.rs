@@ -11,6 +11,7 @@ pub mod faults;
 pub(crate) mod front;
 pub(crate) mod kinds;
 mod links;
+mod sites;
 pub(crate) mod store;
 pub(crate) mod trace;
 pub(super) mod unequal;
@@ -86,6 +87,7 @@ impl Parameters {
         self.normalise_front();
         self.normalise_store();
         self.normalise_links();
+        self.normalise_sites();
         self.failed_nodes_return &= self.failed_nodes > 0;
         let family = self.policy.parse().map(NamedPolicy::family);
         if family == Ok(Policy::Replicate) && self.kind != TrialKind::Codec {
@@ -120,7 +122,7 @@ impl Parameters {
         let mut lists =
             lists.into_iter().filter(|list| list.0 != "distribution" || self.workload.is_empty());
         let Some((key, name, known)) = lists.find(|(_, name, known)| !known.contains(name)) else {
-            return self.workload_problem();
+            return self.workload_problem().or_else(|| self.site_name_problem());
         };
         Some(format!("{key} '{name}' is none of {}{}", known.join(", "), suggestion(name, known)))
     }
@@ -151,7 +153,8 @@ impl Parameters {
         {
             return Some(problem);
         }
-        if let Some(problem) = self.store_problem().or_else(|| self.cluster_problem()) {
+        let of_store = self.sites_problem().or_else(|| self.store_problem());
+        if let Some(problem) = of_store.or_else(|| self.cluster_problem()) {
             return Some(problem);
         }
         let of_kind = self
@@ -234,7 +237,6 @@ impl Parameters {
             }
             _ if !self.transport.is_plain() => "sealed datagrams".to_owned(),
             _ if self.shaper == Shaper::Kernel => "links of the kernel".to_owned(),
-            _ if self.has_unequal_nodes() => "unequal nodes".to_owned(),
             _ if self.generators > 1 => "several generators".to_owned(),
             _ if self.front == Front::Balancer => "load balancers".to_owned(),
             TrialKind::Cluster | TrialKind::Capacity => return None,
@@ -258,7 +260,7 @@ impl Parameters {
 /// The text of the calibration that is built into the program.
 pub(crate) const CALIBRATION: &str = include_str!("../../experiments/calibration.json");
 
-fn built_in_costs() -> Option<Costs> {
+pub(crate) fn built_in_costs() -> Option<Costs> {
     let calibration: serde_json::Value = serde_json::from_str(CALIBRATION).ok()?;
     Costs::deserialize(calibration.get("costs")?).ok()
 }

@@ -77,11 +77,17 @@ impl Parameters {
         self.node_rate_shares.get(node).copied().unwrap_or(1.0)
     }
 
-    /// The node that leads at first: one of the fastest, drawn by the seed.
+    pub(crate) fn node_delay_ms(&self, node: u8) -> f64 {
+        self.node_delays_ms.get(usize::from(node)).copied().unwrap_or(0.0)
+    }
+
+    /// The node that leads at first: one of the fastest at `leader_site`, drawn by the seed.
     pub(crate) fn leader(&self) -> u8 {
+        let layout = self.site_layout();
         let slowness = |node: u8| {
-            let delay_ms = self.node_disk_delays_ms.get(usize::from(node)).copied();
-            (delay_ms.unwrap_or(0.0), -self.rate_share(usize::from(node)))
+            let is_elsewhere = layout.as_ref().is_some_and(|all| all.site_of(node) != all.leader);
+            let disk_ms = self.node_disk_delays_ms.get(usize::from(node)).copied().unwrap_or(0.0);
+            (is_elsewhere, disk_ms, -self.rate_share(usize::from(node)), self.node_delay_ms(node))
         };
         let faster = |best: u8, node: u8| if slowness(node) < slowness(best) { node } else { best };
         let drawn = Rng::new(self.seed).below(self.nodes.max(1).into());
@@ -94,7 +100,7 @@ pub(super) fn add_to(netem: &mut NetemConfig, trial: &Parameters, members: &[Mem
     if !trial.has_unequal_nodes() {
         return;
     }
-    let delay_ms = |node: usize| trial.node_delays_ms.get(node).copied().unwrap_or(0.0);
+    let delay_ms = |node: usize| trial.node_delay_ms(members[node].id.0);
     let usual = netem.card.clone();
     let rate_mbit = |node: usize| usual.rate_mbit * trial.rate_share(node);
     let members = || members.iter().map(|member: &Member| member.address).enumerate();
@@ -143,6 +149,18 @@ mod tests {
             let trial = Parameters { node_rate_shares: wrong, ..trial.clone() };
             assert!(trial.problem().is_some_and(|why| why.contains("node_rate_shares")));
         }
+    }
+
+    #[test]
+    fn the_leader_is_a_near_node_or_one_at_its_site() {
+        let leaders = |trial: Parameters| {
+            let all = (0..40).map(|seed| Parameters { seed, ..trial.clone() }.leader());
+            Vec::from_iter(std::collections::BTreeSet::from_iter(all))
+        };
+        let node_delays_ms = vec![6.0, 0.0, 0.0, 6.0, 43.0];
+        assert_eq!(leaders(Parameters { node_delays_ms, ..Parameters::default() }), [1, 2]);
+        let (sites, leader_site) = ("east-us,west-us".to_owned(), "west-us".to_owned());
+        assert_eq!(leaders(Parameters { sites, leader_site, ..Parameters::default() }), [1, 3]);
     }
 
     #[test]

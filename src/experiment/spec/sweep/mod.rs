@@ -56,6 +56,7 @@ impl Sweep {
         let mut asked: Experiment = toml::from_str(USUAL).map_err(refused)?;
         self.set.iter().try_for_each(|assignment| asked.set(assignment))?;
         self.note_workloads(&mut asked, notice)?;
+        self.note_sites(&mut asked)?;
         for key in CLUSTER {
             asked.axes.extend(asked.fixed.remove_entry(key).map(|(key, one)| (key, vec![one])));
         }
@@ -96,6 +97,7 @@ impl Sweep {
         let of_file = ignored(&asked.id, &possible);
         of_all.iter().filter(|line| !of_file.contains(line)).for_each(|line| notice(line));
         note_records(&possible, notice);
+        note_empty_sites(&possible, notice);
         Ok(file::text(&asked, &Vec::from_iter(possible.into_iter().map(|one| one.0)), self.disks))
     }
 
@@ -136,6 +138,31 @@ impl Sweep {
             && !asked.fixed.contains_key("policy")
         {
             asked.axes.entry("policy".to_owned()).or_insert(vec!["craft".into(), "hybrid".into()]);
+        }
+        Ok(())
+    }
+
+    /// Puts the round trips into the file. Between sites, trials are longer, they read as much as they
+    /// put, and `hybrid` joins the policies.
+    fn note_sites(&self, asked: &mut Experiment) -> Result<(), SpecError> {
+        let has = |key: &str| asked.fixed.contains_key(key) || asked.axes.contains_key(key);
+        if !has("sites") {
+            return Ok(());
+        }
+        let (is_mixed, has_policy) = (has("workload") || has("read_share"), has("policy"));
+        let mut fixed = asked.fixed.clone();
+        asked.complete_sites(&mut fixed).map_err(refused)?;
+        asked.fixed = fixed;
+        if !is_mixed {
+            asked.fixed.insert("read_share".to_owned(), 0.5.into());
+        }
+        if !has_policy {
+            asked.axes.insert("policy".to_owned(), vec!["craft".into(), "hybrid".into()]);
+        }
+        for (name, millis) in [("warmup", 2000), ("duration", 5000)] {
+            let is_set = self.set.iter().any(|assignment| assignment.trim().starts_with(name));
+            let own = asked.fixed.get_mut(&format!("{name}_ms")).filter(|_| !is_set);
+            own.into_iter().for_each(|time| *time = millis.into());
         }
         Ok(())
     }
@@ -264,6 +291,16 @@ fn note_records(possible: &[(Values, Parameters)], notice: &dyn Fn(&str)) {
                 format!("{name}: trials load {own} records; --set records={all} loads all")
             })
         });
+    BTreeSet::from_iter(cut).iter().for_each(|line| notice(line));
+}
+
+/// Tells of clusters that have fewer nodes than sites.
+fn note_empty_sites(possible: &[(Values, Parameters)], notice: &dyn Fn(&str)) {
+    let cut = possible.iter().filter_map(|(_, Parameters { sites, nodes, .. })| {
+        let rest = Vec::from_iter(sites.split(',').skip((*nodes).into())).join(",");
+        (!rest.is_empty())
+            .then(|| format!("--sites: {nodes} nodes leave out the last ones, {rest}"))
+    });
     BTreeSet::from_iter(cut).iter().for_each(|line| notice(line));
 }
 

@@ -42,7 +42,7 @@ impl Loaded {
         let file = Arc::make_mut(&mut config.cluster);
         file.tables.insert("policy".to_owned(), policy.name().into());
         file.limits.cache_bytes = 0;
-        Topology { model: LinkModel::Duplex, client_link: None }.write_to(file);
+        Topology { model: LinkModel::Duplex, ..Topology::default() }.write_to(file);
         adjust(file);
         let (cluster, span) = (TimedCluster::start(config).unwrap(), Duration::from_secs(1));
         let mut loaded = Self { cluster, sessions, span };

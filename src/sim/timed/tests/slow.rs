@@ -24,7 +24,7 @@ impl PutLoad {
         let cluster = Arc::make_mut(&mut self.config.cluster);
         let netem = toml::toml! { card = { queue_bytes = queue_bytes } };
         cluster.tables.insert("netem".to_owned(), netem.into());
-        Topology { model, client_link: None }.write_to(cluster);
+        Topology { model, ..Topology::default() }.write_to(cluster);
         self.config.transport.datagram_bytes = 1472;
         self.config.operation_timeout = Duration::from_secs(120);
         self

@@ -79,6 +79,10 @@ impl Emulated {
         batches
     }
 
+    pub fn bytes_between_sites(&self) -> Option<u64> {
+        self.netem.bytes_between_sites(self.local)
+    }
+
     pub fn poll_timeout(&self) -> Option<Instant> {
         if !self.arrived.is_empty() {
             return Some(Instant::ZERO);

@@ -85,6 +85,8 @@ impl Paxos {
             let count = data_holders.count();
             let rotation = usize::try_from(slot.0 % u64::from(count.max(1))).unwrap_or(0);
             order[..count as usize].rotate_left(rotation);
+            // Decoding takes less time than a longer way.
+            order.sort_by_key(|id| self.links.distance(*id));
         }
         // A repair asks the leader last, because clients depend on the leader. So does catching up
         // under load: a full link of the leader would bring old values no faster than new ones.

@@ -257,7 +257,10 @@ impl Paxos {
             if let Some(gather) = self.gathers.get_mut(slot) {
                 gather.answered.insert(from);
                 if has_shards {
-                    gather.hedge.note_answered(now, least);
+                    // The answer of a near peer says nothing of those that are far away.
+                    let far =
+                        gather.unanswered().iter().map(|peer| self.links.distance(peer)).max();
+                    gather.hedge.note_answered(now, least + far.unwrap_or_default());
                     self.last_answers.insert(from, gather.hedge.answer(now));
                 }
             }

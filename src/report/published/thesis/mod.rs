@@ -4,31 +4,15 @@ mod findings;
 
 pub(crate) use findings::findings;
 
-use crate::caption::panels;
-use crate::data::{Facet, FigureData, Origin, Plot, Point, Series, SeriesKey};
+use super::{MEASURED_BY, Source, single};
+use crate::data::{Facet, FigureData, Origin, Plot, Point, Series};
 use crate::metric::Statistic;
 use crate::quantity::PUT;
-use crate::stats::Estimate;
 
-/// It begins the name of a series that the thesis has measured.
-const PREFIX: &str = "thesis: ";
-/// The key of the two panels that show our map and that of the thesis.
-pub(crate) const MEASURED_BY: &str = "measured_by";
+pub(super) const SOURCE: Source =
+    Source { name: "thesis", credit: "data of MuhamadAjiW/DistKV-Erasure-Coding, commit bd22625" };
 /// The compared systems, in the order of every pair in this module: the policy, and its name.
 const SYSTEMS: [(&str, &str); 2] = [("craft", "coded 2+3"), ("replicate", "5 copies")];
-
-/// True for the name of a series that the thesis has measured.
-pub(crate) fn is_published(data: &FigureData, name: &str) -> bool {
-    let key = panels(data).into_iter().flat_map(|one| &one.keys).find(|key| key.name == name);
-    key.is_some_and(|key| key.parameters.last().is_some_and(|last| last.0 == MEASURED_BY))
-}
-
-/// The source of the published series, if the figure has any.
-pub(crate) fn credit(data: &FigureData) -> Option<String> {
-    let has_any =
-        panels(data).iter().flat_map(|one| &one.keys).any(|key| is_published(data, &key.name));
-    has_any.then(|| format!("{PREFIX}data of MuhamadAjiW/DistKV-Erasure-Coding, commit bd22625"))
-}
 
 /// Adds the published points to a figure of ours.
 pub(crate) fn add_published(data: &mut FigureData) {
@@ -82,14 +66,8 @@ fn published_map(ours: &FigureData) -> Option<FigureData> {
 
 /// Gives the figure the key of a published series, and returns its name.
 fn add_key(data: &mut FigureData, system: usize) -> String {
-    let ((policy, name), mut parameters) = (SYSTEMS[system], data.keys[0].parameters.clone());
-    for (key, value) in &mut parameters {
-        *value = (key == "policy").then_some(policy).into();
-    }
-    parameters.push((MEASURED_BY.to_owned(), "thesis".into()));
-    let name = format!("{PREFIX}{name}");
-    data.keys.push(SeriesKey { name: name.clone(), simulated: false, parameters });
-    name
+    let (policy, name) = SYSTEMS[system];
+    SOURCE.add_key(data, name, &[("policy", policy)])
 }
 
 /// What the thesis has for the figure's metric at a rate and a size.
@@ -102,8 +80,4 @@ fn published(data: &FigureData, at: [f64; 2]) -> Option<[f64; 2]> {
     let rest = include_str!("published.csv").lines().find_map(|line| line.strip_prefix(&start))?;
     let field = |index: usize| rest.split(',').nth(index + column)?.parse().ok();
     Some([field(0)?, field(2)?])
-}
-
-const fn single(median: f64) -> Estimate {
-    Estimate { median, low: None, high: None, trials: 1 }
 }

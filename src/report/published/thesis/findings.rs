@@ -1,9 +1,10 @@
 //! Tells from a run's figures which findings of the thesis it reproduces.
 
-use super::{SYSTEMS, credit, is_published, published};
+use super::{SOURCE, SYSTEMS, published};
 use crate::caption::{doubt, number_text};
 use crate::data::{Facet, FigureData, Plot, short};
 use crate::metric::Statistic;
+use crate::published::{is_published, range};
 use crate::quantity::{GET, PUT};
 
 /// The mean latencies of both systems at one rate and size.
@@ -18,7 +19,7 @@ struct Place {
 
 /// A paragraph on each line; None unless these are the figures of the thesis's experiment.
 pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Option<String> {
-    let figures = Vec::from_iter(figures.filter(|data| credit(data).is_some()));
+    let figures = Vec::from_iter(figures.filter(|data| SOURCE.is_in(data)));
     // The mean latency of an operation over the rate.
     let figure = |operation: &str| {
         figures.iter().find(|data| {
@@ -132,9 +133,4 @@ fn place(Facet { value, data, .. }: &Facet, rate_mbit: f64) -> Option<Place> {
 
 fn ratio([coded, copies]: [f64; 2]) -> f64 {
     coded / copies
-}
-
-fn range(numbers: impl Iterator<Item = f64> + Clone, text: fn(f64) -> String) -> Option<String> {
-    let [least, most] = [numbers.clone().reduce(f64::min)?, numbers.reduce(f64::max)?].map(text);
-    Some(if least == most { least } else { format!("{least} to {most}") })
 }

@@ -1,0 +1,90 @@
+//! Trials in virtual time on far, lossy and long fat paths.
+
+use super::*;
+use crate::Experiment;
+use crate::model::result::PhaseResult;
+use crate::systems::simulated::SimulatedStore;
+use distkv_core::resources::BYTES_BETWEEN_SITES;
+
+const USUAL: &str = "target = 'sim'\nplacement = 'apart'\nrecords = 32\nvalue_bytes = 16384\n\
+    warmup_ms = 2000\nduration_ms = 2000\nseed = 3";
+const SITES: &str = "sites = ['east-us', 'central-us', 'west-europe']";
+
+/// The run of a trial with these lines of an experiment file.
+fn run(policy: &str, lines: &str) -> PhaseResult {
+    let mut experiment: Experiment = toml::from_str("id = 'X'").unwrap();
+    for text in [USUAL, lines, &format!("policy = '{policy}'")] {
+        experiment.fixed.extend(text.parse::<toml::Table>().unwrap());
+    }
+    let (trial, cancel) = (experiment.points().unwrap().remove(0), CancelFlag::default());
+    let mut store = SimulatedStore::start(&trial, &cancel).unwrap();
+    let mut outcome = load::run(&mut store, &trial, None, &cancel).unwrap();
+    assert_eq!(outcome.invalid, [""; 0]);
+    outcome.phases.remove(1)
+}
+
+fn assert_median(run: &PhaseResult, kind: &str, least_ms: f64) {
+    let ms = run.latency[kind].p50_us as f64 / 1e3;
+    assert!((least_ms..1.05 * least_ms).contains(&ms), "{kind}: {ms} ms, not {least_ms}");
+}
+
+#[test]
+fn operations_wait_for_the_nearest_nodes_that_suffice() {
+    for (policy, put_ms) in [("replicate", 33.0), ("craft", 85.0), ("hybrid", 33.0)] {
+        let run = run(policy, &format!("{SITES}\nread_share = 0.5\ncache_bytes = 0"));
+        assert_median(&run, quantity::PUT, put_ms);
+        assert_median(&run, quantity::GET, 33.0);
+    }
+}
+
+#[test]
+fn the_bytes_of_far_followers_and_clients_cross_between_sites() {
+    let run = run("replicate", &format!("{SITES}\nclient_site = 'west-us'"));
+    assert_median(&run, quantity::PUT, 73.0 + 33.0);
+    let bytes: u64 = run.nodes.iter().filter_map(|node| node.count(BYTES_BETWEEN_SITES)).sum();
+    let values = bytes as f64 / run.user_bytes_written as f64;
+    assert!((4.0..4.5).contains(&values), "{values}");
+}
+
+#[test]
+fn sites_and_the_delays_of_single_nodes_outlast_a_healing() {
+    let heal = "faults = [{ at_ms = 0, do = 'heal' }]";
+    assert_median(&run("craft", &format!("{SITES}\n{heal}")), quantity::PUT, 85.0);
+    let far = format!("node_delays_ms = [0, 0, 6, 6, 43]\n{heal}");
+    assert_median(&run("craft", &far), quantity::PUT, 86.0);
+}
+
+#[test]
+fn a_node_has_its_share_of_the_rate() {
+    let run = run("craft", "rate_mbit = 100\nnode_rate_shares = [1, 1, 1, 1, 0.1]");
+    let of_link = run.throughput_ops_per_s * 16384.0 / 3.0 / 1.25e6;
+    assert!((0.8..1.0).contains(&of_link), "{of_link}");
+}
+
+#[test]
+#[ignore = "long"]
+fn hybrid_is_near_the_better_of_copies_and_craft() {
+    for lines in [
+        "node_delays_ms = [0, 0, 6, 6, 43]\nrate_mbit = 200",
+        "node_disk_delays_ms = [0, 0, 0, 0, 10]\nrate_mbit = 200\nvalue_bytes = 65536",
+        "delay_ms = 10\nloss_percent = 1\nduration_ms = 6000",
+        "delay_ms = 10\nloss_percent = 1\nrate_mbit = 200\nvalue_bytes = 65536",
+        "delay_ms = 50\nloss_percent = 1\nduration_ms = 20000",
+    ] {
+        let [copies, craft, hybrid] =
+            ["replicate", "craft", "hybrid"].map(|policy| run(policy, lines).throughput_ops_per_s);
+        assert!(hybrid > 0.9 * copies.max(craft), "{lines}: {copies} {craft} {hybrid}");
+    }
+}
+
+#[test]
+#[ignore = "long"]
+fn windows_and_the_bytes_in_flight_follow_a_long_path_up_to_their_bounds() {
+    let path = "delay_ms = 200\nclients = 256\nvalue_bytes = 262144\ndatagram_bytes = 8160\n\
+        records = 256\nwarmup_ms = 8000";
+    let mib_per_round_trip =
+        |policy, bound| run(policy, &format!("{path}\n{bound}")).throughput_ops_per_s * 0.4 / 4.0;
+    assert!(mib_per_round_trip("craft", "") > 40.0);
+    assert!(mib_per_round_trip("craft", "max_in_flight_bytes = 16777216") <= 16.0);
+    assert!(mib_per_round_trip("replicate", "max_window_bytes = 8388608") <= 8.0);
+}

@@ -1,0 +1,85 @@
+//! A trial whose nodes are at several sites, and the distances that sites and unequal nodes add.
+
+use super::{Parameters, TrialKind};
+use crate::model::sites::{RoundTrips, SiteLayout, site_list};
+
+/// The round trips that a trial adds to those of `delay_ms` and `client_delay_ms`, in milliseconds.
+pub(super) struct Distances<'a> {
+    trial: &'a Parameters,
+    layout: Option<SiteLayout>,
+}
+
+impl Parameters {
+    /// The sites of the trial; None if it has none, or impossible ones.
+    #[doc(hidden)]
+    pub fn site_layout(&self) -> Option<SiteLayout> {
+        self.checked_layout()?.ok()
+    }
+
+    fn checked_layout(&self) -> Option<Result<SiteLayout, String>> {
+        let table = (!self.sites.is_empty()).then(|| RoundTrips::of_text(&self.round_trips))?;
+        let places = (self.leader_site.as_str(), self.client_site.as_str());
+        Some(table.and_then(|table| SiteLayout::new(&self.sites, places, &table)))
+    }
+
+    /// Names the sites of leader and clients, and keeps only the round trips that the trial has.
+    pub(super) fn normalise_sites(&mut self) {
+        self.sites = site_list(&self.sites);
+        if !self.has_load() {
+            self.leader_site.clear();
+        }
+        if self.sites.is_empty() {
+            (self.leader_site, self.client_site, self.round_trips) = Default::default();
+        } else if let Some(SiteLayout { leader, clients, round_trips, .. }) = self.site_layout() {
+            (self.leader_site, self.client_site) = (leader, clients);
+            if !self.round_trips.is_empty() {
+                self.round_trips = round_trips.to_string();
+            }
+        }
+    }
+
+    /// Names a site that is unknown, or two that have no round trip.
+    pub(super) fn site_name_problem(&self) -> Option<String> {
+        self.checked_layout()?.err()
+    }
+
+    /// What else is wrong with the sites, if anything.
+    pub(super) fn sites_problem(&self) -> Option<String> {
+        let layout = self.site_layout()?;
+        if !self.measures_distkv() {
+            return Some(format!("store '{}': no emulated sites", self.store));
+        }
+        if self.kind == TrialKind::Replace {
+            return Some("kind replace: a new node has no site; use kind rejoin".to_owned());
+        }
+        layout.first_leader(self.nodes).err()
+    }
+
+    /// None if all links of the trial have the same delay.
+    pub(super) fn distances(&self) -> Option<Distances<'_>> {
+        let layout = self.site_layout();
+        (layout.is_some() || !self.node_delays_ms.is_empty())
+            .then_some(Distances { trial: self, layout })
+    }
+}
+
+impl Distances<'_> {
+    pub fn to_clients(&self, node: u8) -> f64 {
+        let of = |layout: &SiteLayout| layout.round_trip_ms(&layout.clients, layout.site_of(node));
+        self.layout.as_ref().map_or(0.0, of)
+    }
+
+    pub fn between(&self, one: u8, other: u8) -> f64 {
+        let of =
+            |layout: &SiteLayout| layout.round_trip_ms(layout.site_of(one), layout.site_of(other));
+        let ends = 2.0 * (self.trial.node_delay_ms(one) + self.trial.node_delay_ms(other));
+        if one == other { 0.0 } else { ends + self.layout.as_ref().map_or(0.0, of) }
+    }
+
+    /// The time until the nearest `count` other nodes have answered `node`.
+    pub fn to_nearest(&self, node: u8, count: usize) -> f64 {
+        let mut all = Vec::from_iter((0..self.trial.nodes).map(|other| self.between(node, other)));
+        all.sort_by(f64::total_cmp);
+        all.get(count).copied().unwrap_or(0.0)
+    }
+}
