@@ -200,7 +200,7 @@ pub(super) const FADE: f64 = 0.99;
 pub(super) const LONGEST_SECONDS: f64 = 3600.0;
 /// The most proposals that are remembered.
 const SENT_MAX: usize = 4096;
-/// A value that so much later ones have overtaken is not waited for.
+/// A quorum gives up a value once it has acknowledged another that was sent this much later.
 const GAP_MAX: Duration = Duration::from_secs(1);
 
 #[cfg(test)]

@@ -20,5 +20,5 @@ pub(super) fn pick(input: &PolicyInput<'_>, payload_bytes: usize) -> Pick {
 }
 
 /// Further shards must be written now and dropped later, so they must save more time than healthy local
-/// nodes differ by. For longer times, this gives way to a twentieth.
+/// nodes differ by. The least saving shrinks as puts get slower, but never below 5 % of their time.
 const SAVING_MIN: Duration = Duration::from_millis(3);
