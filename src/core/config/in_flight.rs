@@ -25,9 +25,9 @@ impl InFlightLimit {
     /// The key of the upper bound in the `[transport]` table.
     pub const KEY: &str = "max_in_flight_bytes";
     /// Unless it is set, the upper bound is so many times `limits.in_flight_bytes`.
-    pub const GROWTH_MAX: usize = 16;
+    const GROWTH_MAX: usize = 16;
     /// A path on which a write takes less is local.
-    pub const LONG_PATH: Duration = Duration::from_millis(10);
+    const LONG_PATH: Duration = Duration::from_millis(10);
 
     /// The upper bound in a cluster's file. A new leader must be able to receive that much.
     ///
@@ -52,10 +52,11 @@ impl InFlightLimit {
         Self::new(usual.min(most), most)
     }
 
-    /// The limit of a client's large writes. They fit the leader's slots in flight, or its queue.
+    /// The limit of a client's large writes. They fit the leader's slots in flight and its queue.
     pub(crate) fn of_client(cluster: &ClusterConfig) -> Self {
         let least = cluster.limits.waiting_bytes.max(cluster.limits.in_flight_bytes);
-        Self::new(least, least.max(Self::of_leader(cluster).most_bytes))
+        let most = Self::of_leader(cluster).most_bytes + cluster.limits.waiting_bytes / 2;
+        Self::new(least, least.max(most))
     }
 
     pub(crate) const fn new(least_bytes: usize, most_bytes: usize) -> Self {

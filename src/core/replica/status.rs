@@ -6,8 +6,8 @@ use crate::kv::{
     ChangeStatus, Doubt, MemberStatus, NodeStatus, PeerStatus, Role, SealStatus, Standing,
 };
 use crate::paxos::{self, RoleName};
-use crate::resources::WINDOW_WAIT_NANOS;
-use crate::time::Instant;
+use crate::resources::{IN_FLIGHT_WAIT_NANOS, WINDOW_WAIT_NANOS};
+use crate::time::{Duration, Instant};
 use crate::transport::TransportStats;
 use crate::types::{Ballot, NodeId, Slot, Writer};
 
@@ -79,6 +79,7 @@ impl Replica {
         let (cache_hits, cache_misses) = self.cache_counts();
         let garbage = self.transport_stats().garbage_datagrams;
         let storage = self.storage_status();
+        let nanos = |time: Duration| time.as_nanos().try_into().unwrap_or(u64::MAX);
         let mut all = vec![
             ("elections_won", self.elections_won(), "Elections won."),
             ("campaigns", self.paxos.campaigns(), "Elections begun."),
@@ -86,11 +87,8 @@ impl Replica {
             ("repaired_values", storage.repaired_count, "Values whose shards were repaired."),
             ("reclaimed_slots", storage.reclaimed_count, ""),
             (LATE_SHARD_REQUESTS, self.paxos.late_request_count(), ""),
-            (
-                WINDOW_WAIT_NANOS,
-                self.transport.window_wait().as_nanos().try_into().unwrap_or(u64::MAX),
-                "",
-            ),
+            (WINDOW_WAIT_NANOS, nanos(self.transport.window_wait()), ""),
+            (IN_FLIGHT_WAIT_NANOS, nanos(self.writes.waited), ""),
             ("entered_puts", self.entry.taken_count, "Puts taken as their entry node."),
             ("returned_puts", self.entry.returned_count, "Such puts left to the leader after all."),
             ("recalled_values", self.paxos.recalled_count(), ""),

@@ -4,7 +4,7 @@ use super::*;
 use crate::Experiment;
 use crate::model::result::PhaseResult;
 use crate::systems::simulated::SimulatedStore;
-use distkv_core::resources::BYTES_BETWEEN_SITES;
+use distkv_core::resources::{BYTES_BETWEEN_SITES, IN_FLIGHT_WAIT_NANOS};
 
 const USUAL: &str = "target = 'sim'\nplacement = 'apart'\nrecords = 32\nvalue_bytes = 16384\n\
     warmup_ms = 2000\nduration_ms = 2000\nseed = 3";
@@ -35,6 +35,17 @@ fn operations_wait_for_the_nearest_nodes_that_suffice() {
         assert_median(&run, quantity::PUT, put_ms);
         assert_median(&run, quantity::GET, 33.0);
     }
+}
+
+#[test]
+fn the_leader_counts_the_time_for_which_its_bytes_in_flight_are_full() {
+    let [free, full] = [0, 20_000].map(|bound| {
+        let run = run("replicate", &format!("{SITES}\nclients = 8\nmax_in_flight_bytes = {bound}"));
+        let waited: u64 =
+            run.nodes.iter().filter_map(|node| node.count(IN_FLIGHT_WAIT_NANOS)).sum();
+        waited as f64 / 1e9 / run.seconds
+    });
+    assert!(free < 0.01 && (0.9..1.1).contains(&full), "{free} {full}");
 }
 
 #[test]

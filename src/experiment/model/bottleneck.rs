@@ -5,9 +5,8 @@ use super::remarks::fell_behind;
 use super::result::{NodeResources, PhaseResult, TrialResult};
 use super::trial::{Parameters, PlacementKind, TrialKind};
 use distkv_bench::{Phase, nearest_count};
-use distkv_core::config::{InFlightLimit, Limits};
 use distkv_core::netem::LinkModel;
-use distkv_core::resources::WINDOW_WAIT_NANOS;
+use distkv_core::resources::{IN_FLIGHT_WAIT_NANOS, WINDOW_WAIT_NANOS};
 
 /// The words with which a [`limit`] begins, unless it is [`NOT_IDENTIFIED`].
 #[doc(hidden)]
@@ -41,7 +40,7 @@ pub fn limit(result: &TrialResult) -> Option<&'static str> {
         () if disk_share(run).is_some_and(|share| share >= 0.5) => DISK,
         () if is_full(simulated_disk_share(&trial, run)) => DISK,
         () if is_full(window_share(&trial, run)) => "limited by the send windows",
-        () if is_full(in_flight_share(&trial, run)) => "limited by the bytes in flight",
+        () if is_full(in_flight_share(run)) => "limited by the bytes in flight",
         () if trial.kind == TrialKind::Capacity => "limited by the latency objective",
         () if is_full(round_trip_share(&trial, run)) => "limited by the round trips",
         () => NOT_IDENTIFIED,
@@ -67,7 +66,6 @@ pub(super) fn rests_on_costs(result: &TrialResult) -> bool {
     match limit(result) {
         _ if !has_network => true,
         Some(CORES | LINKS_AND_CORES | DISK) => reached.is_none_or(|share| share < FULL),
-        Some(NOT_IDENTIFIED) if trial.max_window_bytes + trial.max_in_flight_bytes > 0 => false,
         Some(NOT_IDENTIFIED) => is_lossless && reached.is_some_and(|share| share < 0.5),
         Some(_) | None => false,
     }
@@ -97,24 +95,10 @@ fn window_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
     Some(waited / run.seconds / peers as f64)
 }
 
-/// The mean use of the leader's room for values that are not chosen yet, by Little's law. None unless
-/// the clients have more values than fit. Virtual time has no stages: a value stays for a round trip
-/// and its time on the links.
-fn in_flight_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
-    let stages = [quantity::STAGE_WIRE_US, quantity::STAGE_SYNC_US, quantity::STAGE_QUORUM_US];
-    let staged = stages.iter().filter_map(|stage| run.numbers.get(*stage)).sum::<f64>() / 1e6;
-    let seconds = staged.max(trial.quorum_seconds() + trial.link_seconds(1.0, 0.0));
-    let usual = Limits::default().in_flight_bytes as u64;
-    let is_long = trial.quorum_seconds() >= InFlightLimit::LONG_PATH.as_secs_f64();
-    let room = match trial.max_in_flight_bytes {
-        0 if is_long => usual * InFlightLimit::GROWTH_MAX as u64,
-        0 => usual,
-        most if is_long => most,
-        most => most.min(usual),
-    };
-    let room = room.max(trial.value_bytes);
-    let bytes = run.user_bytes_written as f64 / run.seconds * seconds;
-    (trial.sessions() as u64 * trial.value_bytes > room).then(|| bytes / room as f64)
+/// The share of the time for which writes waited for room among the leader's values in flight.
+fn in_flight_share(run: &PhaseResult) -> Option<f64> {
+    let waited = run.nodes.iter().filter_map(|node| node.count(IN_FLIGHT_WAIT_NANOS)).max()?;
+    Some(waited as f64 / 1e9 / run.seconds)
 }
 
 /// The share of the time that the clients of a closed loop spend in the added delays.
@@ -209,9 +193,9 @@ mod tests {
     use super::*;
     use crate::model::sample::sample;
 
-    /// The limit of `puts` of 64 KiB in a second, in which the leader has waited for each of four
-    /// windows for `waited` seconds, and one follower has received `received` bytes.
-    fn limit_of(trial: Parameters, puts: u32, waited: u64, received: u64) -> &'static str {
+    /// The limit of `puts` of 64 KiB in a second, in which the leader has counted four seconds in each
+    /// of `waits`, and one follower has received `received` bytes.
+    fn limit_of(trial: Parameters, puts: u32, waits: &[&str], received: u64) -> &'static str {
         let mut result = sample("X", 0, Parameters { value_bytes: 65536, ..trial }.into(), 900);
         let run = &mut result.phases[1];
         (run.seconds, run.throughput_ops_per_s) = (1.0, puts.into());
@@ -224,7 +208,7 @@ mod tests {
             ..Default::default()
         };
         run.nodes = (0..5).map(node).collect();
-        run.nodes[0].counts.insert(WINDOW_WAIT_NANOS.to_owned(), waited * 4_000_000_000);
+        run.nodes[0].counts.extend(waits.iter().map(|wait| (wait.to_string(), 4_000_000_000)));
         run.nodes[3].bytes_received = received;
         limit_words(limit(&result).unwrap()).unwrap()
     }
@@ -238,12 +222,12 @@ mod tests {
             links: LinkModel::Duplex,
             ..Parameters::default()
         };
-        assert_eq!(limit_of(far(8), 90, 0, 0), "the round trips");
-        assert_eq!(limit_of(far(8), 40, 0, 0), "not identified");
-        assert_eq!(limit_of(far(256), 1400, 0, 0), "not identified");
-        let bounded = Parameters { max_in_flight_bytes: 8 << 20, ..far(256) };
-        assert_eq!(limit_of(bounded, 1400, 0, 0), "the bytes in flight");
-        assert_eq!(limit_of(far(256), 700, 1, 0), "the send windows");
-        assert_eq!(limit_of(far(256), 700, 1, 120_000_000), "a follower's link");
+        let (window, in_flight) = (WINDOW_WAIT_NANOS, IN_FLIGHT_WAIT_NANOS);
+        assert_eq!(limit_of(far(8), 90, &[], 0), "the round trips");
+        assert_eq!(limit_of(far(8), 40, &[], 0), "not identified");
+        assert_eq!(limit_of(far(256), 1400, &[], 0), "not identified");
+        assert_eq!(limit_of(far(256), 1400, &[in_flight], 0), "the bytes in flight");
+        assert_eq!(limit_of(far(256), 700, &[window, in_flight], 0), "the send windows");
+        assert_eq!(limit_of(far(256), 700, &[window], 120_000_000), "a follower's link");
     }
 }

@@ -29,6 +29,8 @@ pub(super) struct Chain {
     bypasses: BTreeMap<u8, (Instant, Duration)>,
     /// The earliest time at which a slow first follower loses its place.
     rotate_at: Instant,
+    /// The smoothed time of the hops in which the first follower has no part.
+    later_hop: Duration,
 }
 
 /// A value on its way.
@@ -36,6 +38,8 @@ pub(super) struct Chain {
 struct Passing {
     /// The followers that it has yet to reach; never empty.
     ahead: Vec<u8>,
+    /// The values that were on their way at its proposal.
+    behind_count: u32,
     /// The time of its proposal, or of its last arrival.
     moved_at: Instant,
     /// The first follower, and the time that the way to it took; `None` until it has arrived there.
@@ -66,7 +70,9 @@ impl Chain {
             Some(_) | None => self.outgoing.push_back((route, vec![value])),
         }
         self.awaited.extend(ahead.iter().map(|node| (*node, slot)));
-        self.passing.insert(slot, Passing { ahead, moved_at: now, first_hop: None, due_at: now });
+        let behind_count = u32::try_from(self.passing.len()).unwrap_or(u32::MAX);
+        let passing = Passing { ahead, behind_count, moved_at: now, first_hop: None, due_at: now };
+        self.passing.insert(slot, passing);
         nodes
     }
 
@@ -80,6 +86,13 @@ impl Chain {
         let (head, first_hop) = *value.first_hop.get_or_insert((value.ahead[0], hop));
         // A short value may have to wait behind a long one.
         value.due_at = before.max(now + first_hop * HOP_TIMES);
+        if !self.order.iter().take(2).any(|early| *early == value.ahead[0]) {
+            let sample = hop / u32::try_from(place + 1).unwrap_or(u32::MAX);
+            let known = if self.later_hop.is_zero() { sample } else { self.later_hop };
+            self.later_hop = (known * 7 + sample) / 8;
+        }
+        // Values wait for each other at the leader, even if all links are alike.
+        let queued = self.later_hop * value.behind_count * QUEUE_TIMES;
         for reached in value.ahead.drain(..=place) {
             self.awaited.remove(&(reached, slot));
         }
@@ -87,8 +100,8 @@ impl Chain {
             self.passing.remove(&slot);
         }
         // Either the first follower is slow, or the leader's own link. Another order tells which.
-        let is_slow = first_hop > hop * HOP_TIMES + SLOW_HEAD && self.order.first() == Some(&head);
-        if is_slow && now >= self.rotate_at {
+        let is_slow = first_hop > queued + hop * HOP_TIMES + SLOW_HEAD;
+        if is_slow && self.order.first() == Some(&head) && now >= self.rotate_at {
             self.order.rotate_left(1);
             self.rotate_at = now + first_hop * 32;
         }
@@ -193,4 +206,6 @@ const HOP_TIMES: u32 = 4;
 const SLACK_PART: u32 = 6;
 /// The time by which the first hop may exceed [`HOP_TIMES`] a later one.
 const SLOW_HEAD: Duration = Duration::from_millis(60);
+/// A first follower may be so many times as slow as the others: a bypass would halve the rate too.
+const QUEUE_TIMES: u32 = 2;
 const BYPASS_MAX: Duration = Duration::from_secs(30);

@@ -56,6 +56,9 @@ pub(super) struct Writes {
     waiting_bytes: usize,
     /// The bytes of the waiting values that needed a send grant. Only these hold back further grants.
     long_bytes: usize,
+    /// The time for which some write has waited, up to the last look, and that look if one waits.
+    pub(super) waited: Duration,
+    waits_since: Option<Instant>,
     /// The operator's change that waits for its roll call.
     change: Option<changes::Asked>,
     /// Payload proposed, and writes answered, since the driver last took an output.
@@ -306,6 +309,10 @@ impl Replica {
                     self.refuse(now, waiting.caller, refusal);
                 }
             }
+        }
+        let waits_since = self.writes.waiting.front().map(|_| now);
+        if let Some(since) = std::mem::replace(&mut self.writes.waits_since, waits_since) {
+            self.writes.waited += now.since(since);
         }
         // The other half is for short values, the last grant, and what comes without a grant.
         let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);

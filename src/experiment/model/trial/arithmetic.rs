@@ -126,12 +126,6 @@ impl Parameters {
         1e3 * self.round_trip_seconds(f64::from(u8::from(is_put)))
     }
 
-    /// The part of a put's round trips that the leader waits for its followers.
-    pub(crate) fn quorum_seconds(&self) -> f64 {
-        let far_ms = self.distances().map_or(0.0, |all| all.to_clients(self.leader()));
-        self.round_trip_seconds(1.0) - 1e-3 * (2.0 * self.client_delay_ms + far_ms)
-    }
-
     /// The fewest followers that can hold up a put together; None unless some are farther than others.
     pub(crate) fn blocking_followers(&self) -> Option<usize> {
         let Spread { followers, fewest_awaited, .. } = self.distances().and(self.spread())?;

@@ -1,7 +1,7 @@
 //! Which trials are compared with each other, and which of those can be interleaved.
 
 use super::store::MeasuredStore;
-use super::{BaselineBy, Parameters, Shaper, Trial, TrialKind, TrialTarget};
+use super::{BaselineBy, Parameters, Trial, TrialKind, TrialTarget};
 use crate::model::parameters::Parameter;
 use distkv_core::config::{NamedPolicy, Quorums};
 use distkv_core::types::{Durability, ReadMode};
@@ -39,9 +39,7 @@ impl Parameters {
             || self.cold_reads
             || self.has_unequal_nodes()
             || self.has_slow_disks();
-        // On the kernel's links, a chain loses a third of its throughput in time slices.
-        let is_hurt = self.is_relayed() && self.shaper == Shaper::Kernel;
-        is_real && (self.kind == TrialKind::Codec || is_steady && !piles_up && !is_hurt)
+        is_real && (self.kind == TrialKind::Codec || is_steady && !piles_up)
     }
 
     /// True if there are several points, all of which can be interleaved, and their idle nodes are not
