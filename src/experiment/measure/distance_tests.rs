@@ -49,6 +49,27 @@ fn the_leader_counts_the_time_for_which_its_bytes_in_flight_are_full() {
 }
 
 #[test]
+fn a_far_follower_does_not_stay_first_in_a_chain() {
+    for at in 0..5 {
+        let of_nodes =
+            |own, others| Vec::from_iter((0..5).map(|id| if id == at { own } else { others }));
+        let far = run("chain", &format!("clients = 1\nnode_delays_ms = {:?}", of_nodes(50, 1)));
+        assert!(far.latency[quantity::PUT].p50_us < 20_000, "{at}: {:?}", far.latency);
+    }
+}
+
+#[test]
+#[ignore = "long"]
+fn a_node_that_lags_does_not_fetch_the_copies_that_are_on_their_way() {
+    let lines =
+        "write_to = 'any'\nrate_mbit = 50\nvalue_bytes = 262144\nclients = 24\nduration_ms = 10000";
+    let run = run("replicate", lines);
+    let received: u64 = run.nodes.iter().map(|node| node.bytes_received).sum();
+    let copies = received as f64 / run.user_bytes_written as f64;
+    assert!((5.0..5.7).contains(&copies), "{copies}");
+}
+
+#[test]
 fn the_bytes_of_far_followers_and_clients_cross_between_sites() {
     let run = run("replicate", &format!("{SITES}\nclient_site = 'west-us'"));
     assert_median(&run, quantity::PUT, 73.0 + 33.0);

@@ -124,7 +124,9 @@ impl Paxos {
         if !leader.is_some_and(|leader| self.catching_up.senders.contains(leader)) {
             return commit;
         }
-        let mut newest = self.acceptor.entries().iter().rev();
+        // Dispersed values overtake those of the leader.
+        let (dispersed, entries) = (self.dispersed_slots(), self.acceptor.entries());
+        let mut newest = entries.iter().rev().filter(|(slot, _)| !dispersed.contains(slot));
         let came = newest.find(|(_, entry)| Some(entry.ballot) == self.leader);
         commit.min(came.map_or(self.catching_up.until, |(slot, _)| slot))
     }
@@ -150,7 +152,9 @@ impl Paxos {
         let places = self.limits().gathers.saturating_sub(self.gathers.missed_count());
         let first = applied.next();
         let near = Slot(first.0 + self.limits().accept_ahead_slots / 2);
-        let until = self.catching_up.until.min(commit).min(near);
+        // A dispersed value that has come does not show that the earlier ones were missed.
+        let missed = if self.has_dispersals() { self.missed_until() } else { commit };
+        let until = self.catching_up.until.min(missed).min(near);
         // Gathers above a window that has shrunk take no room in it: they may wait for these slots.
         let wanted: Vec<Slot> = (first.0..=until.0)
             .map(Slot)

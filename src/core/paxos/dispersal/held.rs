@@ -10,7 +10,7 @@ use crate::paxos::message::{DispersalId, DispersalMessage};
 use crate::paxos::{Paxos, ShardedValue};
 use crate::time::Instant;
 use crate::types::{Ballot, NodeSet, Shard, ShardSet, Slot, ValueId, ValueMeta};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]
 pub(super) struct Held {
@@ -170,6 +170,12 @@ impl Paxos {
         let value = ShardedValue { meta, shards: held.shards.clone() };
         self.handle_accept(now, ballot.owner().0, ballot, Slot::ZERO, vec![value]);
         true
+    }
+
+    /// The slots of the dispersed values that are proposed, and not applied yet.
+    pub(in crate::paxos) fn dispersed_slots(&self) -> BTreeSet<Slot> {
+        let places = self.dispersals.held.places.values();
+        places.filter_map(|place| Some(place.proposed.as_ref()?.slot())).collect()
     }
 
     /// The first proposed slot whose shards are still to come from one of `senders`.

@@ -31,6 +31,8 @@ pub(super) struct Chain {
     rotate_at: Instant,
     /// The smoothed time of the hops in which the first follower has no part.
     later_hop: Duration,
+    /// The values in a row whose first hop took longer than those hops explain.
+    slow_count: u32,
 }
 
 /// A value on its way.
@@ -39,7 +41,7 @@ struct Passing {
     /// The followers that it has yet to reach; never empty.
     ahead: Vec<u8>,
     /// The values that were on their way at its proposal.
-    behind_count: u32,
+    behind_count: usize,
     /// The time of its proposal, or of its last arrival.
     moved_at: Instant,
     /// The first follower, and the time that the way to it took; `None` until it has arrived there.
@@ -70,7 +72,7 @@ impl Chain {
             Some(_) | None => self.outgoing.push_back((route, vec![value])),
         }
         self.awaited.extend(ahead.iter().map(|node| (*node, slot)));
-        let behind_count = u32::try_from(self.passing.len()).unwrap_or(u32::MAX);
+        let behind_count = self.passing.len();
         let passing = Passing { ahead, behind_count, moved_at: now, first_hop: None, due_at: now };
         self.passing.insert(slot, passing);
         nodes
@@ -80,9 +82,11 @@ impl Chain {
     pub(super) fn note_arrived(&mut self, now: Instant, slot: Slot, node: u8) {
         let before =
             self.passing.range(..slot).next_back().map_or(now, |(_, earlier)| earlier.due_at);
+        let passing_count = self.passing.len();
         let Some(value) = self.passing.get_mut(&slot) else { return };
         let Some(place) = value.ahead.iter().position(|next| *next == node) else { return };
         let hop = now.since(std::mem::replace(&mut value.moved_at, now));
+        let is_first = value.first_hop.is_none();
         let (head, first_hop) = *value.first_hop.get_or_insert((value.ahead[0], hop));
         // A short value may have to wait behind a long one.
         value.due_at = before.max(now + first_hop * HOP_TIMES);
@@ -91,8 +95,9 @@ impl Chain {
             let known = if self.later_hop.is_zero() { sample } else { self.later_hop };
             self.later_hop = (known * 7 + sample) / 8;
         }
-        // Values wait for each other at the leader, even if all links are alike.
-        let queued = self.later_hop * value.behind_count * QUEUE_TIMES;
+        // Even on equal links, a value waits for earlier ones, and its acknowledgement for later ones.
+        let others = u32::try_from(value.behind_count.max(passing_count - 1)).unwrap_or(u32::MAX);
+        let queued = self.later_hop * others * QUEUE_TIMES;
         for reached in value.ahead.drain(..=place) {
             self.awaited.remove(&(reached, slot));
         }
@@ -100,10 +105,15 @@ impl Chain {
             self.passing.remove(&slot);
         }
         // Either the first follower is slow, or the leader's own link. Another order tells which.
-        let is_slow = first_hop > queued + hop * HOP_TIMES + SLOW_HEAD;
-        if is_slow && self.order.first() == Some(&head) && now >= self.rotate_at {
+        let is_slow = |hop: Duration| first_hop > queued + hop * HOP_TIMES + SLOW_HEAD;
+        if is_first {
+            let count = self.slow_count.saturating_add(1);
+            self.slow_count = if is_slow(self.later_hop) { count } else { 0 };
+        }
+        let is_due = self.slow_count >= SLOW_VALUES && now >= self.rotate_at;
+        if is_due && is_slow(hop) && self.order.first() == Some(&head) {
             self.order.rotate_left(1);
-            self.rotate_at = now + first_hop * 32;
+            (self.rotate_at, self.slow_count) = (now + first_hop * 32, 0);
         }
     }
 
@@ -208,4 +218,6 @@ const SLACK_PART: u32 = 6;
 const SLOW_HEAD: Duration = Duration::from_millis(60);
 /// A first follower may be so many times as slow as the others: a bypass would halve the rate too.
 const QUEUE_TIMES: u32 = 2;
+/// The first values of a burst are slow on any route.
+const SLOW_VALUES: u32 = 6;
 const BYPASS_MAX: Duration = Duration::from_secs(30);
