@@ -77,7 +77,7 @@ long_tests() {
 # Without -p, so that what `cargo test` has built counts.
 other_features() {
     cargo test --locked --features etcd,tls,manual --test processes -- --include-ignored \
-        targets speak_tls package
+        targets other_stores::etcd speak_tls package
 }
 
 release_build() {

@@ -110,7 +110,7 @@ const ROUTE: &str = "write_to";
 
 /// Parameters that follow from the system. Full copies have a code of their own, always a copy at
 /// the leader, and no use for a coding library.
-const SYSTEM: [&str; 6] = ["policy", "store", "command", "code", "leader_copy", "backend"];
+const SYSTEM: [&str; 7] = ["policy", "store", "command", "needs", "code", "leader_copy", "backend"];
 
 #[cfg(test)]
 mod tests {

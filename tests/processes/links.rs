@@ -1,8 +1,7 @@
 //! Real nodes on slow links, emulated and of the kernel.
 
-use super::start::missing;
+use super::start::has_kernel_links;
 use super::trials::short_runs;
-use std::process::Command;
 
 /// Puts values of 300 kB, which fill a link of 10 Mbit/s for longer than an election timeout.
 fn puts_succeed_and_the_leader_stays(shaper: &str) {
@@ -35,10 +34,7 @@ fn a_slow_emulated_link_deposes_no_leader() {
 #[test]
 #[ignore = "long"]
 fn a_slow_link_of_the_kernel_deposes_no_leader() {
-    let tried = Command::new("unshare").args(["-n", "tc", "qdisc", "show"]).output();
-    if !tried.is_ok_and(|output| output.status.success()) {
-        missing("links of the kernel take root and tc");
-        return;
+    if has_kernel_links() {
+        puts_succeed_and_the_leader_stays("kernel");
     }
-    puts_succeed_and_the_leader_stays("kernel");
 }

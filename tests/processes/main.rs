@@ -25,6 +25,7 @@ mod manual;
 mod membership;
 mod numbers;
 mod operated;
+mod other_stores;
 #[cfg(feature = "manual")]
 mod package;
 mod power;

@@ -48,6 +48,16 @@ pub fn missing(what: &str) {
     std::io::stderr().write_all(format!("note: not tried: {what}\n").as_bytes()).unwrap();
 }
 
+/// True if this process can make links that the kernel limits.
+pub fn has_kernel_links() -> bool {
+    let tried = Command::new("unshare").args(["-n", "tc", "qdisc", "show"]).output();
+    let can = tried.is_ok_and(|output| output.status.success());
+    if !can {
+        missing("links of the kernel take root and tc");
+    }
+    can
+}
+
 /// Repeats `ask` until it finds something. After `limit`, fails with what it saw last.
 pub fn await_found<T, E: Debug>(
     what: &str,

@@ -518,9 +518,9 @@ fn the_example_of_another_store_stands_beside_ours() {
         let has = |result: &&TrialResult| result.trial.config.policy == policy;
         run_of(results.iter().find(has).unwrap())
     };
-    let (other, ours) = (of("sqlite"), of("craft"));
+    let (other, ours) = (of("SQLite"), of("craft"));
     assert_eq!(other.latency[quantity::PUT].count, other.operations);
     assert_eq!(other.live_user_bytes, ours.live_user_bytes);
     let drawn = std::fs::read_to_string(to.join("r/figures/other-throughput.csv")).unwrap();
-    assert!(["replicate", "craft", "sqlite"].iter().all(|name| drawn.contains(name)), "{drawn}");
+    assert!(["replicate", "craft", "SQLite"].iter().all(|name| drawn.contains(name)), "{drawn}");
 }

@@ -74,11 +74,16 @@ impl Site {
         trial: &Parameters,
         measure: impl FnOnce(&Self) -> Result<T, TrialError>,
     ) -> Result<T, TrialError> {
-        if trial.shaper != Shaper::Kernel || !trial.measures_distkv() {
+        if trial.shaper != Shaper::Kernel {
             return measure(self);
         }
         let (links, _visit) = KernelLinks::enter(trial).map_err(failed)?;
         measure(&Self { kernel: Some(Arc::new(links)), ..self.clone() })
+    }
+
+    /// The links of the kernel that the trial runs on, if it does.
+    pub(crate) const fn kernel_links(&self) -> Option<&Arc<KernelLinks>> {
+        self.kernel.as_ref()
     }
 
     /// The generators that load this cluster together with the calling thread, if there are any:

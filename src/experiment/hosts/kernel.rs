@@ -5,23 +5,25 @@
 //! own behind a veth pair with a token bucket at both ends. The namespaces have no names, so they end
 //! with their processes, however those end.
 
+use crate::model::quantity;
+use crate::model::result::NodeResources;
 use crate::model::trial::{Parameters, TrialKind};
 use distkv_core::netem::{LinkModel, bucket_bytes};
 use distkv_core::types::NodeId;
 use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space};
 use std::fs::File;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::os::fd::{AsFd as _, AsRawFd as _};
 use std::process::Command;
 use std::sync::LazyLock;
 
 /// The namespaces of a trial's nodes, by id; none for a shared link.
 #[derive(Debug)]
-pub(super) struct KernelLinks(Vec<File>);
+pub(crate) struct KernelLinks(Vec<File>);
 
 /// Returns the thread to its former namespace when it is dropped.
-pub(super) struct Visit(File);
+pub(crate) struct Visit(File);
 
 /// The reason why this process cannot make such links, if it cannot.
 pub(crate) static UNAVAILABLE: LazyLock<Option<String>> = LazyLock::new(|| {
@@ -54,7 +56,7 @@ impl KernelLinks {
         let newcomers = if trial.kind == TrialKind::Replace { trial.kills as usize } else { 0 };
         let host = |id: usize| {
             let (inside, mbit) = (Visit::new_namespace()?, trial.rate_mbit * trial.rate_share(id));
-            let switch = format!("/proc/{}/fd/{}", std::process::id(), inside.0.as_raw_fd());
+            let switch = path_of(&inside.0);
             run(&format!("ip link add eth0 type veth peer name port{id} netns {switch}"))?;
             run(&format!("ip address add 10.99.0.{}/24 dev eth0", id + 1))?;
             limit("eth0", mbit)?;
@@ -68,12 +70,53 @@ impl KernelLinks {
     }
 
     pub(super) fn address(&self, node: NodeId) -> SocketAddr {
-        let ip = if self.0.is_empty() { [127, 0, 0, 1] } else { [10, 99, 0, node.0 + 1] };
-        SocketAddr::from((ip, 7400 + u16::from(node.0)))
+        SocketAddr::from((self.ip(node), 7400 + u16::from(node.0)))
+    }
+
+    pub(crate) const fn ip(&self, node: NodeId) -> Ipv4Addr {
+        let [first, second] = if self.0.is_empty() { [127, 0] } else { [10, 99] };
+        Ipv4Addr::new(first, second, 0, node.0 + 1)
+    }
+
+    /// The variables that tell a user's program where its nodes and its clients are.
+    pub(crate) fn environment(&self, nodes: u8) -> [(&'static str, String); 3] {
+        let each = |text: &dyn Fn(u8) -> String| Vec::from_iter((0..nodes).map(text)).join(" ");
+        // On a shared link, a node stays in the namespace of the program that starts it.
+        let namespace =
+            |id| self.0.get(usize::from(id)).map_or("/proc/self/ns/net".into(), path_of);
+        [
+            ("DISTKV_NAMESPACES", each(&namespace)),
+            ("DISTKV_ADDRESSES", each(&|id| self.ip(NodeId(id)).to_string())),
+            ("DISTKV_CLIENT_ADDRESS", self.ip(CLIENTS).to_string()),
+        ]
+    }
+
+    /// Gives the nodes of another store the bytes that have crossed their links, with all headers.
+    /// Nodes that `used` lacks are added. A shared link counts as that of the first node. The calling
+    /// thread must be on the clients' side.
+    pub(crate) fn count_bytes(&self, used: &mut Vec<NodeResources>) -> io::Result<()> {
+        let devices = std::fs::read_to_string("/proc/thread-self/net/dev")?;
+        used.iter_mut().for_each(|node| node.bytes_sent = 0);
+        for (index, node) in (0..self.0.len().max(1)).zip(0..) {
+            let name = if self.0.is_empty() { "lo:".to_owned() } else { format!("port{node}:") };
+            let line = devices.lines().find_map(|line| line.trim_start().strip_prefix(&name));
+            let counts = line.unwrap_or_default().split_whitespace().map(str::parse::<u64>);
+            // What the switch has received from a node is the first count, and the reverse the ninth.
+            let [sent, _, _, _, _, _, _, _, received, ..] = Vec::from_iter(counts.flatten())[..]
+            else {
+                return Err(io::Error::other(format!("the kernel has no counts of {name}")));
+            };
+            if used.len() == index {
+                let role = quantity::STORE.to_owned();
+                used.push(NodeResources { role, node, ..NodeResources::default() });
+            }
+            (used[index].bytes_sent, used[index].bytes_received) = (sent, received);
+        }
+        Ok(())
     }
 
     /// Moves the calling thread to the side of `node`, so that it can start the node's process there.
-    pub(super) fn visit(&self, node: NodeId) -> io::Result<Visit> {
+    pub(crate) fn visit(&self, node: NodeId) -> io::Result<Visit> {
         let visit = Visit(present()?);
         self.0.get(usize::from(node.0)).map_or(Ok(()), move_to)?;
         Ok(visit)
@@ -99,6 +142,14 @@ impl Drop for Visit {
 
 /// The longest batch of datagrams that one system call sends, with the headers of each.
 const BATCH_BYTES: f64 = 69_000.0;
+
+/// The place of the clients among the addresses.
+const CLIENTS: NodeId = NodeId(253);
+
+/// The path by which other processes can open a namespace.
+fn path_of(namespace: &File) -> String {
+    format!("/proc/{}/fd/{}", std::process::id(), namespace.as_raw_fd())
+}
 
 fn present() -> io::Result<File> {
     File::open("/proc/thread-self/ns/net")

@@ -1,29 +1,25 @@
-//! Trials that a program of the user measures: `store = "command"`.
+//! Trials of a store that a program of the user starts, which has a `command`.
 //!
-//! The program reads the trial's parameters from its environment. It starts, loads and measures its
-//! store, and prints one JSON object, a [`CommandReport`], which is all that is known about the
-//! store. At the end, all processes of the program's process group are killed. A
-//! [`supervisor`](super::supervisor) also ends those outside it, and those of a run that is killed.
+//! The program either loads and measures its store, and prints one JSON object, a [`CommandReport`].
+//! Or it prints an address of the Redis protocol, and our generator does so.
 
+use super::load;
+use crate::hosts::kernel::KernelLinks;
+use crate::machine::times::MachineTimes;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity::{self, OPERATION_KINDS};
 use crate::model::result::{NodeResources, PhaseResult, StoredLatency, TrialOutcome};
 use crate::model::trial::Parameters;
-use crate::systems::stores::bound_to_us;
+use crate::systems::external::ExternalTestedStore;
+use crate::systems::program::{Program, VERSION};
+use crate::systems::stores::find_program;
 use distkv_bench::{CancelFlag, Phase, decode_histogram};
-use distkv_store::system::text::last_lines;
 use hdrhistogram::Histogram;
-use rustix::process::{
-    Pid, Signal, WaitId, WaitIdOptions, WaitIdStatus, kill_process_group, waitid,
-};
 use serde::Deserialize;
-use serde_json::Value;
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 
 /// Runs the command of `trial`, with its files in `dir`. `supervisor` is a `distkv` program.
 ///
@@ -33,112 +29,73 @@ use std::time::{Duration, Instant};
 pub(super) fn measure(
     trial: &Parameters,
     supervisor: Option<&Path>,
+    links: Option<&Arc<KernelLinks>>,
     dir: &Path,
     cancel: &CancelFlag,
 ) -> Result<TrialOutcome, TrialError> {
     let limit = trial.estimated_time() * 10 + LEAST_LIMIT;
-    let said = run(trial, supervisor, dir, cancel, limit).map_err(|error| match error {
+    let program = Program::start(trial, supervisor, links.map(Arc::as_ref), dir);
+    let outcome = program.and_then(|program| follow(program, trial, links, limit, cancel));
+    outcome.map_err(|error| match error {
         TrialError::Failed(reason) => failed(format!("'{}': {reason}", trial.command)),
         TrialError::Cancelled | TrialError::Skipped(_) => error,
-    })?;
-    let report = serde_json::from_str::<CommandReport>(&said).map_err(|error| error.to_string());
-    let phase = report.and_then(|report| report.into_phase(trial)).map_err(|reason| {
-        let begin: String = said.trim().chars().take(SHOWN_CHARS).collect();
-        failed(format!(
-            "'{}': {reason}; expected one JSON object like {EXAMPLE} on standard output, which \
-             begins with '{begin}'",
-            trial.command
-        ))
-    })?;
-    Ok(TrialOutcome { phases: vec![phase], ..TrialOutcome::default() })
-}
-
-/// Runs the command and returns its standard output. A command that exceeds `limit` fails.
-pub(crate) fn run(
-    trial: &Parameters,
-    supervisor: Option<&Path>,
-    dir: &Path,
-    cancel: &CancelFlag,
-    limit: Duration,
-) -> Result<String, TrialError> {
-    let [data, output, errors] = ["data", "stdout", "stderr"].map(|name| dir.join(name));
-    std::fs::create_dir_all(&data).map_err(failed)?;
-    let words = trial.command.words();
-    let mut command = bound_to_us(words[0], trial.nice);
-    if let Some(supervisor) = supervisor {
-        let inner = std::mem::replace(&mut command, Command::new(supervisor));
-        command.args(["supervise", "--parent", &std::process::id().to_string(), "--"]);
-        command.arg(inner.get_program()).args(inner.get_args());
-    }
-    command
-        .args(&words[1..])
-        .envs(environment(trial))
-        // The path is absolute because the program may change its working directory.
-        .env("DISTKV_DIR", std::path::absolute(&data).map_err(failed)?)
-        .stdin(Stdio::null())
-        .stdout(File::create(&output).map_err(failed)?)
-        .stderr(File::create(&errors).map_err(failed)?)
-        .process_group(0);
-    let group = Group(command.spawn().map_err(|error| failed(format!("not started: {error}")))?);
-    let deadline = Instant::now() + limit;
-    let ended = loop {
-        if let Some(ended) = group.ended()? {
-            break Some(ended);
-        }
-        if cancel.is_cancelled() {
-            return Err(TrialError::Cancelled);
-        }
-        if Instant::now() >= deadline {
-            break None;
-        }
-        std::thread::sleep(POLL_INTERVAL);
-    };
-    drop(group);
-    let how = match ended {
-        Some(status) if status.exit_status() == Some(0) => {
-            return std::fs::read_to_string(&output).map_err(failed);
-        }
-        Some(status) => match status.exit_status() {
-            Some(code) => format!("it ended with exit code {code}, not 0"),
-            None => format!("signal {} ended it", status.terminating_signal().unwrap_or(0)),
-        },
-        None => format!("no result within {} s", limit.as_secs()),
-    };
-    Err(failed(format!("{how}; its standard error ends with:\n{}", last_lines(&errors))))
-}
-
-/// All parameters as environment variables: `value_bytes` is `DISTKV_VALUE_BYTES`. Lists are JSON.
-pub(super) fn environment(trial: &Parameters) -> impl Iterator<Item = (String, String)> {
-    trial.by_name().into_iter().map(|(key, value)| {
-        let text = if let Value::String(text) = value { text } else { value.to_string() };
-        (format!("DISTKV_{}", key.to_uppercase()), text)
     })
 }
 
-/// A process that leads a process group. When dropped, it kills the whole group.
-struct Group(Child);
-
-impl Group {
-    /// The exit status of the process, or None while it runs. The process is not reaped yet, so
-    /// that no other group can get its id.
-    fn ended(&self) -> Result<Option<WaitIdStatus>, TrialError> {
-        let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-        waitid(WaitId::Pid(Pid::from_child(&self.0)), options).map_err(failed)
-    }
+/// The reason why the trial is skipped, if a program that it `needs` is not installed.
+pub(super) fn missing(trial: &Parameters) -> Option<String> {
+    let needed = trial.needs.split([',', ' ']).filter(|name| !name.is_empty());
+    let needed = needed.map(|name| name.split_once('=').unwrap_or((name, name)));
+    let absent = needed.filter(|(program, _)| find_program(program).is_none());
+    let packages = Vec::from_iter(absent.map(|(_, package)| package)).join(" ");
+    let name = trial.own_store_name().filter(|_| !packages.is_empty())?;
+    Some(format!("{name}: skipped, not installed (packages: {packages})"))
 }
 
-impl Drop for Group {
-    fn drop(&mut self) {
-        let pid = Pid::from_child(&self.0);
-        // A signal fails only if all processes of the group have ended.
-        let _ = kill_process_group(pid, Signal::TERM);
-        let deadline = Instant::now() + GRACE;
-        while matches!(self.ended(), Ok(None)) && Instant::now() < deadline {
-            std::thread::sleep(POLL_INTERVAL);
+/// Reads what `program` prints, until it ends or hands its store over.
+fn follow(
+    mut program: Program,
+    trial: &Parameters,
+    links: Option<&Arc<KernelLinks>>,
+    limit: Duration,
+    cancel: &CancelFlag,
+) -> Result<TrialOutcome, TrialError> {
+    let count = || {
+        let mut nodes = Vec::new();
+        links.iter().try_for_each(|links| links.count_bytes(&mut nodes)).map_err(failed)?;
+        Ok::<_, TrialError>((nodes, MachineTimes::now()))
+    };
+    let (mut said, mut at_begin, mut at_report) = (String::new(), None, None);
+    while let Some(line) = program.next_line(limit, cancel)? {
+        if line.starts_with("redis://") {
+            let address = line.trim().parse().map_err(failed)?;
+            let mut store =
+                ExternalTestedStore::of_program(program, &address, trial, links, cancel)?;
+            return load::run(&mut store, trial, None, cancel);
+        } else if line.trim() == "begin" {
+            at_begin = Some(count()?);
+        } else if !line.starts_with(VERSION) && !line.trim().is_empty() {
+            if said.is_empty() {
+                at_report = Some(count()?);
+            }
+            said += &line;
         }
-        let _ = kill_process_group(pid, Signal::KILL);
-        let _ = self.0.wait();
     }
+    let ((before, begun), (after, ended)) = (at_begin.unzip(), at_report.unzip());
+    let on_links = NodeResources::between(&before.unwrap_or_default(), after.unwrap_or_default());
+    let report = serde_json::from_str::<CommandReport>(&said).map_err(|error| error.to_string());
+    let phase = report.and_then(|report| report.into_phase(trial, on_links));
+    let mut phase = phase.map_err(|reason| {
+        let begin: String = said.trim().chars().take(SHOWN_CHARS).collect();
+        failed(format!(
+            "{reason}; expected one JSON object like {EXAMPLE} or a line redis://HOST:PORT on \
+             standard output, which begins with '{begin}'"
+        ))
+    })?;
+    if let Some((begun, ended)) = begun.zip(ended) {
+        phase.numbers.extend(ended.since(begun).numbers());
+    }
+    Ok(TrialOutcome { phases: vec![phase], ..TrialOutcome::default() })
 }
 
 /// The JSON object that the program prints.
@@ -175,7 +132,12 @@ enum CommandLatencies {
 }
 
 impl CommandReport {
-    fn into_phase(self, trial: &Parameters) -> Result<PhaseResult, String> {
+    /// `nodes` have the bytes that crossed the kernel's links; there are none without these.
+    fn into_phase(
+        self,
+        trial: &Parameters,
+        mut nodes: Vec<NodeResources>,
+    ) -> Result<PhaseResult, String> {
         if !(self.seconds.is_finite() && self.seconds > 0.0) {
             return Err(format!("seconds is {}, not above 0", self.seconds));
         }
@@ -193,18 +155,19 @@ impl CommandReport {
                 latencies.summary().map_err(|why| format!("latencies_us.{kind}: {why}"))?;
             latency.insert(kind, summary);
         }
-        let store = NodeResources {
-            role: quantity::STORE.to_owned(),
-            cpu_seconds,
-            bytes_written: self.bytes_written.unwrap_or(0),
-            bytes_sent: self.bytes_sent.unwrap_or(0),
-            allocated_bytes: self.bytes_on_disk.unwrap_or(0),
-            ..NodeResources::default()
-        };
+        let is_counted = self.bytes_sent.is_some() || !nodes.is_empty();
+        if self.bytes_sent.is_some() || nodes.is_empty() {
+            let (role, bytes_sent) = (quantity::STORE.to_owned(), self.bytes_sent.unwrap_or(0));
+            nodes = vec![NodeResources { role, bytes_sent, ..NodeResources::default() }];
+        }
+        // The first node has the sums of all.
+        nodes[0].cpu_seconds = cpu_seconds;
+        nodes[0].bytes_written = self.bytes_written.unwrap_or(0);
+        nodes[0].allocated_bytes = self.bytes_on_disk.unwrap_or(0);
         // Without a count of bytes, figures must not show 0 bytes per user byte, so the user bytes
         // are 0 as well. The number of writes is known only if all operations are puts.
         let has_only_puts = trial.workload.is_empty() && trial.read_share <= 0.0;
-        let written = self.bytes_sent.filter(|_| has_only_puts).map(|_| self.operations);
+        let written = (is_counted && has_only_puts).then_some(self.operations);
         let live = self.bytes_on_disk.map(|_| trial.records);
         Ok(PhaseResult {
             name: Phase::Run.to_string(),
@@ -215,7 +178,7 @@ impl CommandReport {
             live_user_bytes: live.unwrap_or(0) * trial.value_bytes,
             errors: self.errors,
             latency,
-            nodes: vec![store],
+            nodes,
             ..PhaseResult::default()
         })
     }
@@ -244,15 +207,13 @@ const EXAMPLE: &str =
     r#"{"seconds": 1.5, "operations": 3, "latencies_us": {"put": [410, 395, 1020]}}"#;
 /// The time limit is ten times the expected time of the trial, plus this time.
 const LEAST_LIMIT: Duration = Duration::from_secs(60);
-/// Longest time from SIGTERM to SIGKILL.
-const GRACE: Duration = Duration::from_secs(2);
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 const SHOWN_CHARS: usize = 200;
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::model::trial::store::CommandLine;
+    use crate::systems::program::{POLL_INTERVAL, printed_version};
 
     fn trial(command: &str) -> Parameters {
         let (store, command) = ("command".to_owned(), CommandLine::Shell(command.to_owned()));
@@ -264,7 +225,7 @@ mod tests {
 
     fn measured(command: &str) -> Result<PhaseResult, String> {
         let dir = tempfile::tempdir().unwrap();
-        let outcome = measure(&trial(command), None, dir.path(), &CancelFlag::default());
+        let outcome = measure(&trial(command), None, None, dir.path(), &CancelFlag::default());
         outcome.map(|outcome| outcome.phases[0].clone()).map_err(|error| error.to_string())
     }
 
@@ -293,6 +254,23 @@ END
     }
 
     #[test]
+    fn a_program_may_tell_its_version_and_need_others() {
+        let dir = tempfile::tempdir().unwrap();
+        let told = trial(r#"printf 'version 1.2\nbegin\n{"seconds": 1,\n"operations": 4}'"#);
+        let outcome = measure(&told, None, None, dir.path(), &CancelFlag::default()).unwrap();
+        assert_eq!(outcome.phases[0].operations, 4);
+        assert_eq!(printed_version(dir.path()).unwrap(), "1.2");
+        let needing = |needs: &str| {
+            missing(&Parameters { store: "Mine".into(), needs: needs.into(), ..told.clone() })
+        };
+        assert_eq!(needing("sh=dash"), None);
+        assert_eq!(
+            needing("no-such, sh, none-such=its-package").unwrap(),
+            "Mine: skipped, not installed (packages: no-such its-package)"
+        );
+    }
+
+    #[test]
     fn errors_name_the_program_and_the_expected_output() {
         for (command, why) in [
             ("echo hello", "expected one JSON object"),
@@ -309,6 +287,7 @@ END
                 "echo no disk >&2; exit 3",
                 "exit code 3, not 0; its standard error ends with:\nno disk",
             ),
+            ("echo redis://127.0.0.1:1", "let it wait after the address"),
             ("kill -9 $$", "signal 9"),
             ("no-such-program", "exit code 127"),
         ] {
@@ -332,16 +311,17 @@ END
         };
         let left = "cd \"$DISTKV_DIR\"; sleep 1000 & echo $! > left";
         let done = format!("{left}; echo '{{\"seconds\": 1, \"operations\": 1}}'");
-        measure(&trial(&done), None, dir.path(), &CancelFlag::default()).unwrap();
+        measure(&trial(&done), None, None, dir.path(), &CancelFlag::default()).unwrap();
         assert!(has_ended());
         let late = trial(&format!("{left}; sleep 1000"));
         let limit = Duration::from_millis(500);
-        let said =
-            run(&late, None, dir.path(), &CancelFlag::default(), limit).unwrap_err().to_string();
+        let program = Program::start(&late, None, None, dir.path()).unwrap();
+        let said = follow(program, &late, None, limit, &CancelFlag::default()).unwrap_err();
+        let said = said.to_string();
         assert!(said.contains("no result within 0 s") && has_ended(), "{said}");
         let cancel = CancelFlag::default();
         cancel.cancel();
-        let stopped = measure(&late, None, dir.path(), &cancel);
+        let stopped = measure(&late, None, None, dir.path(), &cancel);
         assert!(matches!(stopped, Err(TrialError::Cancelled)), "{stopped:?}");
     }
 }

@@ -101,6 +101,7 @@ impl TrialLauncher for ProcessLauncher {
             TrialKind::Cluster if trial.measures_command() => command::measure(
                 trial,
                 site.executable().filter(|_| self.has_supervisor),
+                site.kernel_links(),
                 dir,
                 cancel,
             ),
@@ -142,7 +143,7 @@ impl TrialLauncher for ProcessLauncher {
 
 /// The reason why a trial is skipped on this machine or on several hosts, if it is.
 pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
-    let is_kernel = trial.shaper == Shaper::Kernel && trial.measures_distkv();
+    let is_kernel = trial.shaper == Shaper::Kernel;
     let of_hosts = || match trial.front {
         _ if !trial.measures_distkv() => Some("no store but distkv is started on several machines"),
         _ if is_kernel => Some("shaper kernel: skipped on several hosts"),
@@ -153,6 +154,7 @@ pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
     let note = trial.not_simulated();
     note.or_else(|| of_hosts().filter(|_| is_on_hosts).map(str::to_owned))
         .or_else(|| trial.external_store()?.missing())
+        .or_else(|| command::missing(trial))
         .or_else(|| trial.cannot_serve())
         .or_else(|| is_kernel.then(|| kernel::UNAVAILABLE.clone())?)
 }

@@ -11,10 +11,10 @@ use crate::model::trial::TrialTarget;
 use crate::model::trial::cluster::cluster_config;
 use crate::model::trial::faults::Fault;
 use crate::model::trial::store::{MeasuredStore, STORE_NAMES};
+use crate::systems::external::ServerPlan;
 use crate::systems::floor::FloorPlan;
 use crate::systems::processes::ProcessPlan;
 use crate::systems::simulated::{SimulatedStore, timed_config};
-use crate::systems::stores::ServerPlan;
 use crate::systems::{Rest, TestedStore, Used};
 use distkv_bench::{MemoryTarget, Target, TargetCompletion, TargetError, TargetOp};
 use distkv_core::config::Member;
@@ -51,6 +51,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("failed_nodes_return", "true", "failed_nodes = 1"),
     ("cache_bytes", "0", "read_share = 0.5"),
     ("command", "'other'", ""),
+    ("needs", "'sh'", ""),
     ("front", "'balancer'", ""),
     ("balancers", "2", "front = 'balancer'"),
     ("connections", "5", "front = 'balancer'"),
@@ -104,7 +105,9 @@ fn a_parameter_changes_what_is_run_or_is_declared_not_to_apply() {
             if has_effect != row.applies_to(&changed) {
                 wrong.push(format!("{change} has an effect: {has_effect}, with {sort:?}"));
             }
-            if has_effect && (!changed.measures_command() || row.name == "command") {
+            if has_effect
+                && (!changed.measures_command() || ["command", "needs"].contains(&row.name))
+            {
                 idle.remove(row.name);
             }
         }
@@ -175,7 +178,7 @@ fn run(trial: &Parameters) -> String {
     let store = trial.measured_store().unwrap();
     let started = match (trial.kind, store) {
         (_, MeasuredStore::Command) => {
-            return format!("{:?}", Vec::from_iter(command::environment(trial)));
+            return format!("{:?}", Vec::from_iter(crate::systems::program::environment(trial)));
         }
         (TrialKind::Codec, _) => format!("{:?}", codec::CodecPlan::of(trial).unwrap()),
         (TrialKind::Failover, _) => format!("{} {:?}", cluster(), failover_plan(trial).unwrap()),

@@ -133,13 +133,19 @@ fn steady_run(result: &TrialResult) -> Option<&PhaseResult> {
 fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
     let (trial, run) = (result.trial.parameters(), steady_run(result)?);
     let (model, room) = (trial.link_model()?, trial.rate_mbit * 125e3 * run.seconds);
-    let nodes = run.nodes.iter().filter(|process| process.role == quantity::NODE);
+    // The kernel counts the links of other stores, with headers and with the clients' bytes.
+    let is_ours = trial.measures_distkv();
+    let nodes = run.nodes.iter().filter(|process| match process.role.as_str() {
+        quantity::STORE => process.bytes_received > 0,
+        role => role == quantity::NODE,
+    });
     let sent =
         |node: &NodeResources| node.bytes_sent + node.datagrams_sent * model.header_bytes() as u64;
     // Counters also cover the operations that ended after the window, so they can exceed its room.
     let share = |bytes: u64, rate_share: f64| (bytes as f64 / room / rate_share).min(1.0);
     if model == LinkModel::Shared {
-        let bytes = nodes.map(sent).sum::<u64>() + run.user_bytes_written;
+        let of_clients = if is_ours { run.user_bytes_written } else { 0 };
+        let bytes = nodes.map(sent).reduce(|sum, one| sum + one)? + of_clients;
         return Some((share(bytes, 1.0), "limited by the shared link"));
     }
     // A node does not count the datagrams that it receives. They have the mean size of those sent.
@@ -158,6 +164,7 @@ fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
     }));
     let full = Vec::from_iter(uses.iter().filter(|link| link.1 >= FULL).map(|link| link.0));
     let words = match full[..] {
+        [_] if !is_ours => "limited by one node's link",
         [true] => "limited by the leader's link",
         [false] => "limited by a follower's link",
         _ => "limited by the links",

@@ -19,6 +19,7 @@ use crate::model::trial::{Parameters, Trial, TrialTarget};
 use crate::model::{quantity, steady};
 use crate::results::atomic_file::{check_writable, write_atomically};
 use crate::spec::kept;
+use crate::systems::program::printed_version;
 use distkv_bench::{CancelFlag, Phase};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -267,7 +268,11 @@ impl<'a> Runner<'a> {
                     suspended.clone(),
                     foreign_share,
                 );
-                self.result(trial, outcome, &started_at)
+                let mut result = self.result(trial, outcome, &started_at);
+                if trial.parameters().measures_command() {
+                    result.provenance.store_version = printed_version(dir);
+                }
+                result
             });
             if end.as_ref().map_or(true, TrialResult::is_valid) {
                 remove_dir(dir)?;

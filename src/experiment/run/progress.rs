@@ -123,7 +123,15 @@ fn names(trials: &[Trial]) -> Vec<String> {
         varied.extend(shown.map(|(key, _)| (experiment, key)));
     }
     let name = |(trial, parameters): &(&Trial, Map<String, Value>)| {
-        let (point, system) = (trial.parameters(), system(&trial.parameters()));
+        let (point, mut system) = (trial.parameters(), system(&trial.parameters()));
+        let has_other_code = |(other, of_it): &(&Trial, Map<String, Value>)| {
+            other.experiment == trial.experiment
+                && of_it["policy"] == parameters["policy"]
+                && of_it["code"] != parameters["code"]
+        };
+        if point.measures_command() && all.iter().any(has_other_code) {
+            system += &format!(" {}", point.code);
+        }
         let own = parameters.iter().filter(|(key, _)| varied.contains(&(&trial.experiment, *key)));
         let words = own.filter_map(|(key, value)| match (Parameter::named(key), value.as_str()) {
             // A workload has its own sizes.
@@ -149,7 +157,7 @@ fn system(point: &Parameters) -> String {
     let Parameters { policy, code, nodes, .. } = point;
     match policy.as_str() {
         _ if point.kind == TrialKind::Codec => format!("the code {code} alone"),
-        _ if !point.measures_distkv() => policy.clone(),
+        _ if !point.measures_distkv() => point.own_store_name().unwrap_or_else(|| policy.clone()),
         _ if point.is_relayed() => format!("{policy} of {nodes}"),
         "replicate" => format!("{nodes} copies"),
         "craft" => format!("coded {code}"),
@@ -158,7 +166,8 @@ fn system(point: &Parameters) -> String {
 }
 
 /// Parameters that the system's name tells, that only tune a trial, or that are too long for a line.
-const UNNAMED: [&str; 15] = [
+const UNNAMED: [&str; 16] = [
+    "needs",
     "round_trips",
     "policy",
     "code",

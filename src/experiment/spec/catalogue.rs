@@ -42,6 +42,9 @@ pub struct Entry {
     /// If given, its answer counts the ratios that are within this share of 1.
     #[doc(hidden)]
     pub tolerance: Option<f64>,
+    /// Sentences with which its answer ends.
+    #[doc(hidden)]
+    pub remark: Option<String>,
     #[serde(skip)]
     pub(super) has_figures: bool,
     pub(super) repeats: Option<u32>,

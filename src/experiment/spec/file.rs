@@ -26,6 +26,7 @@ struct ExperimentFile {
     beside_thesis: Option<bool>,
     beside_flexraft: Option<bool>,
     tolerance: Option<f64>,
+    remark: Option<String>,
     profile: Option<BTreeMap<String, ProfileBlock>>,
 }
 
@@ -87,6 +88,7 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         is_beside_thesis: file.beside_thesis == Some(true),
         is_beside_flexraft: file.beside_flexraft == Some(true),
         tolerance: file.tolerance,
+        remark: file.remark,
         has_figures: file.figures.is_some(),
         repeats: file.repeats,
         profile: listed,

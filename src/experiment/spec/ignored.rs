@@ -4,8 +4,8 @@
 
 use super::{Experiment, Values};
 use crate::model::parameters::{Parameter, Parameters};
-use crate::model::trial::{TrialKind, TrialTarget, has_values};
-use std::collections::BTreeMap;
+use crate::model::trial::{Shaper, TrialKind, TrialTarget, has_values};
+use std::collections::{BTreeMap, BTreeSet};
 
 impl Experiment {
     /// A line for each parameter that some sort of its trials would ignore.
@@ -38,7 +38,22 @@ pub(super) fn ignored(id: &str, points: &[(Values, Parameters)]) -> Vec<String> 
         let scope = Parameter::named(key).scope_text().replace('`', "");
         Some(format!("{id}: {key} has no effect on its {sorts} trials; it applies to {scope}"))
     };
-    obeyed.into_iter().filter_map(line).chain(seed).collect()
+    let unlinked = BTreeSet::from_iter(points.iter().filter_map(|one| unlinked(id, &one.1)));
+    obeyed.into_iter().filter_map(line).chain(seed).chain(unlinked).collect()
+}
+
+/// A line for a user's store whose network is not that of the stores beside it, unless its program
+/// makes it so.
+fn unlinked(id: &str, point: &Parameters) -> Option<String> {
+    let name = point.own_store_name()?;
+    let what = if point.rate_mbit > 0.0 && point.shaper != Shaper::Kernel {
+        "limit its links, unless you set shaper = \"kernel\""
+    } else if point.delay_ms + point.loss_percent > 0.0 {
+        "add the delay and the loss"
+    } else {
+        return None;
+    };
+    Some(format!("{id}: the program of {name} must itself {what}"))
 }
 
 /// The words for a trial's target, store and kind, such as `simulated capacity`.
@@ -68,6 +83,9 @@ mod tests {
             ["X: cache_bytes has no effect on its etcd and redis trials; it applies to DistKV's \
               nodes"]
         );
+        let own = "[fixed]\nstore = 'Mine'\ncommand = 'true'\nrate_mbit = 5";
+        assert!(said(own)[0].starts_with("X: the program of Mine must itself limit its links"));
+        assert!(said(&format!("{own}\nshaper = 'kernel'")).is_empty());
         assert_eq!(said("fixed.seed = 5"), ["X: seed has no effect; use --seed"]);
         assert!(said("fixed.balancers = 2")[0].contains("the front balancer"));
         assert!(said("fixed.balancers = 2\naxes.front = ['direct', 'balancer']").is_empty());

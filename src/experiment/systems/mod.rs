@@ -1,12 +1,14 @@
 //! The systems that are measured, and the interface between them and a trial under load.
 //!
 //! They are our own processes ([`processes`]), a cluster in virtual time ([`simulated`]), etcd and
-//! Redis ([`stores`]), and bare I/O ([`floor`]).
+//! Redis ([`stores`]), a user's [`program`], and bare I/O ([`floor`]).
 
 pub(super) mod balancers;
+pub(super) mod external;
 pub(super) mod faults;
 pub(super) mod floor;
 pub(super) mod processes;
+pub(super) mod program;
 pub(super) mod simulated;
 pub mod stores;
 

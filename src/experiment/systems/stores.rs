@@ -1,28 +1,25 @@
 //! Other stores as processes of a trial: etcd and Redis, if they are installed.
 //!
 //! With durability `sync`, etcd syncs every commit; Redis, alone on one node, appends to its file
-//! and syncs before it answers. With `os`, both write without syncs. Ports are free ones of
-//! loopback, and data and logs are in the trial's directory. No process outlives its [`Running`] or
-//! this program, not even when the program is killed, if `setpriv` is installed.
+//! and syncs before it answers. With `os`, both write without syncs. They listen on loopback or
+//! in the trial's namespaces, and data and logs are in the trial's directory. No process outlives its
+//! [`Running`] or this program, not even when the program is killed, if `setpriv` is installed.
 
-use super::{Rest, TestedStore, Used};
-use crate::hosts::{Generators, Sessions};
+use super::Used;
+use crate::hosts::kernel::KernelLinks;
 use crate::machine::times::process_used;
-use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
 use crate::model::result::NodeResources;
-use crate::model::trial::Parameters;
-use crate::model::trial::faults::Fault;
 use crate::model::trial::store::StoreKind;
 use distkv_bench::targets::{self, StoreAddress, StoreAddressError, StoreOptions};
 use distkv_bench::{CancelFlag, Target};
-use distkv_core::types::{Durability, ReadFrom, ReadMode};
+use distkv_core::types::{Durability, NodeId};
 use distkv_store::system::process;
 use distkv_store::system::text::last_lines;
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -99,15 +96,16 @@ impl ExternalStore {
         nice: u8,
         dir: &Path,
     ) -> Result<Option<Running>, StoreError> {
-        Self::start_with(kind, nodes, Durability::Sync, nice, dir)
+        Self::start_with(kind, nodes, Durability::Sync, nice, None, dir)
     }
 
-    /// As [`Self::start`], with any durability.
+    /// As [`Self::start`], with any durability, and behind the kernel's `links` if there are any.
     pub(super) fn start_with(
         kind: StoreKind,
         nodes: u8,
         durability: Durability,
         nice: u8,
+        links: Option<&KernelLinks>,
         dir: &Path,
     ) -> Result<Option<Running>, StoreError> {
         if kind.missing().is_some() {
@@ -118,28 +116,27 @@ impl ExternalStore {
             StoreKind::Redis => 1,
         };
         let ports = free_ports(usize::from(members) * 2)?;
-        let (client_ports, peer_ports) = ports.split_at(usize::from(members));
-        let host = |port: &u16| format!("127.0.0.1:{port}");
+        let ip = |id: u8| links.map_or(Ipv4Addr::LOCALHOST, |links| links.ip(NodeId(id)));
+        let sockets = ports.into_iter().zip((0..members).cycle());
+        let sockets = Vec::from_iter(sockets.map(|(port, id)| SocketAddr::from((ip(id), port))));
+        let (for_clients, for_peers) = sockets.split_at(usize::from(members));
         let address = match kind {
-            StoreKind::Etcd => {
-                StoreAddress::Etcd { endpoints: client_ports.iter().map(host).collect() }
-            }
-            StoreKind::Redis => {
-                StoreAddress::Redis { url: format!("redis://127.0.0.1:{}", client_ports[0]) }
-            }
+            StoreKind::Etcd => StoreAddress::Etcd {
+                endpoints: for_clients.iter().map(SocketAddr::to_string).collect(),
+            },
+            StoreKind::Redis => StoreAddress::Redis { url: format!("redis://{}", for_clients[0]) },
         };
         let mut running = Running { address, processes: Vec::new(), before: Vec::new() };
-        for index in 0..usize::from(members) {
-            let data = dir.join(format!("{}-{index}", kind.name()));
+        for (id, socket) in (0..members).zip(for_clients) {
+            let data = dir.join(format!("{}-{id}", kind.name()));
             std::fs::create_dir_all(&data).map_err(|source| io_error(&data, source))?;
             let arguments = match kind {
-                StoreKind::Etcd => {
-                    etcd_arguments(index, client_ports, peer_ports, durability, &data)
-                }
-                StoreKind::Redis => redis_arguments(client_ports[0], durability, &data),
+                StoreKind::Etcd => etcd_arguments(id.into(), *socket, for_peers, durability, &data),
+                StoreKind::Redis => redis_arguments(*socket, durability, &data),
             };
-            let port = client_ports[index];
-            running.processes.push(Process::spawn(kind, nice, &arguments, port, data)?);
+            let visit = links.map(|links| links.visit(NodeId(id))).transpose();
+            let _visit = visit.map_err(|source| io_error(&data, source))?;
+            running.processes.push(Process::spawn(kind, nice, &arguments, *socket, data)?);
         }
         running.wait_until_it_answers(START_TIMEOUT)?;
         running.mark();
@@ -239,7 +236,7 @@ struct Process {
     kind: StoreKind,
     name: String,
     /// Where the process serves clients.
-    port: u16,
+    socket: SocketAddr,
     child: Child,
     data: PathBuf,
     log: PathBuf,
@@ -250,7 +247,7 @@ impl Process {
         kind: StoreKind,
         nice: u8,
         arguments: &[OsString],
-        port: u16,
+        socket: SocketAddr,
         data: PathBuf,
     ) -> Result<Self, StoreError> {
         let (program, _) = kind.program();
@@ -266,11 +263,13 @@ impl Process {
             // Debian's unit files set this for architectures that etcd does not know. It is
             // harmless elsewhere.
             .env("ETCD_UNSUPPORTED_ARCH", std::env::consts::ARCH)
+            // etcd would reach its peers through the user's proxy.
+            .envs([("NO_PROXY", "*"), ("no_proxy", "*")])
             // In a group of its own, the process gets no Ctrl-C: this program handles it.
             .process_group(0)
             .spawn()
             .map_err(|source| StoreError::Io { what: format!("cannot start {program}"), source })?;
-        Ok(Self { kind, name, port, child, data, log })
+        Ok(Self { kind, name, socket, child, data, log })
     }
 
     /// Bytes sent to clients and other members since the start, as the store itself counts them.
@@ -286,8 +285,7 @@ impl Process {
             ),
             StoreKind::Redis => ("INFO stats\r\nQUIT\r\n", &["total_net_output_bytes:"]),
         };
-        let address = SocketAddr::from(([127, 0, 0, 1], self.port));
-        let mut stream = TcpStream::connect_timeout(&address, PROBE_TIMEOUT)?;
+        let mut stream = TcpStream::connect_timeout(&self.socket, PROBE_TIMEOUT)?;
         stream.set_read_timeout(Some(PROBE_TIMEOUT))?;
         stream.write_all(request.as_bytes())?;
         let mut text = String::new();
@@ -323,18 +321,18 @@ impl Drop for Process {
 
 fn etcd_arguments(
     index: usize,
-    client_ports: &[u16],
-    peer_ports: &[u16],
+    for_clients: SocketAddr,
+    for_peers: &[SocketAddr],
     durability: Durability,
     data: &Path,
 ) -> Vec<OsString> {
-    let url = |port: u16| format!("http://127.0.0.1:{port}");
-    let members: Vec<String> = peer_ports
+    let url = |socket: SocketAddr| format!("http://{socket}");
+    let members: Vec<String> = for_peers
         .iter()
         .enumerate()
-        .map(|(member, port)| format!("m{member}={}", url(*port)))
+        .map(|(member, socket)| format!("m{member}={}", url(*socket)))
         .collect();
-    let (client, peer) = (url(client_ports[index]), url(peer_ports[index]));
+    let (client, peer) = (url(for_clients), url(for_peers[index]));
     let mut arguments: Vec<OsString> = [
         ("--name", format!("m{index}")),
         ("--listen-client-urls", client.clone()),
@@ -359,15 +357,17 @@ fn etcd_arguments(
     arguments
 }
 
-fn redis_arguments(port: u16, durability: Durability, data: &Path) -> Vec<OsString> {
+fn redis_arguments(socket: SocketAddr, durability: Durability, data: &Path) -> Vec<OsString> {
     let (appends, syncs) = match durability {
         Durability::Sync => ("yes", "always"),
         Durability::Os => ("yes", "no"),
         Durability::Memory => ("no", "no"),
     };
     let mut arguments: Vec<OsString> = [
-        ("--port", port.to_string()),
-        ("--bind", "127.0.0.1".to_owned()),
+        ("--port", socket.port().to_string()),
+        ("--bind", socket.ip().to_string()),
+        // It would refuse the clients in another of the trial's namespaces.
+        ("--protected-mode", "no".to_owned()),
         ("--appendonly", appends.to_owned()),
         ("--appendfsync", syncs.to_owned()),
         // No snapshots besides the append-only file.
@@ -413,7 +413,7 @@ pub(crate) fn bound_to_us(program: &str, nice: u8) -> Command {
     command
 }
 
-fn find_program(name: &str) -> Option<PathBuf> {
+pub(crate) fn find_program(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
 }
@@ -434,113 +434,8 @@ fn io_error(path: &Path, source: io::Error) -> StoreError {
     StoreError::Io { what: path.display().to_string(), source }
 }
 
-const START_TIMEOUT: Duration = Duration::from_secs(30);
+pub(super) const START_TIMEOUT: Duration = Duration::from_secs(30);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// All that another store and its clients take from the trial's parameters.
-#[derive(Debug)]
-pub(crate) struct ServerPlan {
-    nodes: u8,
-    durability: Durability,
-    nice: u8,
-    sessions: Sessions,
-    generators: u32,
-    read_from: ReadFrom,
-}
-
-impl ServerPlan {
-    pub(crate) fn of(kind: StoreKind, trial: &Parameters) -> Result<Self, TrialError> {
-        let (nodes, read_mode, read_from) = match kind {
-            StoreKind::Etcd => (trial.nodes, trial.read_mode, trial.read_from),
-            StoreKind::Redis => (1, ReadMode::Linearizable, ReadFrom::Leader),
-        };
-        let durability = trial.durability.parse().map_err(failed)?;
-        let sessions = Sessions { read_mode, ..Sessions::of(trial) };
-        Ok(Self {
-            nodes,
-            durability,
-            nice: trial.nice,
-            sessions,
-            generators: trial.generators,
-            read_from,
-        })
-    }
-}
-
-/// A running store of another system, with the clients that load it.
-pub(crate) struct ExternalTestedStore {
-    target: Box<dyn Target>,
-    generators: Option<Generators>,
-    running: Running,
-}
-
-impl ExternalTestedStore {
-    /// Starts the store with its files in `dir`.
-    ///
-    /// # Errors
-    /// [`TrialError::Skipped`] if the store is not available, with a note on what to install or
-    /// build.
-    pub(crate) fn start(
-        kind: StoreKind,
-        trial: &Parameters,
-        dir: &Path,
-        cancel: &CancelFlag,
-    ) -> Result<Self, TrialError> {
-        let ServerPlan { read_from, nodes, durability, nice, sessions, generators } =
-            ServerPlan::of(kind, trial)?;
-        let running = ExternalStore::start_with(kind, nodes, durability, nice, dir);
-        let Some(running) = running.map_err(failed)? else {
-            return Err(TrialError::Skipped(kind.missing().unwrap_or_default()));
-        };
-        let Sessions { clients, timeout, has_scans, read_mode, .. } = sessions;
-        let target = running.target(clients, timeout, has_scans, Some(cancel.clone()));
-        let mut target = target.map_err(failed)?;
-        target.set_read_mode(read_mode);
-        target.set_read_from(read_from);
-        let sessions = Sessions { store: running.address().to_string(), ..sessions };
-        let generators = Generators::on_threads(generators, trial, &sessions).map_err(failed)?;
-        Ok(Self { target, generators, running })
-    }
-}
-
-impl TestedStore for ExternalTestedStore {
-    fn target(&mut self) -> &mut dyn Target {
-        &mut *self.target
-    }
-
-    fn now(&self) -> Instant {
-        self.target.now()
-    }
-
-    fn generators(&mut self) -> Option<&mut Generators> {
-        self.generators.as_mut()
-    }
-
-    fn set_loading(&mut self, _is_loading: bool) {}
-
-    fn used(&mut self) -> Result<Used, TrialError> {
-        // All resources used since the start; the trial subtracts what was used before a phase.
-        let mut all = self.running.resources();
-        all.push(process_used(quantity::GENERATOR, 0, None));
-        Ok(all)
-    }
-
-    fn settle(&mut self, _rest: Rest) -> Result<Option<String>, TrialError> {
-        Ok(None)
-    }
-
-    fn inject(&mut self, _action: Fault) -> Result<String, String> {
-        Err("faults are for clusters of ours".to_owned())
-    }
-
-    fn broken(&mut self) -> Option<String> {
-        self.running.check().err().map(|error| error.to_string())
-    }
-
-    fn stop(&mut self) -> Vec<String> {
-        Vec::new()
-    }
-}
 
 #[cfg(test)]
 mod tests {
@@ -550,7 +445,7 @@ mod tests {
     #[test]
     fn a_count_that_fails_is_tried_again() {
         let server = TcpListener::bind("127.0.0.1:0").unwrap();
-        let port = server.local_addr().unwrap().port();
+        let socket = server.local_addr().unwrap();
         let answering = std::thread::spawn(move || {
             for answer in ["-BUSY\r\n", "total_net_output_bytes:7\r\n"] {
                 let (mut stream, _) = server.accept().unwrap();
@@ -560,7 +455,7 @@ mod tests {
         });
         let child = Command::new("sleep").arg("60").spawn().unwrap();
         let (name, data, log) = (String::new(), PathBuf::new(), PathBuf::new());
-        let process = Process { kind: StoreKind::Redis, name, port, child, data, log };
+        let process = Process { kind: StoreKind::Redis, name, socket, child, data, log };
         let (address, before) = (StoreAddress::Memory, Vec::new());
         let running = Running { address, processes: vec![process], before };
         assert_eq!(running.resources()[0].bytes_sent, 7);

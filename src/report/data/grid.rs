@@ -1,6 +1,6 @@
 //! The trials of a figure: selected, and grouped by series, then by place on the axes.
 
-use super::words::{legend, place_text, shown_value};
+use super::words::{legend, place_text, shown_value, store_name};
 use super::{IN_TURNS, Origin, Ratio, SeriesKey, TOO_FEW};
 use distkv_bench::Phase;
 use distkv_core::config::NamedPolicy;
@@ -157,7 +157,10 @@ impl<'a> Grid<'a> {
         }
         for group in &mut grid.groups {
             let trials = Vec::from_iter(group.cells.values().flat_map(BTreeMap::values).copied());
-            group.shown = legend(&spec.series, &group.key, &trials).unwrap_or(group.name.clone());
+            let stores = BTreeSet::from_iter(trials.iter().map(|result| store_name(result)));
+            let store = stores.first().filter(|_| stores.len() == 1 && group.name == UNNAMED);
+            let shown = legend(&spec.series, &group.key, &trials).or(store.cloned().flatten());
+            group.shown = shown.unwrap_or(group.name.clone());
         }
         let baseline = experiment.baseline.as_deref();
         let order = &spec.adjusted.order;
@@ -381,8 +384,10 @@ fn series_name(spec: &FigureSpec, key: &[Value]) -> String {
     let parts = spec.series.iter().zip(key);
     let parts = parts.map(|(key, value)| parameter_text(key, value));
     let name = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
-    if name.is_empty() { "measured".to_owned() } else { name }
+    if name.is_empty() { UNNAMED.to_owned() } else { name }
 }
+
+const UNNAMED: &str = "measured";
 
 /// A parameter's value with its unit, for tables, legends and sentences.
 pub fn parameter_text(key: &str, value: &Value) -> String {

@@ -38,11 +38,16 @@ pub(crate) fn shown_value(key: &str, value: &Value, all: &[Value]) -> Value {
     name(value).filter(is_unique).map_or_else(|| value.clone(), Value::from)
 }
 
+const ROUTES: [&str; 2] = ["write_to", "read_from"];
+
 /// A parameter's value as the name of a panel, which has no axis to say what a bare number means.
 pub(super) fn panel_text(key: &str, value: &Value) -> String {
     let text = place_text(key, value);
     match value.as_f64() {
         Some(share) if key == "read_share" => format!("{} % reads", (share * 1e4).round() / 100.0),
+        None if ROUTES.contains(&key) => {
+            text.replace("at any", "at any node").replace("at leader", "at the leader")
+        }
         None if key.ends_with("_site") => Parameter::named(key).caption_text(value).unwrap_or(text),
         _ if text.is_empty()
             || value.is_boolean()
@@ -70,6 +75,7 @@ pub(crate) fn place_words(data: &FigureData, key: &str, value: &Value, text: &st
         (_, Some(words), _) => format!("with {words}"),
         ("label", None, Some(label)) => format!("with {label} = {text}"),
         ("label", None, None) => format!("in the case '{text}'"),
+        _ if ROUTES.contains(&key) => format!("with {}", panel_text(key, value)),
         ("workload", ..) => format!("in the workload {text}"),
         (_, None, _) if !value.is_string() || key == "code" => format!("with {text}"),
         (_, None, _) => format!("with the {} {text}", key.replace('_', " ")),
@@ -144,11 +150,13 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
 
 /// The other store that a trial measured, with its version: `etcd 3.4.23`. None if it measured none.
 pub(crate) fn store_name(result: &TrialResult) -> Option<String> {
-    let name = result.trial.parameters().external_store()?.name();
+    let trial = result.trial.parameters();
+    let name =
+        trial.own_store_name().or_else(|| Some(trial.external_store()?.name().to_owned()))?;
     let said = result.provenance.store_version.as_deref().unwrap_or_default();
     let mut words = said.split([' ', '=']);
     let version = words.find(|word| word.starts_with(|first: char| first.is_ascii_digit()));
-    Some(version.map_or_else(|| name.to_owned(), |version| format!("{name} {version}")))
+    Some(version.map_or_else(|| name.clone(), |version| format!("{name} {version}")))
 }
 
 /// Parameters that a caption names even if they have their default.

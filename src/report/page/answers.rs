@@ -39,13 +39,16 @@ impl<'a> Answered<'a> {
             figures.extend(own().next().filter(|_| figures.is_empty()));
             let claims = Vec::from_iter(claims().filter(|claim| claim.experiment() == one.id));
             let text = figures.first().map(|data| sentences::answer(data));
-            let tolerance = catalogue.get(&one.id).and_then(|entry| entry.tolerance);
+            let entry = catalogue.get(&one.id);
+            let tolerance = entry.and_then(|entry| entry.tolerance);
             let agreement = tolerance.and_then(|share| crate::agreement::findings(own(), share));
             let published = thesis::findings(own()).or_else(|| flexraft::findings(own()));
-            let text = published.or(agreement).or(text);
+            let remark = entry.and_then(|entry| entry.remark.clone()).filter(|_| text.is_some());
+            let text = published.or(agreement).or(text).into_iter().chain(remark);
+            let text = Vec::from_iter(text).join("\n");
             let question = catalogue.question(&one.id).map(str::to_owned);
             let question = question.unwrap_or_else(|| format!("{}: {}.", one.id, one.title));
-            Self { experiment: &one.id, question, text: text.unwrap_or_default(), figures, claims }
+            Self { experiment: &one.id, question, text, figures, claims }
         };
         let is_unknown = |one: &&ShownClaim<'_>| {
             experiments.iter().all(|experiment| experiment.id != one.experiment())

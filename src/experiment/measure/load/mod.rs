@@ -22,10 +22,10 @@ use crate::model::trial::faults::{Fault, FaultAction};
 use crate::model::trial::store::MeasuredStore;
 use crate::model::trial::workload::workload;
 use crate::model::trial::{Parameters, TrialKind, TrialTarget};
+use crate::systems::external::ExternalTestedStore;
 use crate::systems::floor::Floor;
 use crate::systems::processes::ProcessStore;
 use crate::systems::simulated::SimulatedStore;
-use crate::systems::stores::ExternalTestedStore;
 use crate::systems::{Rest, TestedStore};
 use distkv_bench::{
     CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Workload, counter, nearest_count,
@@ -45,7 +45,7 @@ pub(super) fn measure(
 ) -> Result<TrialOutcome, TrialError> {
     let mut tested: Box<dyn TestedStore> = match (trial.measured_store(), trial.target) {
         (Some(MeasuredStore::External(kind)), _) => {
-            Box::new(ExternalTestedStore::start(kind, trial, dir, cancel)?)
+            Box::new(ExternalTestedStore::start(kind, trial, site.kernel_links(), dir, cancel)?)
         }
         (Some(MeasuredStore::Floor(kind, _)), _) => {
             Box::new(Floor::start(kind, trial, dir, cancel)?)

@@ -36,9 +36,12 @@ pub(super) const POLICIES: Scope =
 pub(super) const REAL_CODING: Scope =
     scope("real trials of DistKV", |trial| trial.measures_distkv() && is_real(trial));
 pub(super) const NODES: Scope = scope("DistKV's nodes", has_nodes);
-pub(super) const LIMITED: Scope = scope("DistKV's nodes on links with a rate", |trial| {
-    has_nodes(trial) && trial.link_model().is_some()
-});
+pub(super) const LINKED: Scope =
+    scope("DistKV's nodes, and etcd and Redis on the kernel's links", |trial| {
+        has_nodes(trial) || trial.is_server_on_links()
+    });
+pub(super) const LIMITED: Scope =
+    scope("links with a rate", |trial| LINKED.contains(trial) && trial.link_model().is_some());
 pub(super) const LOSSY: Scope = scope("DistKV's nodes on links with loss", |trial| {
     has_nodes(trial) && trial.loss_percent + trial.client_loss_percent > 0.0
 });
@@ -58,7 +61,7 @@ pub(super) const SEGMENTS: Scope = scope("DistKV's nodes and floors of new files
 });
 pub(super) const BALANCERS: Scope =
     scope("the front `balancer`", |trial| trial.front == Front::Balancer);
-pub(super) const COMMAND: Scope = scope("the store `command`", Parameters::measures_command);
+pub(super) const COMMAND: Scope = scope("a store of your own", Parameters::measures_command);
 pub(super) const SEEDED: Scope = scope("all stores but floors", |trial| !is_floor(trial));
 pub(super) const RAW: Scope =
     scope("trials without a `workload`", |trial| trial.workload.is_empty());

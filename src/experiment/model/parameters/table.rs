@@ -133,13 +133,16 @@ parameters! {
     cache_bytes: u64 = Limits::default().cache_bytes as u64, of(scope::NODES).own();
     /// If true, the leader also records the data shards of its proposals.
     leader_copy: bool = false, of(scope::NODES).compared().flag("+ copy at the leader");
-    /// The store: `distkv`, `command`, `etcd`, `redis`, or the floors `bare`, `disk`, `bare-new`
-    /// and `disk-new`.
+    /// The store: `distkv`, `etcd`, `redis`, or the floors `bare`, `disk`, `bare-new` and `disk-new`. With
+    /// a `command`, it is any name of your own, or `command`.
     store: String = DISTKV.to_owned(), of(scope::LOAD).compared();
-    /// The command that measures the store `command`: a line for the shell, or a program with
-    /// arguments.
+    /// The command that runs a store of your own: a line for the shell, or a program with arguments.
     command: CommandLine = CommandLine::default(),
         of(scope::COMMAND).compared().verbatim().unsaid();
+    /// The programs without which the `command` is skipped, separated by commas. `PROGRAM=PACKAGE` names
+    /// the package of one.
+    needs: String = String::new(),
+        of(scope::COMMAND).compared().verbatim().unsaid().column_group(31);
     /// Whether clients connect to the nodes (`direct`) or to load balancers (`balancer`).
     front: Front = Front::Direct, of(scope::LOADED_NODES).compared().own().withheld();
     /// Number of load balancers; with the front `balancer` there is at least one.
@@ -185,7 +188,7 @@ parameters! {
             .caption("{} jitter between nodes").column_group(2);
     /// The rate of the links, in Mbit/s; 0 means no limit.
     rate_mbit: f64 = 0.0,
-        of(scope::NODES).least(0).axis("link rate (Mbit/s)").text("{} Mbit/s")
+        of(scope::LINKED).least(0).axis("link rate (Mbit/s)").text("{} Mbit/s")
             .caption("{}").zero("no limit", "no emulated limit on links");
     /// What the rate limits: each direction of each node (`duplex`), all traffic together (`shared`),
     /// or the payload that each node sends (`egress`). Experiments have `duplex` unless they set it.
@@ -240,7 +243,7 @@ parameters! {
     /// Largest datagram in bytes. Experiments with a rate, loss or delay have Ethernet's 1472 unless
     /// they set it.
     datagram_bytes: u32 = 8160,
-        of(scope::NODES).axis("largest datagram (bytes)").caption("datagrams of {}");
+        of(scope::LINKED).axis("largest datagram (bytes)").caption("datagrams of {}");
     /// Form of the datagrams: `plain`, or `sealed` with keys.
     transport: TransportKind = TransportKind::Plain, of(scope::REAL_NODES).compared().own();
     /// Greatest length of a log segment in bytes.

@@ -118,9 +118,12 @@ impl Parameters {
             ("store", &self.store, &STORE_NAMES),
             ("distribution", &self.distribution, &["uniform", "zipfian", "zipfian-true"]),
         ];
-        // A workload has its own distribution.
-        let mut lists =
-            lists.into_iter().filter(|list| list.0 != "distribution" || self.workload.is_empty());
+        // A workload has its own distribution, and a user's store its own name.
+        let mut lists = lists.into_iter().filter(|list| match list.0 {
+            "distribution" => self.workload.is_empty(),
+            "store" => !self.measures_command(),
+            _ => true,
+        });
         let Some((key, name, known)) = lists.find(|(_, name, known)| !known.contains(name)) else {
             return self.workload_problem().or_else(|| self.site_name_problem());
         };

@@ -1,10 +1,11 @@
 //! The stores that a trial can measure besides DistKV: etcd, Redis, those of a user's command, and
 //! floors.
 
-use super::{DISTKV, Parameters, TrialKind};
+use super::{DISTKV, Parameters, Shaper, TrialKind};
 use distkv_core::types::Durability;
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::path::Path;
 
 /// The names of all stores.
 #[doc(hidden)]
@@ -25,7 +26,7 @@ pub(crate) enum MeasuredStore {
 }
 
 impl Parameters {
-    /// The store that `store` names; None for an unknown name.
+    /// The store that `store` names. Any other name is that of a `command`, and None without one.
     pub(crate) fn measured_store(&self) -> Option<MeasuredStore> {
         match self.store.as_str() {
             DISTKV => Some(MeasuredStore::Distkv),
@@ -36,7 +37,9 @@ impl Parameters {
             "disk-new" => Some(MeasuredStore::Floor(FloorKind::Disk, FloorFiles::New)),
             name => {
                 let mut kinds = [StoreKind::Etcd, StoreKind::Redis].into_iter();
-                kinds.find(|kind| kind.name() == name).map(MeasuredStore::External)
+                let known = kinds.find(|kind| kind.name() == name).map(MeasuredStore::External);
+                let is_own = !name.trim().is_empty() && !self.command.is_empty();
+                known.or(is_own.then_some(MeasuredStore::Command))
             }
         }
     }
@@ -49,6 +52,26 @@ impl Parameters {
     /// True if a program of the user measures the store.
     pub(crate) fn measures_command(&self) -> bool {
         self.measured_store() == Some(MeasuredStore::Command)
+    }
+
+    /// The name of the store that a program of the user runs: its own, its label, or that of the
+    /// program. None for any other store.
+    #[doc(hidden)]
+    pub fn own_store_name(&self) -> Option<String> {
+        let line = self.measures_command().then(|| self.command.to_string())?;
+        let given = [&self.store, &self.label].into_iter();
+        let mut given = given.filter(|name| !name.is_empty() && *name != "command");
+        // The first word may be an interpreter.
+        let mut words = line.split_whitespace();
+        let (first, second) = (words.next()?, words.next());
+        let program = second.filter(|word| word.contains(['/', '.'])).unwrap_or(first);
+        let stem = || Some(Path::new(program).file_stem()?.to_string_lossy().into_owned());
+        given.next().cloned().or_else(stem)
+    }
+
+    /// True for etcd or Redis on links that the kernel limits.
+    pub(crate) fn is_server_on_links(&self) -> bool {
+        self.external_store().is_some() && self.shaper == Shaper::Kernel
     }
 
     /// The store of another system that the trial starts, if any.
@@ -65,14 +88,13 @@ impl Parameters {
     pub(super) fn normalise_store(&mut self) {
         let blank = Self::default();
         if self.measures_command() {
-            // The command gets all parameters, so none is reset. In results, its label or `command`
-            // takes the place of the policy.
-            let label = &self.label;
-            let name = if label.is_empty() { &self.store } else { label };
-            self.policy = name.to_owned();
+            // The command gets all parameters, so none is reset. In results, its name, or else its
+            // label, takes the place of the policy.
+            let has_name = self.store != "command" || self.label.is_empty();
+            self.policy.clone_from(if has_name { &self.store } else { &self.label });
             return;
         }
-        self.command = blank.command;
+        (self.command, self.needs) = (blank.command, blank.needs);
         if self.measures_distkv() {
             return;
         }
@@ -106,16 +128,20 @@ impl Parameters {
             None => return self.name_problem(),
         };
         if is_command && (self.command.is_empty() || self.kind != TrialKind::Cluster) {
-            return Some(
-                "store 'command': needs command, what to run, and kind cluster".to_owned(),
-            );
+            let store = &self.store;
+            return Some(format!("store '{store}': needs command, what to run, and kind cluster"));
         }
         let is_plain = self.faults.is_empty() && self.failed_nodes == 0;
         // A command gets the network's parameters and may emulate it.
+        let is_limited = self.rate_mbit > 0.0 && !self.is_server_on_links();
         let has_network =
-            !is_command && (self.loss_percent > 0.0 || self.delay_ms > 0.0 || self.rate_mbit > 0.0);
+            !is_command && (self.loss_percent > 0.0 || self.delay_ms > 0.0 || is_limited);
+        let remedy = match self.external_store() {
+            Some(_) if is_limited => "; with shaper 'kernel', its links can have a rate",
+            Some(_) | None => "",
+        };
         (!is_plain || has_network)
-            .then(|| format!("store '{}': no faults or emulated network", self.store))
+            .then(|| format!("store '{}': no faults or emulated network{remedy}", self.store))
     }
 }
 

@@ -1,0 +1,146 @@
+//! Ceph, etcd and a user's Redis on links that the kernel limits.
+
+use super::start::{PROGRAM, has_kernel_links, missing, told, until};
+use distkv::experiment::StoreKind;
+use distkv::report::result::{PhaseResult, TrialResult};
+use rustix::process::{Pid, Signal, kill_process};
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+use tempfile::TempDir;
+
+/// The bytes that a link of 50 Mbit/s carries in a second.
+const LINK_BYTES: f64 = 6.25e6;
+
+fn has(program: &str) -> bool {
+    let is_there = Command::new(program).arg("--version").output().is_ok();
+    if !is_there {
+        missing(&format!("{program} is not installed"));
+    }
+    is_there && has_kernel_links()
+}
+
+fn folder() -> TempDir {
+    tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap()
+}
+
+fn reproduce(dir: &Path, arguments: &str) -> Command {
+    let mut command = Command::new(PROGRAM);
+    command.current_dir(dir).env("TMPDIR", dir).args(["reproduce", "--out", "out"]);
+    command.args(arguments.split(' '));
+    command
+}
+
+/// What a run has printed, and its results, which are all valid.
+fn measured(dir: &Path, arguments: &str) -> (String, Vec<TrialResult>) {
+    let (code, said) = told(&mut reproduce(dir, arguments));
+    assert!(code == Some(0) && said.contains(" 0 invalid"), "{said}");
+    let files = std::fs::read_dir(dir.join("out/trials")).unwrap();
+    (said, files.map(|file| TrialResult::read(&file.unwrap().path()).unwrap()).collect())
+}
+
+fn run_of<'a>(results: &'a [TrialResult], store: &str) -> &'a PhaseResult {
+    results.iter().find(|one| one.trial.config.store == store).unwrap().phases.last().unwrap()
+}
+
+/// The bytes that each node has received for a byte that was put, in rising order.
+fn received(run: &PhaseResult) -> Vec<f64> {
+    let each = run.storing().map(|node| node.bytes_received as f64 / run.user_bytes_written as f64);
+    let mut all = Vec::from_iter(each);
+    all.sort_by(f64::total_cmp);
+    all
+}
+
+/// The processes that work in `dir` or below.
+fn processes_in(dir: &Path) -> usize {
+    let all = std::fs::read_dir("/proc").unwrap().flatten();
+    all.flat_map(|one| one.path().join("cwd").read_link()).filter(|at| at.starts_with(dir)).count()
+}
+
+/// A folder with the experiment and the script that the manual tells its reader to write.
+fn as_in_the_manual() -> TempDir {
+    let (page, dir) = (include_str!("../../docs/other-stores.md"), folder());
+    for (fence, file) in [("```toml\n", "mine.toml"), ("```bash\n", "mine.sh")] {
+        let block = page.split(fence).nth(1).unwrap().split("```").next().unwrap();
+        std::fs::write(dir.path().join(file), block).unwrap();
+    }
+    dir
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn ceph_hands_out_shards_behind_the_links() {
+    if !has("ceph-osd") {
+        return;
+    }
+    let dir = folder();
+    let experiment = include_str!("../../experiments/engineering/other-stores.toml");
+    let is_kept =
+        |line: &&str| !line.starts_with("  {") || line.contains("3+2") && !line.contains("any");
+    let one_point = Vec::from_iter(experiment.lines().filter(is_kept)).join("\n");
+    std::fs::write(dir.path().join("x.toml"), one_point).unwrap();
+    let (_, results) =
+        measured(dir.path(), "--experiments x.toml --set repeats=1 --set duration=3s");
+    let run = run_of(&results, "Ceph");
+    // The primary gets the value, and sends a third of it to each of the others.
+    let [least, .., follower, primary] = received(run)[..] else { panic!("{run:?}") };
+    assert!(least > 0.33 && follower < 0.5 && primary > 1.0, "{run:?}");
+    assert!(run.throughput_ops_per_s < 0.75 * LINK_BYTES / 262_144.0, "{run:?}");
+    assert!(results[0].provenance.store_version.is_some());
+    assert_eq!(processes_in(dir.path()), 0);
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn etcd_is_paired_with_copies_behind_the_links() {
+    if !StoreKind::Etcd.is_built() || !has("etcd") {
+        return;
+    }
+    let dir = folder();
+    let experiment = "id = 'x'\nrepeats = 1\naxes.store = ['distkv', 'etcd']\n[fixed]\nnodes = 3\n\
+        policy = 'replicate'\nshaper = 'kernel'\nrate_mbit = 50\nvalue_bytes = 65536\nrecords = 8";
+    std::fs::write(dir.path().join("x.toml"), experiment).unwrap();
+    let (said, results) = measured(dir.path(), "--experiments x.toml");
+    assert!(said.contains("the ratio of etcd 3."), "{said}");
+    let run = run_of(&results, "etcd");
+    // The leader sends each value to a majority at least.
+    assert!(received(run).len() == 3 && received(run)[1] > 0.9, "{run:?}");
+    assert!(run.throughput_ops_per_s < LINK_BYTES / 65536.0, "{run:?}");
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn the_steps_of_the_manual_measure_a_redis_by_its_own_name() {
+    if !has("redis-server") {
+        return;
+    }
+    let dir = as_in_the_manual();
+    let (said, results) = measured(dir.path(), "--experiments mine.toml --set repeats=1");
+    assert!(said.contains("the ratio of Redis with replicas"), "{said}");
+    let run = run_of(&results, "Redis with replicas");
+    let [replica, _, primary] = received(run)[..] else { panic!("{run:?}") };
+    assert!(replica > 0.1 && (1.0..1.5).contains(&primary), "{run:?}");
+    assert!(run.throughput_ops_per_s < LINK_BYTES / 65536.0, "{run:?}");
+    assert_eq!(processes_in(dir.path()), 0);
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn nothing_of_a_users_store_outlives_a_run_that_is_stopped() {
+    if !has("redis-server") {
+        return;
+    }
+    for signal in [Signal::INT, Signal::KILL] {
+        let dir = as_in_the_manual();
+        let experiment = std::fs::read_to_string(dir.path().join("mine.toml")).unwrap();
+        let alone = experiment.replace("[[cases]]\npolicy = \"replicate\"\n", "");
+        std::fs::write(dir.path().join("mine.toml"), alone).unwrap();
+        let mut command = reproduce(dir.path(), "--experiments mine.toml --set duration=60s");
+        let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        let work = dir.path().join("out/work");
+        until("the script and three servers", Duration::from_secs(60), || processes_in(&work) >= 4);
+        kill_process(Pid::from_child(&run), signal).unwrap();
+        run.wait().unwrap();
+        until("the end of all", Duration::from_secs(20), || processes_in(dir.path()) == 0);
+    }
+}
