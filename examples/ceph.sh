@@ -1,6 +1,6 @@
 #!/bin/bash
 # A trial of Ceph on the links that distkv has made: an OSD in each node's namespace, and one monitor
-# beside the client. distkv ends all processes and removes the folder.
+# beside the client. distkv ends all processes, and keeps the logs of a trial that fails.
 set -euo pipefail
 : "${DISTKV_NAMESPACES:?Ceph runs without authentication here, so it needs shaper = kernel and a rate}"
 read -ra namespaces <<<"$DISTKV_NAMESPACES"
@@ -11,6 +11,7 @@ if [[ $DISTKV_READ_SHARE != 0.0 || -n $DISTKV_WORKLOAD || $DISTKV_OFFERED_OPS_PE
 fi
 exec 3>&1 >&2 # Only lines for distkv go to standard output.
 cd "$DISTKV_DIR"
+trap '(($? == 0)) || rm -rf mon osd-*/' EXIT
 export CEPH_CONF=ceph.conf
 cluster=$(</proc/sys/kernel/random/uuid) monitor="[v2:$DISTKV_CLIENT_ADDRESS:3300]"
 cat >ceph.conf <<END
@@ -51,7 +52,10 @@ done
 # A placement group has one primary, which takes all its writes.
 if [[ $DISTKV_WRITE_TO == any ]]; then groups=128; else groups=1; fi
 k=${DISTKV_CODE%+*} m=${DISTKV_CODE#*+}
-until ceph osd stat | grep -q ": $DISTKV_NODES up"; do sleep 0.5; done
+until [[ $(ceph osd stat) == *": $DISTKV_NODES up"* ]]; do
+    (($(jobs -pr | wc -l) > DISTKV_NODES)) # A server that has ended ends the trial.
+    sleep 0.5
+done
 if ((k == 1)); then
     ceph osd pool create trial "$groups" "$groups" replicated --size "$DISTKV_NODES"
 else

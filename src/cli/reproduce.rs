@@ -277,7 +277,8 @@ fn print_plan(plan: &Plan) {
         let seconds = plan.expected_time(|trial| trial.experiment == experiment.id).as_secs();
         count += new.len();
         total += seconds;
-        measuring += runner::measuring_time(&new).as_secs();
+        // Trials that will be skipped take no time.
+        measuring += runner::measuring_time(&new).as_secs().min(seconds);
         println!(
             "{:width$}{:>7}{:>8}{:>9}   {}   {}: {}",
             experiment.name(),

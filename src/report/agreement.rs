@@ -116,6 +116,11 @@ mod tests {
         );
         assert!(leader.ends_with("2 op/s in Ceph and 2 op/s in etcd."), "{text}");
         assert!(any.contains("2.00 in Ceph, which differs by more than 10 %"), "{text}");
+        let caption = crate::sentences::answer(&figures[0]);
+        assert!(
+            caption.contains("Ceph with 5 copies") && !caption.contains("of 5 cop"),
+            "{caption}"
+        );
     }
 
     #[test]

@@ -73,6 +73,8 @@ pub(super) fn of(
         let cost = Cost::median(&costs)?;
         let shown = |number: Option<f64>| number_text(number.unwrap_or(f64::NAN));
         let named = varying.iter().filter_map(|key| Some((key, point.parameters.get(*key)?)));
+        // The policy of another store is its name.
+        let named = named.filter(|(key, _)| !["command", "needs", "store"].contains(key));
         let named = named.map(|(key, value)| format!("{key} {}", plain(value)));
         let ratio = counterpart(point).map(|base| match over(point, base, prices) {
             Some(ratio) => ratio_text(&ratio),

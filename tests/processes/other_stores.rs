@@ -119,8 +119,24 @@ fn the_steps_of_the_manual_measure_a_redis_by_its_own_name() {
     assert!(said.contains("the ratio of Redis with replicas"), "{said}");
     let run = run_of(&results, "Redis with replicas");
     let [replica, _, primary] = received(run)[..] else { panic!("{run:?}") };
-    assert!(replica > 0.1 && (1.0..1.5).contains(&primary), "{run:?}");
+    assert!(replica > 0.1 && (0.9..1.5).contains(&primary), "{run:?}");
     assert!(run.throughput_ops_per_s < LINK_BYTES / 65536.0, "{run:?}");
+    assert_eq!(processes_in(dir.path()), 0);
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn a_script_that_fails_leaves_its_messages_and_no_process() {
+    if !has("redis-server") {
+        return;
+    }
+    let dir = as_in_the_manual();
+    let script = std::fs::read_to_string(dir.path().join("mine.sh")).unwrap();
+    let (started, _) = script.split_once("echo \"redis:").unwrap();
+    std::fs::write(dir.path().join("mine.sh"), format!("{started}echo gave up >&2; exit 3"))
+        .unwrap();
+    let (_, said) = told(&mut reproduce(dir.path(), "--experiments mine.toml --set repeats=1"));
+    assert!(said.contains("exit code 3") && said.contains("gave up"), "{said}");
     assert_eq!(processes_in(dir.path()), 0);
 }
 
@@ -135,7 +151,8 @@ fn nothing_of_a_users_store_outlives_a_run_that_is_stopped() {
         let experiment = std::fs::read_to_string(dir.path().join("mine.toml")).unwrap();
         let alone = experiment.replace("[[cases]]\npolicy = \"replicate\"\n", "");
         std::fs::write(dir.path().join("mine.toml"), alone).unwrap();
-        let mut command = reproduce(dir.path(), "--experiments mine.toml --set duration=60s");
+        let mut command =
+            reproduce(dir.path(), "--experiments mine.toml --set duration=60s --set repeats=1");
         let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         let work = dir.path().join("out/work");
         until("the script and three servers", Duration::from_secs(60), || processes_in(&work) >= 4);

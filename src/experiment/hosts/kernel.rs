@@ -73,8 +73,12 @@ impl KernelLinks {
         SocketAddr::from((self.ip(node), 7400 + u16::from(node.0)))
     }
 
+    pub(crate) const fn is_shared(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub(crate) const fn ip(&self, node: NodeId) -> Ipv4Addr {
-        let [first, second] = if self.0.is_empty() { [127, 0] } else { [10, 99] };
+        let [first, second] = if self.is_shared() { [127, 0] } else { [10, 99] };
         Ipv4Addr::new(first, second, 0, node.0 + 1)
     }
 
@@ -92,13 +96,12 @@ impl KernelLinks {
     }
 
     /// Gives the nodes of another store the bytes that have crossed their links, with all headers.
-    /// Nodes that `used` lacks are added. A shared link counts as that of the first node. The calling
-    /// thread must be on the clients' side.
+    /// Nodes that `used` lacks are added. A shared link does not tell who has sent, so all its bytes
+    /// count as received by the first node. The calling thread must be on the clients' side.
     pub(crate) fn count_bytes(&self, used: &mut Vec<NodeResources>) -> io::Result<()> {
         let devices = std::fs::read_to_string("/proc/thread-self/net/dev")?;
-        used.iter_mut().for_each(|node| node.bytes_sent = 0);
         for (index, node) in (0..self.0.len().max(1)).zip(0..) {
-            let name = if self.0.is_empty() { "lo:".to_owned() } else { format!("port{node}:") };
+            let name = if self.is_shared() { "lo:".to_owned() } else { format!("port{node}:") };
             let line = devices.lines().find_map(|line| line.trim_start().strip_prefix(&name));
             let counts = line.unwrap_or_default().split_whitespace().map(str::parse::<u64>);
             // What the switch has received from a node is the first count, and the reverse the ninth.
@@ -110,7 +113,10 @@ impl KernelLinks {
                 let role = quantity::STORE.to_owned();
                 used.push(NodeResources { role, node, ..NodeResources::default() });
             }
-            (used[index].bytes_sent, used[index].bytes_received) = (sent, received);
+            used[index].bytes_received = received;
+            if !self.is_shared() {
+                used[index].bytes_sent = sent;
+            }
         }
         Ok(())
     }

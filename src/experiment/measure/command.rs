@@ -68,7 +68,9 @@ fn follow(
     let (mut said, mut at_begin, mut at_report) = (String::new(), None, None);
     while let Some(line) = program.next_line(limit, cancel)? {
         if line.starts_with("redis://") {
-            let address = line.trim().parse().map_err(failed)?;
+            let wrong =
+                |_| failed(format!("'{}' is not of the form redis://HOST:PORT", line.trim()));
+            let address = line.trim().parse().map_err(wrong)?;
             let mut store =
                 ExternalTestedStore::of_program(program, &address, trial, links, cancel)?;
             return load::run(&mut store, trial, None, cancel);
@@ -272,6 +274,9 @@ END
 
     #[test]
     fn errors_name_the_program_and_the_expected_output() {
+        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let gone = format!("echo redis://{}", server.local_addr().unwrap());
+        std::thread::spawn(move || server.incoming().for_each(drop));
         for (command, why) in [
             ("echo hello", "expected one JSON object"),
             ("true", "EOF"),
@@ -287,7 +292,8 @@ END
                 "echo no disk >&2; exit 3",
                 "exit code 3, not 0; its standard error ends with:\nno disk",
             ),
-            ("echo redis://127.0.0.1:1", "let it wait after the address"),
+            (&gone, "let it wait after the address"),
+            ("echo redis://nowhere", "not of the form redis://HOST:PORT"),
             ("kill -9 $$", "signal 9"),
             ("no-such-program", "exit code 127"),
         ] {

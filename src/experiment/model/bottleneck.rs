@@ -144,8 +144,10 @@ fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
     // Counters also cover the operations that ended after the window, so they can exceed its room.
     let share = |bytes: u64, rate_share: f64| (bytes as f64 / room / rate_share).min(1.0);
     if model == LinkModel::Shared {
-        let of_clients = if is_ours { run.user_bytes_written } else { 0 };
-        let bytes = nodes.map(sent).reduce(|sum, one| sum + one)? + of_clients;
+        let bytes = match is_ours {
+            true => nodes.map(sent).sum::<u64>() + run.user_bytes_written,
+            false => nodes.map(|node| node.bytes_received).max()?,
+        };
         return Some((share(bytes, 1.0), "limited by the shared link"));
     }
     // A node does not count the datagrams that it receives. They have the mean size of those sent.

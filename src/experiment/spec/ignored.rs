@@ -45,7 +45,7 @@ pub(super) fn ignored(id: &str, points: &[(Values, Parameters)]) -> Vec<String> 
 /// A line for a user's store whose network is not that of the stores beside it, unless its program
 /// makes it so.
 fn unlinked(id: &str, point: &Parameters) -> Option<String> {
-    let name = point.own_store_name()?;
+    let name = point.own_store_name().filter(|_| point.store == "command")?;
     let what = if point.rate_mbit > 0.0 && point.shaper != Shaper::Kernel {
         "limit its links, unless you set shaper = \"kernel\""
     } else if point.delay_ms + point.loss_percent > 0.0 {
@@ -83,8 +83,8 @@ mod tests {
             ["X: cache_bytes has no effect on its etcd and redis trials; it applies to DistKV's \
               nodes"]
         );
-        let own = "[fixed]\nstore = 'Mine'\ncommand = 'true'\nrate_mbit = 5";
-        assert!(said(own)[0].starts_with("X: the program of Mine must itself limit its links"));
+        let own = "[fixed]\nstore = 'command'\ncommand = 'sh mine.sh'\nrate_mbit = 5";
+        assert!(said(own)[0].starts_with("X: the program of mine must itself limit its links"));
         assert!(said(&format!("{own}\nshaper = 'kernel'")).is_empty());
         assert_eq!(said("fixed.seed = 5"), ["X: seed has no effect; use --seed"]);
         assert!(said("fixed.balancers = 2")[0].contains("the front balancer"));

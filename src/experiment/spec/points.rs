@@ -4,7 +4,7 @@
 use super::assignment::type_problem;
 use super::{Experiment, SpecError, Values, parameter_names};
 use crate::model::trial::faults::FaultAction;
-use crate::model::trial::{Parameters, TrialKind, workload};
+use crate::model::trial::{Parameters, STORE_NAMES, TrialKind, workload};
 use distkv_bench::{OfferedLoad, Workload, WorkloadWarning};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
@@ -183,14 +183,20 @@ fn complete_links(config: &mut Parameters, table: &Values) {
     }
 }
 
-/// Lets the nodes follow from the code, or the code with k = F + 1 from the nodes.
+/// Lets the nodes follow from the code, or the code with k = F + 1 from the nodes. A store with a name
+/// of the user's has full copies unless it is given a code.
 fn complete_cluster(table: &mut Values) {
     if table.get("kind").and_then(Value::as_str) == Some("codec") {
         return;
     }
+    let store = table.get("store").and_then(Value::as_str);
+    let nodes = table.get("nodes").and_then(Value::as_integer);
     if let Some(code) = table.get("code").and_then(|code| code.as_str()?.parse::<Code>().ok()) {
         table.entry("nodes".to_owned()).or_insert(code.n().into());
-    } else if let Some(nodes) = table.get("nodes").and_then(Value::as_integer) {
+    } else if store.is_some_and(|name| !STORE_NAMES.contains(&name)) {
+        let further = nodes.unwrap_or_else(|| Parameters::default().nodes.into()).saturating_sub(1);
+        table.entry("code".to_owned()).or_insert(format!("1+{further}").into());
+    } else if let Some(nodes) = nodes {
         table
             .entry("code".to_owned())
             .or_insert(format!("{}+{}", nodes - nodes / 2, nodes / 2).into());

@@ -111,7 +111,10 @@ impl Program {
 
     /// `how` it has failed, with the end of its standard error.
     pub(super) fn explain(&self, how: &str) -> String {
-        format!("{how}; its standard error ends with:\n{}", last_lines(&self.errors))
+        match last_lines(&self.errors) {
+            said if said.trim().is_empty() => how.to_owned(),
+            said => format!("{how}; its standard error ends with:\n{said}"),
+        }
     }
 
     /// The exit status of the process, or None while it runs. The process is not reaped yet, so

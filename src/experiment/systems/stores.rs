@@ -136,7 +136,9 @@ impl ExternalStore {
             };
             let visit = links.map(|links| links.visit(NodeId(id))).transpose();
             let _visit = visit.map_err(|source| io_error(&data, source))?;
-            running.processes.push(Process::spawn(kind, nice, &arguments, *socket, data)?);
+            let mut process = Process::spawn(kind, nice, &arguments, *socket, data)?;
+            process.has_own_link = links.is_some_and(|links| !links.is_shared());
+            running.processes.push(process);
         }
         running.wait_until_it_answers(START_TIMEOUT)?;
         running.mark();
@@ -237,6 +239,8 @@ struct Process {
     name: String,
     /// Where the process serves clients.
     socket: SocketAddr,
+    /// True if its link counts what it sends. To ask the process would add to that.
+    has_own_link: bool,
     child: Child,
     data: PathBuf,
     log: PathBuf,
@@ -269,13 +273,14 @@ impl Process {
             .process_group(0)
             .spawn()
             .map_err(|source| StoreError::Io { what: format!("cannot start {program}"), source })?;
-        Ok(Self { kind, name, socket, child, data, log })
+        Ok(Self { kind, name, socket, has_own_link: false, child, data, log })
     }
 
     /// Bytes sent to clients and other members since the start, as the store itself counts them.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a count of bytes")]
     fn sent_bytes(&self) -> io::Result<u64> {
         let (request, counters): (&str, &[&str]) = match self.kind {
+            _ if self.has_own_link => return Ok(0),
             StoreKind::Etcd => (
                 "GET /metrics HTTP/1.0\r\n\r\n",
                 &[
@@ -455,7 +460,8 @@ mod tests {
         });
         let child = Command::new("sleep").arg("60").spawn().unwrap();
         let (name, data, log) = (String::new(), PathBuf::new(), PathBuf::new());
-        let process = Process { kind: StoreKind::Redis, name, socket, child, data, log };
+        let process =
+            Process { kind: StoreKind::Redis, name, socket, has_own_link: false, child, data, log };
         let (address, before) = (StoreAddress::Memory, Vec::new());
         let running = Running { address, processes: vec![process], before };
         assert_eq!(running.resources()[0].bytes_sent, 7);

@@ -173,7 +173,8 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
         Vec::from_iter(trials.iter().map(|result| result.trial.parameters().value_range()));
     let always = if is_codec { &ALWAYS[1..3] } else { &ALWAYS[..] };
     let changed = first.keys().filter(|key| first.get(*key) != usual.get(*key)).map(String::as_str);
-    let changed = changed.filter(|key| !always.contains(key));
+    let is_store = |key: &str| key == "policy" && first.get(key) == first.get("store");
+    let changed = changed.filter(|key| !always.contains(key) && !is_store(key));
     let common = |key: &str| {
         if key == "links" {
             return links(trials);

@@ -4,6 +4,7 @@ use crate::caption::{baseline, has_several_baselines};
 use crate::data::words::{place_text, place_words};
 use crate::data::{FigureData, Plot, Point, Points, Series, parameter_text};
 use crate::stats::Estimate;
+use distkv_core::config::NamedPolicy;
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::{Parameter, Parameters};
 use std::cmp::Ordering;
@@ -173,6 +174,7 @@ fn entrants<'a>(data: &'a FigureData, panel: &str) -> Vec<Entrant<'a>> {
             }
             () if !is_of_rivals && name == "coded" => "coding".to_owned(),
             () if !is_of_rivals || line.points.len() == 1 && series.len() > 1 => name.to_owned(),
+            () if is_store(data, &line.name) => format!("{name} with {}", point.x_text),
             () if is_code => format!("{name} {}", point.x_text),
             () if series.len() == 1 || x_key == "code" => point.x_text.clone(),
             () => format!("{name} ({})", point.x_text),
@@ -195,6 +197,15 @@ fn entrants<'a>(data: &'a FigureData, panel: &str) -> Vec<Entrant<'a>> {
         }
     };
     all.map(entrant).collect()
+}
+
+/// True if a series is named as a store, so that a code alone would not tell whose it is.
+fn is_store(data: &FigureData, series: &str) -> bool {
+    let mut own = data.keys.iter().filter(|key| key.name == series).flat_map(|key| &key.parameters);
+    let is_foreign = |policy: &str| policy.parse::<NamedPolicy>().is_err();
+    own.any(|(key, value)| {
+        key == "store" || key == "policy" && value.as_str().is_some_and(is_foreign)
+    })
 }
 
 /// The conditions in which a series differs from others of its figure, such as the rate of its links,

@@ -41,7 +41,7 @@ struct Passing {
     /// The followers that it has yet to reach; never empty.
     ahead: Vec<u8>,
     /// The values that were on their way at its proposal.
-    behind_count: usize,
+    earlier_count: usize,
     /// The time of its proposal, or of its last arrival.
     moved_at: Instant,
     /// The first follower, and the time that the way to it took; `None` until it has arrived there.
@@ -72,8 +72,8 @@ impl Chain {
             Some(_) | None => self.outgoing.push_back((route, vec![value])),
         }
         self.awaited.extend(ahead.iter().map(|node| (*node, slot)));
-        let behind_count = self.passing.len();
-        let passing = Passing { ahead, behind_count, moved_at: now, first_hop: None, due_at: now };
+        let earlier_count = self.passing.len();
+        let passing = Passing { ahead, earlier_count, moved_at: now, first_hop: None, due_at: now };
         self.passing.insert(slot, passing);
         nodes
     }
@@ -96,7 +96,7 @@ impl Chain {
             self.later_hop = (known * 7 + sample) / 8;
         }
         // Even on equal links, a value waits for earlier ones, and its acknowledgement for later ones.
-        let others = u32::try_from(value.behind_count.max(passing_count - 1)).unwrap_or(u32::MAX);
+        let others = u32::try_from(value.earlier_count.max(passing_count - 1)).unwrap_or(u32::MAX);
         let queued = self.later_hop * others * QUEUE_TIMES;
         for reached in value.ahead.drain(..=place) {
             self.awaited.remove(&(reached, slot));
@@ -216,7 +216,8 @@ const HOP_TIMES: u32 = 4;
 const SLACK_PART: u32 = 6;
 /// The time by which the first hop may exceed [`HOP_TIMES`] a later one.
 const SLOW_HEAD: Duration = Duration::from_millis(60);
-/// A first follower may be so many times as slow as the others: a bypass would halve the rate too.
+/// A first follower may be so many times as slow as the others. To leave it out of the route would cost
+/// as much, because the leader then sends each value twice.
 const QUEUE_TIMES: u32 = 2;
 /// The first values of a burst are slow on any route.
 const SLOW_VALUES: u32 = 6;

@@ -56,8 +56,9 @@ pub(super) struct Writes {
     waiting_bytes: usize,
     /// The bytes of the waiting values that needed a send grant. Only these hold back further grants.
     long_bytes: usize,
-    /// The time for which some write has waited, up to the last look, and that look if one waits.
+    /// The time for which some write has waited, under all leaderships of this node.
     pub(super) waited: Duration,
+    /// The time up to which that is counted, while a write waits.
     waits_since: Option<Instant>,
     /// The operator's change that waits for its roll call.
     change: Option<changes::Asked>,
@@ -370,6 +371,7 @@ impl Replica {
     /// answer and ask again. Waiting writes are refused.
     pub(super) fn drop_writes(&mut self, now: Instant) {
         let writes = std::mem::take(&mut self.writes);
+        self.writes.waited = writes.waited;
         self.stages.clear();
         // Entry nodes notice the change by themselves.
         let whole = writes.waiting.iter().filter(|w| matches!(w.write, Write::Whole(_)));

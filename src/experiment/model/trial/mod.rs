@@ -127,7 +127,11 @@ impl Parameters {
         let Some((key, name, known)) = lists.find(|(_, name, known)| !known.contains(name)) else {
             return self.workload_problem().or_else(|| self.site_name_problem());
         };
-        Some(format!("{key} '{name}' is none of {}{}", known.join(", "), suggestion(name, known)))
+        let remedy = match suggestion(name, known) {
+            near if near.is_empty() && key == "store" => "; one of your own needs a command".into(),
+            near => near,
+        };
+        Some(format!("{key} '{name}' is none of {}{remedy}", known.join(", ")))
     }
 
     /// What is wrong with the parameters, if anything.

@@ -129,19 +129,22 @@ impl Parameters {
         };
         if is_command && (self.command.is_empty() || self.kind != TrialKind::Cluster) {
             let store = &self.store;
-            return Some(format!("store '{store}': needs command, what to run, and kind cluster"));
+            return Some(format!("store '{store}': needs a command to run, and the kind cluster"));
         }
         let is_plain = self.faults.is_empty() && self.failed_nodes == 0;
-        // A command gets the network's parameters and may emulate it.
-        let is_limited = self.rate_mbit > 0.0 && !self.is_server_on_links();
-        let has_network =
-            !is_command && (self.loss_percent > 0.0 || self.delay_ms > 0.0 || is_limited);
-        let remedy = match self.external_store() {
-            Some(_) if is_limited => "; with shaper 'kernel', its links can have a rate",
-            Some(_) | None => "",
+        let can_have_links = is_command || self.external_store().is_some();
+        let is_limited = self.rate_mbit > 0.0 && !(can_have_links && self.shaper == Shaper::Kernel);
+        // The store `command` gets the network's parameters and may emulate it.
+        let has_network = self.store != "command"
+            && (self.loss_percent > 0.0 || self.delay_ms > 0.0 || is_limited);
+        let remedy = match can_have_links && is_limited && has_network {
+            true => "; with shaper 'kernel', its links can have a rate",
+            false => "",
         };
-        (!is_plain || has_network)
-            .then(|| format!("store '{}': no faults or emulated network{remedy}", self.store))
+        (!is_plain || has_network).then(|| {
+            let store = &self.store;
+            format!("store '{store}': no faults, failed nodes or emulated network{remedy}")
+        })
     }
 }
 
