@@ -109,7 +109,8 @@ fn results_of_benchmarks_are_drawn_side_by_side() {
 #[test]
 #[ignore = "long"]
 fn the_worked_study_of_the_manual_ends_in_a_pdf() {
-    let page = fs::read_to_string("docs/study.md").unwrap();
+    let page = fs::read_to_string("docs/sweep.md").unwrap();
+    let (page, _) = page.split_once("## Options").unwrap();
     let document = page.split("```").find_map(|block| block.strip_prefix("latex")).unwrap();
     let folder = Folder::with("thesis.tex", document);
     let commands = Vec::from_iter(page.lines().filter_map(|line| line.strip_prefix("distkv ")));
