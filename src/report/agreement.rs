@@ -114,7 +114,7 @@ mod tests {
             leader.contains("2.50 in DistKV, and 2.50 in Ceph, which agrees within 10 %"),
             "{text}"
         );
-        assert!(leader.ends_with("2 op/s in Ceph and 2 op/s in etcd."), "{text}");
+        assert!(leader.ends_with("2.00 op/s in Ceph and 2.00 op/s in etcd."), "{text}");
         assert!(any.contains("2.00 in Ceph, which differs by more than 10 %"), "{text}");
         let caption = crate::sentences::answer(&figures[0]);
         assert!(

@@ -60,6 +60,19 @@ fn a_far_follower_does_not_stay_first_in_a_chain() {
 
 #[test]
 #[ignore = "long"]
+fn a_follower_with_a_slow_link_does_not_stay_first_in_a_chain() {
+    for slow in 0..5 {
+        let shares = Vec::from_iter((0..5).map(|id| if id == slow { 0.2 } else { 1.0 }));
+        let lines = format!("rate_mbit = 50\nvalue_bytes = 65536\nnode_rate_shares = {shares:?}");
+        let run = run("chain", &format!("{lines}\nwarmup_ms = 4000"));
+        // The slow link carries 19 values a second.
+        let leads = run.nodes.iter().any(|node| node.leader && node.node == slow);
+        assert!(leads || run.throughput_ops_per_s > 35.0, "{slow}: {}", run.throughput_ops_per_s);
+    }
+}
+
+#[test]
+#[ignore = "long"]
 fn a_node_that_lags_does_not_fetch_the_copies_that_are_on_their_way() {
     let lines =
         "write_to = 'any'\nrate_mbit = 50\nvalue_bytes = 262144\nclients = 24\nduration_ms = 10000";

@@ -169,7 +169,11 @@ fn every_built_in_claim_names_points_that_the_paper_profile_has() {
     for claim in &claims {
         let named = experiments.iter().find(|known| known.id == claim.experiment);
         let experiment = named.unwrap_or_else(|| panic!("{}: no such experiment", claim.id));
-        let experiment = experiment.clone().under_profile("paper").unwrap();
+        let mut experiment = experiment.clone().under_profile("paper").unwrap();
+        if claim.check {
+            // A check may be of an experiment that runs only by its name.
+            experiment.repeats = 1;
+        }
         let trials = experiment.trials(1).unwrap();
         for select in [Some(&claim.above), claim.below.as_ref()].into_iter().flatten() {
             let points = trials.iter().filter(|trial| {

@@ -29,7 +29,8 @@ pub(super) struct Chain {
     bypasses: BTreeMap<u8, (Instant, Duration)>,
     /// The earliest time at which a slow first follower loses its place.
     rotate_at: Instant,
-    /// The smoothed time of the hops in which the first follower has no part.
+    /// The longest recent hop in which the first follower had no part. Their mean would be too short,
+    /// because the acknowledgements of a busy chain come in bunches.
     later_hop: Duration,
     /// The values in a row whose first hop took longer than those hops explain.
     slow_count: u32,
@@ -92,8 +93,7 @@ impl Chain {
         value.due_at = before.max(now + first_hop * HOP_TIMES);
         if !self.order.iter().take(2).any(|early| *early == value.ahead[0]) {
             let sample = hop / u32::try_from(place + 1).unwrap_or(u32::MAX);
-            let known = if self.later_hop.is_zero() { sample } else { self.later_hop };
-            self.later_hop = (known * 7 + sample) / 8;
+            self.later_hop = sample.max(self.later_hop * 15 / 16);
         }
         // Even on equal links, a value waits for earlier ones, and its acknowledgement for later ones.
         let others = u32::try_from(value.earlier_count.max(passing_count - 1)).unwrap_or(u32::MAX);

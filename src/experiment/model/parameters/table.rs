@@ -133,14 +133,14 @@ parameters! {
     cache_bytes: u64 = Limits::default().cache_bytes as u64, of(scope::NODES).own();
     /// If true, the leader also records the data shards of its proposals.
     leader_copy: bool = false, of(scope::NODES).compared().flag("+ copy at the leader");
-    /// The store: `distkv`, `etcd`, `redis`, or the floors `bare`, `disk`, `bare-new` and `disk-new`. With
-    /// a `command`, it is any name of your own, or `command`.
+    /// The store: `distkv`, `etcd`, `redis`, or the floors `bare`, `disk`, `bare-new` and `disk-new`.
+    /// With a `command`, it is any name of your own, or `command`.
     store: String = DISTKV.to_owned(), of(scope::LOAD).compared();
     /// The command that runs a store of your own: a line for the shell, or a program with arguments.
     command: CommandLine = CommandLine::default(),
         of(scope::COMMAND).compared().verbatim().unsaid();
-    /// The programs without which the `command` is skipped, separated by commas. `PROGRAM=PACKAGE` names
-    /// the package of one.
+    /// The programs without which the `command` is skipped, separated by commas. `PROGRAM=PACKAGE`
+    /// names the package of one.
     needs: String = String::new(),
         of(scope::COMMAND).compared().verbatim().unsaid().column_group(31);
     /// Whether clients connect to the nodes (`direct`) or to load balancers (`balancer`).

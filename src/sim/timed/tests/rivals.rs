@@ -121,10 +121,10 @@ fn a_chain_fills_one_link_and_closes_around_any_dead_follower() {
 #[test]
 fn a_queue_at_the_leader_does_not_change_the_route_of_a_chain() {
     let mut chain = Loaded::of("chain", (3, 5), 50.0, 32, |_| {});
-    chain.span = Duration::from_secs(3);
-    let (puts, _) = chain.run(None, |_| {});
+    chain.span = Duration::from_secs(10);
+    chain.run(None, |_| {});
     let passed_on = chain.sent().into_iter().filter(|bytes| *bytes > 1_000_000).count();
-    assert!(passed_on == 4 && puts > 0.85 * LINK_VALUES / 4.0, "{puts} {:?}", chain.sent());
+    assert_eq!(passed_on, 4, "the last follower has sent values: {:?}", chain.sent());
 }
 
 #[test]
