@@ -14,10 +14,11 @@ pub(crate) fn findings<'a>(
     figures: impl Iterator<Item = &'a FigureData>,
     tolerance: f64,
 ) -> Option<String> {
-    let lines_of = |data: &FigureData| match &data.plot {
-        _ if data.adjusted.ratio => Vec::from_iter(sentence(data, tolerance)),
-        Plot::Facets(all) => all.iter().filter_map(|one| gains(data, one, tolerance)).collect(),
-        _ => Vec::new(),
+    let lines_of = |data: &FigureData| {
+        let (Plot::Facets(all), false) = (&data.plot, data.adjusted.ratio) else {
+            return Vec::from_iter(sentence(data, tolerance));
+        };
+        all.iter().filter_map(|one| gains(data, one, tolerance)).collect()
     };
     let lines = Vec::from_iter(figures.flat_map(lines_of));
     (!lines.is_empty()).then(|| lines.join("\n"))
