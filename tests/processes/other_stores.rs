@@ -78,6 +78,7 @@ fn ceph_hands_out_shards_behind_the_links() {
     let is_kept =
         |line: &&str| !line.starts_with("  {") || line.contains("3+2") && !line.contains("any");
     let one_point = Vec::from_iter(experiment.lines().filter(is_kept)).join("\n");
+    let one_point = one_point.replace("baseline = \"distkv\"", "");
     std::fs::write(dir.path().join("x.toml"), one_point).unwrap();
     let (_, results) =
         measured(dir.path(), "--experiments x.toml --set repeats=1 --set duration=3s");
