@@ -381,6 +381,9 @@ impl Replica {
             } else if self.config.cluster.rank(NodeId(node)).is_none() {
                 // Two nodes that have joined later may have had no other reason to meet.
                 self.has_greeted(now, node, address);
+            } else if is_due && self.has_greeted(now, node, address) {
+                // The peer has ignored the greeting if it still expected this node elsewhere.
+                self.greet(now, node, address, true);
             }
         }
     }

@@ -338,6 +338,25 @@ fn one_node_moves_and_the_others_believe_it() {
 }
 
 #[test]
+fn followers_that_start_together_find_each_other_although_one_has_moved() {
+    let mut cluster = Cluster::started();
+    let leader = cluster.leader().unwrap();
+    let [moved, other] = [1, 2].map(|step| (leader + step) % 3);
+    cluster.stop(moved);
+    cluster.nodes[usize::from(moved)].config.members[usize::from(moved)].address.set_port(7100);
+    cluster.start(moved);
+    cluster.run(3);
+    // The leader knows the new address by now, so no election makes the followers talk.
+    [moved, other].into_iter().for_each(|id| cluster.stop(id));
+    [moved, other].into_iter().for_each(|id| cluster.start(id));
+    cluster.run(8);
+    // Without each other's reports, they would keep their surplus shards for ever.
+    for id in [moved, other] {
+        assert!(cluster.replica(id).healing.held_by_all > Slot::ZERO, "n{id}");
+    }
+}
+
+#[test]
 fn an_old_copy_of_a_directory_is_refused() {
     let mut cluster = Cluster::started();
     let old = (cluster.leader().unwrap() + 1) % 3;
