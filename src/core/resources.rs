@@ -15,7 +15,7 @@ pub const WRITES_IN_SNAPSHOTS: &str = "writes_in_snapshots";
 /// Counter: the time for which data has waited for the window of a peer, summed over all peers.
 #[doc(hidden)]
 pub const WINDOW_WAIT_NANOS: &str = "window_wait_nanos";
-/// Counter: the time for which writes have waited for room among the leader's values in flight.
+/// Counter: the time for which operations have waited for room among a node's values in flight.
 #[doc(hidden)]
 pub const IN_FLIGHT_WAIT_NANOS: &str = "in_flight_wait_nanos";
 /// Counter: the bytes that a node has sent to other emulated sites, or received from clients there.

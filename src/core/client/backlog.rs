@@ -61,10 +61,10 @@ impl Backlog {
         Some(name.1)
     }
 
-    /// Lets the limit learn from a write that has succeeded, before it ends.
-    pub(super) fn note_written(&mut self, now: Instant, name: Name) {
+    /// Lets the limit learn from an operation that has succeeded at `member`, before it ends.
+    pub(super) fn note_done(&mut self, now: Instant, member: usize, name: Name) {
         if let Some((bytes, began)) = self.started.get(&name) {
-            self.limit.note_written(now, *began, *bytes);
+            self.limit.note_ended(now, member, *began, *bytes);
         }
     }
 

@@ -178,17 +178,19 @@ impl ClientMachine {
         let (transport, seal) = (config.transport.clone(), config.seal.clone());
         let transport = Transport::with_seal(transport, local_epoch, rng.next_u64(), seal);
         let members = config.cluster.members.clone();
-        let (count, limits) = (members.len(), &config.cluster.limits);
-        // A node's queue to this client also has answers that are not acknowledged yet.
-        let read_bytes = limits.reading_bytes.min(config.transport.max_send_bytes_per_peer / 2);
+        let (count, queue_bytes) = (members.len(), config.transport.max_send_bytes_per_peer);
+        let node_bytes = InFlightLimit::of_node(&config.cluster).most_bytes();
+        let [large_writes, large_reads] =
+            InFlightLimit::of_client(&config.cluster.limits, node_bytes, queue_bytes)
+                .map(Backlog::new);
         let guess = usize::try_from(rng.below(count as u64)).unwrap_or(0);
         Self {
             transport,
             rng,
             beginnings: Rng::new(!seed ^ local_epoch.rotate_left(32)),
             sessions: (0..config.sessions).map(|_| ClientSession::default()).collect(),
-            large_writes: Backlog::new(InFlightLimit::of_client(&config.cluster)),
-            large_reads: Backlog::new(InFlightLimit::new(read_bytes, read_bytes)),
+            large_writes,
+            large_reads,
             read_bytes: 0,
             read_from: ReadFrom::Leader,
             entry_nodes: entry_nodes::EntryNodes::NONE,
@@ -453,8 +455,10 @@ impl ClientMachine {
         match &outcome {
             ClientOutcome::Done(_) => {
                 self.stats.done += 1;
-                if let Some(deadline) = operation.deadline() {
-                    self.large_writes.note_written(now, (deadline, token));
+                if let Some((deadline, member)) = operation.deadline().zip(operation.state.member())
+                {
+                    self.large_writes.note_done(now, member, (deadline, token));
+                    self.large_reads.note_done(now, member, (deadline, token));
                 }
             }
             ClientOutcome::Unknown => self.stats.unknown += 1,

@@ -1,24 +1,27 @@
 //! The bytes that may be in flight, which follow the bandwidth-delay product of a long path.
 //!
-//! The product is the rate at which writes end, times the shortest time that one has taken. The limit
-//! is half as much again. So it grows while it holds the rate back, and stops growing when the links
-//! do. On a local network it stays at its least value.
+//! The product is the rate at which operations end, times the shortest time that one has taken. The
+//! limit is half as much again. So it grows while it holds the rate back, and stops growing when the
+//! links do. On a local network it stays at its least value. Operations that take different routes
+//! have a shortest time for each, or the quickest route would hold the others back.
 //!
 //! Invariant: the limit is within its two bounds. Source: the congestion window of BBR.
 
-use super::ClusterConfig;
+use super::{ClusterConfig, Limits};
 use crate::time::{Duration, Instant};
+use std::collections::BTreeMap;
 
-/// The limit of one leader or client.
+/// The limit of one kind of operation, at one node or client.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct InFlightLimit {
     least_bytes: usize,
     most_bytes: usize,
     bytes: usize,
-    shortest: Duration,
-    /// The start of the present measurement, and the bytes that have ended since.
-    round: (Instant, usize),
+    /// By route.
+    shortest: BTreeMap<usize, Duration>,
+    /// The start of the present measurement, and the sum of bytes times shortest nanoseconds since.
+    round: (Instant, u128),
 }
 
 impl InFlightLimit {
@@ -26,8 +29,8 @@ impl InFlightLimit {
     pub const KEY: &str = "max_in_flight_bytes";
     /// Unless it is set, the upper bound is so many times `limits.in_flight_bytes`.
     const GROWTH_MAX: usize = 16;
-    /// A path on which a write takes less is local.
-    const LONG_PATH: Duration = Duration::from_millis(10);
+    /// A path on which an operation takes less is local.
+    pub(crate) const LONG_PATH: Duration = Duration::from_millis(10);
 
     /// The upper bound in a cluster's file. A new leader must be able to receive that much.
     ///
@@ -37,7 +40,7 @@ impl InFlightLimit {
         let (limits, key) = (&cluster.limits, Self::KEY);
         let most = limits.promise_bytes;
         let Some(value) = cluster.tables.get("transport").and_then(|table| table.get(key)) else {
-            return Ok(limits.in_flight_bytes.saturating_mul(Self::GROWTH_MAX).min(most));
+            return Ok(Self::usual_bound(limits));
         };
         let bytes = value.as_integer().and_then(|bytes| usize::try_from(bytes).ok());
         bytes.filter(|bytes| (1..=most).contains(bytes)).ok_or_else(|| {
@@ -45,22 +48,37 @@ impl InFlightLimit {
         })
     }
 
-    /// The limit of the values that a leader has proposed.
-    pub(crate) fn of_leader(cluster: &ClusterConfig) -> Self {
+    /// The upper bound if the file sets none.
+    pub fn usual_bound(limits: &Limits) -> usize {
+        limits.in_flight_bytes.saturating_mul(Self::GROWTH_MAX).min(limits.promise_bytes)
+    }
+
+    /// The limit of the values that a leader has proposed, and of those that a node gathers for reads.
+    pub(crate) fn of_node(cluster: &ClusterConfig) -> Self {
         let usual = cluster.limits.in_flight_bytes;
         let most = Self::bound_of(cluster).unwrap_or(usual);
         Self::new(usual.min(most), most)
     }
 
-    /// The limit of a client's large writes. They fit the leader's slots in flight and its queue.
-    pub(crate) fn of_client(cluster: &ClusterConfig) -> Self {
-        let least = cluster.limits.waiting_bytes.max(cluster.limits.in_flight_bytes);
-        let most = Self::of_leader(cluster).most_bytes + cluster.limits.waiting_bytes / 2;
-        Self::new(least, least.max(most))
+    /// The limit of the puts that all entry nodes have taken together.
+    pub(crate) fn of_entry_nodes(cluster: &ClusterConfig) -> Self {
+        let least = cluster.limits.waiting_bytes / 2;
+        Self::new(least, least.max(Self::of_node(cluster).most_bytes))
     }
 
-    pub(crate) const fn new(least_bytes: usize, most_bytes: usize) -> Self {
-        let (shortest, round) = (Duration::MAX, (Instant::ZERO, 0));
+    /// The limits of a client's large writes and large reads. The writes fit the leader's `node_bytes`
+    /// in flight and its queue. The answers to the reads fit a node's `queue_bytes` to this client.
+    pub fn of_client(limits: &Limits, node_bytes: usize, queue_bytes: usize) -> [Self; 2] {
+        let least = limits.waiting_bytes.max(limits.in_flight_bytes);
+        let writes = Self::new(least, least.max(node_bytes + limits.waiting_bytes / 2));
+        // The queue also has answers that are not acknowledged yet. On a long path there is room for
+        // those, because most reads are still waiting for other nodes.
+        let within = |bytes: usize| bytes.min(limits.reading_bytes);
+        [writes, Self::new(within(queue_bytes / 2), within(queue_bytes))]
+    }
+
+    pub(crate) fn new(least_bytes: usize, most_bytes: usize) -> Self {
+        let (shortest, round) = (BTreeMap::new(), (Instant::ZERO, 0));
         Self { least_bytes, most_bytes, bytes: least_bytes, shortest, round }
     }
 
@@ -68,8 +86,19 @@ impl InFlightLimit {
         self.bytes
     }
 
-    pub(crate) const fn most_bytes(&self) -> usize {
+    /// The upper bound.
+    pub const fn most_bytes(&self) -> usize {
         self.most_bytes
+    }
+
+    /// The bytes by which the limit has grown.
+    pub(crate) const fn added_bytes(&self) -> usize {
+        self.bytes - self.least_bytes
+    }
+
+    /// True once operations have shown that some route is long.
+    pub(crate) fn is_of_long_path(&self) -> bool {
+        self.longest() >= Self::LONG_PATH
     }
 
     /// The factor by which the limit has grown, rounded up.
@@ -77,27 +106,34 @@ impl InFlightLimit {
         self.bytes.div_ceil(self.least_bytes.max(1))
     }
 
-    /// Follows a path that has become longer: no write takes less than this.
-    pub(crate) fn note_round_trip(&mut self, round_trip: Duration) {
-        self.shortest = self.shortest.max(round_trip);
+    /// The shortest time on the longest route.
+    fn longest(&self) -> Duration {
+        self.shortest.values().max().copied().unwrap_or_default()
     }
 
-    /// Notes that a write of `bytes` has succeeded, which began at `began`.
-    pub(crate) fn note_written(&mut self, now: Instant, began: Instant, bytes: usize) {
+    /// Follows a route that has become longer: no operation on it takes less than this.
+    pub(crate) fn note_round_trip(&mut self, route: usize, round_trip: Duration) {
+        self.shortest.entry(route).and_modify(|shortest| *shortest = round_trip.max(*shortest));
+    }
+
+    /// Notes that an operation on `bytes` has succeeded, which began at `began`.
+    pub(crate) fn note_ended(&mut self, now: Instant, route: usize, began: Instant, bytes: usize) {
         // An empty entry may need fewer nodes than a value.
         if bytes == 0 {
             return;
         }
-        self.shortest = self.shortest.min(now.since(began));
-        if self.shortest < Self::LONG_PATH {
+        let shortest = self.shortest.entry(route).or_insert(Duration::MAX);
+        *shortest = now.since(began).min(*shortest);
+        let carried = bytes.max(SLOT_BYTES) as u128 * shortest.as_nanos();
+        if !self.is_of_long_path() {
             self.bytes = self.least_bytes;
             return;
         }
-        self.round.1 = self.round.1.saturating_add(bytes.max(SLOT_BYTES));
+        self.round.1 = self.round.1.saturating_add(carried);
         let span = now.since(self.round.0);
-        // Writes end in bursts, of which a shorter span might see two.
-        if span / 2 >= self.shortest {
-            let product = self.round.1 as u128 * self.shortest.as_nanos() / span.as_nanos();
+        // Operations end in bursts, of which a shorter span might see two.
+        if span / 2 >= self.longest() {
+            let product = self.round.1 / span.as_nanos();
             let wanted = usize::try_from(product * 3 / 2).unwrap_or(usize::MAX);
             self.bytes = wanted.max(self.bytes / 8 * 7).clamp(self.least_bytes, self.most_bytes);
             self.round = (now, 0);
@@ -113,15 +149,18 @@ const SLOT_BYTES: usize = 8 << 10;
 mod tests {
     use super::*;
 
-    /// The limit in MB, between 8 and 128, after a while on a path that carries `product_mb` at once.
-    fn settled(took_ms: u64, product_mb: usize) -> usize {
+    /// The limit in MB, between 8 and 128, after a while on routes that take so long. Operations take
+    /// them in turn, and together they carry `product_mb` at once.
+    fn settled(took_ms: &[u64], product_mb: usize) -> usize {
         let (mut limit, mut now) = (InFlightLimit::new(8_000_000, 128_000_000), Instant::ZERO);
-        for _ in 0..40 {
+        let mean = Duration::from_millis(took_ms.iter().sum::<u64>() / took_ms.len() as u64);
+        for _ in 0..60 {
             let count = (limit.bytes() / 100_000).min(product_mb * 10);
-            let took = Duration::from_millis(took_ms);
-            for _ in 0..count {
-                now = now + took / u32::try_from(count).unwrap() + Duration::from_nanos(1);
-                limit.note_written(now + took, now, 100_000);
+            for (route, took) in took_ms.iter().enumerate().cycle().take(count) {
+                now = now + mean / u32::try_from(count).unwrap() + Duration::from_nanos(1);
+                let ended = now + Duration::from_secs(1);
+                let began = now + Duration::from_millis(1000 - took);
+                limit.note_ended(ended, route, began, 100_000);
             }
         }
         (limit.bytes() + 500_000) / 1_000_000
@@ -129,7 +168,12 @@ mod tests {
 
     #[test]
     fn the_limit_follows_a_long_path_within_its_bounds() {
-        assert_eq!([2, 40, 400].map(|product_mb| settled(86, product_mb)), [8, 60, 128]);
-        assert_eq!(settled(5, 40), 8);
+        assert_eq!([2, 40, 400].map(|product_mb| settled(&[86], product_mb)), [8, 60, 128]);
+        assert_eq!(settled(&[5], 40), 8);
+    }
+
+    #[test]
+    fn a_short_route_does_not_hold_a_long_one_back() {
+        assert_eq!(settled(&[2, 170], 40), 60);
     }
 }

@@ -24,7 +24,7 @@ pub struct Limits {
     /// promises.
     pub accept_ahead_slots: u64,
     /// Payload bytes proposed and not yet chosen (one value may exceed it alone). Long paths raise it
-    /// up to `transport.max_in_flight_bytes`. Gathers have about the same bound.
+    /// up to `transport.max_in_flight_bytes`. Gathers have about the same bounds.
     pub in_flight_bytes: usize,
     /// Writes that wait for a free slot, and reads that wait to be answered; beyond that, clients
     /// are told `busy`.

@@ -4,6 +4,7 @@
 //! This affects only timing. It never changes which value is chosen.
 
 use super::{Paxos, Role};
+use crate::config::InFlightLimit;
 use crate::time::Duration;
 use crate::types::NodeSet;
 
@@ -20,6 +21,11 @@ pub(crate) struct Links {
 }
 
 impl Links {
+    /// The farthest of `nodes`, with its round trip.
+    pub(super) fn farthest(&self, nodes: NodeSet) -> Option<(Duration, u8)> {
+        self.round_trips.iter().rfind(|(_, node)| nodes.contains(*node)).copied()
+    }
+
     /// How much longer the round trip to `node` is than the shortest; zero if that is little.
     pub(super) fn distance(&self, node: u8) -> Duration {
         let own = self.round_trips.iter().find(|own| own.1 == node);
@@ -29,6 +35,11 @@ impl Links {
 }
 
 impl Paxos {
+    /// True if the path to some member is long.
+    pub(crate) fn has_far_member(&self) -> bool {
+        self.links.round_trips.last().is_some_and(|(time, _)| *time >= InFlightLimit::LONG_PATH)
+    }
+
     /// The time by which silence may exceed the election timeout. It is zero on fast links.
     pub(crate) fn grace(&self) -> Duration {
         let election = self.config.timing.election();

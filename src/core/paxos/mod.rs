@@ -45,7 +45,9 @@ pub(crate) use message::{DispersalId, DispersalMessage};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};
 
 use crate::coding::Backend;
-use crate::config::{ClusterConfig, EpochConfig, Epochs, Limits, NamedPolicy, Quorums};
+use crate::config::{
+    ClusterConfig, EpochConfig, Epochs, InFlightLimit, Limits, NamedPolicy, Quorums,
+};
 use crate::events::Events;
 use crate::mutant::{Mutant, breaks};
 use crate::storage::{Recovered, StoredValue};
@@ -235,8 +237,8 @@ impl Paxos {
             elections: Elections::new(now, seed),
             granted: Granted::at_start(now, config.timing.lease()),
             promising: Promising::default(),
-            dispersals: Default::default(),
-            gathers: Gathers::default(),
+            dispersals: dispersal::Dispersals::new(InFlightLimit::of_entry_nodes(&config)),
+            gathers: Gathers::new(InFlightLimit::of_node(&config)),
             gathered: VecDeque::new(),
             repaired: VecDeque::new(),
             restoring: Restoring::new(base),

@@ -43,7 +43,7 @@ use crate::events::Level;
 use crate::kv::{Command, CommandError, Execution, State};
 use crate::paxos::{self, Paxos, RoleName};
 use crate::storage::{REPLACE, Recovered, StoredValue};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::transport::seal::SealConfig;
 use crate::transport::{Transport, TransportConfig, TransportConfigError};
 use crate::types::{
@@ -204,6 +204,10 @@ pub struct Replica {
     shares: shares::Shares,
     /// The ballot at which this node led at the last check.
     led: Option<Ballot>,
+    /// The time for which some operation has waited for room among the values in flight, and the
+    /// time up to which that is counted while one waits.
+    waited: Duration,
+    waits_since: Option<Instant>,
     /// Records for the driver, held back until the messages are sent.
     batch: Option<(Ticket, Vec<Record>)>,
     /// Bytes that the driver can send now; 0 holds all datagrams back.
@@ -307,6 +311,8 @@ impl Replica {
             scrub: Scrub::new(now),
             shares: shares::Shares::default(),
             led: None,
+            waited: Duration::ZERO,
+            waits_since: None,
             batch: None,
             room_bytes: usize::MAX,
             read_tickets: VecDeque::new(),
@@ -551,6 +557,10 @@ impl Replica {
         self.advance_reads(now);
         self.advance_roll_call(now);
         self.propose_waiting(now);
+        let waits = self.is_write_waiting() || self.reads.lacks_room(&self.config.cluster.limits);
+        if let Some(since) = std::mem::replace(&mut self.waits_since, waits.then_some(now)) {
+            self.waited += now.since(since);
+        }
         self.advance_entry(now);
         self.advance_snapshots(now);
     }

@@ -88,7 +88,7 @@ impl Replica {
             ("reclaimed_slots", storage.reclaimed_count, ""),
             (LATE_SHARD_REQUESTS, self.paxos.late_request_count(), ""),
             (WINDOW_WAIT_NANOS, nanos(self.transport.window_wait()), ""),
-            (IN_FLIGHT_WAIT_NANOS, nanos(self.writes.waited), ""),
+            (IN_FLIGHT_WAIT_NANOS, nanos(self.waited), ""),
             ("entered_puts", self.entry.taken_count, "Puts taken as their entry node."),
             ("returned_puts", self.entry.returned_count, "Such puts left to the leader after all."),
             ("recalled_values", self.paxos.recalled_count(), ""),

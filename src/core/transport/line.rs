@@ -110,6 +110,12 @@ impl Transport {
         self.give_grants(now);
     }
 
+    /// True if a client waits for a grant because there is no room.
+    pub(crate) fn lacks_room_for_grant(&self) -> bool {
+        let Line { waiting, room_bytes, grant_bytes, .. } = &self.line;
+        !waiting.is_empty() && room_bytes.is_some_and(|room| *grant_bytes >= room)
+    }
+
     pub(crate) fn has_crowd(&self) -> bool {
         self.peer_count() > self.members.len() + CROWD_CLIENTS
     }

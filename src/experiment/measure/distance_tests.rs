@@ -133,3 +133,25 @@ fn windows_and_the_bytes_in_flight_follow_a_long_path_up_to_their_bounds() {
     assert!(mib_per_round_trip("craft", "max_in_flight_bytes = 16777216") <= 16.0);
     assert!(mib_per_round_trip("replicate", "max_window_bytes = 8388608") <= 8.0);
 }
+
+#[test]
+#[ignore = "long"]
+fn gets_and_puts_at_any_node_follow_a_long_path_and_count_their_waits() {
+    let path = "delay_ms = 100\nclients = 192\nvalue_bytes = 262144\ndatagram_bytes = 8160\n\
+        records = 1024\ncache_bytes = 0\nwarmup_ms = 5000";
+    // All clients together have 48 MiB under way, and a put at a follower takes two round trips.
+    let loads = [
+        ("read_share = 1.0", 40.0),
+        ("read_share = 1.0\nread_from = 'any'", 40.0),
+        ("write_to = 'any'", 20.0),
+    ];
+    for (load, least_mib) in loads {
+        let [free, full] = [0, 1 << 20].map(|bound| {
+            let run = run("craft", &format!("{path}\n{load}\nmax_in_flight_bytes = {bound}"));
+            let waited = run.nodes.iter().filter_map(|node| node.count(IN_FLIGHT_WAIT_NANOS)).max();
+            (run.throughput_ops_per_s * 0.2 / 4.0, waited.unwrap() as f64 / 1e9 / run.seconds)
+        });
+        assert!(free.0 > least_mib && free.1 < 0.8, "{load}: {free:?}");
+        assert!(full.0 < 10.0 && full.1 > 0.8, "{load}: {full:?}");
+    }
+}

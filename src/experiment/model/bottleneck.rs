@@ -7,6 +7,7 @@ use super::trial::{Parameters, PlacementKind, TrialKind};
 use distkv_bench::{Phase, nearest_count};
 use distkv_core::netem::LinkModel;
 use distkv_core::resources::{IN_FLIGHT_WAIT_NANOS, WINDOW_WAIT_NANOS};
+use distkv_core::types::ReadMode;
 
 /// The words with which a [`limit`] begins, unless it is [`NOT_IDENTIFIED`].
 #[doc(hidden)]
@@ -41,6 +42,7 @@ pub fn limit(result: &TrialResult) -> Option<&'static str> {
         () if is_full(simulated_disk_share(&trial, run)) => DISK,
         () if is_full(window_share(&trial, run)) => "limited by the send windows",
         () if is_full(in_flight_share(run)) => "limited by the bytes in flight",
+        () if is_full(client_share(&trial, run)) => "limited by the bytes in flight",
         () if trial.kind == TrialKind::Capacity => "limited by the latency objective",
         () if is_full(round_trip_share(&trial, run)) => "limited by the round trips",
         () => NOT_IDENTIFIED,
@@ -95,10 +97,26 @@ fn window_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
     Some(waited / run.seconds / peers as f64)
 }
 
-/// The share of the time for which writes waited for room among the leader's values in flight.
+/// The greatest share of the time for which operations waited for room among a node's values in flight.
 fn in_flight_share(run: &PhaseResult) -> Option<f64> {
     let waited = run.nodes.iter().filter_map(|node| node.count(IN_FLIGHT_WAIT_NANOS)).max()?;
     Some(waited as f64 / 1e9 / run.seconds)
+}
+
+/// The use of a generator's bounds for large values. By Little's law, it has its rate times the round
+/// trips in flight, but no more than its clients can have.
+fn client_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
+    let [put_ms, mut get_ms] = [true, false].map(|is_put| trial.least_round_trips_ms(is_put));
+    if trial.read_mode == ReadMode::Linearizable && !trial.reads_at_leader() {
+        // A follower asks the leader first.
+        get_ms *= 2.0;
+    }
+    let use_of = |share: f64, ms: f64, most_bytes: usize| {
+        let count = (run.throughput_ops_per_s * share * ms / 1e3).min(trial.sessions() as f64);
+        count * trial.value_bytes as f64 / f64::from(trial.generators) / most_bytes as f64
+    };
+    let ([put_bytes, get_bytes], puts) = (trial.client_bytes_in_flight()?, trial.put_share());
+    Some(use_of(puts, put_ms, put_bytes).max(use_of(1.0 - puts, get_ms, get_bytes)))
 }
 
 /// The share of the time that the clients of a closed loop spend in the added delays.

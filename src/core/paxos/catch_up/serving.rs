@@ -30,8 +30,8 @@ pub(in crate::paxos) struct Servings {
     requests: VecDeque<Serving>,
     /// Requested slots that are not applied here yet, with the time until which the peer waits.
     pending: BTreeMap<(Slot, u8), (Instant, Want)>,
-    /// The values read for each peer since `requests` was empty.
-    served: BTreeMap<u8, GatherLoad>,
+    /// The values read for each peer since `requests` was empty, and the bytes sent of them.
+    served: BTreeMap<u8, (GatherLoad, usize)>,
 }
 
 impl Servings {
@@ -118,9 +118,12 @@ impl Paxos {
 
     /// Reads the next slot of the first request, and sends each page when it is full or complete.
     fn advance_serving(&mut self) {
+        // On a long path, the reads of a peer have more room.
+        let far_bytes = self.gathers.read_limit.most_bytes() / FAR_PARTS;
+        let least_bytes = if self.has_far_member() { far_bytes } else { 0 };
         while let Some(serving) = self.servings.requests.front_mut() {
-            let served = self.servings.served.get(&serving.to);
-            if served.is_some_and(|served| served.fills_both_rooms(&self.config.limits)) {
+            let served = self.servings.served.get(&serving.to).filter(|to| to.1 >= least_bytes);
+            if served.is_some_and(|(served, _)| served.fills_both_rooms(&self.config.limits)) {
                 // The peer has taken large values for small ones, and will ask for fewer. To read
                 // them all would stop this node, and overflow the queue to the peer.
                 serving.wants.clear();
@@ -157,7 +160,7 @@ impl Paxos {
             assert_eq!(want.slot, slot, "reads are answered in order");
             match stored {
                 Some(StoredValue { meta, mut shards, .. }) => {
-                    let served = self.servings.served.entry(serving.to).or_default();
+                    let (served, sent_bytes) = self.servings.served.entry(serving.to).or_default();
                     served.add(meta.payload_bytes as usize);
 
                     if want.held == Some(meta.id) {
@@ -172,6 +175,7 @@ impl Paxos {
                     shards.truncate(meta.code.k().into());
                     let value = ShardedValue { meta, shards };
                     let value_bytes = value.wire_bytes();
+                    *sent_bytes += value_bytes;
                     // A long value has a message to itself: with others it may not fit (rule 15).
                     let is_over = serving.entries_bytes + value_bytes > page_bytes;
                     if is_over && !serving.entries.is_empty() {
@@ -205,3 +209,6 @@ impl Serving {
 pub(super) const WANTS_PER_MESSAGE: usize = 128;
 /// The most slots that are served of one message.
 pub(in crate::paxos) const WANTS_MAX: usize = 2 * WANTS_PER_MESSAGE;
+
+/// A far peer is sent this part of the most bytes in flight at once. By default, that is half a queue.
+const FAR_PARTS: usize = 4;

@@ -1,10 +1,9 @@
 //! A follower that takes a put: it codes the value by the policy, and gives each member its shards.
 //!
 //! It keeps all shards until the put has ended, to send more of them in place of silent members. A put
-//! is offered to one leader only. Invariant: the kept values are within `waiting_bytes`, or only one.
+//! is offered to one leader only. Invariant: the kept values are within `dispersal_bounds`, or only one.
 
-use super::take_request;
-use crate::config::Limits;
+use super::{Dispersals, take_request};
 use crate::config::policies::delay_model::DelayModel;
 use crate::config::policies::{Pick, PolicyInput};
 use crate::paxos::assignment::{due, grown};
@@ -44,6 +43,7 @@ struct EnteredPut {
     /// The shards for each node. It only grows.
     c: u8,
     sent: Acks,
+    began: Instant,
     /// The last time at which shards were on their way.
     moved_at: Instant,
     /// The last time at which this node has reported its own shards.
@@ -65,15 +65,11 @@ impl Entered {
         }
     }
 
-    pub(super) fn forget(&mut self, request: (u64, u64)) {
-        self.bytes -= take_request(&mut self.puts, request).map(|put| put.bytes()).sum::<usize>();
-    }
-
-    pub(super) fn check_invariants(&self, limits: &Limits) {
+    pub(super) fn check_invariants(&self, (most_count, most_bytes): (usize, usize)) {
         let bytes: usize = self.puts.values().map(EnteredPut::bytes).sum();
         assert_eq!(bytes, self.bytes, "bytes of entered puts");
-        assert!(bytes <= limits.waiting_bytes || self.puts.len() == 1, "too many entered bytes");
-        assert!(self.puts.len() <= limits.waiting_requests, "too many entered puts");
+        assert!(bytes <= most_bytes || self.puts.len() == 1, "too many entered bytes");
+        assert!(self.puts.len() <= most_count, "too many entered puts");
     }
 }
 
@@ -94,15 +90,30 @@ impl Paxos {
 
     /// True if this node has the memory for another put of `payload_bytes`.
     pub(crate) fn has_room_to_disperse(&self, payload_bytes: usize) -> bool {
-        let (Entered { puts, bytes, .. }, limits) = (&self.dispersals.entered, self.limits());
-        puts.len() < limits.waiting_requests
-            && (puts.is_empty() || bytes + payload_bytes <= limits.waiting_bytes)
+        let Entered { puts, bytes, .. } = &self.dispersals.entered;
+        let (most_count, most_bytes) = self.dispersal_bounds(self.has_far_member());
+        puts.len() < most_count && (puts.is_empty() || bytes + payload_bytes <= most_bytes)
     }
 
     /// The bytes that clients may still send. Each member has its part of what all members can hold.
     pub(crate) fn room_to_disperse(&self) -> usize {
-        let part = self.limits().waiting_bytes / 2 / usize::from(self.acceptor.rules().nodes);
+        // Near members have no room for more, however long their disks take.
+        let limit = &self.dispersals.limit;
+        let all = limit.bytes() - if self.has_far_member() { 0 } else { limit.added_bytes() };
+        let part = all / usize::from(self.acceptor.rules().nodes);
         part.max(1).saturating_sub(self.dispersals.entered.bytes)
+    }
+
+    /// Forgets the puts of an applied request, and lets the limit learn from them.
+    pub(super) fn forget_entered(&mut self, now: Instant, request: (u64, u64)) {
+        let nodes = usize::from(self.acceptor.rules().nodes);
+        let nearest = self.links.round_trips.first().map(|(time, _)| *time);
+        let Dispersals { entered, limit, .. } = &mut self.dispersals;
+        for put in take_request(&mut entered.puts, request) {
+            entered.bytes -= put.bytes();
+            limit.note_round_trip(0, nearest.unwrap_or_default());
+            limit.note_ended(now, 0, put.began, put.bytes() * nodes);
+        }
     }
 
     /// The number of puts that this node has taken, and that have not ended.
@@ -130,6 +141,7 @@ impl Paxos {
             client,
             c,
             sent: Acks::default(),
+            began: now,
             moved_at: now,
             reported_at: now,
             is_proposed: false,

@@ -1,10 +1,9 @@
 //! The shards that a member keeps in memory until the leader proposes their value (rule 28).
 //!
 //! They stay until the request is applied, because the leader may recall them. Invariant: they are
-//! within `waiting_requests` and `waiting_bytes`, or of a single value.
+//! within `dispersal_bounds`, or of a single value.
 
 use super::take_request;
-use crate::config::Limits;
 use crate::mutant::LaterMutant;
 use crate::paxos::message::{DispersalId, DispersalMessage};
 use crate::paxos::{Paxos, ShardedValue};
@@ -47,11 +46,11 @@ impl Held {
         (id, ballot): (DispersalId, Ballot),
         bytes: usize,
         until: Instant,
-        limits: &Limits,
+        (most_count, most_bytes): (usize, usize),
     ) -> Option<&mut Place> {
         let own = self.places.get(&id).map(Place::bytes);
-        let fits = self.bytes + bytes <= limits.waiting_bytes || self.bytes == own.unwrap_or(0);
-        let has_place = own.is_some() || self.places.len() < limits.waiting_requests;
+        let fits = self.bytes + bytes <= most_bytes || self.bytes == own.unwrap_or(0);
+        let has_place = own.is_some() || self.places.len() < most_count;
         if !has_place || bytes > 0 && !fits {
             return None;
         }
@@ -73,11 +72,11 @@ impl Held {
         self.bytes -= expired.map(|(_, place)| place.bytes()).sum::<usize>();
     }
 
-    pub(super) fn check_invariants(&self, limits: &Limits) {
+    pub(super) fn check_invariants(&self, (most_count, most_bytes): (usize, usize)) {
         assert_eq!(self.places.values().map(Place::bytes).sum::<usize>(), self.bytes, "held bytes");
         let is_single = self.places.values().filter(|place| place.bytes() > 0).count() == 1;
-        assert!(self.bytes <= limits.waiting_bytes || is_single, "held shards over their bound");
-        assert!(self.places.len() <= limits.waiting_requests, "too many dispersals are held");
+        assert!(self.bytes <= most_bytes || is_single, "held shards over their bound");
+        assert!(self.places.len() <= most_count, "too many dispersals are held");
     }
 }
 
@@ -106,11 +105,12 @@ impl Paxos {
         is_first: bool,
     ) -> Option<ShardSet> {
         let (ShardedValue { meta, mut shards }, until) = (value, now + self.patience() * 2);
+        let most = self.dispersal_bounds(self.has_far_member());
         let (ballot, held) = (meta.id.origin, &mut self.dispersals.held);
         if ballot < self.acceptor.promised {
             return None;
         }
-        let place = held.place((id, ballot), bytes_of(&shards), until, &self.config.limits)?;
+        let place = held.place((id, ballot), bytes_of(&shards), until, most)?;
         let kept = place.value.get_or_insert(ShardedValue { meta, shards: Vec::new() });
         shards.retain(|new| kept.shards.iter().all(|old| old.index != new.index));
         let added = bytes_of(&shards);
@@ -149,8 +149,9 @@ impl Paxos {
             return self.handle_accept(now, from, value.origin, Slot::ZERO, stale);
         }
         self.dispersals.entered.note_proposed(id);
+        let most = self.dispersal_bounds(self.has_far_member());
         let held = &mut self.dispersals.held;
-        if let Some(place) = held.place((id, value.origin), 0, until, &self.config.limits) {
+        if let Some(place) = held.place((id, value.origin), 0, until, most) {
             place.proposed = Some(meta.clone());
         }
         if !self.accept_held(now, id, meta) && is_counted {

@@ -17,19 +17,29 @@ pub(crate) use entry::Ending;
 
 use super::message::{DispersalId, DispersalMessage};
 use super::{Paxos, Role};
+use crate::config::InFlightLimit;
 use crate::time::{Duration, Instant};
 use crate::types::Ballot;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 
 /// This node's part in all dispersals.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Dispersals {
     entered: entry::Entered,
     held: held::Held,
     outgoing: VecDeque<(u8, DispersalId, DispersalMessage)>,
     /// The number of values that this node has recalled as the leader.
     pub(super) recalled_count: u64,
+    /// The bytes that all entry nodes may take, by what this one has seen.
+    limit: InFlightLimit,
+}
+
+impl Dispersals {
+    pub(super) fn new(limit: InFlightLimit) -> Self {
+        let (entered, held) = Default::default();
+        Self { entered, held, outgoing: VecDeque::new(), recalled_count: 0, limit }
+    }
 }
 
 impl Paxos {
@@ -90,8 +100,8 @@ impl Paxos {
     }
 
     /// Forgets all dispersals of a request that was applied.
-    pub(crate) fn forget_dispersals(&mut self, request: (u64, u64)) {
-        self.dispersals.entered.forget(request);
+    pub(crate) fn forget_dispersals(&mut self, now: Instant, request: (u64, u64)) {
+        self.forget_entered(now, request);
         self.dispersals.held.forget(request);
         if let Role::Leader(leader) = &mut self.role {
             leader.offers.forget(request);
@@ -120,9 +130,17 @@ impl Paxos {
         self.leader.filter(|ballot| is_follower && *ballot == self.acceptor.promised)
     }
 
+    /// The most puts that this node keeps as their entry node, and their most bytes. The shards that
+    /// it holds have the same bounds. If some member `is_far`, all entry nodes may take more.
+    fn dispersal_bounds(&self, is_far: bool) -> (usize, usize) {
+        let added = if is_far { self.dispersals.limit.most_bytes() } else { 0 };
+        (self.limits().waiting_requests, self.limits().waiting_bytes.saturating_add(added))
+    }
+
     pub(super) fn check_dispersals(&self) {
-        self.dispersals.entered.check_invariants(self.limits());
-        self.dispersals.held.check_invariants(self.limits());
+        let most = self.dispersal_bounds(true);
+        self.dispersals.entered.check_invariants(most);
+        self.dispersals.held.check_invariants(most);
     }
 }
 

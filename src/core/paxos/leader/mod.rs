@@ -313,7 +313,7 @@ impl Paxos {
             proposal.is_chosen = proposal.is_chosen_in(configuration);
             if proposal.is_chosen {
                 let bytes = proposal.meta.payload_bytes as usize;
-                in_flight_limit.note_written(now, proposal.proposed_at, bytes);
+                in_flight_limit.note_ended(now, 0, proposal.proposed_at, bytes);
             }
         }
         self.advance_commit();
@@ -464,7 +464,7 @@ impl Paxos {
         leader.is_heartbeat_due = true;
         let round_trips = || self.links.round_trips.iter().map(|(time, _)| *time);
         leader.delays.handle_round_trips(round_trips());
-        leader.in_flight_limit.note_round_trip(round_trips().next().unwrap_or_default());
+        leader.in_flight_limit.note_round_trip(0, round_trips().next().unwrap_or_default());
         let mut back = NodeSet::EMPTY;
         let own = self.own;
         let ahead_slots = self.config.limits.accept_ahead_slots;

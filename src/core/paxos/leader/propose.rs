@@ -58,7 +58,7 @@ impl Paxos {
             next_slot: applied.next(),
             commit: applied,
             in_flight: InFlight::default(),
-            in_flight_limit: InFlightLimit::of_leader(&self.config),
+            in_flight_limit: InFlightLimit::of_node(&self.config),
             recovered_until: Slot(next_slot.0 - 1),
             peers,
             sequence: 0,

@@ -52,6 +52,9 @@ pub(super) struct Reads {
     to_gather: LinkedHashMap<Slot, usize, FxBuildHasher>,
     /// The same for the gathers that have begun since the log was last read.
     pub(super) begun: Vec<(Slot, usize)>,
+    /// True if the last read that could have gathered its value early had no room, and so
+    /// takes another long round trip.
+    lacks_early_room: bool,
 }
 
 #[derive(Debug)]
@@ -183,22 +186,28 @@ impl Replica {
 
     /// Begins to gather the value that an unconfirmed read would return now, and returns the id of
     /// the open read. Such reads use at most half of each limit, so that confirmed reads have room.
+    /// On a long path they may queue for a gather, since their wait would cost a whole round trip.
     fn open_early(&mut self, now: Instant, caller: Caller, op: &Op) -> Option<u64> {
         let Op::Get { key } = op else { return None };
         let entry = self.state.entry(key)?;
+        if entry.payload_bytes == 0 || self.cache.holds(entry.version) {
+            return None;
+        }
         let (limits, reads) = (&self.config.cluster.limits, &self.reads);
-        let bytes = row_bytes(key, entry);
+        let (bytes, limit) = (row_bytes(key, entry), self.paxos.read_limit());
+        let is_far = self.paxos.has_far_member() && limit.is_of_long_path();
         // The read counts twice among those that wait: it is unconfirmed, and open.
         let waiting = reads.count() + 2;
         let has_room = waiting <= limits.waiting_requests / 2
             && reads.by_slot.len() < limits.gathers / 2
-            && reads.open_bytes <= limits.in_flight_bytes / 2
-            && reads.open_bytes + bytes <= limits.reading_bytes / 2
-            && !reads.awaits_iteration(limits);
-        if !has_room || entry.payload_bytes == 0 || self.cache.holds(entry.version) {
+            && (is_far || reads.open_bytes <= limits.in_flight_bytes / 2)
+            && reads.open_bytes + bytes <= limits.reading_bytes / 2;
+        let must_wait = !has_room || reads.awaits_iteration(limits);
+        self.reads.lacks_early_room = !has_room && is_far;
+        if must_wait {
             return None;
         }
-        let (id, row) = (reads.next_open, OpenRow::new(key.clone(), entry, &mut self.cache));
+        let (id, row) = (self.reads.next_open, OpenRow::new(key.clone(), entry, &mut self.cache));
         self.open(now, caller, op.clone(), self.read_give_up_at(now), vec![row]);
         self.reads.open.get_mut(&id)?.served_at = None;
         Some(id)
@@ -428,6 +437,13 @@ impl Replica {
 }
 
 impl Reads {
+    /// True if a read waits for room among the values that are gathered.
+    pub(super) fn lacks_room(&self, limits: &Limits) -> bool {
+        !self.to_gather.is_empty()
+            || self.lacks_early_room && !self.unconfirmed.is_empty()
+            || !self.held.is_empty() && !self.awaits_iteration(limits)
+    }
+
     fn count(&self) -> usize {
         self.unconfirmed.len() + self.held.len() + self.open.len()
     }

@@ -93,7 +93,7 @@ impl Replica {
             return;
         };
         let name = (command.session, command.sequence);
-        self.paxos.forget_dispersals(name);
+        self.paxos.forget_dispersals(now, name);
         if let Some(taken) = self.entry.taken.remove(&name) {
             self.reply(now, taken.caller, execution.slot, outcome_of(execution.applied));
         }

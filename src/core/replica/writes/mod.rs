@@ -56,10 +56,6 @@ pub(super) struct Writes {
     waiting_bytes: usize,
     /// The bytes of the waiting values that needed a send grant. Only these hold back further grants.
     long_bytes: usize,
-    /// The time for which some write has waited, under all leaderships of this node.
-    pub(super) waited: Duration,
-    /// The time up to which that is counted, while a write waits.
-    waits_since: Option<Instant>,
     /// The operator's change that waits for its roll call.
     change: Option<changes::Asked>,
     /// Payload proposed, and writes answered, since the driver last took an output.
@@ -311,10 +307,6 @@ impl Replica {
                 }
             }
         }
-        let waits_since = self.writes.waiting.front().map(|_| now);
-        if let Some(since) = std::mem::replace(&mut self.writes.waits_since, waits_since) {
-            self.writes.waited += now.since(since);
-        }
         // The other half is for short values, the last grant, and what comes without a grant.
         let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
         let room = match self.paxos.entered_count() {
@@ -322,6 +314,11 @@ impl Replica {
             _ => self.paxos.room_to_disperse(),
         };
         self.transport.admit(now, room);
+    }
+
+    /// True if a write waits for room among the values in flight.
+    pub(super) fn is_write_waiting(&self) -> bool {
+        !self.writes.waiting.is_empty() || self.transport.lacks_room_for_grant()
     }
 
     /// Executes the chosen slots and answers the clients that wait here.
@@ -371,7 +368,6 @@ impl Replica {
     /// answer and ask again. Waiting writes are refused.
     pub(super) fn drop_writes(&mut self, now: Instant) {
         let writes = std::mem::take(&mut self.writes);
-        self.writes.waited = writes.waited;
         self.stages.clear();
         // Entry nodes notice the change by themselves.
         let whole = writes.waiting.iter().filter(|w| matches!(w.write, Write::Whole(_)));

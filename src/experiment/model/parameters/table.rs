@@ -227,7 +227,7 @@ parameters! {
         of(scope::NODES).most(1 << 30).own().axis("largest window (bytes)")
             .caption("windows of at most {}").zero("default", "the default windows")
             .column_group(29);
-    /// The setting `transport.max_in_flight_bytes`, which bounds the values that are not chosen yet. 0
+    /// The setting `transport.max_in_flight_bytes`, which bounds the values under way at a node. 0
     /// means the store's default.
     max_in_flight_bytes: u64 = 0,
         of(scope::NODES).most(1 << 30).own().axis("most bytes in flight")

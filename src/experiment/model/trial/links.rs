@@ -2,7 +2,7 @@
 
 use super::faults::FaultAction;
 use super::{Front, Parameters, Shaper, TrialKind, unequal};
-use distkv_core::config::{ClusterConfig, InFlightLimit};
+use distkv_core::config::{ClusterConfig, InFlightLimit, Limits};
 use distkv_core::netem::{LinkConfig, LinkModel, Topology};
 use distkv_core::transport::TransportConfig;
 use distkv_store::system::tables::{self, EmulatedNetwork};
@@ -89,13 +89,29 @@ impl Parameters {
         Some(problem.to_owned())
     }
 
+    /// The queue to a peer, which must hold its window and what waits behind that.
+    fn peer_queue_bytes(&self) -> u64 {
+        let usual = TransportConfig::default().max_send_bytes_per_peer as u64;
+        self.max_window_bytes.saturating_mul(2).max(usual)
+    }
+
+    /// The most bytes of large puts, and of large gets, that one generator has under way.
+    pub(crate) fn client_bytes_in_flight(&self) -> Option<[usize; 2]> {
+        let limits = Limits::default();
+        let node_bytes = match usize::try_from(self.max_in_flight_bytes).ok()? {
+            0 => InFlightLimit::usual_bound(&limits),
+            bytes => bytes,
+        };
+        let queue_bytes = usize::try_from(self.peer_queue_bytes()).ok()?;
+        Some(InFlightLimit::of_client(&limits, node_bytes, queue_bytes).map(|of| of.most_bytes()))
+    }
+
     /// Writes the `[netem]` and `[transport]` tables of the trial's cluster.
     pub(super) fn write_links(&self, config: &mut ClusterConfig) {
         let datagram_bytes = self.datagram_bytes;
         EmulatedNetwork { datagram_bytes, ..EmulatedNetwork::default() }.write_to(config);
-        // The queue to a peer must hold its window, and what waits behind that.
         let usual = TransportConfig::default().max_send_bytes_per_peer as u64;
-        let queued = self.max_window_bytes.checked_mul(2);
+        let queued = Some(self.peer_queue_bytes());
         let bounds = [
             ("max_window_bytes", self.max_window_bytes),
             (InFlightLimit::KEY, self.max_in_flight_bytes),

@@ -11,6 +11,7 @@ mod table;
 pub(in crate::paxos) use table::{GatherLoad, Gathers, VALUES_MIN};
 
 use super::hedging::HedgeTimer;
+use crate::config::InFlightLimit;
 use crate::mutant::{Rule, enforced};
 use crate::paxos::acceptor::{AcceptedSlot, is_sound};
 use crate::paxos::assignment::{due, wanted};
@@ -29,6 +30,7 @@ pub(in crate::paxos) struct Gather {
     repair: Option<Repair>,
     /// The length of the payload, as far as the read or repair knows it.
     payload_bytes: usize,
+    began: Instant,
     meta: Option<ValueMeta>,
     shards: BTreeMap<u8, Shard>,
     /// The peers that were asked.
@@ -81,6 +83,11 @@ impl Paxos {
         });
         self.gathers.insert(slot, Gather { wants_payload: true, payload_bytes, ..gather });
         true
+    }
+
+    /// The bytes that may be gathered for reads at once.
+    pub(crate) const fn read_limit(&self) -> &InFlightLimit {
+        &self.gathers.read_limit
     }
 
     /// Ends the gather of `slot` for a read that has given up.
@@ -372,6 +379,15 @@ impl Paxos {
         };
         let stands_in = gather.may_have_surplus && self.may_stand_in(slot);
         let is_rebuilt = meta.code.k() > 1 && !gather.givers.is_empty();
+        // Answers to an earlier gather of the slot may end this one in less than a round trip.
+        if let (began, Some((round_trip, giver))) =
+            (gather.began, self.links.farthest(gather.givers))
+            && wants_payload
+            && now.since(began) >= round_trip
+        {
+            self.gathers.read_limit.note_round_trip(giver.into(), round_trip);
+            self.gathers.read_limit.note_ended(now, giver.into(), began, payload.len());
+        }
         self.gathers.remove(slot);
         self.rebuilt_count += u64::from(is_rebuilt);
         if !wants_payload && meta.payload_bytes > 0 {
@@ -465,6 +481,7 @@ impl Gather {
             wants_payload: false,
             repair: None,
             payload_bytes: 0,
+            began: now,
             meta: None,
             shards: BTreeMap::new(),
             asked: NodeSet::EMPTY,

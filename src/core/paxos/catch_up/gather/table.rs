@@ -2,19 +2,20 @@
 //!
 //! A gather takes a round trip, as a proposal does, so it has bounds of the same kind: a count for
 //! small values, and bytes for large ones. A small count alone would limit reads and catching up to
-//! a fraction of the rate at which values are chosen.
+//! a fraction of the rate at which values are chosen. The bytes of reads follow a long path.
 
 use super::Gather;
-use crate::config::Limits;
+use crate::config::{InFlightLimit, Limits};
 use crate::types::Slot;
 use std::collections::BTreeMap;
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(in crate::paxos) struct Gathers {
     all: BTreeMap<Slot, Gather>,
     /// Those for reads and repairs, and the repairs among them.
     for_applied: GatherLoad,
     repairs: GatherLoad,
+    pub(in crate::paxos) read_limit: InFlightLimit,
 }
 
 /// Some gathers, with the sum of their payloads.
@@ -35,14 +36,19 @@ impl GatherLoad {
         self.count / 2 >= VALUES_MIN && self.bytes / 2 >= limits.in_flight_bytes
     }
 
-    /// True if this is less than the limits divided by `parts`.
-    fn has_room(self, limits: &Limits, parts: usize) -> bool {
-        self.count < (limits.gathers / parts).max(1)
-            && (self.count * parts < VALUES_MIN || self.bytes < limits.in_flight_bytes / parts)
+    /// True if this is less than `count` gathers and `bytes`, both divided by `parts`.
+    fn has_room(self, (count, bytes): (usize, usize), parts: usize) -> bool {
+        self.count < (count / parts).max(1)
+            && (self.count * parts < VALUES_MIN || self.bytes < bytes / parts)
     }
 }
 
 impl Gathers {
+    pub(in crate::paxos) fn new(read_limit: InFlightLimit) -> Self {
+        let none = GatherLoad::default();
+        Self { all: BTreeMap::new(), for_applied: none, repairs: none, read_limit }
+    }
+
     pub(in crate::paxos) fn get(&self, slot: Slot) -> Option<&Gather> {
         self.all.get(&slot)
     }
@@ -90,9 +96,13 @@ impl Gathers {
         // A long value beyond repair must not take the bytes of reads for ever.
         let reads =
             GatherLoad { bytes: self.for_applied.bytes - self.repairs.bytes, ..self.for_applied };
-        let (load, parts) = if is_repair { (self.repairs, REPAIR_PARTS) } else { (reads, 1) };
+        let has_room = if is_repair {
+            self.repairs.has_room((limits.gathers, limits.in_flight_bytes), REPAIR_PARTS)
+        } else {
+            reads.has_room((limits.gathers, self.read_limit.bytes()), 1)
+        };
         self.get(slot).is_some_and(Gather::is_for_applied)
-            || self.for_applied.count < limits.gathers && load.has_room(limits, parts)
+            || self.for_applied.count < limits.gathers && has_room
     }
 
     pub(in crate::paxos) fn missed_count(&self) -> usize {
@@ -113,5 +123,5 @@ impl Gathers {
 
 /// So many values of any size are gathered at once: they are read, sent and decoded side by side.
 pub(in crate::paxos) const VALUES_MIN: usize = 3;
-/// Repairs have the room of reads divided by this.
+/// Repairs have the least room of reads divided by this.
 const REPAIR_PARTS: usize = 4;
