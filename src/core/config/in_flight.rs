@@ -62,8 +62,8 @@ impl InFlightLimit {
 
     /// The limit of the puts that all entry nodes have taken together.
     pub(crate) fn of_entry_nodes(cluster: &ClusterConfig) -> Self {
-        let least = cluster.limits.waiting_bytes / 2;
-        Self::new(least, least.max(Self::of_node(cluster).most_bytes))
+        let most = Self::of_node(cluster).most_bytes;
+        Self::new(most.min(cluster.limits.waiting_bytes / 2), most)
     }
 
     /// The limits of a client's large writes and large reads. The writes fit the leader's `node_bytes`
@@ -71,8 +71,8 @@ impl InFlightLimit {
     pub fn of_client(limits: &Limits, node_bytes: usize, queue_bytes: usize) -> [Self; 2] {
         let least = limits.waiting_bytes.max(limits.in_flight_bytes);
         let writes = Self::new(least, least.max(node_bytes + limits.waiting_bytes / 2));
-        // The queue also has answers that are not acknowledged yet. On a long path there is room for
-        // those, because most reads are still waiting for other nodes.
+        // The queue also has answers that are not acknowledged yet. The limit grows only while
+        // most of its reads are under way, which leaves room for those.
         let within = |bytes: usize| bytes.min(limits.reading_bytes);
         [writes, Self::new(within(queue_bytes / 2), within(queue_bytes))]
     }

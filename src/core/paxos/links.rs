@@ -21,6 +21,11 @@ pub(crate) struct Links {
 }
 
 impl Links {
+    /// True if the path to `node` is long.
+    pub(super) fn is_far(&self, node: u8) -> bool {
+        self.farthest(NodeSet::one(node)).is_some_and(|(time, _)| time >= InFlightLimit::LONG_PATH)
+    }
+
     /// The farthest of `nodes`, with its round trip.
     pub(super) fn farthest(&self, nodes: NodeSet) -> Option<(Duration, u8)> {
         self.round_trips.iter().rfind(|(_, node)| nodes.contains(*node)).copied()
@@ -35,9 +40,14 @@ impl Links {
 }
 
 impl Paxos {
+    /// The round trip to the farthest member.
+    pub(crate) fn longest_round_trip(&self) -> Duration {
+        self.links.round_trips.last().map(|(time, _)| *time).unwrap_or_default()
+    }
+
     /// True if the path to some member is long.
     pub(crate) fn has_far_member(&self) -> bool {
-        self.links.round_trips.last().is_some_and(|(time, _)| *time >= InFlightLimit::LONG_PATH)
+        self.longest_round_trip() >= InFlightLimit::LONG_PATH
     }
 
     /// The time by which silence may exceed the election timeout. It is zero on fast links.

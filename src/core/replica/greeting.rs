@@ -364,7 +364,7 @@ impl Replica {
     }
 
     /// Tells the peers that have greeted this node how far its log has come, if that has changed
-    /// or `is_due`.
+    /// or `is_due`. The others are then greeted again.
     pub(super) fn tell_reach(&mut self, now: Instant, is_due: bool) {
         let durable = self.greetings.durable;
         if !is_due && (now < self.greetings.tell_at || durable == self.greetings.told) {

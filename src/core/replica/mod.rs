@@ -557,7 +557,11 @@ impl Replica {
         self.advance_reads(now);
         self.advance_roll_call(now);
         self.propose_waiting(now);
-        let waits = self.is_write_waiting() || self.reads.lacks_room(&self.config.cluster.limits);
+        // On a local network, gathers and entry nodes are full only when something else is slow.
+        let waits = self.writes.has_waiting()
+            || self.paxos.has_far_member()
+                && (self.transport.lacks_room_for_grant()
+                    || self.reads.lacks_room(&self.config.cluster.limits));
         if let Some(since) = std::mem::replace(&mut self.waits_since, waits.then_some(now)) {
             self.waited += now.since(since);
         }

@@ -38,6 +38,14 @@ fn operations_wait_for_the_nearest_nodes_that_suffice() {
 }
 
 #[test]
+fn a_follower_waits_for_the_read_index_of_a_far_leader() {
+    let lines =
+        "delay_ms = 110\nread_share = 1.0\nread_from = 'any'\nclients = 20\nvalue_bytes = 64";
+    let run = run("replicate", lines);
+    assert!(run.latency[quantity::GET].p99_us < 460_000, "{:?}", run.latency);
+}
+
+#[test]
 fn the_leader_counts_the_time_for_which_its_bytes_in_flight_are_full() {
     let [free, full] = [0, 20_000].map(|bound| {
         let run = run("replicate", &format!("{SITES}\nclients = 8\nmax_in_flight_bytes = {bound}"));
@@ -139,10 +147,10 @@ fn windows_and_the_bytes_in_flight_follow_a_long_path_up_to_their_bounds() {
 fn gets_and_puts_at_any_node_follow_a_long_path_and_count_their_waits() {
     let path = "delay_ms = 100\nclients = 192\nvalue_bytes = 262144\ndatagram_bytes = 8160\n\
         records = 1024\ncache_bytes = 0\nwarmup_ms = 5000";
-    // All clients together have 48 MiB under way, and a put at a follower takes two round trips.
+    // All clients together have 48 MiB under way, and an operation at a follower takes two round trips.
     let loads = [
         ("read_share = 1.0", 40.0),
-        ("read_share = 1.0\nread_from = 'any'", 40.0),
+        ("read_share = 1.0\nread_from = 'any'", 20.0),
         ("write_to = 'any'", 20.0),
     ];
     for (load, least_mib) in loads {

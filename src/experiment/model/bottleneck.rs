@@ -7,7 +7,6 @@ use super::trial::{Parameters, PlacementKind, TrialKind};
 use distkv_bench::{Phase, nearest_count};
 use distkv_core::netem::LinkModel;
 use distkv_core::resources::{IN_FLIGHT_WAIT_NANOS, WINDOW_WAIT_NANOS};
-use distkv_core::types::ReadMode;
 
 /// The words with which a [`limit`] begins, unless it is [`NOT_IDENTIFIED`].
 #[doc(hidden)]
@@ -41,6 +40,7 @@ pub fn limit(result: &TrialResult) -> Option<&'static str> {
         () if disk_share(run).is_some_and(|share| share >= 0.5) => DISK,
         () if is_full(simulated_disk_share(&trial, run)) => DISK,
         () if is_full(window_share(&trial, run)) => "limited by the send windows",
+        () if client_window_share(&trial, run) >= FULL => "limited by the send windows",
         () if is_full(in_flight_share(run)) => "limited by the bytes in flight",
         () if is_full(client_share(&trial, run)) => "limited by the bytes in flight",
         () if trial.kind == TrialKind::Capacity => "limited by the latency objective",
@@ -97,31 +97,35 @@ fn window_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
     Some(waited / run.seconds / peers as f64)
 }
 
+/// The use of the windows between far clients and the nodes, in the fuller direction.
+fn client_window_share(trial: &Parameters, run: &PhaseResult) -> f64 {
+    let (rate, puts) = (run.throughput_ops_per_s * trial.value_bytes as f64, trial.put_share());
+    rate * (puts / trial.client_window_rate(true))
+        .max((1.0 - puts) / trial.client_window_rate(false))
+}
+
 /// The greatest share of the time for which operations waited for room among a node's values in flight.
 fn in_flight_share(run: &PhaseResult) -> Option<f64> {
     let waited = run.nodes.iter().filter_map(|node| node.count(IN_FLIGHT_WAIT_NANOS)).max()?;
     Some(waited as f64 / 1e9 / run.seconds)
 }
 
-/// The use of a generator's bounds for large values. By Little's law, it has its rate times the round
-/// trips in flight, but no more than its clients can have.
+/// The use of a generator's bounds for large values, if its clients can exceed them. By Little's law, it
+/// has its rate times the round trips in flight.
 fn client_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
-    let [put_ms, mut get_ms] = [true, false].map(|is_put| trial.least_round_trips_ms(is_put));
-    if trial.read_mode == ReadMode::Linearizable && !trial.reads_at_leader() {
-        // A follower asks the leader first.
-        get_ms *= 2.0;
-    }
-    let use_of = |share: f64, ms: f64, most_bytes: usize| {
-        let count = (run.throughput_ops_per_s * share * ms / 1e3).min(trial.sessions() as f64);
-        count * trial.value_bytes as f64 / f64::from(trial.generators) / most_bytes as f64
+    let [put_seconds, get_seconds] = [1.0, 0.0].map(|puts| trial.usual_round_trip_seconds(puts));
+    let use_of = |share: f64, seconds: f64, most_bytes: usize| {
+        let fitting = most_bytes as f64 * f64::from(trial.generators) / trial.value_bytes as f64;
+        let count = run.throughput_ops_per_s * share * seconds;
+        if trial.sessions() as f64 > fitting { count / fitting } else { 0.0 }
     };
     let ([put_bytes, get_bytes], puts) = (trial.client_bytes_in_flight()?, trial.put_share());
-    Some(use_of(puts, put_ms, put_bytes).max(use_of(1.0 - puts, get_ms, get_bytes)))
+    Some(use_of(puts, put_seconds, put_bytes).max(use_of(1.0 - puts, get_seconds, get_bytes)))
 }
 
 /// The share of the time that the clients of a closed loop spend in the added delays.
 fn round_trip_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
-    let waited = run.throughput_ops_per_s * trial.round_trip_seconds(trial.put_share());
+    let waited = run.throughput_ops_per_s * trial.usual_round_trip_seconds(trial.put_share());
     (trial.offered_rate() <= 0.0).then(|| waited / trial.sessions() as f64)
 }
 
@@ -256,5 +260,22 @@ mod tests {
         assert_eq!(limit_of(far(256), 1400, &[in_flight], 0), "the bytes in flight");
         assert_eq!(limit_of(far(256), 700, &[window, in_flight], 0), "the send windows");
         assert_eq!(limit_of(far(256), 700, &[window], 120_000_000), "a follower's link");
+    }
+
+    #[test]
+    fn the_bounds_of_far_clients_and_the_reads_of_followers_follow_from_arithmetic() {
+        let far = |clients, client_delay_ms| Parameters {
+            clients,
+            client_delay_ms,
+            delay_ms: 50.0,
+            read_share: 1.0,
+            ..Parameters::default()
+        };
+        // A client machine has 1,024 such gets under way at most, and a window holds 512.
+        assert_eq!(limit_of(far(2000, 0.0), 9000, &[], 0), "the bytes in flight");
+        assert_eq!(limit_of(far(1000, 0.0), 9000, &[], 0), "the round trips");
+        assert_eq!(limit_of(far(1000, 100.0), 2400, &[], 0), "the send windows");
+        let at_any = Parameters { read_from: distkv_core::types::ReadFrom::Any, ..far(20, 0.0) };
+        assert_eq!(limit_of(at_any, 100, &[], 0), "the round trips");
     }
 }

@@ -30,7 +30,7 @@ pub(in crate::paxos) struct Servings {
     requests: VecDeque<Serving>,
     /// Requested slots that are not applied here yet, with the time until which the peer waits.
     pending: BTreeMap<(Slot, u8), (Instant, Want)>,
-    /// The values read for each peer since `requests` was empty, and the bytes sent of them.
+    /// The values read for each peer since `requests` was empty, and the bytes of their shards.
     served: BTreeMap<u8, (GatherLoad, usize)>,
 }
 
@@ -118,10 +118,11 @@ impl Paxos {
 
     /// Reads the next slot of the first request, and sends each page when it is full or complete.
     fn advance_serving(&mut self) {
-        // On a long path, the reads of a peer have more room.
-        let far_bytes = self.gathers.read_limit.most_bytes() / FAR_PARTS;
-        let least_bytes = if self.has_far_member() { far_bytes } else { 0 };
+        let most_bytes = self.gathers.read_limit.most_bytes().min(self.limits().reading_bytes);
         while let Some(serving) = self.servings.requests.front_mut() {
+            // On a long path, the reads of a peer have more room.
+            let least_bytes =
+                if self.links.is_far(serving.to) { most_bytes / FAR_PARTS } else { 0 };
             let served = self.servings.served.get(&serving.to).filter(|to| to.1 >= least_bytes);
             if served.is_some_and(|(served, _)| served.fills_both_rooms(&self.config.limits)) {
                 // The peer has taken large values for small ones, and will ask for fewer. To read
@@ -160,9 +161,9 @@ impl Paxos {
             assert_eq!(want.slot, slot, "reads are answered in order");
             match stored {
                 Some(StoredValue { meta, mut shards, .. }) => {
-                    let (served, sent_bytes) = self.servings.served.entry(serving.to).or_default();
+                    let (served, shard_bytes) = self.servings.served.entry(serving.to).or_default();
                     served.add(meta.payload_bytes as usize);
-
+                    *shard_bytes += shards.iter().map(|shard| shard.bytes.len()).sum::<usize>();
                     if want.held == Some(meta.id) {
                         shards.clear();
                     } else if !want.is_all && shards.len() > 1 {
@@ -175,7 +176,6 @@ impl Paxos {
                     shards.truncate(meta.code.k().into());
                     let value = ShardedValue { meta, shards };
                     let value_bytes = value.wire_bytes();
-                    *sent_bytes += value_bytes;
                     // A long value has a message to itself: with others it may not fit (rule 15).
                     let is_over = serving.entries_bytes + value_bytes > page_bytes;
                     if is_over && !serving.entries.is_empty() {
@@ -210,5 +210,5 @@ pub(super) const WANTS_PER_MESSAGE: usize = 128;
 /// The most slots that are served of one message.
 pub(in crate::paxos) const WANTS_MAX: usize = 2 * WANTS_PER_MESSAGE;
 
-/// A far peer is sent this part of the most bytes in flight at once. By default, that is half a queue.
+/// A far peer is served this part of the most that it may read. By default, that is half a queue.
 const FAR_PARTS: usize = 4;

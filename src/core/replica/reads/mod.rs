@@ -52,7 +52,7 @@ pub(super) struct Reads {
     to_gather: LinkedHashMap<Slot, usize, FxBuildHasher>,
     /// The same for the gathers that have begun since the log was last read.
     pub(super) begun: Vec<(Slot, usize)>,
-    /// True if the last read that could have gathered its value early had no room, and so
+    /// True if the last unconfirmed read had no room to gather its value early, and so
     /// takes another long round trip.
     lacks_early_room: bool,
 }
@@ -188,6 +188,7 @@ impl Replica {
     /// the open read. Such reads use at most half of each limit, so that confirmed reads have room.
     /// On a long path they may queue for a gather, since their wait would cost a whole round trip.
     fn open_early(&mut self, now: Instant, caller: Caller, op: &Op) -> Option<u64> {
+        self.reads.lacks_early_room = false;
         let Op::Get { key } = op else { return None };
         let entry = self.state.entry(key)?;
         if entry.payload_bytes == 0 || self.cache.holds(entry.version) {

@@ -316,11 +316,6 @@ impl Replica {
         self.transport.admit(now, room);
     }
 
-    /// True if a write waits for room among the values in flight.
-    pub(super) fn is_write_waiting(&self) -> bool {
-        !self.writes.waiting.is_empty() || self.transport.lacks_room_for_grant()
-    }
-
     /// Executes the chosen slots and answers the clients that wait here.
     pub(super) fn apply_chosen(&mut self, now: Instant) {
         self.state.prefetch(self.paxos.next_chosen());
@@ -407,6 +402,11 @@ impl Replica {
 }
 
 impl Writes {
+    /// True if a write waits for room among the slots in flight.
+    pub(super) fn has_waiting(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+
     pub(super) fn check_invariants(&self, limits: &Limits) {
         assert!(self.waiting.len() <= limits.waiting_requests, "too many waiting requests");
         assert!(self.waiting_bytes <= limits.waiting_bytes, "waiting requests over their bytes");

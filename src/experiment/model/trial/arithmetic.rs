@@ -7,6 +7,7 @@ use super::Parameters;
 use distkv_bench::{LengthDistribution, nearest_count};
 use distkv_core::config::{NamedPolicy, Policy, Quorums};
 use distkv_core::netem::LinkModel;
+use distkv_core::transport::TransportConfig;
 use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
 
 /// How a leader spreads a value if it sends the least that its policy allows.
@@ -126,6 +127,30 @@ impl Parameters {
         1e3 * self.round_trip_seconds(f64::from(u8::from(is_put)))
     }
 
+    /// The mean time that delays add to an operation if all nodes share the gets alike. A follower
+    /// must ask the leader before it answers a linearizable one.
+    pub(crate) fn usual_round_trip_seconds(&self, puts: f64) -> f64 {
+        let asks = self.read_mode == ReadMode::Linearizable && !self.reads_at_leader();
+        let at_followers =
+            if asks { (1.0 - puts) * (1.0 - 1.0 / f64::from(self.nodes)) } else { 0.0 };
+        self.round_trip_seconds(puts) + at_followers * 2e-3 * self.delay_ms
+    }
+
+    /// The most bytes a second of values that the windows between the generators and the nodes carry
+    /// in one direction, for puts or else for gets.
+    pub(crate) fn client_window_rate(&self, is_put: bool) -> f64 {
+        let is_spread = if is_put { self.has_entry_nodes() } else { !self.reads_at_leader() };
+        let nodes = (0..self.nodes).filter(|node| is_spread || *node == self.leader());
+        let site_ms = |node| self.distances().map_or(0.0, |all| all.to_clients(node));
+        let per_ms: f64 =
+            nodes.map(|node| 1.0 / (2.0 * self.client_delay_ms + site_ms(node))).sum();
+        let window_bytes = match self.max_window_bytes {
+            0 => TransportConfig::default().max_window_bytes as u64,
+            bytes => bytes,
+        };
+        1e3 * per_ms * window_bytes as f64 * f64::from(self.generators)
+    }
+
     /// The fewest followers that can hold up a put together; None unless some are farther than others.
     pub(crate) fn blocking_followers(&self) -> Option<usize> {
         let Spread { followers, fewest_awaited, .. } = self.distances().and(self.spread())?;
@@ -176,7 +201,7 @@ impl Parameters {
         self.trace.is_none() && lengths.is_none_or(|length| length == LengthDistribution::Constant)
     }
 
-    pub(crate) fn reads_at_leader(&self) -> bool {
+    fn reads_at_leader(&self) -> bool {
         self.read_mode != ReadMode::Eventual && self.read_from == ReadFrom::Leader
     }
 

@@ -383,6 +383,7 @@ impl Paxos {
         if let (began, Some((round_trip, giver))) =
             (gather.began, self.links.farthest(gather.givers))
             && wants_payload
+            && self.has_far_member()
             && now.since(began) >= round_trip
         {
             self.gathers.read_limit.note_round_trip(giver.into(), round_trip);
