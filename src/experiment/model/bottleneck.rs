@@ -110,8 +110,8 @@ fn in_flight_share(run: &PhaseResult) -> Option<f64> {
     Some(waited as f64 / 1e9 / run.seconds)
 }
 
-/// The use of a generator's bounds for large values, if its clients can exceed them. By Little's law, it
-/// has its rate times the round trips in flight.
+/// The use of a generator's bounds for large values, if its clients can exceed them. By Little's law,
+/// it has its rate times the round trips in flight.
 fn client_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
     let [put_seconds, get_seconds] = [1.0, 0.0].map(|puts| trial.usual_round_trip_seconds(puts));
     let use_of = |share: f64, seconds: f64, most_bytes: usize| {

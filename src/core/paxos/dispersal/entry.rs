@@ -1,7 +1,7 @@
 //! A follower that takes a put: it codes the value by the policy, and gives each member its shards.
 //!
 //! It keeps all shards until the put has ended, to send more of them in place of silent members. A put
-//! is offered to one leader only. Invariant: the kept values are within `dispersal_bounds`, or only one.
+//! is offered to one leader only. Invariant: the kept values are within their bounds, or only one.
 
 use super::{Dispersals, take_request};
 use crate::config::policies::delay_model::DelayModel;
