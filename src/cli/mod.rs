@@ -49,6 +49,8 @@ pub use error::CliError;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::OnceLock;
+use std::time::{Duration, Instant};
 
 /// A distributed key-value store (Multi-Paxos with erasure coding) and its benchmark harness.
 #[derive(Debug, Parser)]
@@ -168,21 +170,26 @@ fn launcher(hosts: Option<&Path>) -> Result<Box<dyn TrialLauncher>, CliError> {
 /// second Ctrl-C or SIGTERM ends the program at once.
 fn cancel_on_signal() -> Result<CancelFlag, CliError> {
     let cancel = CancelFlag::default();
-    let handle = cancel.clone();
+    let (handle, first) = (cancel.clone(), OnceLock::new());
     on_stop(move |signal| {
-        // The system and the shell may both report the end of a terminal.
-        match signal {
-            StopSignal::HangUp if handle.is_cancelled() => return,
-            StopSignal::Interrupt | StopSignal::Terminate if handle.is_cancelled() => {
+        let since_first = first.get_or_init(Instant::now).elapsed();
+        if handle.is_cancelled() {
+            if insists(signal, since_first) {
                 exit_at_once();
             }
-            StopSignal::HangUp | StopSignal::Interrupt | StopSignal::Terminate => {}
+            return;
         }
         handle.cancel();
         // Standard error may be closed; a panic here would end the thread that handles signals.
         let _ = writeln!(std::io::stderr(), "stopping; press Ctrl-C again to stop at once");
     })?;
     Ok(cancel)
+}
+
+/// True if a further signal is a new request. The system and the shell may both report the end of a
+/// terminal, and `timeout` signals both its command and that one's group.
+fn insists(signal: StopSignal, since_first: Duration) -> bool {
+    !matches!(signal, StopSignal::HangUp) && since_first >= Duration::from_millis(100)
 }
 
 /// Calls `handle` when this program is asked to end.
@@ -250,6 +257,13 @@ Examples:
 mod tests {
     use super::*;
     use clap::CommandFactory as _;
+
+    #[test]
+    fn a_signal_that_is_delivered_twice_does_not_end_the_program_at_once() {
+        let after = |signal, ms| insists(signal, Duration::from_millis(ms));
+        assert!(!after(StopSignal::Interrupt, 5) && !after(StopSignal::HangUp, 500));
+        assert!(after(StopSignal::Interrupt, 500) && after(StopSignal::Terminate, 500));
+    }
 
     /// The calls of this program in a shell script, split into words.
     fn calls(text: &str) -> Vec<Vec<String>> {

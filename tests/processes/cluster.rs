@@ -451,6 +451,8 @@ fn an_export_that_is_stopped_at_once_leaves_no_file() {
     signal(&export, Signal::TERM);
     let mut stopping = String::new();
     BufReader::new(export.stderr.as_mut().unwrap()).read_line(&mut stopping).unwrap();
+    // A signal that follows at once counts as the same request.
+    std::thread::sleep(Duration::from_millis(100));
     signal(&export, Signal::TERM);
     let (status, why) = ends(export);
     assert_eq!((status.code(), count()), (Some(130), 1), "{stopping}{why}");
