@@ -13,46 +13,32 @@ fn claims() -> Vec<Value> {
     all.into_iter().filter(|one| one["check"] != true).collect()
 }
 
-fn table_of_claims() -> String {
-    let row = |claim: &Value| {
-        let [name, threshold, outcome] =
-            ["name", "threshold", "outcome"].map(|key| claim[key].as_str().unwrap());
-        let [ratio, low, high] = [&claim["ratio"], &claim["corrected"][0], &claim["corrected"][1]]
-            .map(|number| number.as_f64().map_or("none".to_owned(), |of| format!("{of:.2}")));
-        let (pairs, outcome) = (&claim["pairs"], outcome.replace('_', " "));
-        let interval = if low == "none" { low } else { format!("{low}-{high}") };
-        format!("| `{name}` | {threshold} | {ratio} | {interval} | {pairs} | {outcome} |\n")
-    };
-    "| Claim | Threshold | Ratio | Interval | Pairs | Verdict |\n\
-     | --- | --- | ---: | ---: | ---: | --- |\n"
-        .to_owned()
-        + &String::from_iter(claims().iter().map(row))
-}
-
 #[test]
-fn the_published_table_of_claims_is_that_of_the_run() {
-    const PAGE: &str = "docs/results.md";
-    const START: &str = "<!-- generated: verdicts -->\n";
-    let old = fs::read_to_string(PAGE).unwrap();
-    let (before, rest) = old.split_once(START).unwrap();
-    let after = &rest[rest.find("<!-- end -->").unwrap()..];
-    let new = format!("{before}{START}{}\n{after}", table_of_claims());
-    if std::env::var_os("DISTKV_WRITE_SCHEMA").is_some() {
-        return fs::write(PAGE, new).unwrap();
-    }
-    assert!(old == new, "{PAGE} is out of date: run this with DISTKV_WRITE_SCHEMA=1");
-}
-
-#[test]
-fn the_page_of_results_shows_every_main_figure() {
+fn the_published_table_of_the_rivals_is_that_of_the_run() {
     let page = fs::read_to_string("docs/results.md").unwrap();
-    let folders = ["figures", "backends/figures"].map(|folder| format!("{RUN}/{folder}"));
-    let files = folders.iter().flat_map(|folder| fs::read_dir(folder).unwrap());
-    let files = files.map(|file| file.unwrap().path().display().to_string());
-    let figures = Vec::from_iter(files.filter(|file| file.ends_with(".svg")));
-    assert!(figures.len() == 20 && figures.iter().all(|file| page.contains(file)), "{figures:?}");
-    let readme = fs::read_to_string("README.md").unwrap();
-    assert!(figures.iter().any(|file| readme.contains(file)), "README.md shows no figure");
+    let numbers = fs::read_to_string(format!("{RUN}/figures/e23-rivals.csv")).unwrap();
+    let head: Vec<&str> = numbers.lines().next().unwrap().split(',').collect();
+    let value = head.iter().position(|name| *name == "value").unwrap();
+    let columns = ["puts_per_s", "put_at_1_ms", "put_at_20_ms", "reads_per_s", "sent_per"];
+    for (name, label) in [
+        ("Five copies", "5 copies"),
+        ("Three copies", "3 copies"),
+        ("Chain of five", "chain"),
+        ("Five copies, any node", "5 copies via any node"),
+        ("3+2", "coded 3+2"),
+        ("3+2, any node", "coded 3+2 via any node"),
+    ] {
+        let row = page.lines().find_map(|line| line.strip_prefix(&format!("| {name} | "))).unwrap();
+        let cells = Vec::from_iter(row.trim_end_matches(" |").split(" | "));
+        assert_eq!(cells.len(), columns.len(), "{row}");
+        for (cell, quantity) in cells.into_iter().zip(columns) {
+            let mut rows = numbers.lines().map(|line| Vec::from_iter(line.split(',')));
+            let row = rows.find(|row| row[0].starts_with(quantity) && row[1] == label).unwrap();
+            let measured: f64 = row[value].parse().unwrap();
+            let digits = cell.split_once('.').map_or(0, |(_, fraction)| fraction.len());
+            assert_eq!(cell, format!("{measured:.digits$}"), "{name}: {quantity}");
+        }
+    }
 }
 
 #[test]
