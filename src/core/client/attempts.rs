@@ -25,7 +25,7 @@ impl ClientMachine {
         let member = match operation.fixed_member {
             Some(member) => member,
             None if operation.is_anywhere() => self.choose_reader(now, mode),
-            None if operation.is_spread => self.choose_entry_node(),
+            None if operation.is_spread => self.choose_entry_node(now),
             None => self.guess,
         };
         // The leader takes a put as ever, and may drop it without an answer.

@@ -1,7 +1,7 @@
 //! Spreads large puts over all nodes, which then hand out the shards (rule 28).
 //!
-//! A put has one attempt at such an entry node. If that fails for any reason, it goes to the leader.
-//! The entry node answers every put while it lives, so the client waits as long as it hears that node.
+//! A put has one attempt at such an entry node. If that fails, it goes to the leader, unless the node
+//! is only busy or behind. The entry node answers every put while it lives, so the client waits as long as it hears that node.
 
 use super::ClientMachine;
 use super::operation::{OperationState, PendingOperation, Token};
@@ -56,6 +56,12 @@ impl ClientMachine {
         self.entry_nodes.resume_at = now + self.config.cluster.timing.election() * PAUSE_ELECTIONS;
     }
 
+    /// Sends no puts to `member` for a while, because it is behind (rule 29).
+    pub(super) fn pass_over(&mut self, now: Instant, member: usize) {
+        let span = self.config.cluster.timing.election() * BEHIND_ELECTIONS;
+        self.health[member].behind_until = now + span;
+    }
+
     /// Looks at the `attempt` of `token`, which is not answered yet.
     pub(super) fn watch_entry_node(&mut self, now: Instant, token: Token, attempt: OperationState) {
         let OperationState::Sent { member, message, at } = attempt else { return };
@@ -89,3 +95,5 @@ impl ClientMachine {
 /// the next.
 pub(super) const LOOKS_PER_ELECTION: u32 = 4;
 const PAUSE_ELECTIONS: u32 = 2;
+/// Each new try costs the link of a node that is behind a whole value.
+const BEHIND_ELECTIONS: u32 = 10;

@@ -37,6 +37,8 @@ pub(super) struct NodeHealth {
     pub(super) suspected: Instant,
     /// The machine's own question to the node, as long as the node is suspected.
     pub(super) trial: Option<Token>,
+    /// The node gets no puts as their entry node until then.
+    pub(super) behind_until: Instant,
     pub(super) watch: Watch,
     /// Number of attempts without a reply.
     outstanding: usize,
@@ -149,8 +151,9 @@ impl ClientMachine {
 
     /// The place of the member that gets a large put. Members take turns, because all links must carry
     /// as much. A slow one is passed over while it has far more open requests than most.
-    pub(super) fn choose_entry_node(&mut self) -> usize {
-        let mut usable = self.places(|health| health.suspected == Instant::ZERO);
+    pub(super) fn choose_entry_node(&mut self, now: Instant) -> usize {
+        let mut usable =
+            self.places(|health| health.suspected == Instant::ZERO && health.behind_until <= now);
         let open = |place: &usize| self.health[*place].outstanding;
         let mut counts = Vec::from_iter(usable.iter().map(open));
         counts.sort_unstable();

@@ -171,7 +171,9 @@ impl ClientMachine {
         operation.choose_mode(refusal == Refusal::Behind);
         operation.read_from = ReadFrom::Leader;
         // A busy node has room again soon, and the leader has no more.
-        if refusal != Refusal::Busy && std::mem::take(&mut operation.is_spread) {
+        if refusal == Refusal::Behind && operation.is_spread {
+            self.pass_over(now, member);
+        } else if refusal != Refusal::Busy && std::mem::take(&mut operation.is_spread) {
             self.pause_spreading(now);
         }
         let Some(operation) = self.operations.get_mut(&token) else { return };

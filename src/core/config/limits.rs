@@ -52,7 +52,7 @@ pub struct Limits {
     /// of the live values if they are more. The log can then free their space.
     pub garbage_bytes: u64,
     /// Slots kept before the latest index snapshot while a member lacks them, so that it can catch
-    /// up slot by slot. Fewer are kept if their superseded values exceed 256 MiB, `garbage_bytes`
+    /// up slot by slot. Fewer are kept if their superseded values exceed both `garbage_bytes`
     /// and the size of the live values.
     pub kept_slots: u64,
     /// Size of the index from which a node warns that peers need twice the memory to take it over.

@@ -31,6 +31,9 @@ pub enum Inquiry {
     /// Asks the leader for the default code of a change to so many members.
     #[doc(hidden)]
     CodeFor { nodes: u8 },
+    /// Asks a node what it lacks. It has no finding unless it is behind.
+    #[doc(hidden)]
+    Lag,
 }
 
 /// The answer to an [`Inquiry`].
@@ -48,6 +51,24 @@ pub enum Finding {
     /// The code that was asked for, such as `3+2`.
     #[doc(hidden)]
     Code(String),
+    /// What a node lacks that is behind.
+    #[doc(hidden)]
+    Lag(Lag),
+}
+
+/// What a node lacks that is behind (rule 29).
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Lag {
+    /// The missed slots, and the values that a repair has yet to visit.
+    pub values: u64,
+    /// An estimate of their payloads.
+    pub bytes: u64,
+    /// The values a second by which the lack has lately shrunk; `None` if it is too early to tell.
+    pub gain: Option<u64>,
+    /// If its link is full and slower than those of the others, the bytes a second of both.
+    pub slow_link: Option<(u64, u64)>,
 }
 
 /// What the live values survive, as far as a leader knows (rule 21).

@@ -23,7 +23,7 @@ pub use admin::Admin;
 pub use command::{Bounds, Command, CommandError, Operation};
 pub use flow::{Cut, Flow, FlowLimits};
 #[doc(hidden)]
-pub use inquiry::{CodeUse, Finding, Inquiry, KeyPage, Redundancy};
+pub use inquiry::{CodeUse, Finding, Inquiry, KeyPage, Lag, Redundancy};
 pub use key_change::{ChangeStep, KeyChange, LastChange, Versioned};
 pub use key_order::KeyOrder;
 pub(crate) use request::GIVEN_UP;

@@ -76,7 +76,8 @@ pub enum Refusal {
     ValueBound,
     /// Too few shards can be reached, or the node that should lead cannot.
     Unavailable,
-    /// This node has not applied the slot that the client has seen: ask another one.
+    /// This node has not applied the slot that the client has seen, or is too far behind to take a put:
+    /// ask another one.
     Behind,
     /// The requested configuration is unsafe in this cluster.
     Unsafe,

@@ -6,7 +6,7 @@
 
 use crate::config::policies::{PolicyInput, has_steps, least_c};
 use crate::mutant::{Rule, enforced};
-use crate::types::{Code, ShardSet, ValueMeta};
+use crate::types::{Code, NodeSet, ShardSet, ValueMeta};
 
 /// The c, at least `c`, with which the nodes alive can choose the value. A value of another epoch
 /// may need more shards per node than its own policy gave it.
@@ -18,6 +18,13 @@ pub(super) fn grown(input: &PolicyInput<'_>, code: Code, c: u8) -> u8 {
     let least = least_c(input, code);
     let is_stepless = !input.epoch.policy.is_adaptive() || !has_steps(input);
     if least > c && is_stepless { code.k() } else { least.max(c) }
+}
+
+/// The `busy` nodes, if the others can choose a value with `c` shards each; else none. Such nodes are
+/// sent only their home shard (rule 29).
+pub(super) fn relieved(input: &PolicyInput<'_>, busy: NodeSet, code: Code, c: u8) -> NodeSet {
+    let needed = input.quorums.acks_needed(code.k().into(), c.into());
+    if input.alive.without(busy).count() >= needed { busy } else { NodeSet::EMPTY }
 }
 
 /// The shards that the node of `rank` may get: `c` consecutive ones from its home on, or, for a
@@ -57,7 +64,7 @@ mod tests {
     use crate::config::policies::delay_model::DelayModel;
     use crate::config::{EpochConfig, NamedPolicy, Policy};
     use crate::rng::Rng;
-    use crate::types::{Epoch, NODES_MAX, NodeSet};
+    use crate::types::{Epoch, NODES_MAX};
 
     fn epoch(policy: Policy, nodes: u8) -> EpochConfig {
         let k = u8::try_from(policy.default_k(u32::from(nodes))).unwrap();

@@ -16,6 +16,8 @@ pub(crate) struct Links {
     pub common_lag: Duration,
     /// The nodes that a long message is reaching piece by piece.
     pub receivers: NodeSet,
+    /// The nodes from which fetched shards or a part of a snapshot are coming in.
+    pub answerers: NodeSet,
     /// The round trips without queues, by node. The shortest is first.
     pub round_trips: Vec<(Duration, u8)>,
 }
@@ -71,7 +73,7 @@ impl Paxos {
     }
 
     /// True if queues stand on most paths, and so probably on this node's own link.
-    pub(super) fn is_link_full(&self) -> bool {
+    pub(crate) fn is_link_full(&self) -> bool {
         self.links.common_lag >= Duration::from_millis(10)
     }
 

@@ -219,6 +219,12 @@ impl Envelope {
         to.finish()
     }
 
+    /// True if `head` is the beginning of an encoded `Shards` or `IndexPart`.
+    pub(crate) fn begins_fetched(head: &[u8]) -> bool {
+        // The sender and its incarnation lie between the two.
+        head.first() == Some(&Self::KIND) && matches!(head.get(10), Some(10 | 13))
+    }
+
     /// Reads an encoded message.
     pub fn decode(message: Bytes) -> Result<Self, DecodeError> {
         let mut from = Reader::new(message);

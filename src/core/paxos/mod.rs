@@ -29,6 +29,7 @@ pub use crate::old_names::paxos::*;
 pub use acceptor::effects::Ticket;
 pub use candidate::Reach;
 pub use catch_up::gather::Gathered;
+pub(crate) use catch_up::reports::{LinkReport, is_near_rate};
 pub use choice::is_chosen;
 pub(crate) use dispersal::Ending;
 pub(crate) use features::{Feature, Features};
@@ -155,6 +156,11 @@ pub struct Paxos {
     /// The peers whose last greeting told of a full disk. A new leader knows no more than that.
     pub(crate) told_full: NodeSet,
     pub(crate) links: Links,
+    pub(crate) reports: catch_up::reports::LinkReports,
+    /// True if this node sends the members about as much as it has lately sent at most.
+    pub(crate) is_sending_fully: bool,
+    /// The followers that this node has just left out or lost. The replica drops their queued values.
+    pub(crate) left_out: NodeSet,
     /// The highest slot up to which each peer has reported its shards as held.
     once_held: BTreeMap<u8, Slot>,
     repairing: members::Repairing,
@@ -228,6 +234,9 @@ impl Paxos {
             doubting: NodeSet::EMPTY,
             told_full: NodeSet::EMPTY,
             links: Links::default(),
+            reports: Default::default(),
+            is_sending_fully: false,
+            left_out: NodeSet::EMPTY,
             once_held: BTreeMap::new(),
             repairing: members::Repairing::No,
             acceptor,
@@ -334,6 +343,7 @@ impl Paxos {
 
     /// Handles every timer that is due.
     pub fn handle_timeout(&mut self, now: Instant) {
+        self.tick_stragglers(now);
         self.tick_leader(now);
         self.tick_lateness(now);
         self.tick_election(now);

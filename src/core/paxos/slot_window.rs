@@ -58,7 +58,13 @@ impl<T> SlotWindow<T> {
 
     /// The values up to `last`, ascending.
     pub(crate) fn up_to(&mut self, last: Slot) -> impl Iterator<Item = &mut T> {
-        let values = self.0.iter_mut().take_while(move |(slot, _)| *slot <= last);
+        self.within(Slot::ZERO, last)
+    }
+
+    /// The values from `first` up to `last`, ascending.
+    pub(crate) fn within(&mut self, first: Slot, last: Slot) -> impl Iterator<Item = &mut T> {
+        let (Ok(start) | Err(start)) = self.place(first);
+        let values = self.0.range_mut(start..).take_while(move |(slot, _)| *slot <= last);
         values.map(|(_, value)| value)
     }
 

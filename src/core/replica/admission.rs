@@ -117,6 +117,19 @@ impl Replica {
         2 * self.greetings.different.intersection(judges).count() > judges.count() + 1
     }
 
+    /// True once the peers have confirmed the settings of the cluster file: most members have the same,
+    /// or a leader is followed that is too old to tell. Nothing of the file is stored before.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_confirmed_settings(&self, now: Instant) -> bool {
+        let judges = self.paxos.judges();
+        // This node is one of those that agree with it.
+        2 * (self.greetings.agreeing.intersection(judges).count() + 1) > judges.count() + 1
+            || self.paxos.leader().is_some()
+                && self.greetings.different.is_empty()
+                && now.since(self.started_at) >= TELL_AFTER
+    }
+
     /// Decides from the answers whether this node takes part.
     pub(super) fn judge(&mut self, now: Instant) {
         let (own, configuration) = (self.config.node, self.paxos.configuration());

@@ -13,14 +13,14 @@
 //! old copy counts. This holds for each address. A node that has moved must greet again, because
 //! its first greeting is ignored until the old address is silent.
 //!
-//! Greetings also carry the features of the program, and the reports of `healing`.
+//! Greetings also carry the features of the program, and the reports of `healing` and `lag`.
 //!
 //! Older program versions count a greeting as garbage, and need not send one.
 
 use super::Replica;
 use crate::config::{Agreed, NamedPolicy};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
-use crate::paxos::{Feature, Features, Ticket};
+use crate::paxos::{Feature, Features, LinkReport, Ticket};
 use crate::storage::Recovered;
 use crate::time::{Duration, Instant};
 use crate::transport::MessageId;
@@ -63,6 +63,8 @@ pub(super) struct Greeting {
     full_after: Option<Slot>,
     /// The policies that the sender's program has added to the built-in ones, with spaces between.
     policies: String,
+    /// Older programs send none.
+    link: Option<LinkReport>,
 }
 
 /// What a node knows of its peers' logs and settings, and tells them of its own.
@@ -84,6 +86,8 @@ pub(super) struct Greetings {
     peers: BTreeMap<u8, PeerProgress>,
     /// Nodes that differ in a setting that must be equal.
     pub(super) different: NodeSet,
+    /// Nodes that have shown the same settings.
+    pub(super) agreeing: NodeSet,
     /// The added policies of each peer that has greeted.
     policies: BTreeMap<u8, String>,
 }
@@ -144,10 +148,19 @@ impl Greeting {
             to.u32(self.features.0);
             to.u8(u8::from(self.is_doubting));
             let has_policies = !self.policies.is_empty();
-            to.u8(u8::from(self.full_after.is_some()) * IS_FULL + u8::from(has_policies) * ADDS);
+            let follows = u8::from(self.full_after.is_some()) * IS_FULL
+                + u8::from(has_policies) * ADDS
+                + u8::from(self.link.is_some()) * HAS_LINK;
+            to.u8(follows);
             self.full_after.into_iter().for_each(|slot| to.u64(slot.0));
             if has_policies {
                 to.small(self.policies.as_bytes());
+            }
+            if let Some(link) = self.link {
+                to.u64(link.intake);
+                to.u64(link.state_bytes);
+                to.u8(u8::from(link.is_catching_up));
+                to.u8(u8::from(link.is_link_full));
             }
         }
         to.finish()
@@ -182,6 +195,7 @@ impl Greeting {
             is_doubting: false,
             full_after: None,
             policies: String::new(),
+            link: None,
         };
         // Older programs name no features, and are known by where their greetings end.
         if greeting.held.is_some() {
@@ -199,6 +213,14 @@ impl Greeting {
                 is_full.then(|| from.counter("full_after")).transpose()?.map(Slot);
             if follows & ADDS != 0 {
                 greeting.policies = from.text("policies")?;
+            }
+            if follows & HAS_LINK != 0 {
+                greeting.link = Some(LinkReport {
+                    intake: from.counter("intake")?,
+                    state_bytes: from.counter("state_bytes")?,
+                    is_catching_up: from.u8("is_catching_up")? != 0,
+                    is_link_full: from.u8("is_link_full")? != 0,
+                });
             }
         }
         Ok(greeting)
@@ -224,6 +246,7 @@ impl Greetings {
             greeted: BTreeMap::new(),
             peers: BTreeMap::new(),
             different: NodeSet::EMPTY,
+            agreeing: NodeSet::EMPTY,
             policies: BTreeMap::new(),
         }
     }
@@ -348,6 +371,7 @@ impl Replica {
             is_doubting: !self.paxos.is_sound(),
             full_after: self.paxos.full_after(),
             policies: registered.map(NamedPolicy::name).collect::<Vec<_>>().join(" "),
+            link: Some(self.link_report()),
         };
         match self.transport.send(now, to, &greeting.encode()) {
             Ok(id) if is_start => {
@@ -413,6 +437,7 @@ impl Replica {
         self.compare_settings(node, &greeting.settings);
         let held = greeting.held.filter(|_| !self.greetings.different.contains(node.0));
         self.hear_held(now, node.0, held, greeting.full_after);
+        self.paxos.reports.note(now, node.0, held.and(greeting.link));
         self.paxos.features.note(node.0, greeting.features);
         self.greetings.policies.insert(node.0, greeting.policies.clone());
         self.paxos.doubting.set(node.0, greeting.is_doubting);
@@ -430,6 +455,7 @@ impl Replica {
         let difference = self.greetings.own.difference(&theirs);
         let Some(setting) = difference.filter(|_| !breaks(Mutant::IgnoresSettings)) else {
             self.greetings.different.remove(node.0);
+            self.greetings.agreeing.insert(node.0);
             return;
         };
         if !self.greetings.different.contains(node.0) {
@@ -447,9 +473,10 @@ impl Replica {
 
 /// Two bytes by which programs without named features see that a peer has all of theirs.
 const FLAGS_OF_OLDER: [u8; 2] = [1, 1];
-/// Bits that announce the slot of a full disk, and the names of added policies.
+/// Bits that announce the slot of a full disk, the names of added policies, and the report of the link.
 const IS_FULL: u8 = 1;
 const ADDS: u8 = 2;
+const HAS_LINK: u8 = 4;
 /// Interval between reports. Peers may not know of the progress since the last one.
 const TELL_INTERVAL: Duration = Duration::from_millis(250);
 /// A slot above all others, for a log with a damaged record that may be of any slot.
@@ -478,6 +505,7 @@ mod tests {
             is_doubting: false,
             full_after: None,
             policies: String::new(),
+            link: None,
         }
     }
 
@@ -499,7 +527,13 @@ mod tests {
     #[test]
     fn a_greeting_survives_the_wire_and_what_later_programs_append() {
         let (full_after, policies) = (Some(Slot(3)), "mine yours".to_owned());
-        let full = Greeting { is_doubting: true, full_after, policies, ..greeting_of(1) };
+        let link = Some(LinkReport {
+            intake: 5,
+            state_bytes: 6,
+            is_catching_up: true,
+            is_link_full: false,
+        });
+        let full = Greeting { is_doubting: true, full_after, policies, link, ..greeting_of(1) };
         for (sent, tail) in [(greeting_of(1), 0), (greeting_of(1), 9), (full, 9)] {
             let bytes = [sent.encode().concat(), vec![7; tail]].concat();
             assert_eq!(Greeting::decode(bytes.into()), Ok(sent));

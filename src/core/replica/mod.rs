@@ -12,6 +12,7 @@ mod cache;
 mod greeting;
 mod healing;
 mod inquiries;
+mod lag;
 mod notices;
 mod objections;
 mod reads;
@@ -197,6 +198,7 @@ pub struct Replica {
     admission: Admission,
     greetings: Greetings,
     healing: Healing,
+    looks: lag::Looks,
     /// Messages to nodes that this process has not greeted yet, the last one first.
     held: VecDeque<(u8, paxos::Message)>,
     snapshots: Snapshots,
@@ -306,6 +308,7 @@ impl Replica {
             admission,
             greetings,
             healing: Healing::new(now),
+            looks: lag::Looks::default(),
             held: VecDeque::new(),
             snapshots,
             scrub: Scrub::new(now),
@@ -438,6 +441,7 @@ impl Replica {
         self.tell_under_way(now);
         self.tick_admission(now);
         self.paxos.handle_timeout(now);
+        self.drop_queued_values();
         self.tick_entry(now);
         self.tick_reads(now);
         self.tick_scrub(now);
@@ -538,6 +542,7 @@ impl Replica {
     fn advance(&mut self, now: Instant) {
         self.apply_chosen(now);
         self.judge(now);
+        self.advance_lag(now);
         self.advance_healing(now);
         self.notice_standing();
         self.notice_policy();

@@ -19,6 +19,8 @@ impl Replica {
             return;
         };
         let Some(address) = self.greeted_address(now, to) else { return };
+        // This path stands for those to all followers behind it.
+        self.transport.widen(now, address);
         let head = Bytes::from([&[KIND, length], route.as_flattened()].concat());
         let page_bytes =
             self.page_bytes_to(now, address).min(self.config.cluster.limits.page_bytes);
@@ -41,6 +43,7 @@ impl Replica {
             return false;
         }
         if self.paxos.follows(ballot) && !self.paxos.is_barred() {
+            self.paxos.note_relay(now, envelope.from.0);
             self.relay(now, rest, Message::Accept { ballot, commit, entries: entries.clone() });
             // The shards of a copied value differ only in their indexes.
             entries.retain(|value| value.meta.code.k() == 1);

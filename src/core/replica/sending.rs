@@ -111,11 +111,11 @@ impl Replica {
         head: Option<Bytes>,
         message: Message,
     ) {
-        let from = self.config.node;
+        let (from, share) = (self.config.node, self.paxos.background_share(to, &message));
         let envelope = Envelope { from, incarnation: self.incarnation, message };
         let mut parts = envelope.encode();
         parts.splice(..0, head);
-        match self.transport.send(now, address, &parts) {
+        match self.transport.send_with_share(now, address, &parts, share) {
             Ok(id) => {
                 if let Message::Accept { entries, .. } = &envelope.message {
                     let slots = entries.iter().map(|entry| entry.meta.slot());

@@ -4,7 +4,7 @@
 //! it again, or fetching it from other nodes, would make a slow link slower.
 
 use super::Replica;
-use crate::paxos::Links;
+use crate::paxos::{Envelope, Links};
 use crate::time::Instant;
 use crate::types::NodeSet;
 
@@ -21,21 +21,35 @@ impl Replica {
                 self.paxos.handle_under_way(peer.node, since);
                 let silence = address.map(|address| self.transport.silence(now, address));
                 self.paxos.handle_silence(peer.node, silence.unwrap_or_default());
+                if let Some(address) = address.filter(|_| self.paxos.needs_wide_path(peer.node)) {
+                    self.transport.widen(now, address);
+                }
             }
         }
         self.tell_links(now);
     }
 
+    /// Drops the values that are queued for followers which get no more. They will fetch these.
+    pub(super) fn drop_queued_values(&mut self) {
+        for node in std::mem::take(&mut self.paxos.left_out).iter() {
+            if let Some(address) = self.paxos.address(node) {
+                self.transport.cancel_large(address);
+            }
+        }
+    }
+
     /// Tells the protocol how long the queues are, and which long messages are moving.
     pub(super) fn tell_links(&mut self, now: Instant) {
         let (mut senders, mut receivers, mut lags) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
-        let mut round_trips = Vec::new();
+        let (mut answerers, mut round_trips) = (NodeSet::EMPTY, Vec::new());
         for node in self.paxos.contacts().iter() {
             let Some(address) = self.paxos.address(node) else { continue };
             let lag = self.transport.lag(now, address);
             let lately = self.config.cluster.timing.resend() + lag.max(self.paxos.links.lag) * 4;
             if self.transport.is_receiving(now, address, lately) {
                 senders.insert(node);
+                answerers
+                    .set(node, self.transport.has_partial_with(address, Envelope::begins_fetched));
             }
             if self.transport.is_streaming(now, address, lately) {
                 receivers.insert(node);
@@ -47,7 +61,7 @@ impl Replica {
         round_trips.sort_unstable();
         let [lag, common_lag] =
             [lags.last(), lags.get(lags.len() / 2)].map(|lag| lag.copied().unwrap_or_default());
-        self.paxos.links = Links { lag, common_lag, receivers, round_trips };
+        self.paxos.links = Links { lag, common_lag, receivers, answerers, round_trips };
         self.paxos.handle_receiving(senders);
     }
 }

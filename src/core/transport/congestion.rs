@@ -34,6 +34,9 @@ pub(super) struct Congestion {
     pub queueing: Queueing,
     /// True between two members. A path to a client may queue [`CLIENT_SHARES`] times as much.
     pub is_between_members: bool,
+    /// So may a path between members until this time. The acknowledgements of a chain wait behind the
+    /// values of clients, which would otherwise come in four times as fast as they are passed on.
+    pub wide_until: Instant,
 }
 
 /// Packets that were found to be lost at the same time.
@@ -61,6 +64,7 @@ impl Congestion {
             is_limiting: [false; 2],
             queueing: Queueing::new(),
             is_between_members: false,
+            wide_until: Instant::ZERO,
         }
     }
 
@@ -116,7 +120,7 @@ impl Congestion {
             return;
         }
         (self.lost_bytes, self.is_limiting) = (0, [false, self.is_limiting[0]]);
-        let (queued, allowed) = self.queued_and_allowed(self.queueing.mean_rtt());
+        let (queued, allowed) = self.queued_and_allowed(now, self.queueing.mean_rtt());
         let smaller = self.window_bytes - queued.saturating_sub(allowed) / 3;
         self.window_bytes = smaller.max(config.window_of(LEAST_DATAGRAMS));
     }
@@ -132,7 +136,7 @@ impl Congestion {
         if self.is_limiting == [false; 2] || self.is_recovering(sent_at) {
             return;
         }
-        let (queued, allowed) = self.queued_and_allowed(rtt.max(self.queueing.mean_rtt()));
+        let (queued, allowed) = self.queued_and_allowed(sent_at, rtt.max(self.queueing.mean_rtt()));
         let (window, is_free) = (self.window_bytes, !self.queueing.is_standing());
         let steady = config.window_of(1) * bytes.min(window) / window;
         // A queue too short to measure overflows again where it last did, so that is neared slowly.
@@ -165,7 +169,7 @@ impl Congestion {
         let kept = if self.is_overflowing() || losses.longest_run >= OVERFLOW_RUN {
             floor
         } else if self.queueing.is_standing() {
-            let (queued, _) = self.queued_and_allowed(self.queueing.standing_rtt());
+            let (queued, _) = self.queued_and_allowed(now, self.queueing.standing_rtt());
             (window - queued).max(floor)
         } else if self.lost_bytes > 4 * config.datagram_bytes + window / HEAVY_LOSS_IN {
             config.window_of(config.min_window_datagrams)
@@ -229,12 +233,13 @@ impl Congestion {
     }
 
     /// The bytes that a full window keeps in queues at this round trip, and those that it may.
-    fn queued_and_allowed(&self, rtt: Duration) -> (usize, usize) {
+    fn queued_and_allowed(&self, now: Instant, rtt: Duration) -> (usize, usize) {
         let micros =
             |time: Duration| u64::from(u32::try_from(time.as_micros()).unwrap_or(u32::MAX));
         let delay_us = micros(self.queueing.delay_in(rtt));
         let queued = self.window_bytes as u64 * delay_us / micros(rtt).max(1);
-        let shares = if self.is_between_members { 1 } else { CLIENT_SHARES };
+        let shares =
+            if self.is_between_members && now >= self.wide_until { 1 } else { CLIENT_SHARES };
         [queued, allowance(delay_us).saturating_mul(shares)]
             .map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))
             .into()

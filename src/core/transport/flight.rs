@@ -83,6 +83,8 @@ pub(super) struct PacketsInFlight {
     bytes_in_flight: usize,
     packets_in_flight: usize,
     largest_acked: Option<u64>,
+    /// Packets from before this time have waited for a paused process, and say nothing of the path.
+    pub timed_from: Instant,
     run: Run,
     loss_time: Option<Instant>,
     /// Start of the oldest wait: the first sending while nothing was in flight, the last progress,
@@ -108,6 +110,7 @@ impl PacketsInFlight {
             bytes_in_flight: 0,
             packets_in_flight: 0,
             largest_acked: None,
+            timed_from: Instant::ZERO,
             run: Run::default(),
             loss_time: None,
             pto_from: Instant::ZERO,
@@ -319,7 +322,8 @@ impl PacketsInFlight {
         let sent_at = self.packets.get(at)?.sent_at;
         let took = now.since(sent_at);
         // Above `give_up`, the machine was suspended while its clock went on.
-        if Some(ack.largest) <= self.largest_acked || took >= path.config.give_up() {
+        let has_waited = sent_at < self.timed_from || took >= path.config.give_up();
+        if Some(ack.largest) <= self.largest_acked || has_waited {
             return None;
         }
         // A delay that a lossless path permits must not lengthen the timeouts after a loss.

@@ -281,6 +281,11 @@ impl Inbox {
         !self.partial.is_empty()
     }
 
+    /// The first bytes of each incomplete message. Those that have not arrived are zero or missing.
+    pub fn partial_heads(&self) -> impl Iterator<Item = &[u8]> {
+        self.partial.values().map(|partial| partial.bytes.as_slice())
+    }
+
     pub fn has_partial(&self, id: u64) -> bool {
         self.partial.contains_key(&id)
     }

@@ -62,6 +62,9 @@ const SMALL_QUEUE_BYTES: usize = 64 << 10;
 /// A peer that acknowledges nothing for this long may have lost its session.
 const SESSION_DOUBT: Duration = Duration::from_millis(100);
 
+/// A widened path stays so for this long.
+const WIDE_TIME: Duration = Duration::from_secs(1);
+
 /// Identifies a message to one peer, so that it can be cancelled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageId(u64);
@@ -81,6 +84,8 @@ struct LocalEnd {
     held_bytes: u64,
     /// The time for which data has waited for a window or the pace, summed over all peers.
     window_wait: Duration,
+    /// The bytes sent to members since the start.
+    member_bytes: u64,
 }
 
 impl LocalEnd {
@@ -144,6 +149,7 @@ impl Transport {
         Self {
             shared: LocalEnd {
                 window_wait: Duration::ZERO,
+                member_bytes: 0,
                 config,
                 local_epoch,
                 binding,
@@ -259,11 +265,23 @@ impl Transport {
         to: SocketAddr,
         parts: &[Bytes],
     ) -> Result<MessageId, SendError> {
+        self.send_with_share(now, to, parts, None)
+    }
+
+    /// Like [`Self::send`]. With a `share`, the message is sent in the background: such messages get
+    /// that percentage of a busy path, and all that the others leave of it.
+    pub(crate) fn send_with_share(
+        &mut self,
+        now: Instant,
+        to: SocketAddr,
+        parts: &[Bytes],
+        share: Option<u8>,
+    ) -> Result<MessageId, SendError> {
         let known = self.find(to).or_else(|| self.moved_from(to));
         let Some(at) = known.or_else(|| self.find_or_add(now, to)) else {
             return Err(SendError::TooManyPeers { limit_count: self.shared.config.max_peers });
         };
-        let result = self.push(now, at, to, parts);
+        let result = self.push(now, at, to, parts, share);
         self.shared.stats.messages_sent += u64::from(result.is_ok());
         self.mark_ready(at);
         result
@@ -275,6 +293,7 @@ impl Transport {
         at: usize,
         to: SocketAddr,
         parts: &[Bytes],
+        share: Option<u8>,
     ) -> Result<MessageId, SendError> {
         let config = &self.shared.config;
         let bytes: usize = parts.iter().map(Bytes::len).sum();
@@ -289,7 +308,7 @@ impl Transport {
             return Err(SendError::TooManyPeers { limit_count: config.max_peers });
         };
         let is_first = peer.outbox.is_empty();
-        let id = peer.outbox.push(now, to, parts, config)?;
+        let id = peer.outbox.push(now, to, parts, share, config)?;
         if is_first {
             peer.last_progress = now;
         }
@@ -305,6 +324,14 @@ impl Transport {
         let cancelled = peer.outbox.cancel(id.0);
         self.mark_ready(at);
         cancelled
+    }
+
+    /// Drops the messages to `to` that are longer than a datagram and not begun, except background ones.
+    pub(crate) fn cancel_large(&mut self, to: SocketAddr) {
+        let ids = self.peer(to).map(|peer| peer.outbox.large_ids()).unwrap_or_default();
+        for id in ids {
+            self.cancel(to, MessageId(id));
+        }
     }
 
     /// Handles the system's refusal to send a datagram of `bytes` to `to`, because it is too long
@@ -421,6 +448,19 @@ impl Transport {
     /// The time for which data has waited for a window or the pace, summed over all peers.
     pub(crate) const fn window_wait(&self) -> Duration {
         self.shared.window_wait
+    }
+
+    /// The bytes sent to members since the start.
+    pub(crate) const fn member_bytes(&self) -> u64 {
+        self.shared.member_bytes
+    }
+
+    /// Lets the path to `to` queue as much as one to a client for a while. It then gets four times the
+    /// share of a full link that another member's path has.
+    pub(crate) fn widen(&mut self, now: Instant, to: SocketAddr) {
+        if let Some(peer) = self.find(to).and_then(|at| self.peers[at].as_deref_mut()) {
+            peer.congestion.wide_until = now + WIDE_TIME;
+        }
     }
 
     /// Counters since the start.

@@ -2,8 +2,9 @@
 //!
 //! Each byte of a message is either unsent, or named by an item in flight or in the retransmission
 //! queue, or acknowledged. Messages that fit a datagram are sent whole and precede larger ones.
-//! Larger ones come first in every fourth datagram, so neither kind starves the other. This module
-//! knows neither packets nor timers.
+//! Larger ones come first in every fourth datagram, so neither kind starves the other. Background
+//! messages have a queue of their own, which comes first in its share of the datagrams and last in the
+//! others. This module knows neither packets nor timers.
 
 use crate::time::Instant;
 use crate::transport::SendError;
@@ -26,6 +27,13 @@ pub(super) enum Item {
     Reset { id: u64 },
 }
 
+/// The queues of messages that are sent in fragments.
+#[derive(Clone, Copy)]
+enum Queue {
+    Large,
+    Background,
+}
+
 /// Bytes that a receiver must reserve for an incomplete message of `total` bytes.
 pub(super) fn reassembly_charge(total: u32) -> u64 {
     u64::from(total) + REASSEMBLY_OVERHEAD_BYTES
@@ -42,6 +50,11 @@ pub(super) struct Outbox {
     live_bytes: usize,
     small: VecDeque<u64>,
     large: VecDeque<u64>,
+    /// Background messages. They are sent in fragments, whatever their length.
+    background: VecDeque<u64>,
+    /// The percentage of datagrams that they are assured of, and what they have saved of it.
+    background_share: u8,
+    background_credit: u8,
     retransmit: VecDeque<Item>,
     /// Lost ranges that wait for the end of a pause.
     deferred: VecDeque<Item>,
@@ -68,6 +81,9 @@ impl Outbox {
             live_bytes: 0,
             small: VecDeque::new(),
             large: VecDeque::new(),
+            background: VecDeque::new(),
+            background_share: 0,
+            background_credit: 0,
             retransmit: VecDeque::new(),
             deferred: VecDeque::new(),
             started_bytes: 0,
@@ -154,7 +170,8 @@ impl Outbox {
 
     /// Allows one more byte or lost range, whose acknowledgement will have the present window.
     pub fn ask_for_grant(&mut self) {
-        if let Some(message) = self.large.front().copied().and_then(|id| self.message(id)) {
+        let first = self.large.front().or(self.background.front()).copied();
+        if let Some(message) = first.and_then(|id| self.message(id)) {
             message.head_end = message.head_end.max(message.next_offset + 1);
         }
         while !self.has_sendable()
@@ -164,7 +181,7 @@ impl Outbox {
         }
     }
 
-    /// Queues a message.
+    /// Queues a message, in the background if it has a `share`.
     ///
     /// # Errors
     /// [`SendError`] when the message or the queue exceeds its bound.
@@ -173,6 +190,7 @@ impl Outbox {
         now: Instant,
         to: SocketAddr,
         parts: &[Bytes],
+        share: Option<u8>,
         config: &TransportConfig,
     ) -> Result<u64, SendError> {
         let total_bytes = checked_total(parts, config)?;
@@ -182,8 +200,15 @@ impl Outbox {
             return Err(SendError::QueueFull { to, queued_bytes: self.live_bytes });
         }
         let id = self.next_id();
-        let is_large = total_bytes > self.whole_bytes_max;
-        if is_large { &mut self.large } else { &mut self.small }.push_back(id);
+        let is_large = share.is_some() || total_bytes > self.whole_bytes_max;
+        match share {
+            Some(share) => {
+                self.background_share = share.min(100);
+                self.background.push_back(id);
+            }
+            None if is_large => self.large.push_back(id),
+            None => self.small.push_back(id),
+        }
         self.live_count += 1;
         self.live_bytes += total_bytes;
         self.messages.push_back(Some(Outgoing::new(now, parts, total_bytes, is_large)));
@@ -200,8 +225,7 @@ impl Outbox {
         if must_reset {
             self.retransmit.push_back(Item::Reset { id });
         }
-        for at_front in [true, false] {
-            let queue = if at_front { &mut self.small } else { &mut self.large };
+        for queue in [&mut self.small, &mut self.large, &mut self.background] {
             if queue.len() > 64 && queue.len() > 2 * self.live_count {
                 let (base, messages) = (self.base_id, &self.messages);
                 queue.retain(|id| slot(base, messages, *id).is_some());
@@ -218,6 +242,7 @@ impl Outbox {
         self.messages.clear();
         self.small.clear();
         self.large.clear();
+        self.background.clear();
         self.retransmit.clear();
         self.deferred.clear();
         self.is_paused = false;
@@ -228,7 +253,10 @@ impl Outbox {
     /// True if [`Self::fill`] would write something into an empty datagram.
     pub fn has_sendable(&mut self) -> bool {
         self.skip_stale();
-        !self.retransmit.is_empty() || !self.small.is_empty() || self.next_large().is_some()
+        !self.retransmit.is_empty()
+            || !self.small.is_empty()
+            || self.next_in(Queue::Large).is_some()
+            || self.next_in(Queue::Background).is_some()
     }
 
     /// True if a message of several datagrams is partly sent or unacknowledged.
@@ -238,7 +266,7 @@ impl Outbox {
 
     /// True if bytes wait that were never sent.
     pub fn has_unsent(&self) -> bool {
-        !self.small.is_empty() || !self.large.is_empty()
+        !self.small.is_empty() || !self.large.is_empty() || !self.background.is_empty()
     }
 
     /// The lowest message that may still be mentioned.
@@ -265,8 +293,19 @@ impl Outbox {
     pub fn is_unsent(&self, id: u64) -> bool {
         let waits = |queue: &VecDeque<u64>| queue.front().is_some_and(|first| *first <= id);
         slot(self.base_id, &self.messages, id).is_some_and(|message| {
-            if message.is_large { waits(&self.large) } else { waits(&self.small) }
+            if message.is_large { message.next_offset < message.total } else { waits(&self.small) }
         })
+    }
+
+    /// The large messages of which no part was sent.
+    pub fn large_ids(&self) -> Vec<u64> {
+        self.large.iter().copied().filter(|id| self.is_waiting(*id)).collect()
+    }
+
+    /// True if no part of the message was put into a datagram, and it was not dropped.
+    pub fn is_waiting(&self, id: u64) -> bool {
+        let message = slot(self.base_id, &self.messages, id);
+        message.is_some_and(|message| message.next_offset == 0) && self.is_unsent(id)
     }
 
     /// Appends frames to `out`, up to a total length of `limit`, and their contents to `items`.
@@ -288,13 +327,24 @@ impl Outbox {
         }
         let retransmitted =
             if has_retransmission { self.fill_retransmissions(out, limit, items) } else { 0 };
+        let has_background = !self.background.is_empty();
+        if has_background {
+            self.background_credit += self.background_share;
+        }
+        if self.background_credit >= 100 {
+            self.background_credit -= 100;
+            self.fill_from(Queue::Background, out, limit, items);
+        }
         self.rotation = self.rotation.wrapping_add(1) % 4;
         if self.rotation == 0 {
-            self.fill_large(out, limit, items);
+            self.fill_from(Queue::Large, out, limit, items);
             self.fill_small(out, limit, items);
         } else {
             self.fill_small(out, limit, items);
-            self.fill_large(out, limit, items);
+            self.fill_from(Queue::Large, out, limit, items);
+        }
+        if has_background {
+            self.fill_from(Queue::Background, out, limit, items);
         }
         retransmitted
     }
@@ -372,11 +422,8 @@ impl Outbox {
     /// Removes cancelled and acknowledged messages from the fronts of the queues.
     fn skip_stale(&mut self) {
         let (base, messages) = (self.base_id, &self.messages);
-        while self.small.front().is_some_and(|id| slot(base, messages, *id).is_none()) {
-            self.small.pop_front();
-        }
-        while self.large.front().is_some_and(|id| slot(base, messages, *id).is_none()) {
-            self.large.pop_front();
+        for queue in [&mut self.small, &mut self.large, &mut self.background] {
+            while queue.pop_front_if(|id| slot(base, messages, *id).is_none()).is_some() {}
         }
         while let Some(front) = self.retransmit.front() {
             let is_live = match *front {
@@ -393,10 +440,13 @@ impl Outbox {
         }
     }
 
-    /// The large message at the front of the queue, if flow control allows more of it, and the
-    /// offset up to which it does.
-    fn next_large(&self) -> Option<(u64, u32)> {
-        let id = *self.large.front()?;
+    /// The message at the front of `queue`, if flow control allows more of it, and the offset up to
+    /// which it does.
+    fn next_in(&self, queue: Queue) -> Option<(u64, u32)> {
+        let id = match queue {
+            Queue::Large => *self.large.front()?,
+            Queue::Background => *self.background.front()?,
+        };
         let message = slot(self.base_id, &self.messages, id)?;
         let admitted = message.next_offset > 0
             || self.started_bytes == 0
@@ -479,10 +529,16 @@ impl Outbox {
         }
     }
 
-    fn fill_large(&mut self, out: &mut Vec<u8>, limit: usize, items: &mut VecDeque<Item>) {
+    fn fill_from(
+        &mut self,
+        queue: Queue,
+        out: &mut Vec<u8>,
+        limit: usize,
+        items: &mut VecDeque<Item>,
+    ) {
         loop {
             self.skip_stale();
-            let Some((id, end)) = self.next_large() else { return };
+            let Some((id, end)) = self.next_in(queue) else { return };
             let room = limit - out.len();
             let Some(message) = self.message(id) else { return };
             let (offset, total) = (message.next_offset, message.total);
@@ -496,7 +552,10 @@ impl Outbox {
                 self.started_bytes += reassembly_charge(total);
             }
             if offset + sent == total {
-                self.large.pop_front();
+                match queue {
+                    Queue::Large => self.large.pop_front(),
+                    Queue::Background => self.background.pop_front(),
+                };
             }
         }
     }

@@ -122,6 +122,11 @@ impl Peer {
 
     /// Handles a verified data datagram of the peer's present incarnation.
     pub fn handle_data(&mut self, now: Instant, datagram: &Datagram<'_>, shared: &mut LocalEnd) {
+        if now.since(self.last_heard) > PAUSE_MIN {
+            // After a time without messages, the answer to the first one is a true sample.
+            let since_start = now.since(Instant::ZERO);
+            self.in_flight.timed_from = Instant::ZERO + since_start.saturating_sub(PAUSE_MIN / 4);
+        }
         (self.last_heard, self.last_active) = (now, now);
         let number = datagram.header.packet_number;
         if self.inbox.arrival(number) == Arrival::Duplicate {
@@ -463,3 +468,6 @@ impl Peer {
         }
     }
 }
+
+/// Probes are sent more often, so a longer silence is no queue: one side was paused or cut off.
+const PAUSE_MIN: Duration = Duration::from_secs(2);

@@ -12,6 +12,11 @@ impl Transport {
         self.peer(to).is_some_and(|peer| peer.outbox.is_unsent(id.0))
     }
 
+    /// True if no part of the message has been sent.
+    pub(crate) fn is_waiting(&self, to: SocketAddr, id: MessageId) -> bool {
+        self.peer(to).is_some_and(|peer| peer.outbox.is_waiting(id.0))
+    }
+
     /// True if `to` has acknowledged the message, false if the message may have been dropped
     /// before, and `None` while it is under way.
     #[must_use]
@@ -88,6 +93,11 @@ impl Transport {
     #[must_use]
     pub fn oldest_sent_at(&self, to: SocketAddr) -> Option<Instant> {
         self.peer(to)?.outbox.oldest_queued_at()
+    }
+
+    /// True if an incomplete message from `from` begins with bytes that are `wanted`.
+    pub(crate) fn has_partial_with(&self, from: SocketAddr, wanted: fn(&[u8]) -> bool) -> bool {
+        self.peer(from).is_some_and(|peer| peer.inbox.partial_heads().any(wanted))
     }
 
     pub(crate) const fn has_partials(&self) -> bool {

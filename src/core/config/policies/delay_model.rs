@@ -54,6 +54,16 @@ struct Fit {
 }
 
 impl DelayModel {
+    /// A model without measurements, by which policies send least.
+    pub(crate) const NONE: &Self = &Self {
+        fits: Vec::new(),
+        quorums: Vec::new(),
+        sent_bytes: 0,
+        usual_load_bytes: 0,
+        sent: VecDeque::new(),
+        in_flight_bytes: 0,
+    };
+
     pub(crate) fn new(nodes: usize) -> Self {
         let fits = vec![Fit::default(); nodes];
         let quorums = vec![QuorumTimes::default(); nodes];

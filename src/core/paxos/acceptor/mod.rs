@@ -37,7 +37,7 @@ pub(super) struct Acceptor {
     /// The last slot up to which all slots are known to be chosen, though perhaps not held here.
     pub(super) commit: Slot,
     /// The latest leader's ballot and commit. It covers what was accepted at that ballot (rule 10).
-    commit_mark: (Ballot, Slot),
+    pub(super) commit_mark: (Ballot, Slot),
     /// The epoch in force after `applied`, and the earlier ones (rule 11).
     pub(super) epochs: Epochs,
     /// Applied values that the replica has not taken yet.
@@ -125,7 +125,9 @@ impl Acceptor {
             // An Accept may come after the commit that covers it: nothing else would apply it then.
             return self.apply_known();
         }
-        for entry in self.entries.up_to(commit) {
+        // A node that is behind holds thousands of entries that earlier commits have covered.
+        let after = if ballot == self.commit_mark.0 { self.commit_mark.1 } else { Slot::ZERO };
+        for entry in self.entries.within(after.next(), commit) {
             entry.is_chosen |= enforced(Rule::CommitCoversItsBallot, entry.ballot == ballot);
         }
         self.commit_mark = (ballot, commit);
@@ -284,6 +286,7 @@ impl Paxos {
                 is_stale = true;
                 continue;
             }
+            self.catching_up.note_usual(value.meta.payload_bytes);
             if let Some(ack) = self.accept(ballot, value) {
                 self.catching_up.note_accepted(now, ack.slot());
                 self.effects.hold(Effect::Ack { to: from, ballot, ack });

@@ -292,6 +292,7 @@ impl Paxos {
         }
         self.grant_lease(now, ballot);
         self.acceptor.learn_commit(ballot, commit);
+        self.hear_missed(now, ballot, commit);
         self.mark_durable();
         let (applied, is_low) = (self.acceptor.applied, self.is_low);
         let durable = self.durable();
@@ -306,6 +307,7 @@ impl Paxos {
                 // Its disk may have lost what it held.
                 if let Some(peer) = leader.peers.get_mut(&node) {
                     peer.durable = Slot::ZERO;
+                    peer.deliveries.clear();
                 }
                 return self.send_again_to(now, node);
             }

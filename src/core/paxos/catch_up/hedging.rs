@@ -11,7 +11,7 @@
 //! its peers are still answering earlier ones.
 
 use super::gather::Gather;
-use crate::paxos::Paxos;
+use crate::paxos::{Paxos, RoleName};
 use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
 
@@ -62,6 +62,11 @@ impl Paxos {
     /// True if all peers that owe `gather` an answer are sending answers to requests that are no
     /// later. Peers answer in order, so the answer to a later one shows that the request was lost.
     pub(super) fn is_queued_at_peers(&self, now: Instant, gather: &Gather) -> bool {
+        !gather.unanswered().is_empty() && self.queued_at(now, gather) == gather.unanswered()
+    }
+
+    /// Those of the peers that owe `gather` an answer which are sending such answers.
+    pub(super) fn queued_at(&self, now: Instant, gather: &Gather) -> NodeSet {
         // On a full link, a short answer overtakes a long one.
         let is_in_order = !self.is_link_full() || now.since(gather.hedge.asked_at) > OVERTAKEN_MAX;
         let is_queued = |peer: u8| match self.last_answers.get(&peer) {
@@ -69,7 +74,7 @@ impl Paxos {
             Some(last) if now.since(last.came_at) < self.config.timing.resend() => true,
             Some(_) | None => self.is_receiving_answer(peer, gather.hedge.asked_at),
         };
-        !gather.unanswered().is_empty() && gather.unanswered().iter().all(is_queued)
+        gather.unanswered().iter().filter(|peer| is_queued(*peer)).collect()
     }
 
     /// True while the shards of `slot` are on their way, however slowly.
@@ -99,9 +104,11 @@ impl Paxos {
         for (slot, unanswered) in late {
             // If this node's own link is full, other peers would answer no sooner.
             let is_queued = self.is_link_full() && self.are_shards_coming(now, slot);
+            let is_busy = self.is_leader_busy() && self.role() != RoleName::Leader;
             let Some(gather) = self.gathers.get_mut(slot) else { continue };
             gather.hedge.until = None;
-            if is_queued {
+            // Under load, answers differ by the queues of their paths, and no client waits for these.
+            if is_queued || is_busy && !gather.wants_payload {
                 continue;
             }
             // A slot that was applied in the usual way meanwhile needs no request.

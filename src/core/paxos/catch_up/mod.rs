@@ -1,19 +1,22 @@
 //! Finds the chosen slots that this node lacks, and decides when to fetch them. `gather` does the
 //! fetching.
 //!
-//! Under load a node must gather faster than values are chosen. So it gathers as many at once as a
-//! leader has in flight, and goes on without a pause until the leader sends it values again.
+//! A slot is missed if the leader's heartbeat covers it: that stops before the values which are still on
+//! their way here. The answers share each path with new values, and have an assured part of it (rule 29).
 
 pub(super) mod gather;
 pub(super) mod hedging;
+pub(super) mod reports;
 pub(super) mod restore;
 pub(super) mod serving;
+mod window;
 
-use super::{Paxos, RoleName};
+use super::{Message, Paxos, RoleName};
 use crate::config::Limits;
-use crate::time::Instant;
-use crate::types::{Epoch, NodeSet, Slot};
+use crate::time::{Duration, Instant};
+use crate::types::{Ballot, Epoch, NodeSet, Slot};
 use gather::{Gather, VALUES_MIN};
+use window::FetchWindow;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct CatchingUp {
@@ -26,9 +29,19 @@ pub(super) struct CatchingUp {
     began_with: Slot,
     /// True if no value has come from a leader since. What is chosen meanwhile is missed, too.
     is_left_out: bool,
-    /// The number of slots to gather at once. The lengths of their values are unknown, so it
+    /// The ballot and the commit of the latest heartbeat.
+    heartbeat: (Ballot, Slot),
+    /// The number of slots whose values fit into memory at once. Their lengths are unknown, so it
     /// follows those that came last.
-    window: usize,
+    fitting: usize,
+    /// The faded mean length of the values that were accepted or fetched.
+    usual_bytes: u64,
+    missed_window: FetchWindow,
+    repair_window: FetchWindow,
+    /// The repairs whose requests were repeated at the last look. They take nothing of the link.
+    stuck_repairs: usize,
+    /// The follower that has passed the last value on to this node, and when.
+    relay: Option<(u8, Instant)>,
     /// The k of the last value that was missed or repaired, as a guess at the next one's.
     pub(super) k: Option<u8>,
     /// True if nothing was missed since the start. What was chosen before the start is not on its
@@ -41,14 +54,20 @@ pub(super) struct CatchingUp {
 }
 
 impl CatchingUp {
-    pub(super) const fn new(now: Instant) -> Self {
+    pub(super) fn new(now: Instant) -> Self {
         Self {
             at: now,
             applied_at_tick: Slot::ZERO,
             until: Slot::ZERO,
             began_with: Slot::ZERO,
             is_left_out: false,
-            window: FIRST_WINDOW,
+            heartbeat: (Ballot::ZERO, Slot::ZERO),
+            fitting: FIRST_FITTING,
+            usual_bytes: 0,
+            missed_window: FetchWindow::default(),
+            repair_window: FetchWindow::default(),
+            stuck_repairs: 0,
+            relay: None,
             k: None,
             is_new: true,
             senders: NodeSet::EMPTY,
@@ -69,11 +88,16 @@ impl CatchingUp {
         }
     }
 
-    /// Moves the window towards the number of such values that `limits` allow. It grows slowly,
+    /// Notes the length of a value that was accepted or fetched.
+    pub(super) fn note_usual(&mut self, payload_bytes: u32) {
+        self.usual_bytes = (self.usual_bytes * 15 + u64::from(payload_bytes)).div_ceil(16);
+    }
+
+    /// Moves `fitting` towards the number of such values that `limits` allow. It grows slowly,
     /// because a few short values say little about the next thousand.
     pub(super) fn note_length(&mut self, payload_bytes: usize, limits: &Limits) {
         let allowed = (limits.in_flight_bytes / payload_bytes.max(1)).min(limits.gathers);
-        self.window = allowed.clamp(self.window / 2, self.window + 1).max(VALUES_MIN);
+        self.fitting = allowed.clamp(self.fitting / 2, self.fitting + 1).max(VALUES_MIN);
     }
 }
 
@@ -94,12 +118,13 @@ impl Paxos {
         !self.catching_up.senders.intersection(nodes).is_empty()
     }
 
-    /// True while a large answer of `peer` may be coming in. A leader's messages count as proposals
-    /// if one has come since `asked_at`.
+    /// True while a large answer of `peer` may be coming in. A leader's other messages count as
+    /// proposals if one has come since `asked_at`.
     pub(super) fn is_receiving_answer(&self, peer: u8, asked_at: Instant) -> bool {
         let is_leader = self.leader.is_some_and(|ballot| ballot.owner().0 == peer);
-        self.catching_up.senders.contains(peer)
-            && !(is_leader && self.catching_up.accepted_at >= asked_at)
+        self.links.answerers.contains(peer)
+            || self.catching_up.senders.contains(peer)
+                && !(is_leader && self.catching_up.accepted_at >= asked_at)
     }
 
     /// True if values were chosen since catching up began.
@@ -110,25 +135,64 @@ impl Paxos {
     /// The most missed slots that are gathered at once. They have their own room, because reads
     /// and repairs may wait for what they bring.
     pub(super) fn missed_max(&self) -> usize {
-        self.catching_up.window.min(self.limits().gathers)
+        let CatchingUp { fitting, missed_window, .. } = self.catching_up;
+        fitting.min(missed_window.values()).min(self.limits().gathers)
     }
 
-    /// The last chosen slot that counts as missed. A leader sends in the order of slots. While a
-    /// large message comes in, only slots before the last one that came were missed, and the rest
-    /// may be on its way. To fetch that from others would double the load of slow links.
-    pub(super) fn missed_until(&self) -> Slot {
-        let awaited = self.first_awaited(self.catching_up.senders);
-        let before = awaited.map_or(u64::MAX, |slot| slot.0.saturating_sub(1));
-        let commit = self.acceptor.commit.min(Slot(before));
-        let leader = self.leader.map(|ballot| ballot.owner().0);
-        if !leader.is_some_and(|leader| self.catching_up.senders.contains(leader)) {
-            return commit;
+    /// The time in which the answers to all open requests should come.
+    fn fetch_period(&self) -> Duration {
+        self.config.timing.resend() + (self.links.common_lag + self.longest_round_trip()) * 2
+    }
+
+    /// Takes the `commit` of a heartbeat, before which nothing is on its way here.
+    pub(super) fn hear_missed(&mut self, now: Instant, ballot: Ballot, commit: Slot) {
+        let catching_up = &mut self.catching_up;
+        catching_up.heartbeat = catching_up.heartbeat.max((ballot, commit));
+        if catching_up.is_left_out || self.acceptor.applied < catching_up.until {
+            self.catch_up(now);
         }
-        // Dispersed values overtake those of the leader.
-        let (dispersed, entries) = (self.dispersed_slots(), self.acceptor.entries());
-        let mut newest = entries.iter().rev().filter(|(slot, _)| !dispersed.contains(slot));
-        let came = newest.find(|(_, entry)| Some(entry.ballot) == self.leader);
-        commit.min(came.map_or(self.catching_up.until, |(slot, _)| slot))
+    }
+
+    /// The last chosen slot that counts as missed. Later ones may be on their way, and to fetch them
+    /// too would double the load of a slow link.
+    pub(crate) fn missed_until(&self) -> Slot {
+        let (ballot, told) = self.catching_up.heartbeat;
+        let commit = self.acceptor.commit;
+        // A node that is sent nothing need not wait for heartbeats: peers tell it of later slots.
+        let gets_nothing = self.catching_up.is_left_out
+            && self.acceptor.commit_mark <= (ballot, told)
+            && !self.catching_up.senders.contains(ballot.owner().0);
+        let commit = if self.follows(ballot) && !gets_nothing { commit.min(told) } else { commit };
+        // The leader does not see the shards that an entry node sends.
+        let awaited = self.first_awaited(self.catching_up.senders);
+        awaited.map_or(commit, |slot| commit.min(Slot(slot.0.saturating_sub(1))))
+    }
+
+    /// The number of missed slots whose values are not here, and about their bytes.
+    pub(crate) fn missed(&self) -> (u64, u64) {
+        let until = self.missed_until();
+        let held = self.acceptor.entries().iter().take_while(|(slot, _)| *slot <= until);
+        let held_count = held.filter(|(_, entry)| entry.is_chosen).count() as u64;
+        let count = until.0.saturating_sub(self.acceptor.applied.0 + held_count);
+        (count, count.saturating_mul(self.catching_up.usual_bytes))
+    }
+
+    /// Notes that the follower `from` has passed a value on.
+    pub(crate) const fn note_relay(&mut self, now: Instant, from: u8) {
+        self.catching_up.relay = Some((from, now));
+    }
+
+    /// The percentage of a busy path that `message` is assured of, if it helps `to` to catch up.
+    pub(crate) fn background_share(&self, to: u8, message: &Message) -> Option<u8> {
+        let share = if let Message::Shards { entries, .. } = message {
+            let is_coded = entries.first()?.meta.code.k() > 1;
+            if is_coded { CODED_SHARE } else { COPIED_SHARE }
+        } else if let Message::IndexPart { .. } = message {
+            COPIED_SHARE
+        } else {
+            return None;
+        };
+        self.reports.is_catching_up(to).then_some(share)
     }
 
     /// Gathers the lowest slots that are chosen and not held, as far as there are free places.
@@ -152,9 +216,7 @@ impl Paxos {
         let places = self.limits().gathers.saturating_sub(self.gathers.missed_count());
         let first = applied.next();
         let near = Slot(first.0 + self.limits().accept_ahead_slots / 2);
-        // A dispersed value that has come does not show that the earlier ones were missed.
-        let missed = if self.has_dispersals() { self.missed_until() } else { commit };
-        let until = self.catching_up.until.min(missed).min(near);
+        let until = self.catching_up.until.min(self.missed_until()).min(near);
         // Gathers above a window that has shrunk take no room in it: they may wait for these slots.
         let wanted: Vec<Slot> = (first.0..=until.0)
             .map(Slot)
@@ -171,4 +233,8 @@ impl Paxos {
 }
 
 /// A peer serves so many values at once, however long they are.
-const FIRST_WINDOW: usize = 2 * VALUES_MIN;
+const FIRST_FITTING: usize = 2 * VALUES_MIN;
+/// New values keep a little more than half of a link that they fill.
+const COPIED_SHARE: u8 = 43;
+/// A coded value takes k shards to fetch, and one to receive when it is new.
+const CODED_SHARE: u8 = 62;

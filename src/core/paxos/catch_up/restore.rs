@@ -1,5 +1,6 @@
 //! Index snapshots between nodes. A node installs a peer's snapshot if it misses slots that its
-//! peers have dropped, or that no live peer can give it. In the second case a peer takes a new one.
+//! peers have dropped, that no live peer can give it, or that have more bytes than all live values. In
+//! the last two cases a peer takes a new one.
 //!
 //! The bytes are opaque here. A snapshot covers applied slots, hence chosen ones, and a node that
 //! takes it in has applied them. Its own log may hold values there that were never chosen, so these
@@ -15,7 +16,7 @@ use crate::paxos::message::Message;
 use crate::paxos::{Output, Paxos};
 use crate::storage::IndexSnapshot;
 use crate::time::{Duration, Instant};
-use crate::types::{Bytes, NodeSet, Record, Slot};
+use crate::types::{Bytes, Epoch, NodeSet, Record, Slot};
 use std::collections::VecDeque;
 
 /// Snapshots on their way in and out.
@@ -32,7 +33,7 @@ pub(in crate::paxos) struct Restoring {
     wanted: Slot,
     /// The peer that was asked last.
     last_asked: u8,
-    /// A node with a full disk asks for no further snapshot before this time.
+    /// A node that has a full disk or is too slow asks for no further snapshot before this time.
     rests_until: Instant,
 }
 
@@ -182,9 +183,7 @@ impl Paxos {
     /// slot was gathered in vain for long: records may be damaged while another peer is gone.
     pub(super) fn restore_in_place_of(&mut self, now: Instant, slot: Slot, answered: NodeSet) {
         let is_next = slot == self.acceptor.applied.next();
-        let after = |id: &u8| *id > self.restoring.last_asked;
-        let peer = answered.iter().find(after).or_else(|| answered.iter().next());
-        if let Some(peer) = peer.filter(|_| is_next) {
+        if let Some(peer) = self.next_to_ask(answered).filter(|_| is_next) {
             self.start_restore(now, peer, slot);
         }
     }
@@ -200,6 +199,28 @@ impl Paxos {
                 asked.intersection(self.contacts()),
             );
         }
+    }
+
+    /// Asks for a snapshot if that and the live values are less than the missed slots (rule 29).
+    pub(crate) fn restore_if_shorter(&mut self, now: Instant) {
+        let (count, bytes) = self.missed();
+        let is_shorter = self.reports.state_bytes().is_some_and(|state| state < bytes);
+        let is_due = now >= self.restoring.rests_until && self.followed().is_some();
+        if !is_shorter || !is_due || self.home(Epoch(0)).is_none() {
+            return;
+        }
+        let is_level = |id: &u8| self.reports.of(*id).is_some_and(|own| !own.is_catching_up);
+        let peers: NodeSet = self.contacts().without(self.silent).iter().filter(is_level).collect();
+        if let Some(peer) = self.next_to_ask(peers) {
+            // A follower may not have applied the last of these slots yet.
+            let slot = Slot(self.acceptor.applied.0 + count - count / 8);
+            self.start_restore(now, peer, slot);
+        }
+    }
+
+    /// The one of `peers` whose turn it is to give a snapshot.
+    fn next_to_ask(&self, peers: NodeSet) -> Option<u8> {
+        peers.iter().find(|id| *id > self.restoring.last_asked).or_else(|| peers.iter().next())
     }
 
     /// Asks a peer again that has not answered, and gives it up after some tries.
@@ -319,5 +340,5 @@ impl Paxos {
 
 /// The number of unanswered requests for a part after which a peer is given up.
 const TRIES_MAX: u32 = 6;
-/// The pause between the snapshots for a full disk, beside a second for each megabyte.
+/// The pause between the snapshots that a node chooses to take, beside a second for each megabyte.
 const PAUSE: Duration = Duration::from_secs(1);

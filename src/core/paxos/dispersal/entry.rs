@@ -6,7 +6,7 @@
 use super::{Dispersals, take_request};
 use crate::config::policies::delay_model::DelayModel;
 use crate::config::policies::{Pick, PolicyInput};
-use crate::paxos::assignment::{due, grown};
+use crate::paxos::assignment::{due, grown, relieved};
 use crate::paxos::leader::cut;
 use crate::paxos::leader::proposal::Acks;
 use crate::paxos::message::{Advice, DispersalId, DispersalMessage};
@@ -156,14 +156,19 @@ impl Paxos {
     fn hand_out(&mut self, now: Instant, id: DispersalId, reached: NodeSet) {
         let Some(put) = self.dispersals.entered.puts.get(&id) else { return };
         let (code, advice) = (put.value.meta.code, self.advice());
-        let c = self.with_input(reached, |input| grown(input, code, put.c));
+        let (c, relieved) = self.with_input(reached, |input| {
+            let c = grown(input, code, put.c);
+            let busy = reached.iter().filter(|node| c > 1 && self.reports.is_catching_up(*node));
+            (c, relieved(input, busy.collect(), code, c))
+        });
         let Some(put) = self.dispersals.entered.puts.get_mut(&id) else { return };
         put.c = c;
         let current = &self.acceptor.epochs.current;
         let mut own = None;
         for to in reached.intersection(advice.able).iter() {
             let Some(home) = current.place(to) else { continue };
-            let missing = due(code, home, c, put.sent.of(to));
+            let missing =
+                due(code, home, if relieved.contains(to) { 1 } else { c }, put.sent.of(to));
             if missing.is_empty() {
                 continue;
             }
@@ -258,7 +263,7 @@ impl Paxos {
             quorums: current.rules.quorums(),
             alive: reached.intersection(self.advice().able).intersection(current.ids()),
             in_flight_bytes: self.dispersals.entered.bytes,
-            delays: &DelayModel::new(0),
+            delays: DelayModel::NONE,
         })
     }
 }

@@ -1,6 +1,6 @@
 //! The shards that a member keeps in memory until the leader proposes their value (rule 28).
 //!
-//! They stay until the request is applied, because the leader may recall them. Invariant: they are
+//! They stay until the value is chosen, because the leader may recall them. Invariant: they are
 //! within `dispersal_bounds`, or of a single value.
 
 use super::take_request;
@@ -9,7 +9,7 @@ use crate::paxos::message::{DispersalId, DispersalMessage};
 use crate::paxos::{Paxos, ShardedValue};
 use crate::time::Instant;
 use crate::types::{Ballot, NodeSet, Shard, ShardSet, Slot, ValueId, ValueMeta};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Held {
@@ -65,9 +65,19 @@ impl Held {
         self.bytes -= forgotten.map(|place| place.bytes()).sum::<usize>();
     }
 
-    pub(super) fn expire(&mut self, now: Instant, promised: Ballot) {
-        let is_over =
-            |_: &DispersalId, place: &mut Place| place.until <= now || place.ballot < promised;
+    /// Drops the shards that have waited too long, or whose value `is_chosen` and accepted here. A
+    /// node that is behind applies such values much later.
+    pub(super) fn expire(
+        &mut self,
+        now: Instant,
+        promised: Ballot,
+        is_chosen: impl Fn(ValueId) -> bool,
+    ) {
+        let is_over = |_: &DispersalId, place: &mut Place| {
+            place.until <= now
+                || place.ballot < promised
+                || place.proposed.as_ref().is_some_and(|meta| is_chosen(meta.id))
+        };
         let expired = self.places.extract_if(.., is_over);
         self.bytes -= expired.map(|(_, place)| place.bytes()).sum::<usize>();
     }
@@ -171,12 +181,6 @@ impl Paxos {
         let value = ShardedValue { meta, shards: held.shards.clone() };
         self.handle_accept(now, ballot.owner().0, ballot, Slot::ZERO, vec![value]);
         true
-    }
-
-    /// The slots of the dispersed values that are proposed, and not applied yet.
-    pub(in crate::paxos) fn dispersed_slots(&self) -> BTreeSet<Slot> {
-        let places = self.dispersals.held.places.values();
-        places.filter_map(|place| Some(place.proposed.as_ref()?.slot())).collect()
     }
 
     /// The first proposed slot whose shards are still to come from one of `senders`.

@@ -110,7 +110,10 @@ impl Paxos {
 
     /// Drops what has waited too long, and advises the entry nodes that wait.
     pub(crate) fn tick_dispersals(&mut self, now: Instant) {
-        self.dispersals.held.expire(now, self.acceptor.promised);
+        let entries = self.acceptor.entries();
+        self.dispersals.held.expire(now, self.acceptor.promised, |id| {
+            entries.get(id.slot).is_some_and(|entry| entry.is_chosen && entry.meta.id == id)
+        });
         self.tick_offers(now);
     }
 
@@ -124,8 +127,14 @@ impl Paxos {
         self.config.timing.election() * PATIENCE_ELECTIONS + self.grace()
     }
 
+    /// The time for which the shards of a chosen value may still be on their way to a member. Then the
+    /// entry node drops them, and the member fetches the value (rule 29).
+    pub(crate) fn lingering(&self) -> Duration {
+        self.config.timing.election() * LINGERING_ELECTIONS + self.grace() * 2
+    }
+
     /// The ballot of the leader that this node follows, unless it has promised a higher one.
-    fn followed(&self) -> Option<Ballot> {
+    pub(super) fn followed(&self) -> Option<Ballot> {
         let is_follower = matches!(self.role, Role::Follower);
         self.leader.filter(|ballot| is_follower && *ballot == self.acceptor.promised)
     }
@@ -158,3 +167,5 @@ fn ids_of(request: (u64, u64)) -> RangeInclusive<DispersalId> {
 }
 
 const PATIENCE_ELECTIONS: u32 = 5;
+/// A member keeps the proposal for longer, and the leader slows the clients much earlier.
+const LINGERING_ELECTIONS: u32 = 8;

@@ -10,7 +10,7 @@ use crate::config::Timing;
 use crate::paxos::{Message, Paxos, Role, ShardedValue};
 use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 /// The receivers of a relayed message in their order, each with the index of its home shard.
 pub(crate) type Route = Vec<[u8; 2]>;
@@ -21,8 +21,6 @@ pub(super) struct Chain {
     order: Vec<u8>,
     outgoing: VecDeque<(Route, Vec<ShardedValue>)>,
     passing: BTreeMap<Slot, Passing>,
-    /// An index of `passing`: each follower with the slots that are on their way to it.
-    awaited: BTreeSet<(u8, Slot)>,
     /// The followers that are left out.
     bypassed: NodeSet,
     /// The start and the length of each follower's last bypass.
@@ -72,7 +70,6 @@ impl Chain {
             Some((last, values)) if *last == route => values.push(value),
             Some(_) | None => self.outgoing.push_back((route, vec![value])),
         }
-        self.awaited.extend(ahead.iter().map(|node| (*node, slot)));
         let earlier_count = self.passing.len();
         let passing = Passing { ahead, earlier_count, moved_at: now, first_hop: None, due_at: now };
         self.passing.insert(slot, passing);
@@ -98,9 +95,7 @@ impl Chain {
         // Even on equal links, a value waits for earlier ones, and its acknowledgement for later ones.
         let others = u32::try_from(value.earlier_count.max(passing_count - 1)).unwrap_or(u32::MAX);
         let queued = self.later_hop * others * QUEUE_TIMES;
-        for reached in value.ahead.drain(..=place) {
-            self.awaited.remove(&(reached, slot));
-        }
+        value.ahead.drain(..=place);
         if value.ahead.is_empty() {
             self.passing.remove(&slot);
         }
@@ -123,6 +118,7 @@ impl Chain {
         &mut self,
         now: Instant,
         peers: &BTreeMap<u8, PeerState>,
+        catching_up: NodeSet,
         timing: &Timing,
     ) -> NodeSet {
         for (node, (since, lasts)) in &self.bypasses {
@@ -130,7 +126,7 @@ impl Chain {
                 self.bypassed.remove(*node);
             }
         }
-        let late = self.late_followers(now, peers, timing);
+        let late = self.late_followers(now, peers, catching_up, timing);
         for node in late.without(self.bypassed).iter() {
             let last = self.bypasses.get(&node).filter(|(at, lasted)| now < *at + *lasted * 8);
             let lasts = last.map_or(timing.resend(), |(_, lasted)| BYPASS_MAX.min(*lasted * 2));
@@ -138,12 +134,9 @@ impl Chain {
             self.bypassed.insert(node);
         }
         let mut cut_off = NodeSet::EMPTY;
-        self.passing.retain(|slot, Passing { ahead, .. }| {
+        self.passing.retain(|_, Passing { ahead, .. }| {
             let kept = ahead.iter().take_while(|node| !late.contains(**node)).count();
-            for node in ahead.drain(kept..) {
-                self.awaited.remove(&(node, *slot));
-                cut_off.insert(node);
-            }
+            cut_off = cut_off.union(ahead.drain(kept..).collect());
             kept > 0
         });
         cut_off
@@ -153,9 +146,11 @@ impl Chain {
         &mut self,
         now: Instant,
         peers: &BTreeMap<u8, PeerState>,
+        catching_up: NodeSet,
         timing: &Timing,
     ) -> NodeSet {
         let slack = timing.election() / SLACK_PART;
+        let confirmed = peers.values().map(|peer| peer.confirmed).max().unwrap_or(0);
         let (mut late, mut fetched) = (NodeSet::EMPTY, Vec::new());
         for (slot, value) in &mut self.passing {
             let next = value.ahead[0];
@@ -165,13 +160,17 @@ impl Chain {
                     fetched.push((*slot, next));
                     false
                 }
+                // Its link is busy, and a bypass would only fill the leader's too.
+                Some(_) if value.ahead.len() == 1 && catching_up.contains(next) => false,
                 Some(_) if value.first_hop.is_some() => now > value.due_at + slack,
                 // No time is known for the first hop, but the own transport sees all of it.
                 Some(peer) => {
                     if peer.under_way_since.is_some_and(|at| at <= value.moved_at + slack) {
                         value.due_at = now;
                     }
-                    peer.silence > slack || now > value.due_at + timing.election()
+                    // A burst of clients on the leader's own link delays the answers of all.
+                    peer.silence > slack && peer.confirmed < confirmed
+                        || now > value.due_at + timing.election()
                 }
             };
             if is_late {
@@ -191,12 +190,6 @@ impl Chain {
     pub(super) fn awaiting(&self, slot: Slot) -> NodeSet {
         self.passing.get(&slot).iter().flat_map(|value| value.ahead.iter().copied()).collect()
     }
-
-    /// The commit that `node` is told. It would fetch chosen values that are still on their way.
-    pub(super) fn commit_for(&self, node: u8, commit: Slot) -> Slot {
-        let first = self.awaited.range((node, Slot::ZERO)..=(node, commit)).next();
-        first.map_or(commit, |(_, slot)| Slot(slot.0 - 1))
-    }
 }
 
 impl Paxos {
@@ -204,10 +197,7 @@ impl Paxos {
     pub(crate) fn poll_relayed(&mut self) -> Option<(Route, Message)> {
         let Role::Leader(leader) = &mut self.role else { return None };
         let (route, entries) = leader.chain.outgoing.pop_front()?;
-        let commit = route
-            .iter()
-            .fold(leader.commit, |commit, [to, _]| leader.chain.commit_for(*to, commit));
-        Some((route, Message::Accept { ballot: leader.ballot, commit, entries }))
+        Some((route, Message::Accept { ballot: leader.ballot, commit: leader.commit, entries }))
     }
 }
 

@@ -72,13 +72,15 @@ impl Paxos {
             return;
         }
         let timing = &self.config.timing;
-        let cut_off = leader.chain.bypass_late(now, &leader.peers, timing);
+        let peers = leader.peers.keys().copied();
+        let catching_up = peers.filter(|node| self.reports.is_catching_up(*node)).collect();
+        let cut_off = leader.chain.bypass_late(now, &leader.peers, catching_up, timing);
         if leader.in_flight.bytes() > 0 || leader.chain.is_busy() {
             leader.lateness.watch(now, timing);
         }
         let laggards = leader.laggards(now, timing).without(leader.lateness.late);
         leader.lateness.late = leader.lateness.late.union(laggards);
-        if !laggards.is_empty() && leader.grow_assignments() {
+        if !laggards.is_empty() && (leader.grow_assignments() || leader.has_relieved()) {
             self.trace(|| format!("sends more shards in place of {laggards:?}"));
             self.send_again(now, Resend::Everything);
         } else if !cut_off.is_empty() {

@@ -7,6 +7,8 @@
 
 pub(super) mod chain;
 pub(super) mod confirmers;
+mod deliveries;
+mod flow;
 mod lateness;
 pub(super) mod lease;
 pub(super) mod offers;
@@ -15,6 +17,7 @@ pub(super) mod propose;
 mod recall;
 pub(super) mod room;
 mod sending;
+mod stragglers;
 
 pub(super) use sending::{Resend, TIMEOUT_RESENDS};
 
@@ -31,6 +34,7 @@ use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::time::{Duration, Instant};
 use crate::types::{Ballot, Epoch, NodeSet, Shard, ShardSet, Slot, ValueId};
 use confirmers::Confirmers;
+use flow::Flow;
 use lease::HeartbeatTimes;
 use proposal::InFlight;
 use std::collections::{BTreeMap, VecDeque};
@@ -41,6 +45,8 @@ pub(super) struct Leader {
     pub(super) next_slot: Slot,
     /// The last slot up to which all slots are chosen.
     pub(super) commit: Slot,
+    /// The time at which the value of that slot was proposed.
+    chosen_at: Instant,
     pub(super) in_flight: InFlight,
     in_flight_limit: InFlightLimit,
     /// No read is served before this slot is applied.
@@ -76,6 +82,8 @@ pub(super) struct Leader {
     chain: chain::Chain,
     pub(super) offers: offers::Offers,
     lateness: lateness::Lateness,
+    /// The earliest time of the next look at followers that lag.
+    stragglers_at: Instant,
 }
 
 /// What the leader knows of one node. It has an entry for itself: alive, with its own applied slot.
@@ -91,7 +99,9 @@ pub(super) struct PeerState {
     /// True if it has not spoken yet, and this leadership is younger than an election timeout.
     is_awaited: bool,
     /// True if it is so far behind that it refuses new proposals (`accept_ahead_slots`).
-    pub(super) is_behind: bool,
+    is_too_far: bool,
+    pub(super) deliveries: deliveries::Deliveries,
+    flow: Flow,
     pub(super) applied: Slot,
     /// The last slot up to which its shards are durable.
     pub(super) durable: Slot,
@@ -201,12 +211,13 @@ impl Leader {
     /// The state by which the policy decides.
     pub(super) fn policy_input(&self) -> PolicyInput<'_> {
         let able = self.voters().filter(|(_, peer)| peer.is_able());
+        let is_pressed = self.peers.values().any(|peer| peer.flow.is_pressed);
         PolicyInput {
             epoch: self.rules(),
             quorums: self.rules().quorums(),
             alive: able.map(|(node, _)| node).collect::<NodeSet>().without(self.lateness.late),
             in_flight_bytes: self.in_flight.bytes(),
-            delays: &self.delays,
+            delays: if is_pressed { DelayModel::NONE } else { &self.delays },
         }
     }
 
@@ -225,16 +236,16 @@ impl Leader {
 impl PeerState {
     /// True if it can accept new proposals. Only such nodes are sent them and counted on (rule 8).
     pub(super) fn is_able(&self) -> bool {
-        self.is_alive && !self.is_behind && !self.is_spared
+        self.is_alive && !self.is_too_far && !self.is_spared && !self.flow.is_left_out()
     }
 
     /// Updates whether the node, once it has answered a heartbeat, is too far behind to accept the
     /// first slot that is not chosen. A node that fell behind counts again when half of the
     /// distance is left, so that it does not fall out at once. It can fetch what is chosen, so this
     /// never keeps it behind.
-    fn update_behind(&mut self, commit: Slot, accept_ahead_slots: u64) {
-        let ahead = accept_ahead_slots >> u32::from(self.is_behind);
-        self.is_behind = self.confirmed > 0 && !is_near(self.applied, commit.next(), ahead);
+    fn update_too_far(&mut self, commit: Slot, accept_ahead_slots: u64) {
+        let ahead = accept_ahead_slots >> u32::from(self.is_too_far);
+        self.is_too_far = self.confirmed > 0 && !is_near(self.applied, commit.next(), ahead);
     }
 
     /// The state of a node when a leadership begins. Without `has_spoken` the node counts as alive
@@ -245,7 +256,9 @@ impl PeerState {
             has_spoken,
             is_alive: has_spoken,
             is_awaited: !has_spoken,
-            is_behind: false,
+            is_too_far: false,
+            deliveries: Default::default(),
+            flow: Flow::default(),
             applied,
             durable: Slot::ZERO,
             is_low: false,
@@ -301,6 +314,9 @@ impl Paxos {
             if from != own {
                 delays.handle_acknowledged(now, ack.slot(), from);
                 chain.note_arrived(now, ack.slot(), from);
+                if peer.deliveries.note_arrived(ack.slot()) {
+                    peer.flow.note_arrived(now, 1);
+                }
             }
             let Some(proposal) = in_flight.get_mut(ack.slot()) else { continue };
             if proposal.meta.id != ack.id || proposal.is_chosen {
@@ -310,6 +326,7 @@ impl Paxos {
                 peer.had_room_at = now;
             }
             proposal.acks.add(from, ack.held);
+            proposal.acked_at = now;
             proposal.is_chosen = proposal.is_chosen_in(configuration);
             if proposal.is_chosen {
                 let bytes = proposal.meta.payload_bytes as usize;
@@ -350,8 +367,8 @@ impl Paxos {
         let is_trusted = commit > applied && breaks(Mutant::TrustsApplied);
         leader.in_flight.choose_up_to(if is_trusted { commit } else { applied });
         let before = leader.commit;
-        while let Some(slot) = leader.in_flight.pop_chosen() {
-            leader.commit = slot;
+        while let Some((slot, proposed_at)) = leader.in_flight.pop_chosen() {
+            (leader.commit, leader.chosen_at) = (slot, proposed_at);
             leader.delays.handle_chosen(slot);
         }
         if leader.commit > before {
@@ -465,7 +482,7 @@ impl Paxos {
         let round_trips = || self.links.round_trips.iter().map(|(time, _)| *time);
         leader.delays.handle_round_trips(round_trips());
         leader.in_flight_limit.note_round_trip(0, round_trips().next().unwrap_or_default());
-        let mut back = NodeSet::EMPTY;
+        let (mut back, mut lost) = (NodeSet::EMPTY, NodeSet::EMPTY);
         let own = self.own;
         let ahead_slots = self.config.limits.accept_ahead_slots;
         let is_heard = |node: u8, peer: &PeerState| node == own || now.since(peer.heard) < silence;
@@ -478,10 +495,13 @@ impl Paxos {
             peer.is_alive = is_heard(*node, peer) && peer.has_spoken;
             peer.is_awaited = is_heard(*node, peer) && !peer.has_spoken;
             if *node != own {
-                peer.update_behind(commit, ahead_slots);
+                peer.update_too_far(commit, ahead_slots);
             }
             if peer.is_able() && !was_able {
                 back.insert(*node);
+            }
+            if was_able && !peer.is_able() {
+                lost.insert(*node);
             }
         }
         // A node that has not spoken yet has one election timeout to do so.
@@ -499,8 +519,10 @@ impl Paxos {
             self.campaign(self.next_ballot(), ballot);
             return;
         }
-        let is_change = leader.grow_assignments();
-        self.send_again(now, if is_change { Resend::Everything } else { Resend::To(back) });
+        // On its return, these old values would come before the first one that needs it.
+        self.left_out = self.left_out.union(lost);
+        let is_change = leader.grow_assignments() || !lost.is_empty() && leader.has_relieved();
+        self.send_again(now, if is_change { Resend::Everything } else { Resend::Back(back) });
         self.send_again(now, Resend::Overdue);
         self.mark_durable();
         self.leave_full_disk(now);

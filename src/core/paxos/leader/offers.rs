@@ -29,6 +29,8 @@ struct Offer {
     held: Acks,
     /// The client that waits; `None` before the offer is opened, and after it is closed.
     client: Option<SocketAddr>,
+    /// The time of the last report of its shards, and that at which it is forgotten.
+    reported_at: Instant,
     until: Instant,
 }
 
@@ -43,6 +45,13 @@ pub(crate) struct Offered {
 impl Offers {
     pub(in crate::paxos) fn is_empty(&self) -> bool {
         self.known.is_empty()
+    }
+
+    /// The shards that each node holds of the puts that are not ready yet, with the time of the last
+    /// report of them.
+    pub(super) fn open(&self) -> impl Iterator<Item = (&Acks, Instant)> {
+        let open = self.known.values().filter(|offer| offer.client.is_some());
+        open.map(|offer| (&offer.held, offer.reported_at))
     }
 
     pub(in crate::paxos) fn forget(&mut self, request: (u64, u64)) {
@@ -109,8 +118,13 @@ impl Paxos {
         if ballot != leader.ballot || known.len() >= most && !known.contains_key(&id) {
             return None;
         }
-        let offer = known.entry(id).or_insert(Offer { held: Acks::default(), client: None, until });
-        offer.until = until;
+        let offer = known.entry(id).or_insert(Offer {
+            held: Acks::default(),
+            client: None,
+            reported_at: now,
+            until,
+        });
+        (offer.reported_at, offer.until) = (now, until);
         Some(offer)
     }
 

@@ -33,6 +33,8 @@ pub(in crate::paxos) struct Proposal {
     /// The number of shards that each node is sent. It only grows.
     pub(in crate::paxos) c: u8,
     pub(in crate::paxos) proposed_at: Instant,
+    /// The time of its last acknowledgement.
+    pub(in crate::paxos) acked_at: Instant,
     /// The time at which the value was last sent.
     pub(in crate::paxos) sent_at: Instant,
     /// The time at which it is sent again to nodes that have not acknowledged it.
@@ -94,11 +96,11 @@ impl InFlight {
         self.proposals.up_to(last).for_each(|proposal| proposal.is_chosen = true);
     }
 
-    /// Takes the first proposal out if it is chosen, and returns its slot.
-    pub(super) fn pop_chosen(&mut self) -> Option<Slot> {
+    /// Takes the first proposal out if it is chosen, and returns its slot and the time of its proposal.
+    pub(super) fn pop_chosen(&mut self) -> Option<(Slot, Instant)> {
         let (slot, proposal) = self.proposals.pop_first_if(|_, proposal| proposal.is_chosen)?;
         self.bytes -= proposal.meta.payload_bytes as usize;
-        Some(slot)
+        Some((slot, proposal.proposed_at))
     }
 
     pub(super) fn check_invariants(&self) {

@@ -5,6 +5,7 @@
 
 use super::chain::Chain;
 use super::confirmers::Confirmers;
+use super::deliveries::Delivery;
 use super::lateness::Lateness;
 use super::lease::HeartbeatTimes;
 use super::offers::Offers;
@@ -57,6 +58,7 @@ impl Paxos {
             ballot,
             next_slot: applied.next(),
             commit: applied,
+            chosen_at: now,
             in_flight: InFlight::default(),
             in_flight_limit: InFlightLimit::of_node(&self.config),
             recovered_until: Slot(next_slot.0 - 1),
@@ -80,6 +82,7 @@ impl Paxos {
             chain: Chain::default(),
             offers: Offers::default(),
             lateness: Lateness::default(),
+            stragglers_at: now,
         }));
         self.elections.note_won();
         self.trace(|| format!("leads at {ballot}: applied {applied}, {count} recovered"));
@@ -156,7 +159,9 @@ impl Paxos {
         match &self.role {
             Role::Leader(leader) => {
                 let limit = &leader.in_flight_limit;
-                leader.is_open() && !leader.in_flight.is_full(self.limits(), limit, payload_bytes)
+                leader.is_open()
+                    && !leader.in_flight.is_full(self.limits(), limit, payload_bytes)
+                    && !leader.is_held_back()
             }
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => false,
         }
@@ -261,11 +266,15 @@ impl Paxos {
                 (leader.barrier, leader.configuration) = (None, next);
             }
         }
+        let relieved = leader.relieved(NodeSet::EMPTY, meta.code, c);
         let Leader { configuration, peers, ballot, delays, chain, in_flight, .. } = &mut **leader;
         let ballot = *ballot;
         let epochs = &self.acceptor.epochs;
         let home = |node: u8| place_of(configuration, epochs, meta.epoch, node);
-        let due_to = |node: u8| due(meta.code, home(node), c, ShardSet::EMPTY);
+        let due_to = |node: u8| {
+            let c = if relieved.contains(node) { 1 } else { c };
+            due(meta.code, home(node), c, ShardSet::EMPTY)
+        };
         let is_able =
             |peer: &PeerState| peer.is_able() && is_near(peer.applied, meta.slot(), ahead_slots);
         let mut served = NodeSet::one(own);
@@ -294,6 +303,14 @@ impl Paxos {
             let shards = cut(&shards, due_to(*to));
             peer.outgoing.push(ShardedValue { meta: meta.clone(), shards });
         }
+        let entry = dispersed.as_ref().map(|dispersed| dispersed.id.entry);
+        let payload_bytes = meta.payload_bytes as usize;
+        for (_, peer) in peers.iter_mut().filter(|(to, _)| self.reports.of(**to).is_some()) {
+            peer.flow.note_proposed();
+            if is_able(peer) {
+                peer.deliveries.push(Delivery { slot, proposed_at: now, entry, payload_bytes });
+            }
+        }
         if configuration.rules.policy.is_adaptive() {
             let shard_bytes = shards.first().map_or(0, |shard| shard.bytes.len());
             delays.handle_load(in_flight.bytes());
@@ -314,6 +331,7 @@ impl Paxos {
             also,
             c,
             proposed_at: now,
+            acked_at: now,
             sent_at: now,
             send_again_at: now + timeout,
             tries: 0,

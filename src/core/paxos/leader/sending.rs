@@ -17,8 +17,10 @@ pub(in crate::paxos) enum Resend {
     Overdue,
     /// All values in flight, to all nodes, because an assignment has changed.
     Everything,
-    /// All values in flight, to these nodes, which were dead or have restarted.
+    /// All values in flight, to these nodes, which may have missed some.
     To(NodeSet),
+    /// The same for nodes that were dead or left out. They get no more shards than are needed.
+    Back(NodeSet),
     /// The values above a slot, to one node that has come near enough to accept them.
     Above(u8, Slot),
     /// One value, to all nodes, because the leader has recalled it.
@@ -46,14 +48,26 @@ impl Paxos {
     /// value that is still on its way is not repeated. A slot too far above what a node has applied
     /// is sent when the node has come near enough ([`Resend::Above`]), whatever time has passed.
     pub(in crate::paxos) fn send_again(&mut self, now: Instant, what: Resend) {
+        if what == Resend::Back(NodeSet::EMPTY) {
+            return;
+        }
         let resend = self.config.timing.resend();
         let timeout = resend * TIMEOUT_RESENDS;
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
 
         let Role::Leader(leader) = &mut self.role else { return };
         let (mut to_self, mut dispersed) = (Vec::new(), Vec::new());
+        // A node that comes back would get all that is in flight before the first value that needs it.
+        let back = if let Resend::Back(nodes) = what { nodes } else { NodeSet::EMPTY };
+        let relieved: Vec<NodeSet> = match what {
+            Resend::Back(_) | Resend::Above(..) => {
+                let open = leader.in_flight.iter().filter(|(_, proposal)| !proposal.is_chosen);
+                open.map(|(_, open)| leader.relieved(back, open.meta.code, open.c)).collect()
+            }
+            Resend::Overdue | Resend::Everything | Resend::To(_) | Resend::Only(_) => Vec::new(),
+        };
         let Leader { configuration, peers, in_flight, delays, chain, .. } = &mut **leader;
-        for proposal in in_flight.open_mut() {
+        for (at, proposal) in in_flight.open_mut().enumerate() {
             let to_whom = match what {
                 Resend::Overdue if now < proposal.send_again_at => continue,
                 Resend::Overdue => {
@@ -63,7 +77,9 @@ impl Paxos {
                 }
                 Resend::Only(slot) if proposal.meta.slot() != slot => continue,
                 Resend::Everything | Resend::Only(_) => NodeSet::ALL,
-                Resend::To(nodes) => nodes,
+                // Its holders choose it, and a recall would cost more than a later fetch.
+                Resend::Back(_) if proposal.dispersed.is_some() => continue,
+                Resend::To(nodes) | Resend::Back(nodes) => nodes,
                 Resend::Above(_, slot) if proposal.meta.slot() <= slot => continue,
                 Resend::Above(node, _) => NodeSet::one(node),
             };
@@ -73,7 +89,9 @@ impl Paxos {
             for (to, peer) in peers.iter_mut().map(|(to, peer)| (*to, peer)) {
                 let home = place_of(configuration, &self.acceptor.epochs, epoch, to);
                 let held = proposal.acks.of(to);
-                let missing = due(proposal.meta.code, home, proposal.c, held);
+                let is_relieved = relieved.get(at).is_some_and(|nodes| nodes.contains(to));
+                let c = if is_relieved { 1 } else { proposal.c };
+                let missing = due(proposal.meta.code, home, c, held);
                 let is_able =
                     peer.is_able() && is_near(peer.applied, proposal.meta.slot(), ahead_slots);
                 if missing.is_empty() || !is_able || !to_whom.contains(to) {
@@ -102,7 +120,11 @@ impl Paxos {
                 Resend::Above(..) if is_sent => {
                     proposal.send_again_at = proposal.send_again_at.min(now + timeout);
                 }
-                Resend::Everything | Resend::To(_) | Resend::Above(..) | Resend::Only(_) => {}
+                Resend::Everything
+                | Resend::To(_)
+                | Resend::Back(_)
+                | Resend::Above(..)
+                | Resend::Only(_) => {}
             }
         }
         let ballot = leader.ballot;
@@ -120,6 +142,9 @@ impl Paxos {
             return;
         };
         let reached = Slot(peer.applied.0.saturating_add(ahead_slots));
+        if peer.is_too_far {
+            peer.flow.note_fetched(now, applied.0 - peer.applied.0);
+        }
         peer.applied = applied;
         if reached.next() < leader.next_slot && !breaks(Mutant::OffersByClock) {
             self.send_again(now, Resend::Above(node, reached));
@@ -141,8 +166,8 @@ impl Paxos {
         let mut is_waiting = false;
         let ready = &mut self.effects.ready;
         for (to, peer) in leader.peers.iter_mut().filter(|(to, _)| **to != own) {
-            let commit = leader.chain.commit_for(*to, commit);
-            let is_heartbeat = asked.is_some_and(|asked| asked.contains(*to));
+            let is_heartbeat = asked.is_some_and(|asked| asked.contains(*to))
+                && peer.deliveries.before(commit) == commit;
             let is_untold = peer.is_able() && peer.told < commit && !is_heartbeat;
             if !peer.outgoing.is_empty() || is_untold && is_telling {
                 // About as many entries will follow.
@@ -162,11 +187,11 @@ impl Paxos {
             let sequence = leader.sequence;
             leader.heartbeats.push(sequence, now, lease);
             leader.confirmers.note_sent(now, sequence);
-            let others =
-                leader.peers.keys().copied().filter(|to| *to != own && asked.contains(*to));
-            ready.extend(others.map(|to| {
-                let commit = leader.chain.commit_for(to, commit);
-                (to, Message::Heartbeat { ballot, sequence, commit })
+            let others = leader.peers.iter().filter(|(to, _)| **to != own && asked.contains(**to));
+            ready.extend(others.map(|(to, peer)| {
+                // The follower fetches what this commit covers (rule 29).
+                let commit = peer.deliveries.before(commit);
+                (*to, Message::Heartbeat { ballot, sequence, commit })
             }));
         }
     }

@@ -7,8 +7,9 @@
 //! election timeout later at the earliest. The timeout counts from when the last open value is chosen,
 //! which on a full link may itself take longer.
 //!
-//! A newcomer that is slower than the clients would never keep up. After a while it is therefore
-//! enough that it lacks few slots. Clients then wait half of the time, in which it catches up.
+//! On a slow link, the reports of a newcomer are older than that. After a while it is therefore enough
+//! that it lacks few slots and fetches none. An older program tells only the first, and catches up while
+//! clients wait half of the time.
 
 use super::roll_call::{Absentees, RollCall};
 use crate::config::{Change, Configuration};
@@ -81,7 +82,8 @@ impl Paxos {
         match leader.closing {
             Closing::NotBefore(at) if now < at => {}
             Closing::NotBefore(_) => {
-                let must_keep_up = now.since(leader.entered_at) < election * CATCH_UP_ELECTIONS;
+                let must_keep_up = now.since(leader.entered_at) < election * CATCH_UP_ELECTIONS
+                    || change.joins.is_some_and(|seat| self.reports.is_catching_up(seat.id.0));
                 let near = Slot(leader.commit.0.saturating_sub(self.near_slots()));
                 let enough = if must_keep_up { leader.commit_history.older } else { near };
                 let is_ready = self.is_ready(now, leader, &after, enough)

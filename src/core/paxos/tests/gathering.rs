@@ -114,7 +114,9 @@ fn a_node_catches_up_under_load_without_a_pause_and_spares_the_leader() {
         let served = all.served;
         let most = served.into_iter().max().unwrap();
         assert!(served[usize::from(all.leader)] < most / 10, "{policy}: {served:?}");
-        assert!(served.iter().sum::<usize>() < most * shards * 11 / 10, "{policy}: {served:?}");
+        // The three other followers take turns.
+        let sum = served.iter().sum::<usize>();
+        assert!(sum > most * 27 / 10 && sum < (2500 + 48 * 50) * shards, "{policy}: {served:?}");
         for _ in 0..10 {
             all.propose(50, 30);
             all.hop();

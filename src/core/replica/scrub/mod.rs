@@ -147,10 +147,19 @@ impl Replica {
     #[doc(hidden)]
     #[must_use]
     pub fn values_to_repair(&self) -> u64 {
+        self.paxos.commit().0.saturating_sub(self.state.applied().0) + self.unrepaired_count()
+    }
+
+    /// The number of applied values that a repair has yet to visit.
+    pub(super) fn unrepaired_count(&self) -> u64 {
         let (scrub, keys) = (&self.scrub, self.state.key_count());
         let left = keys - scrub.walk.done_of(keys) + scrub.open.len() as u64 + scrub.given_up.count;
-        let missed = self.paxos.commit().0.saturating_sub(self.state.applied().0);
-        missed + if self.snapshots.is_repair_outstanding() { left.min(keys) } else { 0 }
+        if self.snapshots.is_repair_outstanding() { left.min(keys) } else { 0 }
+    }
+
+    /// True during the repair after a peer's snapshot, unless only values beyond repair are left.
+    pub(super) const fn repairs_snapshot(&self) -> bool {
+        self.snapshots.skipped.is_some() && self.scrub.unrebuilt.count == 0
     }
 
     /// Visits the next values, as many as the rate allows.
@@ -379,7 +388,9 @@ impl Replica {
         }
         scrub.sweep_at = now + TICK;
         scrub.open.retain(|slot, task| {
-            if matches!(task.step, ScrubStep::Repairing { give_up_at } if give_up_at <= now) {
+            if matches!(task.step, ScrubStep::Repairing { give_up_at } if give_up_at <= now)
+                && !paxos.are_shards_coming(now, *slot)
+            {
                 task.step = ScrubStep::Overdue { chosen: paxos.commit() };
             }
             if task.is_current(*slot, state) {

@@ -133,9 +133,9 @@ fn a_repair_visits_only_missed_values_by_slot_unless_the_disk_has_lost_others() 
 }
 
 #[test]
-fn a_repair_fills_its_room_before_the_first_answer() {
+fn a_repair_asks_for_few_values_before_the_first_answer() {
     let mut replica = restored(2000, 1000);
-    for (millis, asked_count) in [(0, 64), (5, 192), (20, 256), (1000, 256)] {
+    for (millis, asked_count) in [(0, 6), (20, 6), (1000, 6)] {
         repair_until(&mut replica, millis);
         let queued_count = replica.scrub.queued_count();
         assert_eq!(replica.scrub.open.len() - queued_count, asked_count, "after {millis} ms");
@@ -234,10 +234,10 @@ fn a_value_is_looked_at_after_its_record_is_written() {
 #[test]
 fn the_values_of_a_step_are_read_before_any_is_asked_for_but_not_before_a_record() {
     for has_record in [false, true] {
-        let (mut replica, now) = (restored(11, 100), Instant::ZERO);
+        let (mut replica, now) = (restored(7, 100), Instant::ZERO);
         replica.tick_scrub(now);
         let mut read_count = 0;
-        while read_count < 10 {
+        while read_count < 6 {
             let output = replica.poll_output(now).expect("reads are left");
             let Output::Read { ticket, .. } = output else { continue };
             assert!(replica.paxos.unwritten_count() == 0 && replica.batch.is_none());
@@ -253,7 +253,10 @@ fn the_values_of_a_step_are_read_before_any_is_asked_for_but_not_before_a_record
             let Message::Fetch { wants } = message else { panic!("{message:?}") };
             wants.len()
         });
-        assert_eq!(asked.collect::<Vec<_>>(), [if has_record { 6 } else { 10 }; 3]);
+        // Each peer gets one request, and three shards of each value are asked for.
+        let asked: Vec<usize> = asked.collect();
+        assert!(asked.len() <= 4, "{asked:?}");
+        assert_eq!(asked.iter().sum::<usize>(), 3 * if has_record { 2 } else { 6 });
     }
 }
 

@@ -62,7 +62,7 @@ impl Garbage {
     /// The lowest floor that leaves no more garbage in the log than `limits` allow.
     pub(super) fn floor(&self, state: &State, limits: &Limits) -> Slot {
         let by_count = Slot(state.applied().0.saturating_sub(limits.kept_slots));
-        let bytes_max = KEPT_BYTES_MIN.max(limits.garbage_bytes).max(state.live_bytes());
+        let bytes_max = limits.garbage_bytes.max(state.live_bytes());
         let is_above = |(slot, _): &&SizedSlot| *slot > by_count;
         let sorted = self.runs.iter().flat_map(|run| run.iter().rev().take_while(is_above));
         let mut above: Vec<_> = sorted.chain(self.unsorted.iter().filter(is_above)).collect();
@@ -116,9 +116,6 @@ impl Iterator for AscendingSlots {
 
 /// Sorting so many slots takes a small part of a sync's time.
 const RUN_SLOTS: usize = 4096;
-/// Four times what the transport queues for a peer by default: a node that is merely slow needs no
-/// snapshot.
-const KEPT_BYTES_MIN: u64 = 256 << 20;
 
 #[cfg(test)]
 mod tests {
@@ -163,9 +160,9 @@ mod tests {
     fn small_values_are_kept_by_number_and_large_ones_by_size() {
         let limits = Limits::default();
         assert_eq!(floor(1024, 0, &limits), 5000 - 4096);
-        assert_eq!(floor(64 << 10, 0, &limits), 5000 - 4096);
-        assert_eq!(floor(MIB, 0, &limits), 5000 - 256);
-        assert_eq!(floor(16 * MIB, 0, &limits), 5000 - 16);
+        assert_eq!(floor(16 << 10, 0, &limits), 5000 - 4096);
+        assert_eq!(floor(MIB, 0, &limits), 5000 - 64);
+        assert_eq!(floor(16 * MIB, 0, &limits), 5000 - 4);
         assert_eq!(floor(MIB, 0, &Limits { kept_slots: 10, ..limits }), 5000 - 10);
     }
 
@@ -200,7 +197,7 @@ mod tests {
             }
         }
         assert_eq!(replica.state.key_count(), 1);
-        // The third snapshot is of slot 48. It keeps the current value and 16 before it.
-        assert_eq!(dropped, 48 - 17);
+        // The third snapshot is of slot 48. It keeps the current value and 4 before it.
+        assert_eq!(dropped, 48 - 5);
     }
 }

@@ -226,8 +226,12 @@ impl Replica {
     fn garbage_max(&self) -> u64 {
         let live_bytes = self.state.live_bytes() / self.parts_of_value();
         let share = self.config.cluster.limits.garbage_bytes.max(live_bytes) / GARBAGE_PARTS;
-        let index_bytes = self.snapshots.begun_bytes.max(self.state.key_count() * KEY_BYTES);
-        share + GARBAGE_PER_INDEX_BYTE * index_bytes
+        share + GARBAGE_PER_INDEX_BYTE * self.index_bytes()
+    }
+
+    /// About the length of an index snapshot.
+    pub(super) fn index_bytes(&self) -> u64 {
+        self.snapshots.begun_bytes.max(self.state.key_count() * KEY_BYTES)
     }
 
     fn is_snapshot_due(&self, now: Instant) -> bool {
@@ -256,7 +260,9 @@ impl Replica {
             || (since >= SLOTS_MIN && snapshots.garbage_bytes >= self.garbage_max())
             || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.is_empty())
             || (since > 0 && self.is_low && snapshots.garbage_bytes > index_bytes);
-        is_wanted && !self.paxos.is_serving_index(now)
+        // The first snapshot takes policy and members from the cluster file, and would outlive a wrong one.
+        let is_confirmed = || snapshots.durable > Slot::ZERO || self.has_confirmed_settings(now);
+        is_wanted && !self.paxos.is_serving_index(now) && is_confirmed()
     }
 
     fn begin_snapshot(&mut self) {

@@ -9,7 +9,7 @@ use crate::paxos::{DispersalId, DispersalMessage, Ending, Feature};
 use crate::time::Instant;
 use crate::transport::MessageId;
 use crate::types::{Bytes, Content, NODES_MAX, NodeId, NodeSet, Reader, ValueMeta, Writer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
 /// The first byte of a message about a dispersal. The sender and its incarnation follow.
@@ -19,6 +19,8 @@ pub(in crate::replica) const KIND: u8 = 8;
 pub(in crate::replica) struct Entry {
     /// The puts that this node has taken, by session and sequence.
     taken: BTreeMap<(u64, u64), Taken>,
+    /// The shards of applied puts that were not sent yet, with the time of that, the oldest first.
+    lingering: VecDeque<(Instant, SocketAddr, MessageId)>,
     /// The number of puts taken since the start, and of those that ended without being applied.
     pub(in crate::replica) taken_count: u64,
     pub(in crate::replica) returned_count: u64,
@@ -40,6 +42,9 @@ impl Replica {
         if let Some(taken) = self.entry.taken.get_mut(&name) {
             taken.caller = caller;
             return;
+        }
+        if self.is_behind() {
+            return self.refuse(now, caller, Refusal::Behind);
         }
         let reached = self.reached(now);
         let Some((command, payload)) = command_of(request, self.session_bounds())
@@ -95,6 +100,11 @@ impl Replica {
         let name = (command.session, command.sequence);
         self.paxos.forget_dispersals(now, name);
         if let Some(taken) = self.entry.taken.remove(&name) {
+            for (_, address, message) in taken.sent {
+                if self.transport.is_waiting(address, message) {
+                    self.entry.lingering.push_back((now, address, message));
+                }
+            }
             self.reply(now, taken.caller, execution.slot, outcome_of(execution.applied));
         }
     }
@@ -118,7 +128,9 @@ impl Replica {
                 }
             }
         }
-        if self.entry.look_at.is_none() && self.paxos.has_dispersals() {
+        if self.entry.look_at.is_none()
+            && (self.paxos.has_dispersals() || !self.entry.lingering.is_empty())
+        {
             let interval = self.config.cluster.timing.election() / LOOKS_PER_ELECTION;
             self.entry.look_at = Some(now + interval);
         }
@@ -129,6 +141,7 @@ impl Replica {
             return;
         }
         self.paxos.tick_dispersals(now);
+        self.drop_lingering(now);
         if self.entry.taken.is_empty() {
             return;
         }
@@ -140,6 +153,24 @@ impl Replica {
         self.paxos.tick_entered(now, reached, |id| {
             taken.get(&id.request).is_some_and(|taken| taken.sent.iter().any(is_under_way))
         });
+    }
+
+    /// Drops the shards of applied puts that have waited so long that their member fetches the value.
+    fn drop_lingering(&mut self, now: Instant) {
+        let most = self.paxos.lingering();
+        while let Some(&(since, address, message)) = self.entry.lingering.front() {
+            if self.transport.is_waiting(address, message) {
+                if now.since(since) < most {
+                    // The paths of one link do not get quite equal shares, and this one lags.
+                    if now.since(since) >= self.config.cluster.timing.election() / 2 {
+                        self.transport.widen(now, address);
+                    }
+                    return;
+                }
+                self.transport.cancel(address, message);
+            }
+            self.entry.lingering.pop_front();
+        }
     }
 
     /// Sends the waiting messages about dispersals. A put whose message is lost ends by its time.

@@ -56,6 +56,9 @@ impl Peer {
         shared.stats.datagrams_sent += segments as u64;
         shared.stats.batches_sent += 1;
         shared.stats.bytes_sent += out.len() as u64;
+        if self.congestion.is_between_members {
+            shared.member_bytes += out.len() as u64;
+        }
         Some((out, segment_bytes))
     }
 

@@ -1,6 +1,7 @@
 //! Tests of transports on a virtual clock. This file tests delivery; restarts, bounds, paths, the
 //! line, seals and timeouts have their own.
 
+mod background;
 mod bounds;
 mod congestion;
 mod line;

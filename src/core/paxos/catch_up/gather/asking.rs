@@ -55,7 +55,7 @@ impl Paxos {
         let held = held.map(|e| e.meta.id).filter(|_| !self.acceptor.doubts().is_faulty(slot));
         let (dead, data_holders) = (self.dead(), self.data_holders(slot));
         let (is_leader_busy, may_stand_in) = (self.is_leader_busy(), self.may_stand_in(slot));
-        let likely_k = self.likely_shape(slot).1.k();
+        let (likely_k, period) = (self.likely_shape(slot).1.k(), self.fetch_period());
         let Some(gather) = self.gathers.get_mut(slot) else { return 0 };
         let like_last = self.catching_up.k.filter(|_| !gather.wants_payload);
         let k = gather.meta.as_ref().map(|meta| meta.code.k()).or(like_last);
@@ -72,7 +72,8 @@ impl Paxos {
             (gather.asked, gather.answered) = (NodeSet::EMPTY, NodeSet::EMPTY);
             missing = usize::MAX;
         }
-        gather.try_again_at = now + self.config.timing.resend() * (1 << gather.tries);
+        let wait = if gather.wants_payload { self.config.timing.resend() } else { period };
+        gather.try_again_at = now + wait * (1 << gather.tries);
         // The leader comes first, because it has applied most; then the ids after the own one,
         // which spreads load. Silent peers come last, or each value would wait for them again.
         let leader = self.leader.map(|ballot| ballot.owner().0).filter(|id| contacts.contains(*id));
@@ -92,9 +93,23 @@ impl Paxos {
         // under load: a full link of the leader would bring old values no faster than new ones.
         let can_wait = gather.repair.is_some() || is_leader_busy && !gather.wants_payload;
         let is_spared = |id: u8| can_wait && Some(id) == leader;
-        order.sort_by_key(|id| (self.silent.contains(*id), is_spared(*id)));
+        let mut silent = self.silent;
+        if can_wait && !gather.wants_payload {
+            // A peer that was late once would never be asked again, and its path stay unused.
+            silent = silent.without(self.reports.recent(now));
+            // Each path assures only its own share, so the requests take the paths of new values:
+            // that from the relay in a chain, and else all in turn.
+            let others = &mut order[usize::from(leader.is_some())..];
+            others.rotate_left(usize::try_from(slot.0).unwrap_or(0) % others.len().max(1));
+            let relay = self.catching_up.relay.filter(|(_, at)| now.since(*at) < period * 4);
+            order.sort_by_key(|id| {
+                let is_relay = relay.is_some_and(|(relay, _)| relay == *id);
+                (self.reports.is_catching_up(*id), !is_relay)
+            });
+        }
+        order.sort_by_key(|id| (silent.contains(*id), is_spared(*id)));
         let is_left = |id: &&u8| !gather.asked.contains(**id) && !dead.contains(**id);
-        let left = order.iter().filter(is_left).filter(|id| !self.silent.contains(**id)).count();
+        let left = order.iter().filter(is_left).filter(|id| !silent.contains(**id)).count();
         let is_all = is_everybody || left < missing || may_stand_in;
         gather.may_have_surplus |= !is_all;
         if left == 0 && !is_everybody && !gather.has_asked_givers {

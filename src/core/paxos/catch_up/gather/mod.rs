@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 #[derive(Debug)]
 pub(in crate::paxos) struct Gather {
     /// True if a read waits for the payload.
-    wants_payload: bool,
+    pub(super) wants_payload: bool,
     /// Set if the value is applied and this node lacks shards of it.
     repair: Option<Repair>,
     /// The length of the payload, as far as the read or repair knows it.
@@ -118,7 +118,11 @@ impl Paxos {
         is_unknown: bool,
     ) -> bool {
         assert!(slot <= self.acceptor.applied, "{slot} is not applied");
-        if self.home(Epoch(0)).is_none() || !self.gathers.has_room(slot, true, self.limits()) {
+        let window = self.catching_up.repair_window.values() + self.catching_up.stuck_repairs;
+        if self.home(Epoch(0)).is_none()
+            || !self.gathers.has_room(slot, true, self.limits())
+            || self.gathers.get(slot).is_none() && self.gathers.repair_count() >= window
+        {
             return false;
         }
         let damaged = stored.as_ref().map_or(ShardSet::EMPTY, |stored| stored.damaged);
@@ -213,7 +217,12 @@ impl Paxos {
         if self.home(Epoch(0)).is_none() || is_in_vain {
             self.probe();
         }
+        let period = self.fetch_period();
+        self.catching_up.missed_window.advance(now, period);
+        self.catching_up.repair_window.advance(now, period);
         self.ask_again(now);
+        let stuck = self.gathers.iter().filter(|(_, g)| g.repair.is_some() && g.tries > 0);
+        self.catching_up.stuck_repairs = stuck.count();
         self.catch_up(now);
     }
 
@@ -238,8 +247,18 @@ impl Paxos {
                 }
             }
             let (tries, answered) = (gather.tries, gather.answered);
-            self.silent = self.silent.union(gather.unanswered());
-            self.late_request_count += self.ask(now, slot, true);
+            let is_read = gather.wants_payload;
+            let queued = if is_read { NodeSet::EMPTY } else { self.queued_at(now, gather) };
+            let late = gather.unanswered().without(queued);
+            self.silent = self.silent.union(late);
+            // A peer that still reports has lost the request, and may be asked again (rule 29).
+            if let Some(gather) = self.gathers.get_mut(slot).filter(|_| !is_read) {
+                gather.asked = gather.asked.without(late.intersection(self.reports.recent(now)));
+            }
+            self.late_request_count += match queued.count() {
+                0 => self.ask(now, slot, true),
+                count => self.ask_beside(now, slot, false, count as usize),
+            };
             if tries >= TRIES_MAX && !self.is_receiving() {
                 self.restore_in_place_of(now, slot, answered);
             }
@@ -310,6 +329,7 @@ impl Paxos {
             return;
         }
         if gather.meta.is_none() && !gather.is_for_applied() {
+            self.catching_up.note_usual(value.meta.payload_bytes);
             self.catching_up.note_length(value.meta.payload_bytes as usize, &self.config.limits);
         }
         gather.givers.insert(from);
@@ -353,6 +373,7 @@ impl Paxos {
         }
         if is_held && !wants_payload && repair.is_none() {
             self.gathers.remove(slot);
+            self.catching_up.missed_window.note_value(now, self.fetch_period());
             self.acceptor.learn_chosen(slot);
             self.advance_commit();
             return true;
@@ -395,8 +416,10 @@ impl Paxos {
             self.catching_up.k = Some(meta.code.k());
         }
         if slot > self.acceptor.applied {
+            self.catching_up.missed_window.note_value(now, self.fetch_period());
             self.keep(meta, &payload, stands_in);
         } else if let Some(repair) = repair {
+            self.catching_up.repair_window.note_value(now, self.fetch_period());
             self.record_again(meta, &payload, repair, stands_in);
         }
         if wants_payload {

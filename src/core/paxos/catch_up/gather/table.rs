@@ -105,6 +105,10 @@ impl Gathers {
             || self.for_applied.count < limits.gathers && has_room
     }
 
+    pub(super) const fn repair_count(&self) -> usize {
+        self.repairs.count
+    }
+
     pub(in crate::paxos) fn missed_count(&self) -> usize {
         self.all.len() - self.for_applied.count
     }

@@ -253,6 +253,7 @@ fn table(configuration: &Configuration, also: Option<&Configuration>) -> Vec<boo
             also: also.clone(),
             c: 1,
             proposed_at: Instant::ZERO,
+            acked_at: Instant::ZERO,
             sent_at: Instant::ZERO,
             send_again_at: Instant::ZERO,
             tries: 0,

@@ -1,0 +1,87 @@
+//! The values that are on their way to one follower, whether they are chosen or not (rule 29).
+
+use crate::time::{Duration, Instant};
+use crate::types::Slot;
+use std::collections::{BTreeMap, VecDeque};
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::paxos) struct Deliveries {
+    /// By ascending slot.
+    open: VecDeque<Delivery>,
+    /// The sum of their payloads.
+    bytes: usize,
+    /// The highest slot that has arrived from each entry node.
+    latest: BTreeMap<u8, Slot>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Delivery {
+    pub(super) slot: Slot,
+    pub(super) proposed_at: Instant,
+    /// The node that sends its shards, if that is not the leader.
+    pub(super) entry: Option<u8>,
+    pub(super) payload_bytes: usize,
+}
+
+impl Deliveries {
+    pub(super) fn push(&mut self, delivery: Delivery) {
+        self.bytes += delivery.payload_bytes;
+        self.open.push_back(delivery);
+    }
+
+    /// The time by which the follower trails `commit`, whose value was proposed at `chosen_at`, and the
+    /// bytes that are on their way to it. Both are zero if it has all that is chosen.
+    pub(super) fn behind(&self, commit: Slot, chosen_at: Instant) -> (Duration, usize) {
+        let first = self.open.front().filter(|first| first.slot <= commit);
+        first.map(|first| (chosen_at.since(first.proposed_at), self.bytes)).unwrap_or_default()
+    }
+
+    /// The length of the first value; zero if there is none.
+    pub(super) fn first_bytes(&self) -> usize {
+        self.open.front().map_or(0, |first| first.payload_bytes)
+    }
+
+    /// Notes that the follower has acknowledged `slot`. False if that was not awaited.
+    pub(super) fn note_arrived(&mut self, slot: Slot) -> bool {
+        let at = match self.open.front() {
+            Some(first) if first.slot == slot => Some(0),
+            Some(_) | None => self.open.binary_search_by_key(&slot, |open| open.slot).ok(),
+        };
+        let Some(arrived) = at.and_then(|at| self.open.remove(at)) else { return false };
+        self.bytes -= arrived.payload_bytes;
+        if let Some(entry) = arrived.entry {
+            let latest = self.latest.entry(entry).or_default();
+            *latest = slot.max(*latest);
+        }
+        true
+    }
+
+    /// Forgets the first values until one is not `applied` there and `is_coming`, and returns their
+    /// number. The test is also told whether a later value of the same entry node has arrived.
+    pub(super) fn expire(
+        &mut self,
+        applied: Slot,
+        is_coming: impl Fn(&Delivery, bool) -> bool,
+    ) -> u64 {
+        let is_over = |first: &mut Delivery| {
+            let latest = first.entry.and_then(|entry| self.latest.get(&entry));
+            first.slot <= applied
+                || !is_coming(first, latest.is_some_and(|latest| *latest > first.slot))
+        };
+        let mut count = 0;
+        while let Some(over) = self.open.pop_front_if(is_over) {
+            self.bytes -= over.payload_bytes;
+            count += 1;
+        }
+        count
+    }
+
+    pub(in crate::paxos) fn clear(&mut self) {
+        *self = Self::default();
+    }
+
+    /// The part of `commit` that lies before all values on their way.
+    pub(super) fn before(&self, commit: Slot) -> Slot {
+        self.open.front().map_or(commit, |first| commit.min(Slot(first.slot.0 - 1)))
+    }
+}

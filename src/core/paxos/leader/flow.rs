@@ -1,0 +1,238 @@
+//! Flow control for one follower that a value does not need to be chosen (rule 29).
+//!
+//! Nothing else ties the clients to such a follower. If new values reach it late, or it is too far
+//! behind to accept them, the leader slows the clients for it. If the follower then turns out to be
+//! slower than the others, the leader leaves it out, and it fetches by itself what it can.
+//!
+//! This steers what is sent, never what counts (rule 8). Invariant: clients wait only for a follower
+//! that answers and gets on, and for a slow one only briefly. `stragglers` supplies the facts.
+
+use crate::paxos::LinkReport;
+use crate::time::{Duration, Instant};
+
+/// How new values flow to one follower.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Flow {
+    stage: Stage,
+    /// True if it has said that it fetches older values.
+    pub(super) is_catching_up: bool,
+    pub(super) delay: Delay,
+    /// True if it has got nothing for a while, as during a snapshot. Waiting would not help it.
+    is_stalled: bool,
+    /// True from when clients wait for it until it has caught up. More shards would only fill its link.
+    pub(super) is_pressed: bool,
+    /// The time for which it has seemed slow while clients waited, less that for which it has not.
+    doubt: Duration,
+    looked_at: Instant,
+    /// The number of times that it was left out.
+    left_count: u32,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Stage {
+    #[default]
+    Free,
+    /// Clients wait for it. Each value that it gets adds to its credit, and each new one takes from it.
+    Awaited { credit: i64, moved_at: Instant },
+    /// It is sent no values.
+    LeftOut { since: Instant },
+}
+
+/// How much later than the quorum a follower gets new values, measured in the slack that it has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Delay {
+    #[default]
+    Usual,
+    /// More than a quarter of the slack.
+    Trailing,
+    Late,
+    /// More than twice the slack. Some of its paths may earn credit while another one stays slow.
+    VeryLate,
+}
+
+/// What the leader knows of a follower at a look.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Look {
+    pub(super) report: LinkReport,
+    pub(super) delay: Delay,
+    /// True if it answers, and its disk has room.
+    pub(super) is_there: bool,
+    /// True if it is too far behind to accept new values.
+    pub(super) is_too_far: bool,
+    /// True if a value waits for it alone, although the policy would send more shards instead.
+    pub(super) holds_up_values: bool,
+    /// True if it receives as much as the others, or a change of members needs it.
+    pub(super) is_fast: bool,
+    /// True if the leader sends as much as ever, so that its own link is the limit.
+    pub(super) is_sending_fully: bool,
+    /// True if the other members can choose values.
+    pub(super) can_be_spared: bool,
+    pub(super) election: Duration,
+    /// The time that its link may need for the next value.
+    pub(super) transfer: Duration,
+}
+
+impl Flow {
+    pub(super) const fn is_left_out(&self) -> bool {
+        matches!(self.stage, Stage::LeftOut { .. })
+    }
+
+    pub(super) const fn is_awaited(&self) -> bool {
+        matches!(self.stage, Stage::Awaited { .. })
+    }
+
+    /// True if it has lately seemed slower than the others.
+    pub(super) const fn is_doubted(&self) -> bool {
+        !self.doubt.is_zero()
+    }
+
+    /// True if the next value must wait for it.
+    pub(super) const fn holds_back(&self) -> bool {
+        matches!(self.stage, Stage::Awaited { credit: ..SPENT, .. }) && !self.is_stalled
+    }
+
+    /// Notes that `count` new values have reached the follower.
+    pub(super) fn note_arrived(&mut self, now: Instant, count: u64) {
+        self.earn(now, count, EARNED_BY_ARRIVAL >> u32::from(self.delay == Delay::VeryLate));
+    }
+
+    /// Notes that a follower which is too far behind has fetched `count` slots.
+    pub(super) fn note_fetched(&mut self, now: Instant, count: u64) {
+        self.earn(now, count, EARNED_BY_FETCH);
+    }
+
+    fn earn(&mut self, now: Instant, count: u64, each: i64) {
+        if let (Stage::Awaited { credit, moved_at }, 1..) = (&mut self.stage, count) {
+            let earned = i64::try_from(count).unwrap_or(i64::MAX).saturating_mul(each);
+            (*credit, *moved_at) = (credit.saturating_add(earned).min(CREDIT_MAX), now);
+        }
+    }
+
+    pub(super) fn note_proposed(&mut self) {
+        if let Stage::Awaited { credit, .. } = &mut self.stage {
+            *credit = (*credit - SPENT).max(0);
+        }
+    }
+
+    pub(super) fn advance(&mut self, now: Instant, look: &Look) {
+        (self.is_catching_up, self.delay) = (look.report.is_catching_up, look.delay);
+        let passed = now.since(std::mem::replace(&mut self.looked_at, now)).min(look.election);
+        // The queue must go for good, or adaptive policies would take it for a slow link.
+        let least = if self.is_awaited() { Delay::Trailing } else { Delay::Late };
+        let needs_wait = look.is_too_far || look.delay >= least;
+        match self.stage {
+            Stage::LeftOut { since } if !self.may_return(now.since(since), look) => return,
+            Stage::Awaited { moved_at, .. } if look.is_there && needs_wait => {
+                self.is_stalled = now.since(moved_at) > look.election + look.transfer;
+            }
+            Stage::Free if look.is_there && needs_wait => {
+                (self.stage, self.is_stalled) =
+                    (Stage::Awaited { credit: 0, moved_at: now }, false);
+            }
+            Stage::Free | Stage::Awaited { .. } | Stage::LeftOut { .. } => self.stage = Stage::Free,
+        }
+        let is_slow = !look.is_fast && (look.is_too_far || !look.is_sending_fully);
+        if is_slow && (self.is_awaited() || look.holds_up_values) {
+            self.doubt += passed;
+        } else {
+            // A follower that is only a little too slow is awaited with pauses.
+            let eased = if self.is_awaited() { passed } else { passed / 2 };
+            self.doubt = self.doubt.saturating_sub(eased);
+        }
+        if self.doubt > look.election * DOUBT_ELECTIONS && look.can_be_spared {
+            (self.stage, self.doubt) = (Stage::LeftOut { since: now }, Duration::ZERO);
+            self.left_count += 1;
+        }
+        self.is_pressed =
+            look.is_fast && (self.is_awaited() || self.is_pressed && look.report.is_catching_up);
+    }
+
+    /// True if a follower that was left out `since` so long is sent values again.
+    fn may_return(&self, since: Duration, look: &Look) -> bool {
+        // A follower whose own link has room was slow for another reason, which only a trial shows.
+        let may_be_well = !look.report.is_link_full || !look.report.is_catching_up;
+        let rest = look.election * (REST_ELECTIONS << self.left_count.min(REST_DOUBLINGS_MAX));
+        let is_fast = look.is_fast && since >= rest / 8;
+        !look.can_be_spared || is_fast || may_be_well && since >= rest
+    }
+}
+
+/// Seven new values are proposed for eight that reach a late follower, and two for three slots that one
+/// fetches which is too far behind.
+const SPENT: i64 = 24;
+const EARNED_BY_ARRIVAL: i64 = 21;
+const EARNED_BY_FETCH: i64 = 16;
+/// A snapshot covers many slots at once, and must not pay for as many.
+const CREDIT_MAX: i64 = 4096 * SPENT;
+/// A congestion window needs about so long to take up a link that others have left.
+const DOUBT_ELECTIONS: u32 = 6;
+/// A follower is left out for twice so long at first, and twice as long each further time.
+const REST_ELECTIONS: u32 = 10;
+const REST_DOUBLINGS_MAX: u32 = 5;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STEP: Duration = Duration::from_millis(10);
+
+    fn late(is_fast: bool) -> Look {
+        let report = LinkReport { is_catching_up: true, is_link_full: true, ..Default::default() };
+        let (delay, election) = (Delay::Late, Duration::from_millis(400));
+        Look {
+            report,
+            delay,
+            election,
+            is_fast,
+            is_there: true,
+            can_be_spared: true,
+            ..Look::default()
+        }
+    }
+
+    /// The values proposed in ten seconds, in each step of which the follower gets `arrivals`, and
+    /// clients offer ten.
+    fn proposed(flow: &mut Flow, look: &Look, arrivals: u64) -> u64 {
+        let mut count = 0;
+        for _ in 0..1000 {
+            let now = flow.looked_at + STEP;
+            flow.advance(now, look);
+            flow.note_arrived(now, arrivals);
+            for _ in 0..10 {
+                if !flow.holds_back() {
+                    flow.note_proposed();
+                    count += 1;
+                }
+            }
+        }
+        count
+    }
+
+    #[test]
+    fn clients_wait_for_a_fast_follower_only_while_it_answers_and_gets_on() {
+        assert_eq!(proposed(&mut Flow::default(), &late(true), 1), 875);
+        assert_eq!(
+            proposed(&mut Flow::default(), &Look { is_there: false, ..late(true) }, 1),
+            10_000
+        );
+        assert!(proposed(&mut Flow::default(), &late(true), 0) > 9500);
+    }
+
+    #[test]
+    fn a_slow_follower_is_left_out_until_it_is_fast_or_needed() {
+        for back in [late(true), Look { can_be_spared: false, ..late(false) }] {
+            let mut flow = Flow::default();
+            assert!(proposed(&mut flow, &late(false), 1) > 7500 && flow.is_left_out());
+            assert_eq!(proposed(&mut flow, &late(false), 1), 10_000, "it is not tried again");
+            proposed(&mut flow, &back, 1);
+            assert!(flow.is_awaited());
+        }
+    }
+
+    #[test]
+    fn a_follower_is_not_blamed_for_the_leaders_full_link() {
+        let mut flow = Flow::default();
+        proposed(&mut flow, &Look { is_sending_fully: true, ..late(false) }, 1);
+        assert!(flow.is_awaited());
+    }
+}
