@@ -1,5 +1,6 @@
 //! `distkv status`: shows the state of every node.
 
+mod lag;
 mod redundancy;
 mod waits;
 
@@ -230,6 +231,12 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
             status.policy
         );
     }
+    // A full disk is named with its own remedy.
+    for status in known().filter(|status| !status.disk_full) {
+        if let Some(lag) = survey.lags.get(&status.node) {
+            let _ = writeln!(text, "{}", lag::sentence(NodeId(status.node), lag));
+        }
+    }
     text.extend(full_disks(&known().collect::<Vec<_>>()));
     for status in known().filter(|status| status.storage.unrebuilt_count > 0) {
         text.push_str(&unrebuilt(status));
@@ -385,6 +392,7 @@ Examples:
 Fields that only --json shows:
   redundancy       failures that the cluster's worst value survives now, and why
   values_to_repair values whose shards this node has yet to check or fetch
+  behind           what this node lacks and whether it gains; null unless it is behind
   last             last slot with an accepted value
   sessions         client sessions that the cluster remembers
   peers            on the leader: which nodes it hears, and what they have applied

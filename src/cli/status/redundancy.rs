@@ -7,7 +7,7 @@
 
 use crate::cli::CliError;
 use crate::client::Client;
-use crate::kv::{Finding, Inquiry, NodeStatus, Redundancy};
+use crate::kv::{Finding, Inquiry, Lag, NodeStatus, Redundancy};
 use crate::types::{NodeId, Slot};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -21,6 +21,8 @@ pub(super) struct Survey {
     /// What keeps the cluster from full redundancy, each with its remedy or what is left to do.
     reasons: Vec<String>,
     values_to_repair: BTreeMap<u8, u64>,
+    /// What the nodes lack that are behind.
+    pub(super) lags: BTreeMap<u8, Lag>,
     /// For whom a change of members waits, and why.
     pub(super) awaited: Option<String>,
 }
@@ -38,6 +40,9 @@ impl Survey {
                 client.inquire(NodeId(status.node), &Inquiry::ValuesToRepair)?
             {
                 survey.values_to_repair.insert(status.node, count);
+            }
+            if let Some(Finding::Lag(lag)) = client.inquire(NodeId(status.node), &Inquiry::Lag)? {
+                survey.lags.insert(status.node, lag);
             }
         }
         let Some(leader) = NodeStatus::of_leader(known.iter().copied()) else {
@@ -116,6 +121,7 @@ impl Survey {
     pub(super) fn json(&self, status: &NodeStatus) -> Result<Value, serde_json::Error> {
         let (mut value, redundancy) = (serde_json::to_value(status)?, self.redundancy.as_ref());
         value["values_to_repair"] = json!(self.values_to_repair.get(&status.node));
+        value["behind"] = json!(self.lags.get(&status.node).map(super::lag::json));
         value["redundancy"] = json!({
             "failures_survived": redundancy.map(|redundancy| redundancy.survived),
             "failures_tolerated": redundancy.map(|redundancy| redundancy.tolerated),

@@ -14,13 +14,27 @@ use tokio::sync::{mpsc, oneshot};
 /// A request for a report: the channel on which the node sends it, with its counters and gauges.
 pub(super) type Question = oneshot::Sender<(NodeReport, Vec<Counter>, Vec<Counter>)>;
 
-/// The gauges of redundancy. Only a leader has those of the whole cluster.
+/// The gauges of lag and redundancy. Only a leader has those of the whole cluster.
 pub(super) fn redundancy(replica: &Replica) -> Vec<Counter> {
-    let mut all = vec![(
-        "values_to_repair",
-        replica.values_to_repair(),
-        "Values whose shards it has yet to check or fetch.",
-    )];
+    let lag = replica.lag();
+    let mut all = vec![
+        (
+            "values_to_repair",
+            replica.values_to_repair(),
+            "Values whose shards it has yet to check or fetch.",
+        ),
+        ("behind", lag.is_some().into(), "1 while it is behind the others."),
+        (
+            "lacking_bytes",
+            lag.map_or(0, |lag| lag.bytes),
+            "About the bytes of the values that it lacks while it is behind.",
+        ),
+        (
+            "gained_values_per_second",
+            lag.and_then(|lag| lag.gain).unwrap_or(0),
+            "The rate at which it catches up while it is behind; 0 if it does not.",
+        ),
+    ];
     if let Some(redundancy) = replica.redundancy() {
         let degraded = replica.configuration().ids().without(redundancy.counted).count();
         let weak = redundancy.weak_codes().map(|code| code.values).sum();
