@@ -417,13 +417,6 @@ fn settings(rng: &mut Rng, scenario: &mut Scenario) {
             other = Some(*setting);
         }
     }
-    if matches!(other, Some(Setting::Policy | Setting::MoreNodes)) {
-        // A node whose disk is nearly full takes an index snapshot at once, with the wrong policy
-        // or members.
-        let is_full =
-            |fault: &Fault| matches!(fault, Fault::DiskLow { .. } | Fault::DiskFull { .. });
-        faults.retain(|(_, fault)| !is_full(fault));
-    }
     if other == Some(Setting::Sync) {
         // The other nodes would not survive a power cut.
         "os".clone_into(&mut scenario.cluster.durability);

@@ -98,8 +98,6 @@ impl Setting {
                 backend.clone_into(&mut file.backend);
             }
             Self::Policy => {
-                // An index snapshot holds the policy, which would outlive the wrong file.
-                (limits.snapshot_slots, limits.garbage_bytes) = (NEVER, NEVER);
                 let is_replicated = file.policy == Policy::Replicate;
                 file.policy = if is_replicated { Policy::RsPaxos } else { Policy::Replicate };
                 fit_code(file);
@@ -115,8 +113,6 @@ impl Setting {
                 fit_code(file);
             }
             Self::MoreNodes => {
-                // An index snapshot holds the members, too.
-                (limits.snapshot_slots, limits.garbage_bytes) = (NEVER, NEVER);
                 let is_free = |id: &u8| file.members.iter().all(|member| member.id.0 != *id);
                 let id = (0..NODES_MAX).rev().find(is_free).expect("few nodes and many ids");
                 let address = address_of(file.members.len());
@@ -135,9 +131,6 @@ fn fit_code(file: &mut ClusterConfig) {
     let nodes = u8::try_from(file.members.len()).unwrap_or(u8::MAX);
     file.code = default_code(file.policy, file.code.k(), nodes).unwrap_or(file.code);
 }
-
-/// More slots and bytes than any run has.
-const NEVER: u64 = 1 << 40;
 
 #[cfg(test)]
 mod tests {

@@ -130,6 +130,8 @@ struct Server {
     iterations: Iterations,
     /// When the log's files are next looked for.
     files_due: Instant,
+    /// True while the directory has no record of its settings, and the peers have not confirmed them.
+    awaits_settings: bool,
 }
 
 /// The source of orders to stop, or to write a report.
@@ -227,13 +229,16 @@ impl Server {
             is_traced: options.is_traced,
             is_observed: false,
         };
-        let boot = recovered.boot;
+        let (boot, has_values) = (recovered.boot, !recovered.entries.is_empty());
         let now = clock.now();
         let mut replica = Replica::new(config, recovered, now, process::random_u64())
             .map_err(|source| NodeError::Replica { node, source })?;
         // Recorded only now, because a failed start must not record the settings that made it fail.
-        settings::keep(&options.data_dir, cluster)
-            .map_err(|error| data_error(&options, format!("settings: {error}")))?;
+        // Values without a record of their settings may have been written under others.
+        let awaits_settings = has_values && !settings::is_kept(&options.data_dir);
+        if !awaits_settings {
+            keep_settings(&options)?;
+        }
         replica.measure_stages(clock::nanos);
         let data = options.data_dir.display();
         supervisor.say(format_args!("{node} listens on {address}, data in {data}, start {boot}"));
@@ -251,6 +256,7 @@ impl Server {
             reports_written: 0,
             iterations: Iterations::default(),
             files_due: now,
+            awaits_settings,
         })
     }
 
@@ -258,6 +264,10 @@ impl Server {
         let mut began = self.clock.now();
         loop {
             self.run_iteration()?;
+            if self.awaits_settings && self.driver.replica.has_confirmed_settings(began) {
+                self.awaits_settings = false;
+                keep_settings(&self.options)?;
+            }
             self.count_iteration(began);
             let wake = self.wait().await?;
             began = self.clock.now();
@@ -554,6 +564,11 @@ async fn next(questions: &mut Option<mpsc::Receiver<Question>>) -> Option<Questi
         Some(questions) => questions.recv().await,
         None => std::future::pending().await,
     }
+}
+
+fn keep_settings(options: &NodeOptions) -> Result<(), NodeError> {
+    settings::keep(&options.data_dir, &options.cluster)
+        .map_err(|error| data_error(options, format!("settings: {error}")))
 }
 
 fn data_error(options: &NodeOptions, reason: String) -> NodeError {

@@ -67,9 +67,8 @@ pub(super) fn check_met(
     node: NodeId,
     recovered: &Recovered,
 ) -> Result<(), String> {
-    let is_kept = FILES.iter().any(|file| dir.join(file).exists());
     // An index snapshot holds the members. A node that has lost its snapshot does not vote.
-    if is_kept || recovered.index.is_some() || recovered.floor > Slot::ZERO {
+    if is_kept(dir) || recovered.index.is_some() || recovered.floor > Slot::ZERO {
         return Ok(());
     }
     let headers = recovered.entries.iter().map(|entry| entry.meta.header.clone());
@@ -95,6 +94,11 @@ pub(super) fn check_met(
     };
     let there = list(founders.union(NodeSet::one(node.0)));
     Err(refusal(&Difference { name: "node".to_owned(), here: list(named), there }))
+}
+
+/// True if the directory has a record of its settings.
+pub(super) fn is_kept(dir: &Path) -> bool {
+    FILES.iter().any(|file| dir.join(file).exists())
 }
 
 /// Records the settings after a successful start. A log in memory needs no record, because it
