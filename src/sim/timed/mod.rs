@@ -108,6 +108,22 @@ struct TimedNode {
     iterations: u64,
 }
 
+impl TimedNode {
+    const fn new(node: SimNode, delays: SyncDelays, machine: usize) -> Self {
+        Self {
+            node,
+            delays,
+            machine,
+            due: Instant::ZERO,
+            is_paused: false,
+            busy_until: Instant::ZERO,
+            unsynced_bytes: 0,
+            cpu: Duration::ZERO,
+            iterations: 0,
+        }
+    }
+}
+
 struct TimedClient {
     machine: ClientMachine,
     address: SocketAddr,
@@ -164,17 +180,8 @@ impl TimedCluster {
             if node.start(Instant::ZERO)?.is_some() {
                 return Err(format!("{}: an empty disk gave up", member.id));
             }
-            nodes.push(TimedNode {
-                delays: config.slow_syncs.of_node(member.id, config.seed),
-                node,
-                machine: rank.min(machine_count - 1),
-                due: Instant::ZERO,
-                is_paused: false,
-                busy_until: Instant::ZERO,
-                unsynced_bytes: 0,
-                cpu: Duration::ZERO,
-                iterations: 0,
-            });
+            let delays = config.slow_syncs.of_node(member.id, config.seed);
+            nodes.push(TimedNode::new(node, delays, rank.min(machine_count - 1)));
         }
         let mut client = ClientConfig::new(
             Arc::clone(&config.cluster),

@@ -1,0 +1,260 @@
+//! A cluster under continuing full load returns to full health after a disturbance (rule 29).
+//!
+//! Each case prints one row of a table. `DISTKV_CASE` selects the cases whose names have all its words:
+//! `DISTKV_CASE='chain any' cargo test -p distkv-sim recovery -- --include-ignored --nocapture`.
+
+mod load;
+
+use super::*;
+use distkv_core::kv::{Admin, Lag};
+use distkv_core::types::WriteTo;
+use load::{Load, Setup};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Disturbance {
+    Restart,
+    Pause,
+    SlowLink,
+    NewLeader,
+    Replacement,
+    Burst,
+}
+
+const DISTURBANCES: [Disturbance; 6] = [
+    Disturbance::Restart,
+    Disturbance::Pause,
+    Disturbance::SlowLink,
+    Disturbance::NewLeader,
+    Disturbance::Replacement,
+    Disturbance::Burst,
+];
+
+const POLICIES: [(&str, (u8, u8)); 9] = [
+    ("replicate", (1, 4)),
+    ("chain", (1, 4)),
+    ("rs-paxos", (3, 2)),
+    ("craft", (3, 2)),
+    ("flexraft", (3, 2)),
+    ("crossword", (3, 2)),
+    ("hybrid", (3, 2)),
+    ("hybrid", (6, 3)),
+    ("craft", (4, 2)),
+];
+
+/// Mbit/s, the length of a value, and the number of keys. With few keys the member that was away
+/// takes a snapshot, and with many it fetches every slot.
+const LOADS: [(f64, usize, u64); 6] = [
+    (10.0, 64 << 10, 300),
+    (50.0, 64 << 10, 300),
+    (10.0, 8 << 10, 1 << 20),
+    (20.0, 256 << 10, 40),
+    (10.0, 64 << 10, 1 << 20),
+    (10.0, 1 << 10, 2000),
+];
+
+const OUTAGE: Duration = Duration::from_secs(20);
+/// The time over which a throughput is measured.
+const SPAN: Duration = Duration::from_secs(10);
+const RECOVERY_MAX: Duration = Duration::from_secs(120);
+
+/// Every policy on both routes with every disturbance. The loads take turns, and the fastest links,
+/// which cost most to simulate, have a restart with two policies.
+fn cases() -> Vec<(Setup, Disturbance)> {
+    let mut cases = Vec::new();
+    for (row, (policy, code)) in POLICIES.into_iter().enumerate() {
+        for (column, write_to) in [WriteTo::Leader, WriteTo::Any].into_iter().enumerate() {
+            let setup = |(rate_mbit, value_bytes, key_count)| Setup {
+                policy,
+                code,
+                write_to,
+                rate_mbit,
+                value_bytes,
+                key_count,
+            };
+            for (turn, disturbance) in DISTURBANCES.into_iter().enumerate() {
+                cases.push((setup(LOADS[(row + column + turn) % LOADS.len()]), disturbance));
+            }
+            if code.0 + code.1 == 5 && ["chain", "hybrid"].contains(&policy) && column == 1 {
+                cases.push((setup((200.0, 64 << 10, 1000)), Disturbance::Restart));
+            }
+        }
+    }
+    cases
+}
+
+/// Disturbs the cluster for the time of an outage, and ends the disturbance.
+fn disturb(load: &mut Load, disturbance: Disturbance) {
+    let (leader, follower) = (load.cluster.leader().unwrap(), load.follower());
+    match disturbance {
+        Disturbance::Restart | Disturbance::Replacement => load.cluster.kill(follower),
+        Disturbance::NewLeader => load.cluster.kill(leader),
+        Disturbance::Pause => load.cluster.pause(follower),
+        Disturbance::SlowLink => load.slow_down(follower, 0.1),
+        Disturbance::Burst => load.set_clients(4 * load.setup.client_count()),
+    }
+    load.run(OUTAGE);
+    match disturbance {
+        Disturbance::Restart => load.cluster.restart(follower).unwrap(),
+        Disturbance::NewLeader => load.cluster.restart(leader).unwrap(),
+        Disturbance::Pause => load.cluster.resume(),
+        Disturbance::SlowLink => load.slow_down(follower, 1.0),
+        Disturbance::Burst => load.set_clients(load.setup.client_count()),
+        Disturbance::Replacement => {
+            let (k, m) = load.setup.code;
+            let joins = Some(load.start_newcomer());
+            load.ask(Admin::Change { joins, leaves: Some(follower.0), k, m });
+        }
+    }
+}
+
+/// Runs a case, prints its row, and returns what falls short.
+fn shortfalls(name: &str, setup: Setup, disturbance: Disturbance) -> Vec<String> {
+    let mut load = Load::start(setup);
+    load.run(SPAN / 2);
+    load.run(SPAN);
+    let (healthy, was_level) = (load.rate_over(SPAN), load.is_level());
+    disturb(&mut load, disturbance);
+    let (returned, outage) = (load.cluster.now(), load.rate_over(SPAN));
+    let level_after = load.run_while(RECOVERY_MAX, |load| !load.is_level());
+    // A shorter time would have too few puts for a rate.
+    load.run((SPAN / 2).saturating_sub(level_after));
+    let catching_up = load.rate_over(load.cluster.now().since(returned));
+    let (chosen, left) = (load.chosen(), RECOVERY_MAX.saturating_sub(level_after + SPAN));
+    load.run(SPAN);
+    load.run_while(left, |load| load.rate_over(SPAN) < 0.9 * healthy || load.has_surplus(chosen));
+    let (after, stop) = (load.rate_over(SPAN), load.longest_stop(returned));
+    println!(
+        "{name:62} {healthy:7.1} {outage:7.1} {catching_up:7.1} {after:7.1} {:5.1} {:4}",
+        stop.as_secs_f64(),
+        level_after.as_secs()
+    );
+    // By Little's law, this is the usual latency. A burst may lower it before it ends.
+    let latency = setup.client_count() as f64 / healthy.min(outage);
+    let aims = [
+        (was_level, "equal members drift apart"),
+        (stop.as_secs_f64() <= 2f64.max(2.0 * latency), "puts stop"),
+        (catching_up >= 0.5 * outage.min(healthy), "catching up takes more than half"),
+        (level_after < RECOVERY_MAX && load.is_level(), "a member stays behind"),
+        (after >= 0.9 * healthy, "the throughput stays low"),
+        (!load.has_surplus(chosen), "surplus shards stay"),
+        (load.failed_count == 0, "puts fail"),
+    ];
+    let missed = aims.into_iter().filter(|(is_met, _)| !is_met);
+    missed.map(|(_, what)| format!("{name}: {what}")).collect()
+}
+
+/// Runs the cases whose names have all `words`, two at a time.
+fn recover(words: &str) {
+    let words = format!("{words} {}", std::env::var("DISTKV_CASE").unwrap_or_default());
+    let named = cases().into_iter().map(|case| (format!("{} {:?}", case.0, case.1), case));
+    let is_wanted =
+        |name: &str| words.split_whitespace().all(|word| name.split(' ').any(|own| own == word));
+    let waiting = std::sync::Mutex::new(named.filter(|(name, _)| is_wanted(name)));
+    println!("{:62} healthy  outage  behind   after  stop  level", "puts a second, and seconds");
+    let work = || {
+        let next = || waiting.lock().unwrap().next();
+        let each = std::iter::from_fn(next).map(|(name, case)| shortfalls(&name, case.0, case.1));
+        each.flatten().collect::<Vec<_>>()
+    };
+    let missed = std::thread::scope(|scope| {
+        let other = scope.spawn(work);
+        [work(), other.join().unwrap()].concat()
+    });
+    assert!(missed.is_empty(), "{}", missed.join("\n"));
+}
+
+#[test]
+fn the_default_policy_recovers_on_slow_links() {
+    recover("hybrid 3+2 10Mbit/s");
+}
+
+#[test]
+#[ignore = "long"]
+fn every_policy_recovers_on_both_routes() {
+    recover("");
+}
+
+#[test]
+fn a_chain_has_its_rate_at_once_after_a_pause() {
+    let second = Duration::from_secs(1);
+    let mut load = Load::start(Setup { rate_mbit: 50.0, ..Setup::of("chain", WriteTo::Leader) });
+    load.run(3 * second);
+    let usual = load.rate_over(second);
+    for pause in [second, 3 * second, 20 * second] {
+        load.set_clients(0);
+        load.run(pause);
+        load.set_clients(load.setup.client_count());
+        // In the first second, the values of all clients must first reach the leader.
+        for least in [0.6, 0.95] {
+            load.run(second);
+            let rate = load.rate_over(second);
+            assert!(rate >= least * usual, "{rate} after {pause:?}, and usually {usual}");
+        }
+    }
+}
+
+#[test]
+fn a_member_that_is_behind_takes_no_puts_gets_no_value_twice_and_says_that_it_gains() {
+    let setup = Setup { key_count: 1 << 20, ..Setup::of("replicate", WriteTo::Any) };
+    let mut load = Load::start(setup);
+    let follower = load.follower();
+    load.run(SPAN / 2);
+    let before = load.chosen();
+    load.cluster.kill(follower);
+    load.run(SPAN);
+    load.cluster.restart(follower).unwrap();
+    load.run(SPAN / 2);
+    let entered = load.count(follower, "entered_puts");
+    load.run(SPAN / 2);
+    let [(node, lag)] = load.lags()[..] else { panic!("{:?}", load.lags()) };
+    assert!(node == follower && lag.gain > Some(0) && lag.slow_link.is_none(), "{lag:?}");
+    assert!(lag.bytes.abs_diff(lag.values << 16) < lag.bytes / 10, "{lag:?}");
+    assert_eq!(load.count(follower, "entered_puts"), entered);
+    load.run_while(RECOVERY_MAX, |load| !load.is_level());
+    let needed = (load.chosen().0 - before.0) << 16;
+    let received = load.cluster.usage(follower).unwrap().transport.bytes_received;
+    assert!(load.is_level() && received < needed + needed / 8, "{received} for {needed}");
+}
+
+#[test]
+fn a_node_is_added_under_full_load() {
+    let mut load = Load::start(Setup { rate_mbit: 10.0, ..Setup::of("hybrid", WriteTo::Any) });
+    load.run(SPAN);
+    let (joins, began) = (Some(load.start_newcomer()), load.cluster.now());
+    load.ask(Admin::Change { joins, leaves: None, k: 3, m: 3 });
+    load.run_while(RECOVERY_MAX, |load| !load.is_level());
+    assert!(load.is_level() && load.failed_count == 0, "{:?}", load.cluster.statuses());
+    assert!(load.longest_stop(began) < Duration::from_secs(2), "{:?}", load.longest_stop(began));
+}
+
+/// The puts a second while a follower has this share of the others' bandwidth, or none.
+fn rate_with_slow_follower(setup: Setup, share: f64) -> f64 {
+    let mut load = Load::start(setup);
+    let follower = load.follower();
+    load.run(SPAN / 2);
+    if share > 0.0 {
+        load.slow_down(follower, share);
+    } else {
+        load.cluster.kill(follower);
+    }
+    load.run(SPAN);
+    load.run(SPAN * 3);
+    if share == 0.1 {
+        let is_named = |(node, lag): &(NodeId, Lag)| *node == follower && lag.slow_link.is_some();
+        assert!(matches!(&load.lags()[..], [one] if is_named(one)), "{setup}: {:?}", load.lags());
+    }
+    load.rate_over(SPAN * 3)
+}
+
+#[test]
+#[ignore = "long"]
+fn a_member_that_is_slow_for_good_is_named_and_costs_about_as_much_as_one_that_is_away() {
+    for policy in ["replicate", "chain", "rs-paxos", "crossword", "hybrid"] {
+        for write_to in [WriteTo::Leader, WriteTo::Any] {
+            let setup = Setup::of(policy, write_to);
+            let [away, tenth, half] = [0.0, 0.1, 0.5].map(|of| rate_with_slow_follower(setup, of));
+            println!("{setup}: {away:.1} without it, {tenth:.1} at a tenth, {half:.1} at a half");
+            assert!(tenth >= 0.8 * away && half >= 0.7 * away, "{setup}");
+        }
+    }
+}

@@ -1,0 +1,208 @@
+//! Clients that put one value after another, on duplex links, while a test disturbs the cluster.
+
+use super::*;
+use crate::timed::TimedNode;
+use crate::timed::machine::Machine;
+use crate::world::node::{NodeConfig, SimNode};
+use distkv_core::config::NamedPolicy;
+use distkv_core::netem::{LinkModel, Topology};
+use distkv_core::rng::Rng;
+use distkv_core::types::Slot;
+use std::fmt;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Setup {
+    pub policy: &'static str,
+    pub code: (u8, u8),
+    pub write_to: WriteTo,
+    pub rate_mbit: f64,
+    pub value_bytes: usize,
+    pub key_count: u64,
+}
+
+impl Setup {
+    /// Five nodes with links of 20 Mbit/s, and values of 64 KiB.
+    pub fn of(policy: &'static str, write_to: WriteTo) -> Self {
+        Self {
+            policy,
+            code: (3, 2),
+            write_to,
+            rate_mbit: 20.0,
+            value_bytes: 64 << 10,
+            key_count: 300,
+        }
+    }
+
+    /// So many clients keep every link busy.
+    pub fn client_count(&self) -> usize {
+        let is_ample = self.rate_mbit >= 50.0 || self.value_bytes <= 8 << 10;
+        usize::from(self.code.0 + self.code.1) * if is_ample { 6 } else { 3 }
+    }
+}
+
+impl fmt::Display for Setup {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { policy, code: (k, m), write_to, rate_mbit, value_bytes, key_count } = self;
+        let kib = value_bytes >> 10;
+        let route = if *write_to == WriteTo::Any { "any" } else { "leader" };
+        write!(to, "{policy} {k}+{m} {route} {rate_mbit}Mbit/s {kib}KiB {key_count}keys")
+    }
+}
+
+pub(super) struct Load {
+    pub cluster: TimedCluster,
+    pub setup: Setup,
+    pub failed_count: usize,
+    client_count: usize,
+    /// Whether each session has an operation open. The last one is the operator's.
+    is_busy: Vec<bool>,
+    ended_at: Vec<Instant>,
+    value: Bytes,
+    rng: Rng,
+}
+
+impl Load {
+    pub fn start(setup: Setup) -> Self {
+        let (policy, (k, m)) = (setup.policy.parse::<NamedPolicy>().unwrap(), setup.code);
+        let (rate_mbit, sessions) = (setup.rate_mbit, 4 * setup.client_count() + 1);
+        let mut config = TimedConfig { rate_mbit, sessions, ..config(policy.family(), k, k + m) };
+        let file = Arc::make_mut(&mut config.cluster);
+        file.tables.insert("policy".to_owned(), policy.name().into());
+        Topology { model: LinkModel::Duplex, ..Topology::default() }.write_to(file);
+        let mut load = Self {
+            cluster: TimedCluster::start(config).unwrap(),
+            setup,
+            failed_count: 0,
+            client_count: 0,
+            is_busy: vec![false; sessions],
+            ended_at: Vec::new(),
+            value: Bytes::from(vec![7; setup.value_bytes]),
+            rng: Rng::new(1),
+        };
+        load.cluster.set_write_to(setup.write_to);
+        load.run(Duration::from_secs(2));
+        load.set_clients(setup.client_count());
+        load
+    }
+
+    pub fn set_clients(&mut self, count: usize) {
+        self.client_count = count;
+        (0..count).for_each(|session| self.put(session));
+    }
+
+    fn put(&mut self, session: usize) {
+        if session < self.client_count && !std::mem::replace(&mut self.is_busy[session], true) {
+            let key = Bytes::from(format!("key-{}", self.rng.below(self.setup.key_count)));
+            let put = Op::Put { key, value: self.value.clone() };
+            self.cluster.submit(session, put, ReadMode::default()).unwrap();
+        }
+    }
+
+    pub fn ask(&mut self, request: Admin) {
+        let operator = self.is_busy.len() - 1;
+        self.cluster.submit(operator, Op::Admin(request), ReadMode::default()).unwrap();
+    }
+
+    pub fn run(&mut self, span: Duration) {
+        let end = self.cluster.now() + span;
+        while let Some(ended) = self.cluster.run_until(end).unwrap() {
+            match ended.outcome {
+                ClientOutcome::Done(_) => self.ended_at.push(self.cluster.now()),
+                ClientOutcome::Failed(_) | ClientOutcome::Unknown => self.failed_count += 1,
+            }
+            self.is_busy[ended.session_index] = false;
+            self.put(ended.session_index);
+        }
+    }
+
+    /// Goes on in steps of a second while `waits` holds, for `most` at most. Returns the time taken.
+    pub fn run_while(&mut self, most: Duration, waits: impl Fn(&mut Self) -> bool) -> Duration {
+        let began = self.cluster.now();
+        loop {
+            self.run(Duration::from_secs(1));
+            let taken = self.cluster.now().since(began);
+            if taken >= most || !waits(self) {
+                return taken;
+            }
+        }
+    }
+
+    /// The puts a second in the last `span`.
+    pub fn rate_over(&self, span: Duration) -> f64 {
+        let now = self.cluster.now();
+        let within = self.ended_at.iter().rev().take_while(|at| now.since(**at) < span);
+        within.count() as f64 / span.as_secs_f64()
+    }
+
+    /// The longest time without a put since `began`.
+    pub fn longest_stop(&self, began: Instant) -> Duration {
+        let ended = self.ended_at.iter().copied().filter(|at| *at > began);
+        let times = Vec::from_iter([began].into_iter().chain(ended).chain([self.cluster.now()]));
+        times.windows(2).map(|pair| pair[1].since(pair[0])).max().unwrap()
+    }
+
+    /// A counter of `node`.
+    pub fn count(&self, node: NodeId, name: &str) -> u64 {
+        self.cluster.nodes[usize::from(node.0)].node.resources().unwrap().counts[name]
+    }
+
+    pub fn chosen(&self) -> Slot {
+        self.cluster.statuses().iter().map(|status| status.chosen).max().unwrap()
+    }
+
+    /// True if no node says that it is behind, and all have the puts of four seconds ago.
+    pub fn is_level(&self) -> bool {
+        let recent = 4.0 * self.rate_over(Duration::from_secs(4));
+        let (statuses, chosen) = (self.cluster.statuses(), self.chosen());
+        let is_level = |status: &NodeStatus| {
+            status.change.is_none()
+                && status.members.iter().any(|member| member.node == status.node)
+                && status.storage.repairing.is_none()
+                && (chosen.0 - status.applied.0) as f64 <= recent
+        };
+        statuses.iter().all(is_level) && self.lags().is_empty()
+    }
+
+    /// The nodes that say that they are behind.
+    pub fn lags(&self) -> Vec<(NodeId, Lag)> {
+        let nodes = self.cluster.nodes.iter().map(|timed| &timed.node);
+        nodes.filter_map(|node| Some((node.id, node.replica()?.lag()?))).collect()
+    }
+
+    /// True if a node has more than one shard of a live value up to `until`.
+    pub fn has_surplus(&mut self, until: Slot) -> bool {
+        let running = self.cluster.nodes.iter_mut().filter(|timed| timed.node.is_up());
+        let mut first =
+            running.filter_map(|timed| timed.node.machines().1.surplus_after(Slot::ZERO));
+        first.any(|slot| slot <= until)
+    }
+
+    /// The second follower behind the leader, which is in the middle of most chains.
+    pub fn follower(&self) -> NodeId {
+        NodeId((self.cluster.leader().unwrap().0 + 2) % (self.setup.code.0 + self.setup.code.1))
+    }
+
+    /// Leaves `node` this share of the others' bandwidth.
+    pub fn slow_down(&mut self, node: NodeId, share: f64) {
+        let mut shares = vec![1.0; self.cluster.nodes.len()];
+        shares[usize::from(node.0)] = share;
+        self.cluster.set_unequal_nodes(shares, Vec::new());
+    }
+
+    /// Starts a node on a machine of its own, and returns its id and address.
+    pub fn start_newcomer(&mut self) -> (u8, SocketAddr) {
+        let cluster = &mut self.cluster;
+        let (rank, now) = (cluster.nodes.len(), cluster.now);
+        let id = NodeId(u8::try_from(rank).unwrap());
+        let address = SocketAddr::from(([10, 0, 0, id.0 + 1], 9000));
+        let config = NodeConfig { id, address, ..cluster.nodes[0].node.config().clone() };
+        let mut node = SimNode::new(config, self.rng.fork());
+        node.start(now).unwrap();
+        let delays = cluster.config.slow_syncs.of_node(id, cluster.config.seed);
+        cluster.nodes.push(TimedNode::new(node, delays, rank));
+        cluster.machines.push(Machine::new(2, &cluster.config.costs));
+        cluster.by_address.insert(address, rank);
+        cluster.netem.set_nodes(&Vec::from_iter(cluster.by_address.keys().copied()));
+        (id.0, address)
+    }
+}
