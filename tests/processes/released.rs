@@ -1,19 +1,22 @@
-//! Files, data and library programs from the commits 6e9627b, 4a5afaf7 and 6f548c75 still work.
+//! Files, data and library programs from the commits 6e9627b, 4a5afaf7, 6f548c75 and 8a138071 still work.
 //!
 //! The program of the first made `tests/released`: three stopped nodes with the code 2+1 and an
 //! index snapshot, an export, a history, and a result of the load generator. That of the second made
 //! the nodes in `log-4` with the same rows, and the two programs there were its examples. That of the
 //! third made the trials and the nodes in `named-policy`, again with these rows. Their logs and index
-//! snapshots name the policy `flexraft`.
+//! snapshots name the policy `flexraft`. That of the last made `dispersal`: nodes with these rows, the long one
+//! put at a follower, and a pack of trials with sites.
 
 #[path = "../released/log-4/blocking.rs"]
 mod blocking;
+#[path = "../released/dispersal/program.rs"]
+mod dispersal;
 #[path = "../released/log-4/local_cluster.rs"]
 mod local_cluster;
 #[path = "../released/named-policy/program.rs"]
 mod named_policy;
 
-use super::start::{PROGRAM, distkv, said, start};
+use super::start::{PROGRAM, await_status, distkv, said, set, start, until};
 use distkv::bench::{BenchReport, MemoryTarget, Phase, PhaseConfig, Workload, run_phase};
 use distkv::client::{Client, ClusterTarget};
 use distkv::config::{ClusterConfig, Policy};
@@ -26,6 +29,7 @@ use distkv::report::result::TrialResult;
 use distkv::storage::{FileDisk, Log, LogOptions};
 use distkv::types::{Bytes, NodeId, Slot};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 pub fn released(name: &str) -> PathBuf {
@@ -47,6 +51,7 @@ fn clusters_of_then_go_on() {
     goes_on(&released(""), "craft");
     goes_on(&released("log-4"), "craft");
     goes_on(&released("named-policy"), "flexraft");
+    goes_on(&released("dispersal"), "hybrid");
 }
 
 #[test]
@@ -58,6 +63,11 @@ fn programs_of_the_second_release_work() {
 #[test]
 fn a_program_of_the_fourth_release_works() {
     named_policy::main(&released("named-policy/results")).unwrap();
+}
+
+#[test]
+fn a_program_of_the_fifth_release_works() {
+    dispersal::main(&released("dispersal/results")).unwrap();
 }
 
 fn goes_on(release: &Path, policy: &str) {
@@ -143,4 +153,45 @@ fn a_program_of_then_works() {
 
     assert!(Experiment::built_in().unwrap().len() >= 30);
     assert_eq!(TrialResult::read_all(&released("results-2/trials")).unwrap().len(), 1);
+}
+
+/// The first release kept no settings, so its directories start with any cluster file.
+#[test]
+fn a_wrong_cluster_file_leaves_no_trace_in_a_directory_without_settings() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());
+    let mut client = Client::new(cluster.cluster(), Duration::from_secs(20)).unwrap();
+    for _ in 0..30 {
+        client.put(b"key", Bytes::from_static(b"value")).unwrap();
+    }
+    let (node, data) = (NodeId(2), cluster.data_dir(NodeId(2)));
+    cluster.kill(node).unwrap();
+    for file in ["settings", "settings.copy"] {
+        std::fs::remove_file(data.join(file)).unwrap();
+    }
+    // With a full disk, the node would take an index snapshot at once.
+    let mut wrong = ClusterConfig::clone(cluster.cluster());
+    (wrong.policy, wrong.code) = (Policy::Replicate, "1+2".parse().unwrap());
+    set(&mut wrong, "storage", &[("reserve_bytes", 1 << 60)]);
+    let (file, log) = (dir.path().join("wrong.toml"), dir.path().join("wrong.log"));
+    std::fs::write(&file, wrong.to_toml()).unwrap();
+    let mut command = Command::new(PROGRAM);
+    command.args(["node", "--id", "2", "--cluster"]).arg(&file).arg("--data").arg(&data);
+    let mut process = command.stderr(std::fs::File::create(&log).unwrap()).spawn().unwrap();
+    let has_met = || std::fs::read_to_string(&log).unwrap().contains("does not hear n1");
+    let met_within = (0..600).position(|_| {
+        std::thread::sleep(Duration::from_millis(100));
+        has_met()
+    });
+    std::thread::sleep(Duration::from_millis(500));
+    process.kill().and_then(|()| process.wait()).unwrap();
+    assert!(met_within.is_some(), "{}", std::fs::read_to_string(&log).unwrap());
+
+    cluster.start_node(node).unwrap();
+    let policy = await_status(&mut client, "n2 follows", |known| {
+        let own = known.iter().find(|status| status.node == node.0 && status.leader.is_some());
+        own.map(|status| status.policy.clone())
+    });
+    assert_eq!(policy, "craft");
+    until("the settings are kept", Duration::from_secs(20), || data.join("settings").exists());
 }
