@@ -1,11 +1,11 @@
-//! Files, data and library programs from the commits 6e9627b, 4a5afaf7, 6f548c75 and 8a138071 still work.
+//! Files, data and library programs from 6e9627b, 4a5afaf7, 6f548c75 and 8a138071 still work.
 //!
 //! The program of the first made `tests/released`: three stopped nodes with the code 2+1 and an
 //! index snapshot, an export, a history, and a result of the load generator. That of the second made
 //! the nodes in `log-4` with the same rows, and the two programs there were its examples. That of the
 //! third made the trials and the nodes in `named-policy`, again with these rows. Their logs and index
-//! snapshots name the policy `flexraft`. That of the last made `dispersal`: nodes with these rows, the long one
-//! put at a follower, and a pack of trials with sites.
+//! snapshots name the policy `flexraft`. That of the last made `dispersal`: nodes with these rows,
+//! of which followers took the long one, and a pack of trials with sites.
 
 #[path = "../released/log-4/blocking.rs"]
 mod blocking;

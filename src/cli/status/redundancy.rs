@@ -87,7 +87,9 @@ impl Survey {
                 {
                     return;
                 }
-                let left = match self.values_to_repair.get(&node) {
+                // The plain count also has the new values that wait behind the missed ones.
+                let lacking = self.lags.get(&node).map(|lag| &lag.values);
+                let left = match lacking.or(self.values_to_repair.get(&node)) {
                     Some(0) | None => "has not confirmed its shards yet".to_owned(),
                     // Each missed slot counts as a value, also one that a later slot overwrites.
                     Some(count) if *count > leader.keys => format!("has {count} slots to fetch"),

@@ -1,7 +1,8 @@
 //! Spreads large puts over all nodes, which then hand out the shards (rule 28).
 //!
 //! A put has one attempt at such an entry node. If that fails, it goes to the leader, unless the node
-//! is only busy or behind. The entry node answers every put while it lives, so the client waits as long as it hears that node.
+//! is only busy or behind. The entry node answers every put while it lives, so the client waits as long
+//! as it hears that node.
 
 use super::ClientMachine;
 use super::operation::{OperationState, PendingOperation, Token};

@@ -16,8 +16,9 @@ pub(crate) struct Links {
     pub common_lag: Duration,
     /// The nodes that a long message is reaching piece by piece.
     pub receivers: NodeSet,
-    /// The nodes from which fetched shards or a part of a snapshot are coming in.
+    /// The nodes from which fetched shards are coming in, and those from which a part of a snapshot is.
     pub answerers: NodeSet,
+    pub index_senders: NodeSet,
     /// The round trips without queues, by node. The shortest is first.
     pub round_trips: Vec<(Duration, u8)>,
 }

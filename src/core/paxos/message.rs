@@ -219,10 +219,19 @@ impl Envelope {
         to.finish()
     }
 
-    /// True if `head` is the beginning of an encoded `Shards` or `IndexPart`.
-    pub(crate) fn begins_fetched(head: &[u8]) -> bool {
-        // The sender and its incarnation lie between the two.
-        head.first() == Some(&Self::KIND) && matches!(head.get(10), Some(10 | 13))
+    /// True if `head` is the beginning of an encoded `Shards`.
+    pub(crate) fn begins_shards(head: &[u8]) -> bool {
+        Self::tag_of(head) == Some(10)
+    }
+
+    /// True if `head` is the beginning of an encoded `IndexPart`.
+    pub(crate) fn begins_index_part(head: &[u8]) -> bool {
+        Self::tag_of(head) == Some(13)
+    }
+
+    /// The tag of the message, which follows the sender and its incarnation.
+    fn tag_of(head: &[u8]) -> Option<u8> {
+        head.get(10).copied().filter(|_| head[0] == Self::KIND)
     }
 
     /// Reads an encoded message.

@@ -160,7 +160,7 @@ pub struct Paxos {
     /// True if this node sends the members about as much as it has lately sent at most.
     pub(crate) is_sending_fully: bool,
     /// The followers that this node has just left out or lost. The replica drops their queued values.
-    pub(crate) left_out: NodeSet,
+    pub(crate) unserved: NodeSet,
     /// The highest slot up to which each peer has reported its shards as held.
     once_held: BTreeMap<u8, Slot>,
     repairing: members::Repairing,
@@ -236,7 +236,7 @@ impl Paxos {
             links: Links::default(),
             reports: Default::default(),
             is_sending_fully: false,
-            left_out: NodeSet::EMPTY,
+            unserved: NodeSet::EMPTY,
             once_held: BTreeMap::new(),
             repairing: members::Repairing::No,
             acceptor,

@@ -458,6 +458,7 @@ impl Replica {
             self.greetings.agreeing.insert(node.0);
             return;
         };
+        self.greetings.agreeing.remove(node.0);
         if !self.greetings.different.contains(node.0) {
             self.greetings.different.insert(node.0);
             self.notices.push_back(format!(

@@ -64,7 +64,8 @@ impl Replica {
         let earlier = self.looks.before(now, SECOND + self.paxos.grace());
         let is_missing = earlier.is_some_and(|earlier| earlier.missed_until > self.state.applied());
         let (missed_count, missed_bytes) = self.paxos.missed();
-        let unrepaired = self.unrepaired_count();
+        // A value beyond repair would make this node seem to catch up for ever.
+        let unrepaired = if self.has_values_beyond_repair() { 0 } else { self.unrepaired_count() };
         let mean_bytes = self.state.live_bytes() / self.state.key_count().max(1);
         let totals = [self.transport.stats().bytes_received, self.transport.member_bytes()];
         let [intake, output] = self.looks.rates(now, totals);
@@ -76,7 +77,8 @@ impl Replica {
             missed_until: self.paxos.missed_until(),
             lacking_values: missed_count + unrepaired,
             lacking_bytes: missed_bytes.saturating_add(unrepaired * mean_bytes),
-            is_behind: is_missing || self.repairs_snapshot(),
+            is_behind: is_missing
+                || self.snapshots.skipped.is_some() && !self.has_values_beyond_repair(),
         });
         while self.looks.0.pop_front_if(|look| now.since(look.at) > MEMORY).is_some() {}
         let most = self.looks.0.iter().map(|look| look.output).max().unwrap_or(0);
@@ -107,12 +109,12 @@ impl Replica {
     pub fn lag(&self) -> Option<Lag> {
         let look = Some(self.looks.latest()).filter(|look| look.is_behind)?;
         let (own, reports, intake) = (self.config.node.0, &self.paxos.reports, look.intake);
-        let is_slow = self.paxos.is_link_full() && !reports.is_fast(own, intake);
+        let is_slow = |usual: &u64| self.paxos.is_link_full() && !is_near_rate(intake, *usual);
         Some(Lag {
             values: look.lacking_values,
             bytes: look.lacking_bytes,
             gain: self.looks.gain(),
-            slow_link: is_slow.then(|| (intake, reports.usual_intake(own))),
+            slow_link: reports.usual_intake(own).filter(is_slow).map(|usual| (intake, usual)),
         })
     }
 }

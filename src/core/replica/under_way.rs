@@ -31,7 +31,7 @@ impl Replica {
 
     /// Drops the values that are queued for followers which get no more. They will fetch these.
     pub(super) fn drop_queued_values(&mut self) {
-        for node in std::mem::take(&mut self.paxos.left_out).iter() {
+        for node in std::mem::take(&mut self.paxos.unserved).iter() {
             if let Some(address) = self.paxos.address(node) {
                 self.transport.cancel_large(address);
             }
@@ -41,15 +41,17 @@ impl Replica {
     /// Tells the protocol how long the queues are, and which long messages are moving.
     pub(super) fn tell_links(&mut self, now: Instant) {
         let (mut senders, mut receivers, mut lags) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
-        let (mut answerers, mut round_trips) = (NodeSet::EMPTY, Vec::new());
+        let (mut answerers, mut index_senders) = (NodeSet::EMPTY, NodeSet::EMPTY);
+        let mut round_trips = Vec::new();
         for node in self.paxos.contacts().iter() {
             let Some(address) = self.paxos.address(node) else { continue };
             let lag = self.transport.lag(now, address);
             let lately = self.config.cluster.timing.resend() + lag.max(self.paxos.links.lag) * 4;
             if self.transport.is_receiving(now, address, lately) {
                 senders.insert(node);
-                answerers
-                    .set(node, self.transport.has_partial_with(address, Envelope::begins_fetched));
+                let is_sending = |wanted| self.transport.has_partial_with(address, wanted);
+                answerers.set(node, is_sending(Envelope::begins_shards));
+                index_senders.set(node, is_sending(Envelope::begins_index_part));
             }
             if self.transport.is_streaming(now, address, lately) {
                 receivers.insert(node);
@@ -61,7 +63,8 @@ impl Replica {
         round_trips.sort_unstable();
         let [lag, common_lag] =
             [lags.last(), lags.get(lags.len() / 2)].map(|lag| lag.copied().unwrap_or_default());
-        self.paxos.links = Links { lag, common_lag, receivers, answerers, round_trips };
+        self.paxos.links =
+            Links { lag, common_lag, receivers, answerers, index_senders, round_trips };
         self.paxos.handle_receiving(senders);
     }
 }

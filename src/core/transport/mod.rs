@@ -326,7 +326,7 @@ impl Transport {
         cancelled
     }
 
-    /// Drops the messages to `to` that are longer than a datagram and not begun, except background ones.
+    /// Drops the messages to `to` that are longer than a datagram and not begun. Background ones stay.
     pub(crate) fn cancel_large(&mut self, to: SocketAddr) {
         let ids = self.peer(to).map(|peer| peer.outbox.large_ids()).unwrap_or_default();
         for id in ids {

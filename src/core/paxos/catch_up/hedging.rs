@@ -69,9 +69,15 @@ impl Paxos {
     pub(super) fn queued_at(&self, now: Instant, gather: &Gather) -> NodeSet {
         // On a full link, a short answer overtakes a long one.
         let is_in_order = !self.is_link_full() || now.since(gather.hedge.asked_at) > OVERTAKEN_MAX;
+        let is_old = !gather.wants_payload
+            && now.since(gather.hedge.asked_at) > self.fetch_period() * PERIODS_MAX;
         let is_queued = |peer: u8| match self.last_answers.get(&peer) {
             Some(last) if is_in_order && last.asked_at > gather.hedge.asked_at => false,
             Some(last) if now.since(last.came_at) < self.config.timing.resend() => true,
+            // Such a peer answers from a queue of its own, so its new values explain no long wait.
+            Some(_) | None if is_old && self.reports.of(peer).is_some() => {
+                self.links.answerers.contains(peer)
+            }
             Some(_) | None => self.is_receiving_answer(peer, gather.hedge.asked_at),
         };
         gather.unanswered().iter().filter(|peer| is_queued(*peer)).collect()
@@ -107,7 +113,7 @@ impl Paxos {
             let is_busy = self.is_leader_busy() && self.role() != RoleName::Leader;
             let Some(gather) = self.gathers.get_mut(slot) else { continue };
             gather.hedge.until = None;
-            // Under load, answers differ by the queues of their paths, and no client waits for these.
+            // No client waits for these answers, and beside new values they differ by their queues.
             if is_queued || is_busy && !gather.wants_payload {
                 continue;
             }
@@ -125,3 +131,5 @@ const ANSWER_TIMES: u32 = 3;
 /// The part of a resend time that is always allowed.
 const RESEND_PART: u32 = 8;
 const OVERTAKEN_MAX: Duration = Duration::from_secs(5);
+/// By then a peer has heard that this node catches up.
+const PERIODS_MAX: u32 = 4;

@@ -1,8 +1,8 @@
 //! Finds the chosen slots that this node lacks, and decides when to fetch them. `gather` does the
 //! fetching.
 //!
-//! A slot is missed if the leader's heartbeat covers it: that stops before the values which are still on
-//! their way here. The answers share each path with new values, and have an assured part of it (rule 29).
+//! A slot is missed if the leader's heartbeat covers it, which stops before the values that are still
+//! on their way here. The answers have an assured part of each path beside new values (rule 29).
 
 pub(super) mod gather;
 pub(super) mod hedging;
@@ -163,9 +163,22 @@ impl Paxos {
             && self.acceptor.commit_mark <= (ballot, told)
             && !self.catching_up.senders.contains(ballot.owner().0);
         let commit = if self.follows(ballot) && !gets_nothing { commit.min(told) } else { commit };
+        let commit = commit.min(self.last_of_older_leader().unwrap_or(commit));
         // The leader does not see the shards that an entry node sends.
         let awaited = self.first_awaited(self.catching_up.senders);
         awaited.map_or(commit, |slot| commit.min(Slot(slot.0.saturating_sub(1))))
+    }
+
+    /// The last slot that has come from a leader of an older program, while it sends a later one. Its
+    /// heartbeats also cover what is on its way.
+    fn last_of_older_leader(&self) -> Option<Slot> {
+        let leader = self.leader?.owner().0;
+        if !self.catching_up.senders.contains(leader) || self.reports.of(leader).is_some() {
+            return None;
+        }
+        let mut newest = self.acceptor.entries().iter().rev();
+        let came = newest.find(|(_, entry)| Some(entry.ballot) == self.leader);
+        Some(came.map_or(self.catching_up.until, |(slot, _)| slot))
     }
 
     /// The number of missed slots whose values are not here, and about their bytes.

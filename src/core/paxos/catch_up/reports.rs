@@ -60,20 +60,18 @@ impl LinkReports {
         self.0.keys().filter_map(|node| Some(self.of(*node)?.state_bytes)).max()
     }
 
-    /// The median of the highest recent intakes of the peers other than `node`. Those that were catching
-    /// up have received more than new values need.
-    pub(crate) fn usual_intake(&self, node: u8) -> u64 {
-        let others = self.0.iter().filter(|(other, _)| **other != node).map(|(_, all)| all);
-        let level = others.filter(|all| all.iter().all(|(_, report)| !report.is_catching_up));
-        let highest = level.filter_map(|all| all.iter().map(|(_, report)| report.intake).max());
+    /// The median of the highest recent intakes of the peers other than `node`; `None` if none of them
+    /// reports. Peers that were catching up have received more than new values need, and count last.
+    pub(crate) fn usual_intake(&self, node: u8) -> Option<u64> {
+        let others = || self.0.iter().filter(|(other, _)| **other != node).map(|(_, all)| all);
+        let is_level =
+            |all: &&VecDeque<(Instant, LinkReport)>| all.iter().all(|(_, one)| !one.is_catching_up);
+        let has_level = others().any(|all| is_level(&all));
+        let counted = others().filter(|all| !has_level || is_level(all));
+        let highest = counted.filter_map(|all| all.iter().map(|(_, one)| one.intake).max());
         let mut highest: Vec<u64> = highest.collect();
         highest.sort_unstable();
-        highest.get(highest.len() / 2).copied().unwrap_or(0)
-    }
-
-    /// True if `node`, which receives `intake` bytes a second, is about as fast as the others.
-    pub(crate) fn is_fast(&self, node: u8, intake: u64) -> bool {
-        is_near_rate(intake, self.usual_intake(node))
+        highest.get(highest.len() / 2).copied()
     }
 }
 

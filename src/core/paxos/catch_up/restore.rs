@@ -227,7 +227,10 @@ impl Paxos {
     pub(super) fn tick_restore(&mut self, now: Instant) {
         let (resend, applied) = (self.config.timing.resend(), self.acceptor.applied);
         let is_coming = |incoming: &IncomingSnapshot| {
-            self.is_receiving_answer(incoming.from, incoming.try_again_at)
+            // An older program queues its answer behind other messages.
+            self.links.index_senders.contains(incoming.from)
+                || self.reports.of(incoming.from).is_none()
+                    && self.is_receiving_answer(incoming.from, incoming.try_again_at)
         };
         let is_coming = self.restoring.incoming.as_ref().is_some_and(is_coming);
         let incoming = self.restoring.incoming.as_mut().filter(|incoming| incoming.slot > applied);

@@ -186,6 +186,12 @@ impl Chain {
         !self.passing.is_empty()
     }
 
+    /// The commit that a follower of an older program is told. It fetches all that a commit covers.
+    pub(super) fn commit_for_older(&self, node: u8, commit: Slot) -> Slot {
+        let first = self.passing.range(..=commit).find(|(_, value)| value.ahead.contains(&node));
+        first.map_or(commit, |(slot, _)| Slot(slot.0 - 1))
+    }
+
     /// The followers to which `slot` is on its way.
     pub(super) fn awaiting(&self, slot: Slot) -> NodeSet {
         self.passing.get(&slot).iter().flat_map(|value| value.ahead.iter().copied()).collect()
@@ -197,7 +203,10 @@ impl Paxos {
     pub(crate) fn poll_relayed(&mut self) -> Option<(Route, Message)> {
         let Role::Leader(leader) = &mut self.role else { return None };
         let (route, entries) = leader.chain.outgoing.pop_front()?;
-        Some((route, Message::Accept { ballot: leader.ballot, commit: leader.commit, entries }))
+        let older = route.iter().filter(|[to, _]| self.reports.of(*to).is_none());
+        let commit =
+            older.fold(leader.commit, |commit, [to, _]| leader.chain.commit_for_older(*to, commit));
+        Some((route, Message::Accept { ballot: leader.ballot, commit, entries }))
     }
 }
 

@@ -81,6 +81,11 @@ impl Flow {
         matches!(self.stage, Stage::Awaited { .. })
     }
 
+    /// True if nothing is done about it.
+    pub(super) fn is_plain(&self) -> bool {
+        self.stage == Stage::Free && !self.is_pressed
+    }
+
     /// True if it has lately seemed slower than the others.
     pub(super) const fn is_doubted(&self) -> bool {
         !self.doubt.is_zero()
@@ -133,7 +138,7 @@ impl Flow {
         }
         let is_slow = !look.is_fast && (look.is_too_far || !look.is_sending_fully);
         if is_slow && (self.is_awaited() || look.holds_up_values) {
-            self.doubt += passed;
+            self.doubt = (self.doubt + passed).min(look.election * (DOUBT_ELECTIONS + 1));
         } else {
             // A follower that is only a little too slow is awaited with pauses.
             let eased = if self.is_awaited() { passed } else { passed / 2 };

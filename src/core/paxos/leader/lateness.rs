@@ -75,7 +75,7 @@ impl Paxos {
         let peers = leader.peers.keys().copied();
         let catching_up = peers.filter(|node| self.reports.is_catching_up(*node)).collect();
         let cut_off = leader.chain.bypass_late(now, &leader.peers, catching_up, timing);
-        if leader.in_flight.bytes() > 0 || leader.chain.is_busy() {
+        if leader.in_flight.bytes() > 0 || leader.chain.is_busy() || leader.is_held_back() {
             leader.lateness.watch(now, timing);
         }
         let laggards = leader.laggards(now, timing).without(leader.lateness.late);

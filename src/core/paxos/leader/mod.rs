@@ -520,7 +520,7 @@ impl Paxos {
             return;
         }
         // On its return, these old values would come before the first one that needs it.
-        self.left_out = self.left_out.union(lost);
+        self.unserved = self.unserved.union(lost);
         let is_change = leader.grow_assignments() || !lost.is_empty() && leader.has_relieved();
         self.send_again(now, if is_change { Resend::Everything } else { Resend::Back(back) });
         self.send_again(now, Resend::Overdue);

@@ -165,7 +165,12 @@ impl Paxos {
         let is_telling = leader.tell_at.is_some_and(|at| at <= now);
         let mut is_waiting = false;
         let ready = &mut self.effects.ready;
+        let commit_for = |to: u8| match self.reports.of(to) {
+            Some(_) => commit,
+            None => leader.chain.commit_for_older(to, commit),
+        };
         for (to, peer) in leader.peers.iter_mut().filter(|(to, _)| **to != own) {
+            let commit = commit_for(*to);
             let is_heartbeat = asked.is_some_and(|asked| asked.contains(*to))
                 && peer.deliveries.before(commit) == commit;
             let is_untold = peer.is_able() && peer.told < commit && !is_heartbeat;
@@ -190,7 +195,7 @@ impl Paxos {
             let others = leader.peers.iter().filter(|(to, _)| **to != own && asked.contains(**to));
             ready.extend(others.map(|(to, peer)| {
                 // The follower fetches what this commit covers (rule 29).
-                let commit = peer.deliveries.before(commit);
+                let commit = peer.deliveries.before(commit_for(*to));
                 (*to, Message::Heartbeat { ballot, sequence, commit })
             }));
         }

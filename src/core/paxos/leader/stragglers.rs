@@ -5,7 +5,7 @@ use super::deliveries::Delivery;
 use super::flow::{Delay, Flow, Look};
 use super::{Leader, PeerState, Resend};
 use crate::paxos::assignment::relieved;
-use crate::paxos::{LinkReport, Paxos, Role};
+use crate::paxos::{LinkReport, Paxos, Role, is_near_rate};
 use crate::time::{Duration, Instant};
 use crate::types::{Code, NodeSet};
 
@@ -148,7 +148,7 @@ impl Paxos {
         if left.union(back).is_empty() {
             return;
         }
-        self.left_out = self.left_out.union(left);
+        self.unserved = self.unserved.union(left);
         for node in left.iter() {
             let what = "sends no values to a follower that is slower than the others";
             self.events.warn_sparingly(what, Some(node), || format!("n{node}; check its link"));
@@ -179,13 +179,20 @@ impl Paxos {
         let others_count = others.filter(|(_, other)| !other.is_low).count();
         let change = leader.configuration.change;
         let is_needed = change.is_some_and(|change| change.leaves.is_none_or(|id| id.0 != node));
+        let delay = leader.delay_of(peer, patience + election);
+        let holds_up_values = awaited.contains(node) && peer.is_able() && report.is_link_full;
+        // Nearly always there is nothing to judge, and the comparison takes all reports.
+        let is_plain = delay == Delay::Usual && !holds_up_values && !peer.is_too_far;
+        let is_judged = !is_needed && !(is_plain && peer.flow.is_plain());
+        let usual = if is_judged { self.reports.usual_intake(node) } else { Some(0) };
         Some(Look {
             report,
-            delay: leader.delay_of(peer, patience + election),
-            is_there: !peer.is_low && peer.silence < election / SILENT_PART,
+            delay,
+            // Among older programs, nothing would show that it is slow.
+            is_there: usual.is_some() && !peer.is_low && peer.silence < election / SILENT_PART,
             is_too_far: peer.is_too_far,
-            holds_up_values: awaited.contains(node) && peer.is_able() && report.is_link_full,
-            is_fast: is_needed || self.reports.is_fast(node, report.intake),
+            holds_up_values,
+            is_fast: is_near_rate(report.intake, usual.unwrap_or(0)),
             is_sending_fully: self.is_sending_fully,
             can_be_spared: others_count >= leader.rules().quorums().working as usize,
             election,

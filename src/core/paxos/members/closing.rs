@@ -8,8 +8,8 @@
 //! which on a full link may itself take longer.
 //!
 //! On a slow link, the reports of a newcomer are older than that. After a while it is therefore enough
-//! that it lacks few slots and fetches none. An older program tells only the first, and catches up while
-//! clients wait half of the time.
+//! that it lacks few slots and fetches none. An older program tells only the first, and catches up
+//! while clients wait half of the time.
 
 use super::roll_call::{Absentees, RollCall};
 use crate::config::{Change, Configuration};

@@ -157,9 +157,9 @@ impl Replica {
         if self.snapshots.is_repair_outstanding() { left.min(keys) } else { 0 }
     }
 
-    /// True during the repair after a peer's snapshot, unless only values beyond repair are left.
-    pub(super) const fn repairs_snapshot(&self) -> bool {
-        self.snapshots.skipped.is_some() && self.scrub.unrebuilt.count == 0
+    /// True if the last pass could not repair some values.
+    pub(super) const fn has_values_beyond_repair(&self) -> bool {
+        self.scrub.unrebuilt.count > 0
     }
 
     /// Visits the next values, as many as the rate allows.

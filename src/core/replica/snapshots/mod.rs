@@ -260,7 +260,7 @@ impl Replica {
             || (since >= SLOTS_MIN && snapshots.garbage_bytes >= self.garbage_max())
             || (since >= SLOTS_MIN && self.is_low && !snapshots.garbage.is_empty())
             || (since > 0 && self.is_low && snapshots.garbage_bytes > index_bytes);
-        // The first snapshot takes policy and members from the cluster file, and would outlive a wrong one.
+        // The first snapshot has the policy and members of the cluster file, which may be wrong.
         let is_confirmed = || snapshots.durable > Slot::ZERO || self.has_confirmed_settings(now);
         is_wanted && !self.paxos.is_serving_index(now) && is_confirmed()
     }
