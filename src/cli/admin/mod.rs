@@ -289,8 +289,8 @@ fn transfer(client: &mut Client, to: u8, timeout: Duration) -> Result<(), CliErr
             let now = now.map_or_else(|| "nobody".to_owned(), |node| NodeId(node).to_string());
             let seconds = timeout.as_secs();
             bail!(
-                "n{to} has not become the leader within {seconds} s (the leader is {now}): check \
-                 'distkv status', and try again"
+                "n{to} has not become the leader within {seconds} s (the leader is {now}): it \
+                 must answer and have caught up; check 'distkv status', and try again"
             );
         }
         std::thread::sleep(Duration::from_millis(50));

@@ -13,7 +13,7 @@ pub(super) fn sentence(node: NodeId, lag: &Lag) -> String {
         HumanBytes(lag.bytes)
     );
     let trend = match lag.gain {
-        None => ", and has just begun to catch up".to_owned(),
+        None => "; whether it gains is not known yet".to_owned(),
         Some(0) => ", and does not gain".to_owned(),
         Some(gain) => format!(
             ", and gains {gain} a second, so it needs about {}",

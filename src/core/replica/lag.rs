@@ -1,7 +1,8 @@
 //! Whether this node is behind, what it lacks, and whether it gains (rule 29).
 //!
 //! The node looks at itself four times a second. It is behind if it still lacks a slot that it had
-//! missed a second ago, or repairs its shards after a peer's snapshot.
+//! missed a second ago, or repairs its shards after a peer's snapshot. On a slow link, the heartbeats
+//! that tell what is missed come late themselves, so a slot that was chosen long ago counts too.
 
 use super::Replica;
 use crate::kv::Lag;
@@ -22,6 +23,7 @@ struct Look {
     intake: u64,
     output: u64,
     missed_until: Slot,
+    commit: Slot,
     lacking_values: u64,
     lacking_bytes: u64,
     is_behind: bool,
@@ -63,7 +65,10 @@ impl Replica {
         }
         let earlier = self.looks.before(now, SECOND + self.paxos.grace());
         let is_missing = earlier.is_some_and(|earlier| earlier.missed_until > self.state.applied());
-        let (missed_count, missed_bytes) = self.paxos.missed();
+        let long_ago = self.looks.before(now, OVERDUE + self.paxos.grace());
+        let overdue = long_ago.map_or(Slot::ZERO, |look| look.commit);
+        let missed_until = self.paxos.missed_until();
+        let (missed_count, missed_bytes) = self.paxos.missed(missed_until.max(overdue));
         // A value beyond repair would make this node seem to catch up for ever.
         let unrepaired = if self.has_values_beyond_repair() { 0 } else { self.unrepaired_count() };
         let mean_bytes = self.state.live_bytes() / self.state.key_count().max(1);
@@ -74,10 +79,12 @@ impl Replica {
             totals,
             intake,
             output,
-            missed_until: self.paxos.missed_until(),
+            missed_until,
+            commit: self.paxos.commit(),
             lacking_values: missed_count + unrepaired,
             lacking_bytes: missed_bytes.saturating_add(unrepaired * mean_bytes),
             is_behind: is_missing
+                || overdue > self.state.applied()
                 || self.snapshots.skipped.is_some() && !self.has_values_beyond_repair(),
         });
         while self.looks.0.pop_front_if(|look| now.since(look.at) > MEMORY).is_some() {}
@@ -108,12 +115,17 @@ impl Replica {
     #[must_use]
     pub fn lag(&self) -> Option<Lag> {
         let look = Some(self.looks.latest()).filter(|look| look.is_behind)?;
-        let (own, reports, intake) = (self.config.node.0, &self.paxos.reports, look.intake);
-        let is_slow = |usual: &u64| self.paxos.is_link_full() && !is_near_rate(intake, *usual);
+        let (own, reports, gain) = (self.config.node.0, &self.paxos.reports, self.looks.gain());
+        // One weak second says nothing about a link, and a member that gains seldom needs a better one.
+        let intake = self.looks.0.iter().map(|look| look.intake).max().unwrap_or(0);
+        let is_slow = |usual: &u64| {
+            let loses = gain == Some(0) && !is_near_rate(intake, *usual);
+            self.paxos.is_link_full() && (loses || intake < usual / 2)
+        };
         Some(Lag {
             values: look.lacking_values,
             bytes: look.lacking_bytes,
-            gain: self.looks.gain(),
+            gain,
             slow_link: reports.usual_intake(own).filter(is_slow).map(|usual| (intake, usual)),
         })
     }
@@ -125,5 +137,7 @@ fn per_second(count: u64, span: Duration) -> u64 {
 
 const SECOND: Duration = Duration::from_secs(1);
 const LOOK_INTERVAL: Duration = Duration::from_millis(250);
+/// No value that is sent to a member takes so much longer than to the quorum.
+const OVERDUE: Duration = Duration::from_secs(4);
 /// The gain is measured over so long.
 const MEMORY: Duration = Duration::from_secs(10);

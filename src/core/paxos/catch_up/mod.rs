@@ -181,9 +181,8 @@ impl Paxos {
         Some(came.map_or(self.catching_up.until, |(slot, _)| slot))
     }
 
-    /// The number of missed slots whose values are not here, and about their bytes.
-    pub(crate) fn missed(&self) -> (u64, u64) {
-        let until = self.missed_until();
+    /// The number of slots up to `until` whose values are not here, and about their bytes.
+    pub(crate) fn missed(&self, until: Slot) -> (u64, u64) {
         let held = self.acceptor.entries().iter().take_while(|(slot, _)| *slot <= until);
         let held_count = held.filter(|(_, entry)| entry.is_chosen).count() as u64;
         let count = until.0.saturating_sub(self.acceptor.applied.0 + held_count);

@@ -203,7 +203,7 @@ impl Paxos {
 
     /// Asks for a snapshot if that and the live values are less than the missed slots (rule 29).
     pub(crate) fn restore_if_shorter(&mut self, now: Instant) {
-        let (count, bytes) = self.missed();
+        let (count, bytes) = self.missed(self.missed_until());
         let is_shorter = self.reports.state_bytes().is_some_and(|state| state < bytes);
         let is_due = now >= self.restoring.rests_until && self.followed().is_some();
         if !is_shorter || !is_due || self.home(Epoch(0)).is_none() {

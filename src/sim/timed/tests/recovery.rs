@@ -227,6 +227,24 @@ fn a_node_is_added_under_full_load() {
     assert!(load.longest_stop(began) < Duration::from_secs(2), "{:?}", load.longest_stop(began));
 }
 
+#[test]
+fn a_member_whose_link_turns_slow_is_named_steadily_with_what_it_lacks() {
+    let setup =
+        Setup { rate_mbit: 8.0, value_bytes: 16 << 10, ..Setup::of("hybrid", WriteTo::Any) };
+    let mut load = Load::start(Setup { key_count: 1 << 20, ..setup });
+    let follower = load.follower();
+    load.run(SPAN / 2);
+    load.slow_down(follower, 0.125);
+    let before = load.chosen();
+    load.run(SPAN / 2);
+    for _ in 0..20 {
+        let [(node, lag)] = load.lags()[..] else { panic!("{:?}", load.lags()) };
+        let since = load.chosen().0 - before.0;
+        assert!(node == follower && lag.values > since / 8, "{lag:?} of {since}");
+        load.run(Duration::from_secs(1));
+    }
+}
+
 /// The puts a second while a follower has this share of the others' bandwidth, or none.
 fn rate_with_slow_follower(setup: Setup, share: f64) -> f64 {
     let mut load = Load::start(setup);
