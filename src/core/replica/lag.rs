@@ -65,8 +65,7 @@ impl Replica {
         }
         let earlier = self.looks.before(now, SECOND + self.paxos.grace());
         let is_missing = earlier.is_some_and(|earlier| earlier.missed_until > self.state.applied());
-        let long_ago = self.looks.before(now, OVERDUE + self.paxos.grace());
-        let overdue = long_ago.map_or(Slot::ZERO, |look| look.commit);
+        let overdue = self.looks.before(now, OVERDUE).map_or(Slot::ZERO, |look| look.commit);
         let missed_until = self.paxos.missed_until();
         let (missed_count, missed_bytes) = self.paxos.missed(missed_until.max(overdue));
         // A value beyond repair would make this node seem to catch up for ever.
@@ -137,7 +136,7 @@ fn per_second(count: u64, span: Duration) -> u64 {
 
 const SECOND: Duration = Duration::from_secs(1);
 const LOOK_INTERVAL: Duration = Duration::from_millis(250);
-/// No value that is sent to a member takes so much longer than to the quorum.
+/// A chosen slot is lacking after so long, even if its value is still on its way.
 const OVERDUE: Duration = Duration::from_secs(4);
 /// The gain is measured over so long.
 const MEMORY: Duration = Duration::from_secs(10);

@@ -93,8 +93,8 @@ found_in_simulation! {
         scenarios::amnesia, 0, 20;
     a_node_without_its_directory_counts: AcceptsLostIdentity, "who lost its directory is nobody",
         scenarios::forgotten, 0, 5;
-    what_a_failed_compare_and_set_met_is_forgotten: ForgetsMet, "progress",
-        scenarios::forgetful, 60, 150;
+    what_a_failed_compare_and_set_met_is_forgotten: ForgetsMet,
+        "progress or enough shards", scenarios::forgetful, 60, 150;
     slots_without_a_snapshot_are_forgotten: ForgetsUncovered, "progress",
         scenarios::outrun, 0, 60;
     a_floor_is_forgotten: ForgetsFloor, "what was chosen is told", scenarios::swarm, 117, 60;

@@ -14,7 +14,7 @@ use super::recall::Dispersed;
 use super::{Leader, PeerState, TIMEOUT_RESENDS, cut, place_of};
 use crate::config::policies::Pick;
 use crate::config::policies::delay_model::DelayModel;
-use crate::config::{Configuration, EpochConfig, InFlightLimit, NamedPolicy};
+use crate::config::{Configuration, EpochConfig, InFlightLimit, NamedPolicy, Seat};
 use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::acceptor::effects::Effect;
@@ -29,6 +29,22 @@ use crate::types::{
     Ballot, Bytes, Code, NODES_MAX, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
 };
 use std::collections::BTreeMap;
+use std::sync::Arc;
+
+impl Leader {
+    /// Lets no later slot be proposed if `meta` begins an epoch. Returns that epoch's members if they
+    /// are others, with the number of them that must also accept it.
+    fn raise_barrier(&mut self, meta: &ValueMeta) -> Option<(Arc<[Seat]>, u32)> {
+        let next = configuration(meta).filter(|next| next.rules.epoch > self.rules().epoch)?;
+        self.barrier = Some(meta.slot());
+        let also = (next.members != self.configuration.members)
+            .then(|| (next.members.clone(), next.rules.quorums().prepare));
+        if breaks(Mutant::EpochBeforeApplied) {
+            (self.barrier, self.configuration) = (None, next);
+        }
+        also
+    }
+}
 
 impl Paxos {
     /// Leads after phase 1, and proposes what may have been chosen again under the same value ids.
@@ -254,18 +270,7 @@ impl Paxos {
         let slot = meta.slot();
         assert_eq!(slot, leader.next_slot, "slots are proposed in order");
         leader.next_slot = slot.next();
-        let mut also = None;
-        if let Some(next) = configuration(&meta)
-            && next.rules.epoch > leader.rules().epoch
-        {
-            leader.barrier = Some(slot);
-            if next.members != leader.configuration.members {
-                also = Some((next.members.clone(), next.rules.quorums().prepare));
-            }
-            if breaks(Mutant::EpochBeforeApplied) {
-                (leader.barrier, leader.configuration) = (None, next);
-            }
-        }
+        let also = leader.raise_barrier(&meta);
         let relieved = leader.relieved(NodeSet::EMPTY, meta.code, c);
         let Leader { configuration, peers, ballot, delays, chain, in_flight, .. } = &mut **leader;
         let ballot = *ballot;

@@ -183,7 +183,7 @@ impl Paxos {
         let holds_up_values = awaited.contains(node) && peer.is_able() && report.is_link_full;
         // Nearly always there is nothing to judge, and the comparison takes all reports.
         let is_plain = delay == Delay::Usual && !holds_up_values && !peer.is_too_far;
-        let is_judged = !is_needed && !(is_plain && peer.flow.is_plain());
+        let is_judged = !(is_needed || is_plain && peer.flow.is_plain());
         let usual = if is_judged { self.reports.usual_intake(node) } else { Some(0) };
         Some(Look {
             report,

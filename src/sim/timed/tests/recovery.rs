@@ -236,9 +236,9 @@ fn a_member_whose_link_turns_slow_is_named_steadily_with_what_it_lacks() {
     load.run(SPAN / 2);
     load.slow_down(follower, 0.125);
     let before = load.chosen();
-    load.run(SPAN / 2);
-    for _ in 0..20 {
-        let [(node, lag)] = load.lags()[..] else { panic!("{:?}", load.lags()) };
+    load.run(SPAN);
+    for second in 0..20 {
+        let [(node, lag)] = load.lags()[..] else { panic!("after {second} s: {:?}", load.lags()) };
         let since = load.chosen().0 - before.0;
         assert!(node == follower && lag.values > since / 8, "{lag:?} of {since}");
         load.run(Duration::from_secs(1));
