@@ -36,6 +36,11 @@ impl Deliveries {
         first.map(|first| (chosen_at.since(first.proposed_at), self.bytes)).unwrap_or_default()
     }
 
+    /// True unless the first value comes from an entry node.
+    pub(super) fn is_from_leader(&self) -> bool {
+        self.open.front().is_none_or(|first| first.entry.is_none())
+    }
+
     /// The length of the first value; zero if there is none.
     pub(super) fn first_bytes(&self) -> usize {
         self.open.front().map_or(0, |first| first.payload_bytes)

@@ -169,6 +169,7 @@ impl Paxos {
         let (election, lingering) = (self.config.timing.election(), self.lingering());
         let round_trip = self.links.farthest(NodeSet::one(node)).unwrap_or_default().0;
         let patience = election + self.grace() + round_trip * 4;
+        let is_relayed = self.policy().is_relayed();
         let Role::Leader(leader) = &mut self.role else { return None };
         let (handed_over, rate) =
             (self.config.timing.resend(), report.intake / leader.peers.len() as u64);
@@ -179,7 +180,10 @@ impl Paxos {
         let others_count = others.filter(|(_, other)| !other.is_low).count();
         let change = leader.configuration.change;
         let is_needed = change.is_some_and(|change| change.leaves.is_none_or(|id| id.0 != node));
-        let delay = leader.delay_of(peer, patience + election);
+        // A chain passes a late follower over. Slowed for it, the others would never seem faster.
+        let is_chain = is_relayed && peer.deliveries.is_from_leader();
+        let most = if is_chain { Delay::Trailing } else { Delay::VeryLate };
+        let delay = leader.delay_of(peer, patience + election).min(most);
         let holds_up_values = awaited.contains(node) && peer.is_able() && report.is_link_full;
         // Nearly always there is nothing to judge, and the comparison takes all reports.
         let is_plain = delay == Delay::Usual && !holds_up_values && !peer.is_too_far;
