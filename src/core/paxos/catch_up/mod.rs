@@ -247,6 +247,6 @@ impl Paxos {
 /// A peer serves so many values at once, however long they are.
 const FIRST_FITTING: usize = 2 * VALUES_MIN;
 /// New values keep a little more than half of a link that they fill.
-const COPIED_SHARE: u8 = 43;
+const COPIED_SHARE: u8 = 41;
 /// A coded value takes k shards to fetch, and one to receive when it is new.
 const CODED_SHARE: u8 = 62;

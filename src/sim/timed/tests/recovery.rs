@@ -18,6 +18,7 @@ enum Disturbance {
     NewLeader,
     Replacement,
     Burst,
+    TwoRestarts,
 }
 
 const DISTURBANCES: [Disturbance; 6] = [
@@ -74,6 +75,10 @@ fn cases() -> Vec<(Setup, Disturbance)> {
             for (turn, disturbance) in DISTURBANCES.into_iter().enumerate() {
                 cases.push((setup(LOADS[(row + column + turn) % LOADS.len()]), disturbance));
             }
+            // RS-Paxos 3+2 takes no puts while two are away.
+            if policy != "rs-paxos" {
+                cases.push((setup(LOADS[2 + 2 * column]), Disturbance::TwoRestarts));
+            }
             if code.0 + code.1 == 5 && ["chain", "hybrid"].contains(&policy) && column == 1 {
                 cases.push((setup((200.0, 64 << 10, 1000)), Disturbance::Restart));
             }
@@ -85,8 +90,10 @@ fn cases() -> Vec<(Setup, Disturbance)> {
 /// Disturbs the cluster for the time of an outage, and ends the disturbance.
 fn disturb(load: &mut Load, disturbance: Disturbance) {
     let (leader, follower) = (load.cluster.leader().unwrap(), load.follower());
+    let two = load.two_followers();
     match disturbance {
         Disturbance::Restart | Disturbance::Replacement => load.cluster.kill(follower),
+        Disturbance::TwoRestarts => two.into_iter().for_each(|node| load.cluster.kill(node)),
         Disturbance::NewLeader => load.cluster.kill(leader),
         Disturbance::Pause => load.cluster.pause(follower),
         Disturbance::SlowLink => load.slow_down(follower, 0.1),
@@ -95,6 +102,9 @@ fn disturb(load: &mut Load, disturbance: Disturbance) {
     load.run(OUTAGE);
     match disturbance {
         Disturbance::Restart => load.cluster.restart(follower).unwrap(),
+        Disturbance::TwoRestarts => {
+            two.into_iter().for_each(|node| load.cluster.restart(node).unwrap());
+        }
         Disturbance::NewLeader => load.cluster.restart(leader).unwrap(),
         Disturbance::Pause => load.cluster.resume(),
         Disturbance::SlowLink => load.slow_down(follower, 1.0),
@@ -214,6 +224,22 @@ fn a_member_that_is_behind_takes_no_puts_gets_no_value_twice_and_says_that_it_ga
     let needed = (load.chosen().0 - before.0) << 16;
     let received = load.cluster.usage(follower).unwrap().transport.bytes_received;
     assert!(load.is_level() && received < needed + needed / 8, "{received} for {needed}");
+}
+
+#[test]
+fn two_members_that_return_together_leave_the_leaders_link_to_the_clients() {
+    let setup =
+        Setup { rate_mbit: 8.0, value_bytes: 16 << 10, ..Setup::of("hybrid", WriteTo::Leader) };
+    let mut load = Load::start(Setup { key_count: 1 << 20, ..setup });
+    load.run(SPAN / 2);
+    disturb(&mut load, Disturbance::TwoRestarts);
+    let outage = load.rate_over(SPAN);
+    for turn in 0..12 {
+        load.run(SPAN / 5);
+        let rate = load.rate_over(SPAN / 5);
+        assert!(rate >= 0.5 * outage, "{rate} in turn {turn}, and {outage} in the outage");
+    }
+    assert!(load.is_level(), "{:?}", load.lags());
 }
 
 #[test]

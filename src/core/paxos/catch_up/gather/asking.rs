@@ -110,7 +110,16 @@ impl Paxos {
         order.sort_by_key(|id| (silent.contains(*id), is_spared(*id)));
         let is_left = |id: &&u8| !gather.asked.contains(**id) && !dead.contains(**id);
         let left = order.iter().filter(is_left).filter(|id| !silent.contains(**id)).count();
-        let is_all = is_everybody || left < missing || may_stand_in;
+        // If too few followers are level, the value was probably chosen while several were away, and
+        // each holds more shards. Otherwise the leader would have to send some of every value.
+        let is_level = |id: &&u8| !is_spared(**id) && !self.reports.is_catching_up(**id);
+        let level = order.iter().filter(is_level).filter(|id| !silent.contains(**id)).count();
+        let is_missed = can_wait && !gather.is_for_applied();
+        let asks_one = is_missed && gather.asked.is_empty() && (1..missing).contains(&level);
+        let is_all = is_everybody || asks_one || left < missing || may_stand_in;
+        if asks_one && !is_everybody {
+            missing = 1;
+        }
         gather.may_have_surplus |= !is_all;
         if left == 0 && !is_everybody && !gather.has_asked_givers {
             // No other peer answers. Those that sent one shard may hold more, and are asked once;

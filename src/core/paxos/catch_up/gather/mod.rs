@@ -300,8 +300,13 @@ impl Paxos {
             self.start_restore(now, from, floor.min(applied).max(next));
         }
         for slot in missing {
-            if self.gathers.get(*slot).is_some() {
+            let Some(gather) = self.gathers.get(*slot) else { continue };
+            if gather.wants_payload {
                 self.ask(now, *slot, false);
+            } else {
+                // No client waits, so the shards that other peers still owe are not asked for twice.
+                let owed = gather.unanswered().without(self.silent).count();
+                self.ask_beside(now, *slot, false, owed as usize);
             }
         }
         self.catch_up(now);

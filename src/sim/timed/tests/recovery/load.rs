@@ -182,6 +182,12 @@ impl Load {
         NodeId((self.cluster.leader().unwrap().0 + 2) % (self.setup.code.0 + self.setup.code.1))
     }
 
+    /// [`Self::follower`], and the one after it.
+    pub fn two_followers(&self) -> [NodeId; 2] {
+        let first = self.follower();
+        [first, NodeId((first.0 + 1) % (self.setup.code.0 + self.setup.code.1))]
+    }
+
     /// Leaves `node` this share of the others' bandwidth.
     pub fn slow_down(&mut self, node: NodeId, share: f64) {
         let mut shares = vec![1.0; self.cluster.nodes.len()];
