@@ -8,7 +8,7 @@ use crate::kv::{Command, Execution, GIVEN_UP, Outcome, Refusal, Request};
 use crate::paxos::{DispersalId, DispersalMessage, Ending, Feature};
 use crate::time::Instant;
 use crate::transport::MessageId;
-use crate::types::{Bytes, Content, NODES_MAX, NodeId, NodeSet, Reader, ValueMeta, Writer};
+use crate::types::{Bytes, Content, Epoch, NODES_MAX, NodeId, NodeSet, Reader, ValueMeta, Writer};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
@@ -31,6 +31,8 @@ pub(in crate::replica) struct Entry {
 #[derive(Debug)]
 struct Taken {
     caller: Caller,
+    /// The epoch by which it was coded.
+    epoch: Epoch,
     /// The messages with its shards, and their receivers.
     sent: Vec<(u8, SocketAddr, MessageId)>,
 }
@@ -59,7 +61,8 @@ impl Replica {
         self.entry.taken_count += 1;
         let number = self.greetings.life.wrapping_add(self.entry.taken_count);
         let id = DispersalId { request: name, entry: self.config.node.0, number };
-        self.entry.taken.insert(name, Taken { caller, sent: Vec::new() });
+        let epoch = self.paxos.epoch().epoch;
+        self.entry.taken.insert(name, Taken { caller, epoch, sent: Vec::new() });
         self.writes.proposed_bytes += payload.len();
         self.paxos.disperse(now, (id, caller.address), (command.encode(), &payload), reached);
     }
@@ -112,7 +115,7 @@ impl Replica {
     /// Answers the clients whose puts have ended otherwise, and makes sure that a look follows.
     pub(in crate::replica) fn advance_entry(&mut self, now: Instant) {
         while let Some((id, ending)) = self.paxos.poll_ended() {
-            let Some(Taken { caller, sent }) = self.entry.taken.remove(&id.request) else {
+            let Some(Taken { caller, epoch, sent }) = self.entry.taken.remove(&id.request) else {
                 continue;
             };
             self.entry.returned_count += 1;
@@ -121,6 +124,11 @@ impl Replica {
                 self.transport.cancel(address, message);
             }
             match ending {
+                // A new epoch declines the puts of all entry nodes at once, which would fill the
+                // leader's link. Here they need only be coded anew.
+                Ending::Declined if epoch != self.paxos.epoch().epoch => {
+                    self.refuse(now, caller, Refusal::Busy);
+                }
                 Ending::Declined => self.refer_to_leader(now, caller),
                 Ending::GivenUp => {
                     let outcome = Outcome::Controlled { answer: Bytes::from_static(GIVEN_UP) };
