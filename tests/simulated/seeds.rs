@@ -138,6 +138,12 @@ fn the_shortest_segments_give_back_their_unused_ends() {
     pass_scenario(include_str!("scenarios/short_segments_at_rest.toml"));
 }
 
+#[test]
+fn the_last_follower_of_a_chain_fetches_a_value_that_was_lost_on_its_way() {
+    // It fails if the leader waits without a bound for a last follower that catches up.
+    pass_scenario(include_str!("scenarios/value_lost_at_the_end_of_a_chain.toml"));
+}
+
 fn pass_scenario(text: &str) {
     let file = ScenarioFile::from_toml(text).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run_scenario(file.scenario, file.seed, Plant::None, None);
