@@ -51,7 +51,7 @@ pub fn draw_as(files: &[PathBuf], out: &Path, wanted: &Wanted) -> Result<Drawn, 
         data.axes.truncate(1);
         data.origin.durability.clear();
     }
-    let theme = wanted.theme(&figures);
+    let theme = wanted.theme(&figures, &[]);
     figure::write_all(&figures, out, &theme)?;
     let mut text = summary::sentences(&figures);
     text.extend(theme.lacking_letters(&figures).map(|line| line + "\n"));

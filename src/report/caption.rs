@@ -8,7 +8,7 @@ use super::data::{
 };
 use super::metric::{Metric, Unit};
 use super::remarks::{BEHIND, BEYOND_BOUND, NOT_JUDGED, NOT_STARTED};
-use super::stats::{Estimate, RANGE_BELOW, TRIALS_MIN};
+use super::stats::{RANGE_BELOW, TRIALS_MIN};
 use distkv_experiment::Parameter;
 use distkv_experiment::conditions::is_distortion;
 use distkv_experiment::figure_spec::PERCENTILE;
@@ -36,19 +36,9 @@ pub fn y_words(data: &FigureData) -> (String, Unit) {
     (given.unwrap_or(what), unit)
 }
 
-/// The name of the baseline, without the list of what it is at each place.
 pub(crate) fn baseline(data: &FigureData) -> &str {
-    let whole = data.baseline.as_deref().unwrap_or("the baseline");
-    whole.split(NAMELY).next().unwrap_or(whole)
+    data.baseline.as_deref().unwrap_or("the baseline")
 }
-
-/// True if the rivals of the figure have baselines of different sizes.
-pub(crate) fn has_several_baselines(data: &FigureData) -> bool {
-    data.baseline.as_deref().is_some_and(|whole| whole != baseline(data))
-}
-
-/// It begins the list of baselines.
-pub(crate) const NAMELY: &str = " (namely ";
 
 /// Words with their unit in brackets. The units `B/B` and `x` are left out: the words imply them.
 pub fn with_unit(what: &str, unit: Unit) -> String {
@@ -75,6 +65,12 @@ const LARGER_UNITS: [(Unit, f64, &str); 5] = [
 /// The whole method of a figure, for the report: the set-up, the statistics, remarks on the trials, and
 /// the footnote.
 pub fn note(data: &FigureData) -> String {
+    let parts = [method(data), footnote(data)];
+    Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("; ")
+}
+
+/// The [`note`] without the footnote.
+pub(crate) fn method(data: &FigureData) -> String {
     let origin = &data.origin;
     let mut parts = vec![data.set_up().join(", ")];
     if !origin.durability.is_empty() {
@@ -104,15 +100,13 @@ pub fn note(data: &FigureData) -> String {
     if origin.builds > 1 {
         parts.push(format!("trials of {} builds, ratios within one", origin.builds));
     }
-    parts.push(footnote(data));
     parts.retain(|part| !part.is_empty());
     parts.join("; ")
 }
 
 /// The set-up in one sentence for a caption, without the settings that only tune the trials.
 pub(crate) fn set_up(data: &FigureData) -> String {
-    let common = &data.axes[data.axes.len() - data.set_up().len()..];
-    let main = common.iter().filter(|axis| !TUNING.contains(&axis.key.as_str()));
+    let main = data.common().filter(|axis| !TUNING.contains(&axis.key.as_str()));
     let main = Vec::from_iter(main.filter_map(|axis| Some(axis.values.first()?.0.as_str())));
     // So is the only place on x.
     let x = data.axes.first().filter(|x| x.values.len() == 1);
@@ -186,9 +180,10 @@ pub(crate) fn footnote(data: &FigureData) -> String {
     if matches!(inner.plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
         parts.push("in brackets: the 95 % CI holds 1".to_owned());
     }
-    let changing =
-        data.baseline.as_ref().filter(|name| data.adjusted.ratio && name.contains(NAMELY));
-    parts.extend(changing.map(|name| format!("baseline: {name}")));
+    if data.adjusted.ratio && !data.baseline_sizes().is_empty() {
+        let each = data.baseline_sizes().iter().map(|(name, nodes)| format!("{nodes} for {name}"));
+        parts.push(format!("nodes of the baseline: {}", Vec::from_iter(each).join(", ")));
+    }
     if let (Some([from, to]), Plot::Points(Points { as_bars: true, .. })) =
         (data.adjusted.y.range, &inner.plot)
         && (from > 0.0 || all.iter().any(|point| point.y.value() > to))
@@ -268,31 +263,15 @@ pub(crate) fn trials_text(count: usize) -> String {
 
 /// What the figure shows, from the data alone.
 pub fn sentence(data: &FigureData) -> String {
-    crate::sentences::answer(data)
+    crate::sentences::finding(data)
 }
 
 /// An amount with its unit, or with a larger one.
 pub(crate) fn amount_text(amount: f64, unit: Unit) -> String {
-    let (factor, unit) = scaled(unit, amount);
-    format!("{}{unit}", number_text(amount / factor))
-}
-
-/// The factor and the text of the unit in which `amount` is shown.
-fn scaled(unit: Unit, amount: f64) -> (f64, String) {
     match larger_unit(unit, amount) {
-        Some((factor, larger)) => (factor, format!(" {larger}")),
-        None if matches!(unit, Unit::Share | Unit::Count) => (1.0, String::new()),
-        None => (1.0, format!(" {unit}")),
-    }
-}
-
-pub(crate) fn estimate_text(estimate: &Estimate, unit: Unit) -> String {
-    let (factor, unit) = scaled(unit, estimate.value());
-    let text = |amount: f64| number_text(amount / factor);
-    let median = text(estimate.value());
-    match (estimate.low, estimate.high) {
-        (Some(low), Some(high)) => format!("{median}{unit} ({}-{})", text(low), text(high)),
-        (Some(_) | None, _) => format!("{median}{unit} ({})", trials_text(estimate.trials)),
+        Some((factor, larger)) => format!("{} {larger}", number_text(amount / factor)),
+        None if matches!(unit, Unit::Share | Unit::Count) => number_text(amount),
+        None => format!("{} {unit}", number_text(amount)),
     }
 }
 
@@ -326,13 +305,12 @@ mod tests {
 
     #[test]
     fn large_amounts_have_the_units_of_axes() {
-        for (median, unit, text) in [
-            (178_442_240.0, Unit::Bytes, "178 MB (89.2-357)"),
-            (1400.0, Unit::Bytes, "1400 B (700-2800)"),
-            (2500.0, Unit::Microseconds, "2.50 ms (1.25-5.00)"),
+        for (amount, unit, text) in [
+            (178_442_240.0, Unit::Bytes, "178 MB"),
+            (1400.0, Unit::Bytes, "1400 B"),
+            (2500.0, Unit::Microseconds, "2.50 ms"),
         ] {
-            let (low, high) = (Some(median / 2.0), Some(median * 2.0));
-            assert_eq!(estimate_text(&Estimate { median, low, high, trials: 3 }, unit), text);
+            assert_eq!(amount_text(amount, unit), text);
         }
     }
 }

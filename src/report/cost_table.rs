@@ -1,25 +1,16 @@
 //! The costs at an experiment's points, with the money relative to the baseline.
 
 use super::baseline::{self, Found};
-use super::caption::number_text;
 use super::cost::{Cost, Prices};
 use super::data::ratio_text;
-use super::markdown::text;
 use super::paired::stand_together;
 use super::result::TrialResult;
 use super::stats::Estimate;
+use super::table::{Field, Table};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::Experiment;
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The costs of operations as texts, a row for each point.
-pub(super) struct CostTable {
-    pub headings: [String; COLUMNS],
-    pub rows: Vec<[String; COLUMNS]>,
-}
-
-const COLUMNS: usize = 7;
 
 /// Trials of one configuration, by repeat.
 struct Point<'a> {
@@ -27,29 +18,12 @@ struct Point<'a> {
     trials: BTreeMap<u32, (&'a TrialResult, Cost)>,
 }
 
-/// The table in Markdown; empty if no point can be compared with the baseline.
-pub(super) fn markdown(
-    experiment: &Experiment,
-    results: &[TrialResult],
-    prices: &Prices,
-) -> String {
-    let Some(CostTable { headings, rows }) = of(experiment, results, prices) else {
-        return String::new();
-    };
-    let line = |cells: &[String; COLUMNS]| {
-        format!("| {} |\n", cells.each_ref().map(|cell| text(cell)).join(" | "))
-    };
-    let rule = headings.each_ref().map(|_| "---".to_owned());
-    let lines: String = [&headings, &rule].into_iter().chain(&rows).map(line).collect();
-    format!("An operation takes, on all nodes together:\n\n{lines}\n")
-}
-
 /// The cost of an operation at every point; None if no point can be compared with the baseline.
 pub(super) fn of(
     experiment: &Experiment,
     results: &[TrialResult],
     prices: &Prices,
-) -> Option<CostTable> {
+) -> Option<Table> {
     let baseline = experiment.baseline.as_deref()?;
     let points = points(experiment, results);
     let varying = varying(&points);
@@ -71,7 +45,7 @@ pub(super) fn of(
     let row = |point: &Point<'_>| {
         let costs: Vec<Cost> = point.trials.values().map(|trial| trial.1).collect();
         let cost = Cost::median(&costs)?;
-        let shown = |number: Option<f64>| number_text(number.unwrap_or(f64::NAN));
+        let shown = |number: Option<f64>| Field::Number(number.unwrap_or(f64::NAN));
         let named = varying.iter().filter_map(|key| Some((key, point.parameters.get(*key)?)));
         // The policy of another store is its name.
         let named = named.filter(|(key, _)| !["command", "needs", "store"].contains(key));
@@ -80,13 +54,13 @@ pub(super) fn of(
             Some(ratio) => ratio_text(&ratio),
             None => "unknown".to_owned(),
         });
-        Some([
-            named.collect::<Vec<_>>().join(", "),
-            number_text(cost.cpu_us),
-            number_text(cost.written_bytes),
+        Some(vec![
+            Field::Text(named.collect::<Vec<_>>().join(", ")),
+            Field::Number(cost.cpu_us),
+            Field::Number(cost.written_bytes),
             shown(cost.sent_bytes),
             shown(prices.of_million(&cost)),
-            ratio.unwrap_or_else(|| "-".to_owned()),
+            ratio.map_or(Field::Empty, Field::Text),
             shown(prices.of_month(&cost)),
         ])
     };
@@ -100,7 +74,7 @@ pub(super) fn of(
         format!("over {baseline}"),
         format!("{currency} a month for a GB"),
     ];
-    Some(CostTable { headings, rows: points.iter().filter_map(row).collect() })
+    Some(Table::for_people(headings.iter().map(String::as_str), points.iter().filter_map(row)))
 }
 
 fn points<'a>(experiment: &Experiment, results: &'a [TrialResult]) -> Vec<Point<'a>> {
@@ -167,14 +141,14 @@ mod tests {
         }
         results.push(trial_of(0, "craft", 9000));
         let prices = Prices { cpu_hour: 0.0, ..Prices::built_in().unwrap() };
-        let text = markdown(experiment, &results, &prices);
+        let text = of(experiment, &results, &prices).unwrap().markdown();
         let row = |what: &str| text.lines().find(|line| line.contains(what)).unwrap().to_owned();
         // Coding sends five thirds of a value instead of five values.
         let coded = row("policy craft, value_bytes 1000 |");
         assert!(coded.contains("| 0.33x (0.33-0.33) |"), "{text}");
         assert!(row("policy replicate").contains(" | - | "), "{text}");
         assert!(row("value_bytes 9000 |").contains(" | - | "), "{text}");
-        assert_eq!(markdown(experiment, &results[6..], &prices), "", "nothing is compared");
+        assert_eq!(of(experiment, &results[6..], &prices), None, "nothing is compared");
     }
 
     #[test]
@@ -190,7 +164,7 @@ mod tests {
                 .map(|trial| sample(id, trial.repeat, trial.config, 900))
                 .collect();
             let table = super::of(&experiment, &results, &prices).unwrap();
-            let compared = table.rows.iter().filter(|row| row[5].contains("x ("));
+            let compared = table.rows.iter().filter(|row| row[5].text().contains("x ("));
             assert_eq!(compared.count() + baselines, table.rows.len(), "{id}: {:?}", table.rows);
         }
     }

@@ -37,7 +37,7 @@ pub fn draw_all(
     dir: &Path,
 ) -> Result<Vec<FigureData>, FigureError> {
     let drawn = data_of(experiments, results)?;
-    write_all(&drawn, dir, &Theme::of(&drawn))?;
+    write_all(&drawn, dir, &Theme::of(&drawn, experiments))?;
     Ok(drawn)
 }
 

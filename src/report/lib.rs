@@ -6,8 +6,8 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 
 pub mod across;
-mod agreement;
 pub mod answer;
+mod answers;
 mod baseline;
 pub mod benchmarks;
 pub mod bound;
@@ -32,8 +32,10 @@ pub mod page;
 pub mod paired;
 mod panels;
 pub mod paper;
+mod predictions;
 mod published;
 pub mod reproduced;
+mod results_json;
 mod sentences;
 mod sequential;
 pub mod summary;

@@ -2,7 +2,7 @@
 //! file with its own metric and trials.
 
 use crate::choices::durability;
-use crate::data::{Facet, FigureData, Plot, Points, Row};
+use crate::data::{CALCULATED, Facet, FigureData, Plot, Points, Row};
 use crate::metric::Metric;
 use crate::stats::Estimate;
 use distkv_experiment::figure_spec::FigureSpec;
@@ -44,9 +44,8 @@ pub(crate) fn figure(
         facets.push(Facet { value: panel.column.as_str().into(), name: panel.name.clone(), data });
     }
     let mut whole = FigureData::of_facets(spec, facets)?;
-    let units =
-        Vec::from_iter(crate::caption::panels(&whole).iter().map(|one| one.metric.unit_kind()));
-    whole.adjusted.own_y |= units.iter().any(|unit| *unit != units[0]);
+    // On a common axis, one panel with a wide range would flatten the others.
+    whole.adjusted.own_y = true;
     whole.adjusted.facet = Some(QUANTITY.to_owned());
     Some(whole)
 }
@@ -70,7 +69,7 @@ fn calculate(data: &mut FigureData, what: Calculated, rows: &[&Row<'_>]) -> Opti
             })?;
             let median = number(row.result.trial.parameters())?;
             point.y = Estimate { median, low: None, high: None, ..point.y };
-            (point.hollow, point.notes) = (false, vec!["calculated"]);
+            (point.hollow, point.notes) = (false, vec![CALCULATED]);
         }
     }
     bounds.clear();

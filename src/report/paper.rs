@@ -41,7 +41,7 @@ pub enum PaperError {
 /// # Errors
 /// [`PaperError`].
 pub fn write(run: &Path, figures: &[FigureData]) -> Result<PathBuf, PaperError> {
-    Ok(write_themed(run, figures, &draw::Theme::of(figures), true)?.0)
+    Ok(write_themed(run, figures, &draw::Theme::of(figures, &[]), true)?.0)
 }
 
 /// Like [`write()`], but leaves `main.tex` as it is. Also returns the figures written.
@@ -52,7 +52,7 @@ pub fn write_figures(
     run: &Path,
     figures: &[FigureData],
 ) -> Result<(PathBuf, Vec<FigureData>), PaperError> {
-    write_themed(run, figures, &draw::Theme::of(figures), false)
+    write_themed(run, figures, &draw::Theme::of(figures, &[]), false)
 }
 
 pub(crate) fn write_themed(

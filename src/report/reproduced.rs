@@ -3,12 +3,15 @@
 //! Claims are ratios within a run, so they carry over to other machines far better than the absolute
 //! numbers that [`crate::compare`] looks at.
 
+use crate::answer::outcome_of;
 use crate::baseline::ParameterValues;
-use crate::caption::number_text;
 use crate::claims::{Decided, Verdict};
 use crate::folder::{FolderError, RunFolder};
 use crate::paired::PAIRS_MIN;
+use crate::predictions;
 use crate::result::TrialResult;
+use crate::sentences::listed;
+use crate::table::{Field, Table};
 use distkv_store::system::quoting::{one_line, shell_word};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,6 +48,9 @@ pub struct Reproduction {
     pub second: Option<Decided>,
     /// What differs between the set-ups of the two runs, such as `links: egress, then duplex`.
     pub differences: Vec<String>,
+    /// The names of what differs.
+    #[serde(skip)]
+    differing: BTreeSet<String>,
 }
 
 #[derive(Deserialize)]
@@ -70,8 +76,8 @@ pub fn claims(
         let second = second.iter().map(|one| &one.decided).find(is_same).cloned();
         let agreement = agreement(&first, second.as_ref(), tolerance);
         let [one, other] = set_ups.each_ref().map(|all| all.get(&first.id).into_iter().flatten());
-        let differences =
-            BTreeSet::from_iter(one.zip(other).flat_map(differences)).into_iter().collect();
+        let all = BTreeSet::from_iter(one.zip(other).flat_map(differences));
+        let (differing, differences) = all.into_iter().unzip();
         Reproduction {
             name: name.unwrap_or(first.id.clone()),
             agreement,
@@ -79,6 +85,7 @@ pub fn claims(
             first,
             second,
             differences,
+            differing,
         }
     };
     let is_claim = |one: &NamedClaim| !one.decided.check && one.decided.ratio.is_some();
@@ -102,11 +109,14 @@ fn set_ups(run: &Path) -> BTreeMap<String, Vec<ParameterValues>> {
         .collect()
 }
 
+/// The name of each thing that differs, and a text with both its values.
 fn differences<'a>(
     (one, other): (&'a ParameterValues, &'a ParameterValues),
-) -> impl Iterator<Item = String> {
+) -> impl Iterator<Item = (String, String)> {
     let differing = one.iter().filter(|(key, value)| other[*key] != **value);
-    differing.map(|(key, value)| format!("{key}: {value}, then {}", other[key]).replace('"', ""))
+    differing.map(|(key, value)| {
+        (key.clone(), format!("{key}: {value}, then {}", other[key]).replace('"', ""))
+    })
 }
 
 fn read(run: &Path) -> Result<Vec<NamedClaim>, FolderError> {
@@ -156,23 +166,23 @@ impl Agreement {
 
 /// Returns a table for the terminal, which ends with the tolerance and a tally.
 pub fn table(rows: &[Reproduction]) -> String {
-    let line = |[first, second, result, claim]: [&str; 4]| {
-        format!("{first:>7} {second:>7}  {result:15} {claim}\n")
+    let side = |decided: Option<&Decided>| {
+        let verdict = |one: &Decided| predictions::Verdict::from(outcome_of(one.verdict)).word();
+        let ratio = decided.and_then(|one| one.ratio).map_or(Field::Empty, Field::Number);
+        [ratio, decided.map_or(Field::Empty, |one| Field::plain(verdict(one)))]
     };
-    let mut text = line(["first", "second", "result", "claim"]);
-    for row in rows {
-        let ratios = [row.first.ratio, row.second.as_ref().and_then(|second| second.ratio)];
-        let [first, second] = ratios.map(|ratio| ratio.map_or("-".to_owned(), number_text));
-        let claim = one_line(&format!("{} ({})", row.name, row.first.threshold));
-        text += &line([&first, &second, row.agreement.words(), &claim]);
-    }
-    let mut differing: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for row in rows {
-        row.differences.iter().for_each(|what| differing.entry(what).or_default().push(&row.name));
-    }
-    for (what, names) in differing {
-        text +=
-            &(one_line(&format!("The set-ups differ in {what} ({}).", names.join(", "))) + "\n");
+    let fields = |row: &Reproduction| {
+        let claim = Field::Text(format!("{} ({})", row.name, row.first.threshold));
+        let rest = [Field::plain(row.agreement.words()), claim];
+        [side(Some(&row.first)), side(row.second.as_ref()), rest].concat()
+    };
+    let headings = ["first", "verdict", "second", "verdict", "result", "claim"];
+    let mut text = Table::for_people(headings, rows.iter().map(fields)).plain();
+    let keys = BTreeSet::from_iter(rows.iter().flat_map(|row| &row.differing));
+    if !keys.is_empty() {
+        let keys = listed(&Vec::from_iter(keys));
+        text += &one_line(&format!("The set-ups differ in {keys}; --json has the values."));
+        text += "\n";
     }
     let mut all = Vec::from_iter(rows.iter().map(|row| row.agreement));
     all.sort_unstable();

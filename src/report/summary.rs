@@ -1,7 +1,7 @@
-//! The summary at the end of a run: a table per experiment in Markdown, and a short text for the
-//! terminal.
+//! `summary.md`, which has the answers of a run with their methods, and the warnings about its trials.
 
-use super::caption::{doubt, label, note};
+use super::answers::{Answered, Sources};
+use super::caption::{baseline, doubt, label, note};
 use super::cost::Prices;
 use super::data::{FigureData, ratio_text};
 use super::markdown::text as escaped;
@@ -10,7 +10,9 @@ use super::remarks::{
     BEYOND_BOUND, STOLEN, VIOLATION, distortions, remarks, unlike_trace, violation,
 };
 use super::result::TrialResult;
-use super::{cost_table, findings, model_error, noise_floor, sentences};
+use super::sentences::{Said, finding};
+use super::table::{Field, Table};
+use super::{cost_table, findings, model_error, noise_floor, predictions};
 use distkv_bench::Phase;
 use distkv_experiment::spec::Experiment;
 use std::collections::BTreeMap;
@@ -34,23 +36,39 @@ pub fn priced(
     set_aside: &[TrialResult],
     prices: Option<&Prices>,
 ) -> String {
-    listed(experiments, &findings::list(figures), figures, results, set_aside, prices)
+    let (catalogue, usual) = (&findings::built_in_catalogue(), Prices::built_in());
+    let Some(known) = prices.or(usual.as_ref().ok()) else { return String::new() };
+    let sources = Sources { experiments, catalogue, results, prices: known, predictions: &[] };
+    let answers = Answered::all(sources, &Vec::from_iter(figures));
+    of_answers(&answers, results, set_aside, prices)
 }
 
-/// Same as [`priced`], beginning with these `answers`.
-pub(crate) fn listed(
-    experiments: &[Experiment],
-    answers: &str,
-    figures: &[FigureData],
+/// Same as [`priced`], for these `answers`.
+pub(crate) fn of_answers(
+    answers: &[Answered<'_>],
     results: &[TrialResult],
     set_aside: &[TrialResult],
     prices: Option<&Prices>,
 ) -> String {
-    let mut text = "# Results\n\n".to_owned();
-    for line in answers.lines() {
-        let indent = if line.starts_with(' ') { "  " } else { "" };
-        let _ = writeln!(text, "{indent}- {}", escaped(line.trim_start()));
+    let mut text = "# Results\n".to_owned();
+    text.extend(warnings(results).lines().map(|line| escaped(line) + "\n"));
+    for answer in answers {
+        let Said { sentences, table, notes } = &answer.said;
+        let _ = writeln!(
+            text,
+            "\n## {}\n\n{}",
+            escaped(&answer.question),
+            escaped(&sentences.join(" "))
+        );
+        text.extend(table.iter().map(|table| format!("\n{}", table.markdown())));
+        text.extend((!notes.is_empty()).then(|| format!("\n{}\n", escaped(&notes.join(" ")))));
+        let _ = writeln!(
+            text,
+            "\n<details><summary>Figures, method and predictions</summary>\n\n{}\n</details>",
+            method(answer, results, set_aside, prices)
+        );
     }
+    text.push_str("\n## About the numbers\n");
     text.push_str("\nNumbers are geometric means over trials, with 95 % intervals in brackets.");
     let is_shared = |one: &TrialResult| one.provenance.shared_machine;
     text.push_str(if results.is_empty() || results.iter().any(is_shared) {
@@ -62,69 +80,64 @@ pub(crate) fn listed(
     if simulated > 0 {
         let _ = writeln!(text, "{simulated} of {} trials were simulated.", results.len());
     }
-    text.extend(warnings(results).lines().map(|line| escaped(line) + "\n"));
     text.push_str(&histories(results));
     text.push_str(&noise_floor::paragraph(results));
     text.push_str(&model_error::paragraph(results));
     if let Some(prices) = prices {
         let _ = writeln!(text, "\nPrices: {}.", escaped(&prices.source));
     }
-    for experiment in experiments {
-        let drawn = || {
-            let is_ours = |data: &&FigureData| experiment.figures.iter().any(|f| f.id == data.id);
-            figures.iter().filter(is_ours)
-        };
-        if drawn().next().is_none() {
-            continue;
+    text
+}
+
+/// All that stands behind an answer: its figures, trials, predictions, ratios and costs.
+fn method(
+    answer: &Answered<'_>,
+    results: &[TrialResult],
+    set_aside: &[TrialResult],
+    prices: Option<&Prices>,
+) -> String {
+    let (experiment, mut text) = (answer.experiment, String::new());
+    let figures = || answer.main.iter().chain(&answer.further);
+    for data in figures() {
+        let [title, found, note] =
+            [&data.title, &answer.finding(data), &note(data)].map(|one| escaped(one));
+        let _ = writeln!(text, "- [{title}](figures/{}.svg): {found} Method: {note}.", data.id);
+    }
+    let ours = results.iter().filter(|result| result.trial.experiment == experiment.id);
+    let invalid = ours.clone().filter(|result| !result.is_valid()).count();
+    let _ = write!(text, "\n{} trials, {invalid} invalid and left out", ours.count());
+    let _ = match set_aside.iter().filter(|one| one.trial.experiment == experiment.id).count() {
+        0 => writeln!(text, "."),
+        count => writeln!(text, "; {count} more were invalid and run again (`invalid/`)."),
+    };
+    if !experiment.claim.is_empty() {
+        let _ = writeln!(text, "\nExpected before the run: {}", escaped(&experiment.claim));
+    }
+    for notice in crate::figure::unmatched(std::slice::from_ref(experiment), results) {
+        if notice.contains("no ratio") {
+            let _ = writeln!(text, "\nNote on {}.", escaped(&notice));
         }
+    }
+    let ratios = figures().flat_map(|data| {
+        data.ratios.iter().map(|ratio| {
+            let (measured, value) = (label(&data.metric), ratio_text(&ratio.ratio) + &doubt(data));
+            let cells =
+                [&data.title, &measured, &ratio.x_text, &ratio.series, baseline(data), &value];
+            Vec::from(cells.map(Field::plain))
+        })
+    });
+    let ratios =
+        Table::for_people(["figure", "measured", "at", "series", "baseline", "ratio"], ratios);
+    let tables = [predictions::table(&answer.predictions), ratios];
+    for table in tables.iter().filter(|table| !table.rows.is_empty()) {
+        let _ = write!(text, "\n{}", table.markdown());
+    }
+    if let Some(costs) = prices.and_then(|prices| cost_table::of(experiment, results, prices)) {
         let _ =
-            writeln!(text, "\n## {}: {}\n", escaped(&experiment.id), escaped(&experiment.title));
-        if !experiment.claim.is_empty() {
-            let _ = writeln!(text, "Expected before the run: {}\n", escaped(&experiment.claim));
-        }
-        let ours = results.iter().filter(|result| result.trial.experiment == experiment.id);
-        let invalid = ours.clone().filter(|result| !result.is_valid()).count();
-        let _ = write!(text, "{} trials, {invalid} invalid and left out", ours.count());
-        let again = set_aside.iter().filter(|result| result.trial.experiment == experiment.id);
-        match again.count() {
-            0 => text.push_str(".\n\n"),
-            count => {
-                let _ = writeln!(text, "; {count} more were invalid and run again (`invalid/`).\n");
-            }
-        }
-        if drawn().any(|data| !data.ratios.is_empty()) {
-            text.push_str("| figure | measured | at | series | baseline | ratio |\n");
-            text.push_str("| --- | --- | --- | --- | --- | --- |\n");
-            for data in drawn() {
-                let (label, baseline) =
-                    (label(&data.metric), super::caption::baseline(data).to_owned());
-                for ratio in &data.ratios {
-                    let value = ratio_text(&ratio.ratio) + &doubt(data);
-                    let cells =
-                        [&data.title, &label, &ratio.x_text, &ratio.series, &baseline, &value];
-                    let _ = writeln!(text, "| {} |", cells.map(|cell| escaped(cell)).join(" | "));
-                }
-            }
-            text.push('\n');
-        }
-        for notice in crate::figure::unmatched(std::slice::from_ref(experiment), results) {
-            if notice.contains("no ratio") {
-                let _ = writeln!(text, "Note on {}.\n", escaped(&notice));
-            }
-        }
-        if let Some(prices) = prices {
-            text.push_str(&cost_table::markdown(experiment, results, prices));
-        }
-        for data in drawn() {
-            let id = &data.id;
-            let _ = writeln!(
-                text,
-                "- [{}](figures/{id}.svg): {} Method: {}.",
-                escaped(&data.title),
-                escaped(&sentences::answer(data)),
-                escaped(&note(data))
-            );
-        }
+            write!(text, "\nAn operation takes, on all nodes together:\n\n{}", costs.markdown());
+    }
+    if let Some((table, notes)) = answer.whole_table() {
+        let _ = writeln!(text, "\n{}\n{}", table.markdown(), escaped(&notes));
     }
     text
 }
@@ -194,7 +207,7 @@ pub fn brief(figures: &[FigureData]) -> String {
 
 /// A line per figure.
 pub(crate) fn sentences(figures: &[FigureData]) -> String {
-    figures.iter().map(|data| format!("{}: {}\n", data.id, sentences::answer(data))).collect()
+    figures.iter().map(|data| format!("{}: {}\n", data.id, finding(data))).collect()
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use super::folder::ENGINEERING;
 use super::panel::Panel;
+use super::wording::Wording;
 use super::{BUILT_IN, Experiment, SpecError};
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -45,6 +46,14 @@ pub struct Entry {
     /// Sentences with which its answer ends.
     #[doc(hidden)]
     pub remark: Option<String>,
+    /// The sentences for its answer, of which the first that fits is taken.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub answers: Vec<Wording>,
+    /// The same for its catch.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub catches: Vec<Wording>,
     #[serde(skip)]
     pub(super) has_figures: bool,
     pub(super) repeats: Option<u32>,
@@ -95,13 +104,19 @@ impl Entry {
         self.profile.get(profile)?.claims.as_deref()
     }
 
-    /// Refuses impossible disks, and a profile that names a figure which the experiment does not have.
+    /// Refuses impossible disks, sentences that cannot be filled, and a figure that is not there.
     pub(super) fn check(&self, experiment: &Experiment) -> Result<(), SpecError> {
         let DiskFailures { failure_rate, replacement_days } = self.disks.unwrap_or_default();
         if !(0.0..=1.0).contains(&failure_rate) || !(1e-6..=365.0).contains(&replacement_days) {
             let reason =
                 "disks: failure_rate is 0 to 1, and replacement_days above 0 up to 365".to_owned();
             return Err(SpecError::Value { file: experiment.file.clone(), reason });
+        }
+        for (name, blocks) in [("answer", &self.answers), ("catch", &self.catches)] {
+            if let Some(why) = blocks.iter().find_map(|block| block.check(experiment).err()) {
+                let reason = format!("[[{name}]]: {why}");
+                return Err(SpecError::Value { file: experiment.file.clone(), reason });
+            }
         }
         let mut named = self.profile.values().flat_map(|profile| profile.figures.iter().flatten());
         let Some(id) = named.find(|id| !experiment.has_figure(id)) else { return Ok(()) };

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 /// The figures of a file without any, as far as its trials record them: the end of the id, the title,
 /// and the metric.
-const FIGURES: [(&str, &str, &str); 18] = [
+const FIGURES: [(&str, &str, &str); 25] = [
     ("capacity", "Highest load that is held", quantity::CAPACITY_OPS_PER_S),
     ("throughput", "Throughput", "throughput"),
     (GAIN, "Throughput over that of the baseline", "throughput"),
@@ -25,9 +25,16 @@ const FIGURES: [(&str, &str, &str); 18] = [
     ("get-p99", "99th percentile of the latency of reads", "get_p99"),
     ("put-p50", "Median latency of writes", "put_p50"),
     ("put-p99", "99th percentile of the latency of writes", "put_p99"),
+    ("scan-p50", "Median latency of scans", "scan_p50"),
+    ("scan-p99", "99th percentile of the latency of scans", "scan_p99"),
+    ("rmw-p50", "Median latency of read-modify-writes", "rmw_p50"),
+    ("rmw-p99", "99th percentile of the latency of read-modify-writes", "rmw_p99"),
     ("latency-distribution", "Distribution of the latency", "all_latency"),
     ("storage", "Bytes on disk after the load", "records_after_load"),
     (SENT, "Bytes that the leader sends", "wire_leader"),
+    ("disk", "Disk space at the end", "allocated_after_run"),
+    ("cpu", "CPU time of an operation", "cpu_per_operation"),
+    ("traffic", "Bytes that all nodes send", "wire_per_user_byte"),
     ("encode", "Speed of encoding with digests", "encode_speed"),
     ("decode", "Speed of decoding into a value", "decode_speed"),
     ("library-encode", "Speed of the library's encoding", quantity::LIBRARY_ENCODE_SPEED),
@@ -174,11 +181,14 @@ impl Experiment {
             point.measures_distkv() && point.policy != "replicate" && point.records(&puts)
         });
         let policies = BTreeSet::from_iter(coding.map(|point| &point.policy));
+        // What a program of the user reports is known only afterwards.
+        let has_program = points.iter().any(|point| point.measures_command());
         let is_wanted = |name| match name {
+            "disk" | "cpu" | "traffic" => has_program,
             GAIN => self.baseline.is_some(),
             SENT => policies.len() > 1,
             "get-p50" | "get-p99" | "put-p50" | "put-p99" => {
-                points.iter().any(|point| point.put_share().fract() > 0.0)
+                has_program || points.iter().any(|point| point.put_share().fract() > 0.0)
             }
             _ => true,
         };

@@ -2,6 +2,7 @@
 
 use super::catalogue::{DiskFailures, Entry, ProfileEntry};
 use super::figure::PanelledFigure;
+use super::wording::Wording;
 use super::{BUILT_IN, Experiment, Profile, Values, first_round};
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -27,6 +28,8 @@ struct ExperimentFile {
     beside_flexraft: Option<bool>,
     tolerance: Option<f64>,
     remark: Option<String>,
+    answer: Option<Vec<Wording>>,
+    catch: Option<Vec<Wording>>,
     profile: Option<BTreeMap<String, ProfileBlock>>,
 }
 
@@ -42,8 +45,8 @@ struct ProfileBlock {
 }
 
 impl ExperimentFile {
-    /// Released copies of the built-in files lack `panels`, `beside_thesis` and `tolerance`. They get
-    /// those of the built-in file with their id and title.
+    /// Released copies of the built-in files lack `panels`, `beside_thesis`, `tolerance` and sentences.
+    /// They get those of the built-in file with their id and title.
     fn complete_released_copy(&mut self, text: &str) {
         let head = format!(
             "id = {:?}\ntitle = {:?}\n",
@@ -56,6 +59,18 @@ impl ExperimentFile {
         };
         self.beside_thesis = self.beside_thesis.or(built_in.beside_thesis);
         self.tolerance = self.tolerance.or(built_in.tolerance);
+        // Sentences speak of one set-up and its figures.
+        let ids = |file: &Self| {
+            Vec::from_iter(file.figures.iter().flatten().map(|one| one.spec.id.clone()))
+        };
+        if (&self.fixed, &self.axes, &self.cases)
+            == (&built_in.fixed, &built_in.axes, &built_in.cases)
+            && ids(self) == ids(&built_in)
+            && self.answer.is_none()
+            && self.catch.is_none()
+        {
+            (self.answer, self.catch) = (built_in.answer, built_in.catch);
+        }
         for own in self.figures.iter_mut().flatten().filter(|own| own.panels.is_none()) {
             let same = built_in.figures.iter().flatten().find(|other| other.spec.id == own.spec.id);
             own.panels = same.and_then(|other| other.panels.clone());
@@ -89,6 +104,8 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         is_beside_flexraft: file.beside_flexraft == Some(true),
         tolerance: file.tolerance,
         remark: file.remark,
+        answers: file.answer.unwrap_or_default(),
+        catches: file.catch.unwrap_or_default(),
         has_figures: file.figures.is_some(),
         repeats: file.repeats,
         profile: listed,

@@ -26,6 +26,8 @@ mod sites;
 pub(crate) mod sweep;
 pub(crate) mod traces;
 pub(super) mod values;
+#[doc(hidden)]
+pub mod wording;
 
 use crate::model::parameters::PARAMETERS;
 use crate::model::spelling::suggestion;

@@ -4,7 +4,7 @@
 pub(crate) mod durability;
 mod formats;
 mod panels;
-mod sites;
+pub(crate) mod sites;
 
 use crate::baseline::{self, Found};
 use crate::caption::number_text;
@@ -15,10 +15,11 @@ use crate::metric::{Metric, error_share};
 use crate::quantity::{ALL_KINDS, LINK_USE_SHARE};
 use crate::remarks::{BEYOND_BOUND, NO_PREDICTION, NOT_JUDGED, limit_words};
 use crate::result::TrialResult;
-
+use crate::stats::Estimate;
 use crate::table::{Column, Field, Table};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::catalogue::{Catalogue, DiskFailures};
+use distkv_experiment::trial::DISTKV;
 use distkv_experiment::{Experiment, Parameters};
 use serde_json::Value;
 use std::cmp::Ordering::{self, Equal, Greater, Less};
@@ -28,6 +29,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct Choices {
     pub experiment: String,
     pub table: Table,
+    /// True if it has the numbers of a figure with several metrics.
+    pub is_of_panels: bool,
     /// What the columns mean and assume, in sentences, each with the name of its column.
     notes: Vec<(&'static str, String)>,
     /// The columns for which the user has given assumptions. A terminal leaves out others first.
@@ -54,6 +57,22 @@ const APART: [(&str, &str, &str, f64); 4] = [
     ("get_p99_ms", "get p99", "get", 99.0),
     ("put_p50_ms", "put p50", "put", 50.0),
     ("put_p99_ms", "put p99", "put", 99.0),
+];
+
+/// The same for the other kinds of operation.
+const RARER: [(&str, &str, &str, f64); 4] = [
+    ("scan_p50_ms", "scan p50", "scan", 50.0),
+    ("scan_p99_ms", "scan p99", "scan", 99.0),
+    ("rmw_p50_ms", "rmw p50", "rmw", 50.0),
+    ("rmw_p99_ms", "rmw p99", "rmw", 99.0),
+];
+
+/// What an operation takes on all nodes, which readers see where a program reports on another store.
+const REPORTED: [(&str, &str); 4] = [
+    ("error_percent", "errors %"),
+    ("cpu_us_per_op", "CPU \u{b5}s/op"),
+    ("written_bytes_per_op", "written B/op"),
+    ("sent_bytes_per_op", "sent B/op"),
 ];
 
 /// One configuration under one set of conditions.
@@ -109,7 +128,7 @@ impl Choices {
             )
         });
         let is_steady =
-            BTreeSet::from_iter(rows.iter().map(|row| row.parameters["stored_bytes"] != 0));
+            BTreeSet::from_iter(rows.iter().map(|row| is_disk_allocated(row.trials[0])));
         let mut notes =
             notes(prices, disks, &Vec::from_iter(is_steady.into_iter().map(disk_note)).join(" "));
         let simulated = rows.iter().filter(|row| row.trials[0].provenance.simulated).count();
@@ -146,6 +165,8 @@ impl Choices {
             (disks != DiskFailures::default()).then_some("yearly_loss"),
             has_sites.then_some("get_p50_ms"),
             has_sites.then_some("put_p50_ms"),
+            Some("scan_p50_ms"),
+            Some("rmw_p50_ms"),
         ];
         Some(Self {
             asked: asked
@@ -154,6 +175,7 @@ impl Choices {
                 .chain(sites::COLUMNS.map(|column| column.0))
                 .collect(),
             experiment: experiment.id.clone(),
+            is_of_panels: false,
             table: table(&rows, &system, &conditions, experiment.baseline.as_deref()),
             notes,
         })
@@ -176,9 +198,7 @@ fn numbers(
     let config = &trials[0].trial.parameters();
     let code = config.tolerated().and(config.parsed_code().ok());
     let cost = Cost::median(&Vec::from_iter(trials.iter().filter_map(|one| Cost::of(one))));
-    let is_steady = config.stored_bytes > 0;
-    let stored = mean(if is_steady { Metric::AllocatedAfterRun } else { Metric::RecordsAfterLoad })
-        .filter(|bytes| *bytes > 0.0);
+    let stored = storage_overhead(trials).map(|overhead| overhead.value());
     [
         config.tolerated().map(f64::from),
         code.map(|code| code.m().into()),
@@ -194,7 +214,40 @@ fn numbers(
     ]
 }
 
+/// The bytes on all disks for each byte that users have stored.
+pub(crate) fn storage_overhead(trials: &[&TrialResult]) -> Option<Estimate> {
+    let known = |metric: Metric| metric.estimate(trials).filter(|bytes| bytes.value() > 0.0);
+    let is_allocated = is_disk_allocated(trials.first()?);
+    known(if is_allocated { Metric::AllocatedAfterRun } else { Metric::RecordsAfterLoad })
+}
+
+/// True in a steady state, and for another store, of whose records nothing is known.
+fn is_disk_allocated(result: &TrialResult) -> bool {
+    let point = result.trial.parameters();
+    point.stored_bytes > 0
+        || point.store != DISTKV
+            && Metric::RecordsAfterLoad.of(result).is_none_or(|bytes| bytes == 0.0)
+}
+
 impl Row<'_> {
+    fn latencies(&self, columns: [(&str, &str, &str, f64); 4]) -> [Option<f64>; 4] {
+        columns.map(|(.., kind, percent)| {
+            Some(Metric::percentile(kind, percent).estimate(&self.trials)?.value())
+        })
+    }
+
+    /// Its [`REPORTED`] numbers.
+    fn reported(&self) -> [Option<f64>; REPORTED.len()] {
+        let costs = Vec::from_iter(self.trials.iter().filter_map(|one| Cost::of(one)));
+        let cost = Cost::median(&costs);
+        [
+            Metric::ErrorShare.estimate(&self.trials).map(|share| share.value()),
+            cost.map(|cost| cost.cpu_us),
+            cost.map(|cost| cost.written_bytes),
+            cost.and_then(|cost| cost.sent_bytes),
+        ]
+    }
+
     /// Its throughput over that of the baseline `name`, and the name of that row.
     fn gain<'r>(&self, name: &str, shown: &[&str], rows: &'r [Self]) -> Option<(f64, &'r str)> {
         let all = rows.iter().map(|row| (row, &row.parameters));
@@ -249,17 +302,27 @@ fn table(
             ("source", ""),
             ("notes", ""),
         ]);
-    let apart = |row: &Row<'_>| {
-        APART.map(|(.., kind, percent)| {
-            Some(Metric::percentile(kind, percent).estimate(&row.trials)?.value())
-        })
+    let kinds = |row: &Row<'_>| {
+        [APART, RARER]
+            .map(|columns| row.latencies(columns))
+            .concat()
+            .into_iter()
+            .step_by(2)
+            .flatten()
+            .count()
     };
-    let is_mixed = rows.iter().any(|row| matches!(apart(row), [Some(_), _, Some(_), _]));
+    let is_mixed = rows.iter().any(|row| kinds(row) > 1);
     let has_sites = rows.iter().any(|row| row.parameters["sites"] != "");
     let is_apart = is_mixed || has_sites;
     let names =
         names.chain(APART.map(|(name, heading, ..)| (name, if is_apart { heading } else { "" })));
     let names = names.chain(sites::COLUMNS.into_iter().filter(|_| has_sites));
+    let names =
+        names.chain(RARER.map(|(name, heading, ..)| (name, if is_mixed { heading } else { "" })));
+    let has_program =
+        rows.iter().any(|row| row.trials[0].trial.parameters().own_store_name().is_some());
+    let names =
+        names.chain(REPORTED.map(|(name, heading)| (name, if has_program { heading } else { "" })));
     let columns = names.map(|(name, heading)| Column {
         name: name.to_owned(),
         heading: heading.replace('_', " "),
@@ -307,8 +370,9 @@ fn table(
             text(Some(if row.trials[0].provenance.simulated { "simulated" } else { "measured" })),
             Field::Text(notes.join("; ")),
         ]);
-        fields.extend(apart(row).map(number));
+        fields.extend(row.latencies(APART).map(number));
         fields.extend(sites::fields(&row.trials).into_iter().filter(|_| has_sites));
+        fields.extend(row.latencies(RARER).into_iter().chain(row.reported()).map(number));
         fields
     };
     let mut table = Table { columns: columns.collect(), rows: rows.iter().map(fields).collect() };
@@ -328,7 +392,7 @@ fn move_behind(table: &mut Table, name: &str, earlier: &str) {
 
 const fn disk_note(is_steady: bool) -> &'static str {
     if is_steady {
-        "In a steady state, disk is the allocated space per user byte at the end of the run."
+        "In a steady state and for other stores, disk is the allocated space per user byte at the end."
     } else {
         "Disk is the log's records per user byte after the load; overwrites need room beyond it."
     }

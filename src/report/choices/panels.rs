@@ -56,6 +56,7 @@ pub(super) fn table(
         facets.iter().any(is_of_nines).then(|| ("yearly_loss", loss_note(DiskFailures::default())));
     Some(Choices {
         asked: Vec::new(),
+        is_of_panels: true,
         experiment: experiment.id.clone(),
         table: Table { columns: columns.collect(), rows },
         notes: notes.map(|note| ("configuration", note)).chain(loss).collect(),

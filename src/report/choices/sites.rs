@@ -21,7 +21,7 @@ pub(super) const COLUMNS: [(&str, &str); 5] = [
 /// The [`COLUMNS`] of the trials of one point.
 pub(super) fn fields(trials: &[&TrialResult]) -> [Field; COLUMNS.len()] {
     let trial = trials[0].trial.parameters();
-    let Some(layout) = trial.site_layout() else { return COLUMNS.map(|_| Field::Empty) };
+    let Some(lost) = lost_with_a_site(&trial) else { return COLUMNS.map(|_| Field::Empty) };
     let least = |kind: &str, is_put: bool| {
         let is_made = Metric::percentile(kind, 50.0).estimate(trials).is_some();
         let ms = (trial.least_round_trips_ms(is_put) * 1e3).round() / 1e3;
@@ -29,9 +29,6 @@ pub(super) fn fields(trials: &[&TrialResult]) -> [Field; COLUMNS.len()] {
     };
     let bytes = Metric::Quantity(format!("{BYTES_BETWEEN_SITES}_per_op"));
     let bytes = Vec::from_iter(trials.iter().filter_map(|one| bytes.of(one)));
-    // The seed chooses the failed nodes, so they may be at other sites than the lost one.
-    let absent = if trial.failed_nodes_return { 0 } else { trial.failed_nodes };
-    let lost = layout.most_at_one_site(trial.nodes) + usize::from(absent);
     let bears = |most: Option<u32>| most.is_some_and(|most| lost <= most as usize);
     let data = match () {
         () if bears(trial.spare_nodes()) => "yes",
@@ -42,9 +39,21 @@ pub(super) fn fields(trials: &[&TrialResult]) -> [Field; COLUMNS.len()] {
         least("get", false),
         least("put", true),
         crate::stats::median(&bytes).map_or(Field::Empty, |bytes| Field::Number(bytes / 1e3)),
-        Field::Text(if bears(trial.tolerated()) { "yes" } else { "no" }.to_owned()),
+        Field::Text(if service_survives(&trial) == Some(true) { "yes" } else { "no" }.to_owned()),
         Field::Text(data.to_owned()),
     ]
+}
+
+/// The most nodes that are away when a site is lost; None without sites.
+fn lost_with_a_site(trial: &Parameters) -> Option<usize> {
+    // The seed chooses the failed nodes, so they may be at other sites than the lost one.
+    let absent = if trial.failed_nodes_return { 0 } else { trial.failed_nodes };
+    Some(trial.site_layout()?.most_at_one_site(trial.nodes) + usize::from(absent))
+}
+
+/// True if the cluster goes on without any one site; None without sites, and for another store.
+pub(crate) fn service_survives(trial: &Parameters) -> Option<bool> {
+    Some(lost_with_a_site(trial)? <= trial.tolerated()? as usize)
 }
 
 /// The notes on the [`COLUMNS`] of these `points`, each with the name of its column.

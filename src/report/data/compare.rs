@@ -1,7 +1,7 @@
 //! Ratios of series to the baseline, from paired trials.
 
 use super::grid::{Grid, Group, Row};
-use super::{Points, Ratio};
+use super::{AxisValues, BASELINES, Points, Ratio};
 use crate::baseline::{self, Found, ParameterValues};
 use crate::bound::{Bound, bounds};
 use crate::paired::stand_together;
@@ -126,44 +126,38 @@ impl<'g, 'a> Comparison<'g, 'a> {
         }
     }
 
+    /// The number of nodes of each rival's baseline, if these differ.
+    pub fn sizes(&self) -> Option<AxisValues> {
+        let config = |spot: &Spot<'_, 'a>| Some(spot.trials.values().next()?.trial.parameters());
+        let points =
+            self.pairs.iter().filter_map(|[own, base]| Some((config(base)?.nodes, config(own)?)));
+        let points = Vec::from_iter(points);
+        // One code may tolerate fewer failures under another policy.
+        let named = |(nodes, own): &(u8, Parameters)| {
+            let is_ambiguous = points.iter().any(|one| one.1.code == own.code && one.0 != *nodes);
+            match super::words::place_text("policy", &own.policy.as_str().into()) {
+                policy if own.is_relayed() => (*nodes, format!("the {policy}")),
+                policy if is_ambiguous => (*nodes, format!("{policy} {}", own.code)),
+                _ => (*nodes, own.code.clone()),
+            }
+        };
+        let each = BTreeSet::from_iter(points.iter().map(named));
+        let values = each.into_iter().map(|(nodes, name)| (name, nodes.into())).collect();
+        let has_several = points.iter().any(|point| point.0 != points[0].0);
+        has_several.then(|| AxisValues { key: BASELINES.to_owned(), values })
+    }
+
     /// The baseline in words. `plain` is its name in the experiment file, as the figure shows it.
     pub fn name(&self, plain: String) -> String {
         let bases = || self.pairs.iter().map(|[_, base]| base);
-        let trials = bases().flat_map(|base| base.trials.values());
-        let is_by_tolerance = trials
-            .clone()
-            .any(|result| result.trial.parameters().baseline_by == BaselineBy::Tolerance);
-        if trials.map(|result| result.trial.parameters().nodes).collect::<BTreeSet<_>>().len() > 1 {
-            let alike = if is_by_tolerance {
-                "with as many failures tolerated"
+        if self.sizes().is_some() {
+            let mut trials = bases().flat_map(|base| base.trials.values());
+            return if trials.any(|one| one.trial.parameters().baseline_by == BaselineBy::Tolerance)
+            {
+                format!("{plain} with as many failures tolerated")
             } else {
-                "on as many nodes"
+                format!("{plain} on as many nodes")
             };
-            let config =
-                |spot: &Spot<'_, 'a>| Some(spot.trials.values().next()?.trial.parameters());
-            let points = Vec::from_iter(
-                self.pairs
-                    .iter()
-                    .filter_map(|[own, base]| Some((config(base)?.nodes, config(own)?))),
-            );
-            // One code may tolerate fewer failures under another policy.
-            let named = |(nodes, own): &(u8, Parameters)| {
-                let is_ambiguous =
-                    points.iter().any(|one| one.1.code == own.code && one.0 != *nodes);
-                match super::words::place_text("policy", &own.policy.as_str().into()) {
-                    policy if own.is_relayed() => (*nodes, format!("the {policy}")),
-                    policy if is_ambiguous => (*nodes, format!("{policy} {}", own.code)),
-                    _ => (*nodes, own.code.clone()),
-                }
-            };
-            let each = BTreeSet::from_iter(points.iter().map(named))
-                .into_iter()
-                .map(|(nodes, name)| format!("{nodes} for {name}"));
-            return format!(
-                "{plain} {alike}{}{})",
-                crate::caption::NAMELY,
-                Vec::from_iter(each).join(", ")
-            );
         }
         let names: BTreeSet<&String> = bases().map(|base| &base.group.shown).collect();
         let is_a_series = self.pairs.iter().all(|[own, base]| own.group.key != base.group.key);

@@ -67,8 +67,7 @@ impl FigureData {
             let is_new = |key: &&super::SeriesKey| whole.keys.iter().all(|k| k.name != key.name);
             let keys: Vec<super::SeriesKey> = data.keys.iter().filter(is_new).cloned().collect();
             whole.keys.extend(keys);
-            let x_and_y = whole.axes.len() - whole.set_up().len();
-            let mut set_up = whole.axes.split_off(x_and_y);
+            let mut set_up = whole.axes.split_off(whole.drawn_axes());
             set_up.retain(|own| data.axes.iter().any(|other| other.values == own.values));
             whole.axes.extend(set_up);
         }

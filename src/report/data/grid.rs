@@ -1,6 +1,6 @@
 //! The trials of a figure: selected, and grouped by series, then by place on the axes.
 
-use super::words::{legend, place_text, shown_value, store_name};
+use super::words::{legend, legend_name, place_text, shown_value, store_name};
 use super::{IN_TURNS, Origin, Ratio, SeriesKey, TOO_FEW};
 use distkv_bench::Phase;
 use distkv_core::config::NamedPolicy;
@@ -251,7 +251,24 @@ impl<'a> Grid<'a> {
 
     /// The text of the value with this index on the x axis.
     pub fn x_text(&self, spec: &FigureSpec, index: usize) -> String {
-        place_text(&spec.x, &shown_value(&spec.x, &self.xs[index], &self.xs))
+        let text = place_text(&spec.x, &shown_value(&spec.x, &self.xs[index], &self.xs));
+        if spec.x != "nodes" || self.codes(None).len() < 2 {
+            return text;
+        }
+        // The code changes with the number of nodes, which no legend would show.
+        match &Vec::from_iter(self.codes(Some(index)))[..] {
+            [code] => format!("{text} ({code})"),
+            _ => text,
+        }
+    }
+
+    /// The codes other than full copies, at one index on x or at all.
+    fn codes(&self, x: Option<usize>) -> BTreeSet<String> {
+        let cells = self.groups.iter().flat_map(|group| &group.cells);
+        let here = cells.filter(|(place, _)| x.is_none_or(|x| x == place.0));
+        let points = here.filter_map(|(_, cell)| Some(cell.values().next()?.trial.parameters()));
+        let coded = points.filter(|point| point.parsed_code().is_ok_and(|code| code.k() > 1));
+        coded.map(|point| point.code).collect()
     }
 
     /// True if x is a name, not a number.
@@ -274,11 +291,7 @@ impl Group<'_> {
 
     /// The name in the legend, which marks simulated series.
     pub fn legend_name(&self) -> String {
-        match (self.simulated, self.shown.as_str()) {
-            (true, "sim") => "simulated".to_owned(),
-            (true, name) => format!("{name} (sim)"),
-            (false, name) => name.to_owned(),
-        }
+        legend_name(&self.shown, self.simulated)
     }
 
     /// The parameters behind the name; `keys` are the parameters that name the figure's series.
@@ -329,7 +342,7 @@ fn has_what_is_plotted(spec: &FigureSpec, result: &TrialResult) -> bool {
 }
 
 /// True if `value` is the wanted value, or one of a wanted list.
-pub(super) fn is_wanted(value: &Value, wanted: &Value) -> bool {
+pub(crate) fn is_wanted(value: &Value, wanted: &Value) -> bool {
     let is_listed = |all: &Vec<Value>| all.iter().any(|one| same(value, one));
     same(value, wanted) || wanted.as_array().is_some_and(is_listed)
 }
@@ -341,7 +354,7 @@ pub(super) fn same(one: &Value, other: &Value) -> bool {
     }
 }
 
-/// The values of one axis in order: numbers by size, codes by their nodes and then by k, known names
+/// The values of one axis in order: numbers by size, codes behind their baselines, known names
 /// in the order that readers expect, and others in that of the experiment's file.
 pub(super) fn axis(experiment: &Experiment, key: &str, rows: &[&Row<'_>]) -> Vec<Value> {
     let mut values: Vec<&Value> = Vec::new();
@@ -352,9 +365,15 @@ pub(super) fn axis(experiment: &Experiment, key: &str, rows: &[&Row<'_>]) -> Vec
         }
     }
     let written = in_file(experiment, key);
+    // A code stands behind its baseline, which may be the copies that tolerate as much.
+    let tolerated = |code: &Value| {
+        let own = rows.iter().filter(|row| row.parameter(key) == code);
+        let own = own.filter(|row| row.parameter("baseline_by") == "tolerance");
+        own.filter_map(|row| row.result.trial.parameters().tolerated()).max()
+    };
     let rank = |value: &Value| {
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        let code = text.parse::<Code>().ok().map(|code| (code.n(), code.k()));
+        let code = text.parse::<Code>().ok().map(|code| (tolerated(value), code.n(), code.k()));
         (code, position(&text), written.iter().position(|one| same(one, value)), text)
     };
     values.sort_by(|one, other| match one.as_f64().zip(other.as_f64()) {

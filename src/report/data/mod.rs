@@ -14,15 +14,16 @@ pub(crate) mod words;
 
 pub(crate) use compare::{estimates, paired_ratio};
 pub use facets::Facet;
+pub(crate) use grid::is_wanted;
 pub use grid::{Mixed, Row, parameter_text};
 pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
-pub(crate) use points::{HOLLOW, notes_of};
+pub(crate) use points::{CALCULATED, HOLLOW, notes_of};
 pub use problems::unmatched;
 pub(crate) use problems::{PlanProblem, plan_problem};
 pub use surface::{Cell, Level, Surface};
 pub(crate) use timelines::without_count;
 pub use timelines::{Distribution, Timeline, TimelineEstimate};
-pub(crate) use words::{legend, store_name};
+pub(crate) use words::{legend, legend_name, store_name};
 
 pub use crate::old_names::data::*;
 
@@ -53,6 +54,9 @@ pub const EXACT: &str = "deterministic: the same in all trials";
 /// The remark on trials that were measured side by side with those that they are compared with.
 pub const IN_TURNS: &str = "loaded in alternating turns";
 
+/// The key of the axis that lists baselines of several sizes.
+const BASELINES: &str = "baselines";
+
 /// All data of one figure.
 #[derive(Clone, Debug)]
 pub struct FigureData {
@@ -79,7 +83,8 @@ pub struct FigureData {
     /// The parameters behind the names of the series.
     pub keys: Vec<SeriesKey>,
     /// The values behind the texts on the axes: x, then y if it is a parameter too. The parameters
-    /// of the set-up follow, each with its one value.
+    /// of the set-up follow, each with its one value. If the baselines have several sizes, the last
+    /// entry has the key `baselines`, and their numbers of nodes by what they are compared with.
     pub axes: Vec<AxisValues>,
     /// Adjustments from the block of the figure in the experiment file.
     pub adjusted: Adjusted,
@@ -97,6 +102,11 @@ pub struct SeriesKey {
 }
 
 impl SeriesKey {
+    /// The name without the mark of a simulated series. This released type has no field for it.
+    pub(crate) fn plain_name(&self) -> &str {
+        self.name.strip_suffix(words::SIMULATED).filter(|_| self.simulated).unwrap_or(&self.name)
+    }
+
     /// The name as experiment files have it: the values of the parameters, or else the legend's.
     pub fn written(&self) -> String {
         let values = self.parameters.iter().map(|(key, value)| parameter_text(key, value));
@@ -225,6 +235,7 @@ impl FigureData {
                 absent.extend(first.map(|(point, _)| format!("the baseline of {point}{more}")));
             }
         }
+        axes.extend(compared.sizes());
         let baseline = experiment.baseline.as_deref().map(|name| {
             let given = spec.adjusted.names.get(name);
             given.map_or_else(|| words::place_text("policy", &name.into()), |name| one_line(name))
@@ -235,7 +246,15 @@ impl FigureData {
             title: spec.title.clone(),
             metric: spec.y.clone(),
             plot,
-            baseline: baseline.map(|plain| compared.name(plain)),
+            baseline: baseline.map(|plain| {
+                // Some kinds of figure have no ratios, and know their baseline only as a series.
+                let mut own = grid
+                    .groups
+                    .iter()
+                    .filter(|one| Some(&one.name) == experiment.baseline.as_ref());
+                let only = own.next().filter(|_| !is_compared);
+                only.map_or_else(|| compared.name(plain), |group| group.shown.clone())
+            }),
             ratios,
             origin: grid.origin(),
             invalid_count: grid.invalid_count,
@@ -248,9 +267,42 @@ impl FigureData {
 
     /// The parameters that all its trials have in common, in words.
     pub fn set_up(&self) -> Vec<&str> {
-        let is_surface = matches!(crate::caption::panels(self)[0].plot, Plot::Surface(_));
-        let common = self.axes.iter().skip(1 + usize::from(is_surface));
-        common.filter_map(|axis| Some(axis.values.first()?.0.as_str())).collect()
+        self.common().filter_map(|axis| Some(axis.values.first()?.0.as_str())).collect()
+    }
+
+    /// The number of [`Self::axes`] that are drawn.
+    fn drawn_axes(&self) -> usize {
+        1 + usize::from(matches!(crate::caption::panels(self)[0].plot, Plot::Surface(_)))
+    }
+
+    /// The parameters that all its trials have in common.
+    pub(crate) fn common(&self) -> impl Iterator<Item = &AxisValues> {
+        self.axes.iter().skip(self.drawn_axes()).filter(|axis| axis.key != BASELINES)
+    }
+
+    /// The value of a parameter that does not vary, as far as the figure knows it.
+    pub(crate) fn common_value(&self, key: &str) -> Option<&Value> {
+        let axis = self.axes.iter().find(|axis| axis.key == key && axis.values.len() == 1);
+        let mut of_series =
+            self.keys.iter().flat_map(|one| &one.parameters).filter(|one| one.0 == key);
+        let first = of_series.next().filter(|first| of_series.all(|other| other == *first));
+        axis.map(|axis| &axis.values[0].1).or(first.map(|first| &first.1))
+    }
+
+    /// The number of nodes of the baseline of each rival; empty if all have the same.
+    pub(crate) fn baseline_sizes(&self) -> &[(String, Value)] {
+        self.axes.iter().find(|axis| axis.key == BASELINES).map_or(&[], |axis| &axis.values)
+    }
+
+    /// The parameters behind the name of a series.
+    pub(crate) fn key(&self, series: &str) -> Option<&SeriesKey> {
+        self.keys.iter().find(|key| key.name == series)
+    }
+
+    /// The index of the panel with this `column`, among panels with metrics of their own.
+    pub(crate) fn panel_index(&self, column: &str) -> Option<usize> {
+        let Plot::Facets(facets) = &self.plot else { return None };
+        facets.iter().position(|facet| facet.value == column)
     }
 
     /// True if each of its panels has a metric of its own, which its name then tells.
@@ -286,7 +338,9 @@ fn axes(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<AxisValues> {
             (words::place_text(key, &words::shown_value(key, value, values)), value.clone())
         })),
     };
-    let mut axes = vec![axis_of(&spec.x, &grid.xs)];
+    let x = |(index, value): (usize, &Value)| (grid.x_text(spec, index), value.clone());
+    let values = grid.xs.iter().enumerate().map(x).collect();
+    let mut axes = vec![AxisValues { key: spec.x.clone(), values }];
     if let FigureKind::Surface { y_axis, .. } = &spec.kind {
         axes.push(axis_of(y_axis, &grid.ys));
     }

@@ -3,7 +3,6 @@
 use super::grid::{Grid, Group};
 use super::{ERROR_SHARE_BOUND, ERRORS, POOLED};
 use crate::bound::{Bound, bounds};
-use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::{Metric, Statistic, Unit, failed_share};
 use distkv_experiment::remarks::{
@@ -11,6 +10,7 @@ use distkv_experiment::remarks::{
 };
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::stats::Estimate;
+use distkv_experiment::{Parameter, Parameters};
 use std::collections::BTreeMap;
 
 /// Points over x.
@@ -115,10 +115,18 @@ impl Points {
             );
             Some(Point { x: at(*x), x_text: text(*x), y, hollow, notes })
         };
-        let series = |group: &Group<'_>| Series {
-            name: group.legend_name(),
-            simulated: group.simulated,
-            points: group.cells.iter().filter_map(point).collect(),
+        let zero = |x: usize| {
+            let (y, notes) =
+                (Estimate { median: 0.0, low: None, high: None, trials: 0 }, vec![STOPPED]);
+            Point { x: at(x), x_text: text(x), y, hollow: false, notes }
+        };
+        let series = |group: &Group<'_>| {
+            let mut points = Vec::from_iter(group.cells.iter().filter_map(point));
+            if spec.y == Metric::Throughput && !spec.adjusted.ratio {
+                points.extend((0..grid.xs.len()).filter(|x| is_stopped(grid, group, *x)).map(zero));
+                points.sort_by(|one, other| one.x.total_cmp(&other.x));
+            }
+            Series { name: group.legend_name(), simulated: group.simulated, points }
         };
         let trials_at = |x: usize| -> Vec<&TrialResult> {
             let cells = grid.groups.iter().filter_map(|group| group.cells.get(&(x, 0)));
@@ -136,6 +144,28 @@ impl Points {
     }
 }
 
+/// True if a series has no trial at `x`, where the others have more failed nodes than it tolerates.
+fn is_stopped(grid: &Grid<'_>, group: &Group<'_>, x: usize) -> bool {
+    let points = |cells: &mut dyn Iterator<Item = &BTreeMap<u32, &TrialResult>>| {
+        Vec::from_iter(cells.filter_map(|cell| Some(cell.values().next()?.trial.parameters())))
+    };
+    let own = points(&mut group.cells.values());
+    let others = points(&mut grid.groups.iter().filter_map(|other| other.cells.get(&(x, 0))));
+    let stops = |there: &Parameters, own: &Parameters| {
+        !there.failed_nodes_return
+            && there.nodes == own.nodes
+            && own.tolerated().is_some_and(|most| u32::from(there.failed_nodes) > most)
+    };
+    !group.cells.contains_key(&(x, 0))
+        && !others.is_empty()
+        && others.iter().all(|there| own.iter().all(|own| stops(there, own)))
+}
+
+/// The note at a throughput of zero that follows from the number of failed nodes.
+const STOPPED: &str = "calculated: too many nodes are away";
+/// The note at a point that follows from the parameters alone.
+pub(crate) const CALCULATED: &str = "calculated";
+
 /// The notes for which a point is drawn hollow.
 pub(crate) const HOLLOW: [&str; 6] =
     [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND, NO_PREDICTION, SIMULATED_TAIL];
@@ -147,6 +177,11 @@ fn is_tail(metric: &Metric) -> bool {
 }
 
 impl Point {
+    /// The notes for which it is drawn hollow.
+    pub(crate) fn flaws(&self) -> Vec<&'static str> {
+        self.notes.iter().copied().filter(|note| self.hollow && HOLLOW.contains(note)).collect()
+    }
+
     /// False if operations failed or fell behind, or the numbers cannot be right.
     pub(crate) fn is_served(&self) -> bool {
         !self.notes.iter().any(|note| [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND].contains(note))

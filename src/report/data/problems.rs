@@ -277,7 +277,8 @@ fn unknown_names(experiment: &Experiment, spec: &FigureSpec, rows: &[Row<'_>]) -
     there.extend(written.iter().map(String::as_str));
     there.sort_unstable();
     there.dedup();
-    let is_there = |name: &str| there.iter().any(|one| one.trim_end_matches(" (sim)") == name);
+    let is_there =
+        |name| there.contains(&name) || data.keys.iter().any(|key| key.plain_name() == name);
     let unknown = asked.into_iter().filter(|(_, name)| !is_there(name));
     let list = there.join(", ");
     unknown.map(|(key, name)| format!("{key}: no series is '{name}'; there are {list}")).collect()

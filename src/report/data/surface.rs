@@ -85,7 +85,7 @@ impl Surface {
             .filter(|[own, _]| std::ptr::eq(own.group, group) || !has_first(own.x_index));
         for (x, (_, text)) in xs.iter_mut().enumerate() {
             if !has_first(x) && own.clone().any(|[own, _]| own.x_index == x) {
-                text.push_str(" (sim)");
+                *text = super::legend_name(text, true);
             }
         }
         let is_one_base = own.clone().all(|[_, other]| other.group.key == base.key);

@@ -2,6 +2,8 @@
 
 use super::*;
 use crate::caption::{note, sentence};
+use crate::findings::contest::{Contest, Quantity};
+use crate::findings::duel::{Duel, Lead};
 use crate::table::Table;
 use distkv_experiment::TrialConfig;
 use distkv_experiment::quantity;
@@ -167,16 +169,20 @@ fn a_map_counts_the_points_that_each_side_wins() {
         "kind = \"surface\"\nx = \"value_bytes\"\ny_axis = \"rate_mbit\"\ny = \"throughput\"",
     );
     let mut all = results(&[(1024, 10.0), (1024, 100.0), (4096, 10.0), (4096, 100.0)]);
-    let said = sentence(&figure(&experiment, &all));
-    assert!(said.contains(" at 4 of 4 points, and 5 copies at none;"), "{said}");
+    let leads = |all: &[TrialResult]| {
+        let data = figure(&experiment, all);
+        let contests = Contest::all(&data);
+        let duel = Duel::of(&contests[0], None, None, &[]).unwrap();
+        [Lead::Ahead, Lead::Behind].map(|lead| duel.with(lead).count())
+    };
+    assert_eq!(leads(&all), [4, 0]);
     let is_it = |result: &&mut TrialResult| {
         result.trial.config.policy == "craft" && result.trial.config.rate_mbit > 50.0
     };
     for result in all.iter_mut().filter(is_it) {
         result.phases[1].throughput_ops_per_s /= 4.0;
     }
-    let said = sentence(&figure(&experiment, &all));
-    assert!(said.contains(" at 2 of 4 points, and 5 copies at 2;"), "{said}");
+    assert_eq!(leads(&all), [2, 2]);
 }
 
 #[test]
@@ -194,13 +200,7 @@ fn a_caption_of_cases_tells_of_the_worst_wherever_it_stands() {
             all.push(result);
         }
     }
-    assert_eq!(
-        sentence(&figure(&experiment, &all)),
-        "In throughput, the winner is coded 3+2 with failed nodes = 0, 5 copies with \
-         failed nodes = 1, and none is clearly ahead with failed nodes = 2. Against the \
-         throughput of 5 copies, the ratio of coded 3+2 goes from 0.50 (2 trials) with failed \
-         nodes = 1 to 2.00 (2 trials) with failed nodes = 0."
-    );
+    insta::assert_snapshot!(sentence(&figure(&experiment, &all)));
 }
 
 #[test]
@@ -286,7 +286,7 @@ fn the_answer_on_offered_load_names_the_highest_that_was_served() {
         }
     }
     let data = figure(&experiment("x = 'offered_ops_per_s'\ny = 'put_p99'"), &all);
-    let said = sentence(&data);
-    assert!(said.contains("coded 3+2 serves 600 op/s at a put latency p99 of 2.1"), "{said}");
-    assert!(said.ends_with(" ms (2 trials), but not 5000 op/s."), "{said}");
+    let contest = &Contest::all(&data)[0];
+    let served = Vec::from_iter(contest.entries.iter().map(|entry| entry.value.value()));
+    assert_eq!((contest.quantity, served), (Quantity::ServedLoad, vec![600.0; 2]));
 }

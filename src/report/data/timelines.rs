@@ -113,11 +113,15 @@ fn latencies(operation: &str, group: &Group<'_>) -> Option<Distribution> {
     }
     let at =
         |step: u32| Statistic::Percentile(f64::from(100 * step) / f64::from(QUANTILES)).of(&sum);
+    // The median is that of the curve. The medians of single trials only give its interval.
+    let (median, of_trials) = (Statistic::Whole.of(&sum), Estimate::of_mean(&medians)?);
+    let (low, high) =
+        (of_trials.low.map(|low| low.min(median)), of_trials.high.map(|high| high.max(median)));
     Some(Distribution {
         name: format!("{}, n={}", group.legend_name(), sum.len()),
         simulated: group.simulated,
         values: (1..=QUANTILES).map(at).collect(),
-        median: Estimate::of_mean(&medians)?,
+        median: Estimate { median, low, high, ..of_trials },
     })
 }
 

@@ -3,13 +3,12 @@
 //! Readers know "coded 3+2" and "5 copies", where experiment files say `craft` and `replicate`.
 
 use super::grid::{parameter_text, same};
-use super::{AxisValues, FigureData};
+use super::{AxisValues, FigureData, SeriesKey};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
-use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::trial::TrialKind;
-use distkv_experiment::{Parameter, Parameters};
+use distkv_experiment::{Parameter, Parameters, StoreKind};
 use serde_json::Value;
 
 /// A parameter's value as a place on an axis.
@@ -41,7 +40,7 @@ pub(crate) fn shown_value(key: &str, value: &Value, all: &[Value]) -> Value {
 const ROUTES: [&str; 2] = ["write_to", "read_from"];
 
 /// A parameter's value as the name of a panel, which has no axis to say what a bare number means.
-pub(super) fn panel_text(key: &str, value: &Value) -> String {
+pub(crate) fn panel_text(key: &str, value: &Value) -> String {
     let text = place_text(key, value);
     match value.as_f64() {
         Some(share) if key == "read_share" => format!("{} % reads", (share * 1e4).round() / 100.0),
@@ -63,24 +62,58 @@ pub(super) fn panel_text(key: &str, value: &Value) -> String {
     }
 }
 
-/// A value of `key` in the figure `data`, whose `text` is on an axis, as part of a sentence.
-pub(crate) fn place_words(data: &FigureData, key: &str, value: &Value, text: &str) -> String {
-    let label = data.adjusted.x.label.as_ref().filter(|_| data.axes[0].key == key);
-    match (key, condition(key, value), label) {
-        (PERCENTILE, ..) => format!("at the percentile {text}"),
-        (crate::published::MEASURED_BY, ..) => format!("in {text}"),
-        ("value_bytes", ..) if data.origin.durability.is_empty() => {
-            format!("with shards of {text}")
-        }
-        (_, Some(words), _) => format!("with {words}"),
-        ("label", None, Some(label)) => format!("with {label} = {text}"),
-        ("label", None, None) => format!("in the case '{text}'"),
-        _ if ROUTES.contains(&key) => format!("with {}", panel_text(key, value)),
-        ("workload", ..) => format!("in the workload {text}"),
-        (_, None, _) if !value.is_string() || key == "code" => format!("with {text}"),
-        (_, None, _) => format!("with the {} {text}", key.replace('_', " ")),
+/// It ends the name of a simulated series.
+pub(super) const SIMULATED: &str = " (sim)";
+
+/// A name with the mark of a simulated series, if it is one.
+pub(crate) fn legend_name(name: &str, simulated: bool) -> String {
+    match (simulated, name) {
+        (true, "sim") => "simulated".to_owned(),
+        (true, _) => format!("{name}{SIMULATED}"),
+        (false, _) => name.to_owned(),
     }
 }
+
+/// The name of a system in a sentence: that of the series `key`, or else the one for its `parameters`,
+/// which lack the conditions of that series, and have what the x axis adds.
+pub(crate) fn system_name(
+    data: &FigureData,
+    key: &SeriesKey,
+    parameters: Option<&[(String, Value)]>,
+) -> String {
+    let is_any_code = |name: &str| name == place_text("policy", &"craft".into());
+    let as_noun = |name: &str| if is_any_code(name) { "coding" } else { name }.to_owned();
+    let Some(parameters) = parameters else { return as_noun(key.plain_name()) };
+    let own = |name: &str| parameters.iter().find(|one| one.0 == name).map(|one| &one.1);
+    let known = |name: &str| own(name).or_else(|| data.common_value(name));
+    let code = known("code").map(|code| place_text("code", code));
+    let is_copies = known("code").and_then(|code| copies(code.as_str()?)).is_some();
+    let policy = known("policy").and_then(Value::as_str).unwrap_or("craft");
+    let is_ours = policy.parse::<distkv_core::config::NamedPolicy>().is_ok();
+    let (system, said): (String, &[&str]) = match code {
+        _ if parameters.is_empty() => (String::new(), &[]),
+        _ if !is_ours && policy == StoreKind::Redis.name() => {
+            (key.plain_name().to_owned(), &OF_CLUSTER)
+        }
+        Some(code) if !is_ours || own("store").is_some() => {
+            (format!("{} with {code}", key.plain_name()), &["policy", "store", "code"])
+        }
+        _ if own("policy").or(own("code")).is_none() => (String::new(), &[]),
+        Some(code) if is_copies && ["replicate", "craft"].contains(&policy) => {
+            (code, &["policy", "code", "copies"])
+        }
+        Some(code) => {
+            (format!("{} {code}", place_text("policy", &policy.into())), &["policy", "code"])
+        }
+        None => (as_noun(&place_text("policy", &policy.into())), &["policy"]),
+    };
+    let rest = parameters.iter().filter(|(name, _)| !said.contains(&name.as_str()));
+    let parts = [system].into_iter().chain(rest.map(|(name, value)| parameter_text(name, value)));
+    Vec::from_iter(parts.filter(|part| !part.is_empty())).join(", ")
+}
+
+/// The parameters of a cluster, which say nothing about a single server.
+const OF_CLUSTER: [&str; 7] = ["policy", "store", "code", "nodes", "k", "m", "copies"];
 
 /// A number with the words that say what it is, such as `1 % loss`; None for a name.
 pub(crate) fn condition(key: &str, value: &Value) -> Option<String> {
@@ -111,6 +144,13 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
     let policy = place_text("policy", &first.policy.as_str().into());
     let is_ours = first.policy.parse::<distkv_core::config::NamedPolicy>().is_ok();
     let (system, said): (String, &[&str]) = match code {
+        _ if is_one_server(trials[0]) && (has("policy") || has("store")) => {
+            let has_size = OF_CLUSTER[2..].iter().any(|key| has(key));
+            // It is measured anew beside clusters of each size.
+            let beside =
+                if has_size { format!(" beside N={}", first.nodes) } else { String::new() };
+            (format!("{} (1 server){beside}", store_name(trials[0])?), &OF_CLUSTER)
+        }
         _ if !is_ours && (has("policy") || has("store")) => {
             (store_name(trials[0])?, &["policy", "store"])
         }
@@ -148,6 +188,10 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
     }))
 }
 
+fn is_one_server(result: &TrialResult) -> bool {
+    result.trial.parameters().external_store() == Some(StoreKind::Redis)
+}
+
 /// The other store that a trial measured, with its version: `etcd 3.4.23`. None if it measured none.
 pub(crate) fn store_name(result: &TrialResult) -> Option<String> {
     let trial = result.trial.parameters();
@@ -178,6 +222,9 @@ pub(super) fn set_up(trials: &[&TrialResult]) -> Vec<AxisValues> {
     let common = |key: &str| {
         if key == "links" {
             return links(trials);
+        }
+        if OF_CLUSTER[2..].contains(&key) && trials.iter().all(|result| is_one_server(result)) {
+            return None;
         }
         let has_clients =
             matches!(trials[0].trial.parameters().kind, TrialKind::Cluster | TrialKind::Capacity);

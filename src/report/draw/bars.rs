@@ -2,17 +2,20 @@
 
 use super::legend::{Entry, Sample};
 use super::lines::{
-    self, draw_bounds, draw_one, fill_of, legend, short_text, theory, x_axis, x_label, y_axis,
+    self, draw_bounds, draw_hint, draw_one, fill_of, hint_lanes, legend, short_text, theory,
+    x_axis, x_label, y_axis,
 };
 use super::marks::{self, Fill};
 use super::panels::{Shared, heights};
 use super::scale::{Axis, Scale, Tick};
 use super::sheet::{LANE, Panel, SheetPart};
-use super::style::{Look, NOTE, has_look, looks, text_style, text_width};
+use super::style::{Look, NOTE, colour_of, text_style, text_width};
 use super::{Area, Drawn, inline_svg};
-use crate::caption::number_text;
+use crate::caption::{amount_text, larger_unit, number_text};
 use crate::data::{FigureData, Point, Points, Series, Stack, StackedBars};
 use crate::metric::Unit;
+use crate::sentences::times;
+use crate::stats::Estimate;
 use distkv_experiment::figure_spec::AxisSpec;
 use plotters::prelude::{PathElement, Text};
 use plotters::style::text_anchor::{HPos, VPos};
@@ -32,22 +35,34 @@ pub(super) fn part<'a>(
         return lines::part(data, points, shared);
     }
     // Policies that are named on the axis keep their colours and need no legend.
-    let by_place = looks_by_place(points);
+    let by_place = looks_by_place(data, points);
     let entries = match by_place {
         Some(_) => theory(points, shared),
         None => legend(points, shared, Sample::Bar),
     };
+    // The bars at a place are centred on it, whichever series it lacks.
+    let count_at = |series: &[Series], at: &Point| {
+        let all = series.iter().flat_map(|line| &line.points);
+        all.filter(|other| other.x_text == at.x_text).count() as f64
+    };
+    let all = || points.series.iter().flat_map(|line| &line.points);
+    let width = FILLED / all().map(|at| count_at(&points.series, at)).fold(1.0, f64::max);
+    let unit = crate::caption::y_words(data).1;
+    let factor = larger_unit(unit, shared.most).map_or(1.0, |larger| larger.0);
+    let value = move |point: &Point| match point.y.value() / factor {
+        whole if whole.fract() == 0.0 => whole.to_string(),
+        ratio if data.adjusted.ratio => times(ratio),
+        value => number_text(value),
+    };
+    // Values above narrow bars stand upright, and so need more room above the highest one.
+    let places = points.categories.as_ref().map_or(1, Vec::len).max(1) as f64;
+    let bar = marks::to_units(f64::from(shared.room) * width / places);
+    let longest = all().map(|point| value(point).len()).fold(4, usize::max);
+    let longest = text_width(&"0".repeat(longest), VALUE);
+    let is_upright = longest > bar;
+    let lanes = if is_upright { (longest + 30) / LANE } else { 0 };
     let body = move |area: &Area<'_>, panel: &Panel<'_>| {
-        // The bars at a place are centred on it, whichever series it lacks.
-        let count_at = |series: &[Series], at: &Point| {
-            series
-                .iter()
-                .flat_map(|line| &line.points)
-                .filter(|other| other.x_text == at.x_text)
-                .count() as f64
-        };
-        let all = points.series.iter().flat_map(|line| &line.points);
-        let width = FILLED / all.map(|at| count_at(&points.series, at)).fold(1.0, f64::max);
+        draw_hint(area, panel, (data, points), lanes)?;
         for (index, line) in points.series.iter().enumerate() {
             let look = shared.look(&line.name);
             inline_svg::series(area, Some(shared.index(&line.name)))?;
@@ -63,17 +78,33 @@ pub(super) fn part<'a>(
                 let middle = i32::midpoint(one.0, two.0);
                 inline_svg::point(area, (middle, two.1))?;
                 let cap = ((two.0 - one.0) / 3).min(28);
-                if let (Some(low), Some(high)) = (point.y.low, point.y.high) {
-                    let ends = (panel.y_at(low), panel.y_at(high));
-                    marks::interval(area, (middle, cap), ends, BLACK)?;
-                }
+                marks::estimate(area, panel, (middle, cap), &point.y, BLACK)?;
+                let top = panel.y_at(point.y.high.unwrap_or(point.y.value()));
+                draw_value(area, (middle, top), &value(point), is_upright)?;
             }
         }
         inline_svg::series(area, None)?;
         draw_one(area, panel, data)?;
         draw_bounds(area, panel, (points, shared), FILLED / 2.0)
     };
-    (entries, SheetPart::new(x_axis(data, points, shared), y, 0, body))
+    (
+        entries,
+        SheetPart::new(x_axis(data, points, shared), y, lanes + hint_lanes(data, points), body),
+    )
+}
+
+/// The size of the values above bars.
+const VALUE: f64 = 0.9 * NOTE;
+
+/// Writes a text above a bar.
+fn draw_value(area: &Area<'_>, (middle, top): marks::At, text: &str, is_upright: bool) -> Drawn {
+    let style = text_style(VALUE, HPos::Center, VPos::Center);
+    let (style, above) = if is_upright {
+        (style.transform(FontTransform::Rotate270), 25 + text_width(text, VALUE) / 2)
+    } else {
+        (style, 50)
+    };
+    area.draw(&Text::new(text.to_owned(), (middle, top - above), style))
 }
 
 /// Breaks a bar at each end where the axis cuts it off.
@@ -99,13 +130,14 @@ fn mark_clipped(
 }
 
 /// The look of each bar, if there is one series and every name on x has a look of its own.
-fn looks_by_place(points: &Points) -> Option<Vec<Look>> {
-    let names = points.categories.as_ref()?;
-    let [series] = points.series.as_slice() else { return None };
-    let is_known = names.iter().all(|name| has_look(name));
-    let named: Vec<(&str, bool)> =
-        names.iter().map(|name| (name.as_str(), series.simulated)).collect();
-    is_known.then(|| looks(&named))
+fn looks_by_place(data: &FigureData, points: &Points) -> Option<Vec<Look>> {
+    let ([series], x) = (points.series.as_slice(), &data.axes[0]) else { return None };
+    let look = |(index, name): (usize, &String)| {
+        let value = &x.values.iter().find(|one| one.0 == *name).filter(|_| x.key != "code")?.1;
+        let colour = colour_of(&[(x.key.clone(), value.clone())])?;
+        Some(Look::new(colour, 0, index % Look::KINDS, series.simulated))
+    };
+    points.categories.as_ref()?.iter().enumerate().map(look).collect()
 }
 
 /// The index of a bar's name, which is the bar's x.
@@ -154,9 +186,9 @@ pub(super) fn stacked<'a>(
     };
     // The labels are rotated and stand above the bars.
     let label = move |stack: &Stack| match (as_shares, bars.bars.len()) {
-        (true, 1) => short_amount(stack.total.value(), bars.unit_kind()),
+        (true, 1) => amount_text(stack.total.value(), bars.unit_kind()),
         (true, _) => {
-            let amount = short_amount(stack.total.value(), bars.unit_kind());
+            let amount = amount_text(stack.total.value(), bars.unit_kind());
             format!("{} {amount}", bars.bars[stack.bar])
         }
         (false, 1) => String::new(),
@@ -183,19 +215,6 @@ pub(super) fn stacked<'a>(
     };
     let lanes = longest.filter(|longest| *longest > 0).map_or(0, |longest| longest / LANE + 1);
     (legend, SheetPart::new(x, y, lanes, body))
-}
-
-/// An amount with its unit; long times in ms or s.
-fn short_amount(value: f64, unit: Unit) -> String {
-    let is_time_from = |us: f64| unit == Unit::Microseconds && value >= us;
-    let (value, unit) = if is_time_from(1e6) {
-        (value / 1e6, Unit::Seconds)
-    } else if is_time_from(1e3) {
-        (value / 1e3, Unit::Milliseconds)
-    } else {
-        (value, unit)
-    };
-    format!("{} {unit}", number_text(value))
 }
 
 /// Draws one bar from `left` to `right`, its heights multiplied by `scale`, with its label above.
@@ -227,16 +246,11 @@ fn draw_stack(
     if let (Some(low), Some(high), true) =
         (stack.total.low, stack.total.high, scale.to_bits() == 1.0_f64.to_bits())
     {
-        let end = |end: f64| panel.y_at(from + end - stack.total.value());
+        let [low, high] = [low, high].map(|end| from + end - stack.total.value());
         let cap = ((panel.x_at(right) - panel.x_at(left)) / 3).min(28);
-        marks::interval(area, (middle, cap), (end(low), end(high)), BLACK)?;
-        top = top.min(end(high));
+        let sum = Estimate { low: Some(low), high: Some(high), ..stack.total };
+        marks::estimate(area, panel, (middle, cap), &sum, BLACK)?;
+        top = top.min(panel.y_at(high));
     }
-    if label.is_empty() {
-        return Ok(());
-    }
-    let style = text_style(NOTE, HPos::Center, VPos::Center);
-    let style = style.transform(FontTransform::Rotate270);
-    let at = (middle, top - 30 - text_width(label, NOTE) / 2);
-    area.draw(&Text::new(label.to_owned(), at, style))
+    if label.is_empty() { Ok(()) } else { draw_value(area, (middle, top), label, true) }
 }

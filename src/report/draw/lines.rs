@@ -4,19 +4,17 @@ use super::legend::{Entry, Sample};
 use super::marks::{self, Fill};
 use super::panels::Shared;
 use super::scale::{Axis, Scale, Tick};
-use super::sheet::{Panel, SheetPart};
-use super::style::Look;
+use super::sheet::{LANE, Panel, SheetPart};
+use super::style::{Look, NOTE, text_style};
 use super::{Area, Drawn, inline_svg};
 use crate::caption::y_words;
-use crate::data::{FigureData, Point, Points};
+use crate::data::{CALCULATED, FigureData, Point, Points};
 use crate::metric::Unit;
 use distkv_experiment::figure_spec::{AxisSpec, PERCENTILE, ScaleKind};
-use plotters::prelude::PathElement;
+use plotters::prelude::{PathElement, Text};
+use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{BLACK, Color as _};
 use std::collections::BTreeSet;
-
-/// Distance between the points of two series at one x, so that no interval hides another.
-const DODGE: i32 = 22;
 
 pub(super) fn part<'a>(
     data: &'a FigureData,
@@ -28,6 +26,7 @@ pub(super) fn part<'a>(
         None => Sample::Line(look),
     };
     let body = move |area: &Area<'_>, panel: &Panel<'_>| {
+        draw_hint(area, panel, (data, points), 0)?;
         draw_one(area, panel, data)?;
         draw_bounds(area, panel, (points, shared), 0.35)?;
         for (index, line) in points.series.iter().enumerate() {
@@ -53,7 +52,7 @@ pub(super) fn part<'a>(
         inline_svg::series(area, None)
     };
     let (x, y) = (x_axis(data, points, shared), y_axis(data, shared));
-    (legend(points, shared, sample), SheetPart::new(x, y, 0, body))
+    (legend(points, shared, sample), SheetPart::new(x, y, hint_lanes(data, points), body))
 }
 
 /// The legend entries: the series, then the theoretical lines.
@@ -126,9 +125,6 @@ pub(super) fn x_label(data: &FigureData, label: &str, ticks: &[Tick]) -> String 
 /// The text of a tick. A number with one unit stands without it, because the axis names the unit.
 /// Sizes and times keep theirs, because they have several.
 pub(super) fn short_text(text: &str) -> String {
-    if let Some(plain) = text.strip_suffix(" (sim)") {
-        return short_text(plain) + " (sim)";
-    }
     let has_unit_of_axis = |(number, unit): &(&str, &str)| {
         number.parse::<f64>().is_ok() && UNITS_OF_AXES.contains(unit)
     };
@@ -147,6 +143,35 @@ pub(super) fn y_axis(data: &FigureData, shared: &Shared) -> Axis {
         axis.ticks.retain(|tick| tick.0.fract() == 0.0);
     }
     axis
+}
+
+/// Says which side is better, and that the numbers are not measured if so.
+fn hint(data: &FigureData, points: &Points) -> Option<&'static str> {
+    let mut all = points.series.iter().flat_map(|line| &line.points);
+    match data.metric.more_is_better() {
+        _ if all.all(|point| point.notes.contains(&CALCULATED)) => {
+            Some("calculated; more is better")
+        }
+        Some(true) => Some("more is better"),
+        Some(false) => Some("less is better"),
+        None => None,
+    }
+}
+
+pub(super) fn hint_lanes(data: &FigureData, points: &Points) -> i32 {
+    hint(data, points).is_some().into()
+}
+
+/// Draws the hint above the panel, and above so many `lanes`.
+pub(super) fn draw_hint(
+    area: &Area<'_>,
+    panel: &Panel<'_>,
+    (data, points): (&FigureData, &Points),
+    lanes: i32,
+) -> Drawn {
+    let Some(hint) = hint(data, points) else { return Ok(()) };
+    let at = (i32::midpoint(panel.left, panel.right), panel.top - LANE * lanes - 25);
+    area.draw(&Text::new(hint, at, text_style(NOTE, HPos::Center, VPos::Bottom)))
 }
 
 /// Draws the line at 1 if y is a ratio.
@@ -181,7 +206,7 @@ pub(super) fn draw_bounds(
 }
 
 pub(super) fn fill_of(point: &Point, look: Look) -> Fill {
-    match (point.hollow, look.simulated) {
+    match (point.hollow, look.simulated || point.notes.contains(&CALCULATED)) {
         (true, _) => Fill::Hollow,
         (false, true) => Fill::Dotted,
         (false, false) => Fill::Full,
@@ -196,15 +221,13 @@ fn slot(index: usize, points: &Points) -> (usize, usize) {
     if is_alone { (0, 1) } else { (index, points.series.len()) }
 }
 
-/// Horizontal shift of a series, so that series are side by side: a small distance if x is a
-/// number, a share of the category's width if x is a name.
+/// Horizontal shift of a series, so that series are side by side if x is a name. On an axis of numbers,
+/// a shift would change the gaps between them.
 fn shift(index: usize, points: &Points, panel: &Panel<'_>) -> i32 {
     let (index, count) = slot(index, points);
     let count = i32::try_from(count).unwrap_or(1);
     let step = match &points.categories {
         Some(_) if count > 1 => (panel.x_at(1.0) - panel.x_at(0.0)) * 7 / 10 / count,
-        // Beside a theoretical line, a shift would look like a distance from it.
-        None if points.bounds.is_empty() => DODGE,
         Some(_) | None => 0,
     };
     (2 * i32::try_from(index).unwrap_or(0) - (count - 1)) * step / 2
@@ -216,9 +239,7 @@ fn draw_point(
     (point, at): (&Point, (i32, i32)),
     look: Look,
 ) -> Drawn {
-    if let (Some(low), Some(high)) = (point.y.low, point.y.high) {
-        marks::interval(area, (at.0, 28), (panel.y_at(low), panel.y_at(high)), look.colour)?;
-    }
+    marks::estimate(area, panel, (at.0, 28), &point.y, look.colour)?;
     marks::marker(area, at, look, fill_of(point, look))
 }
 

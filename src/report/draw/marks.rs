@@ -52,17 +52,20 @@ pub(super) fn dashed(
     }
 }
 
-/// Draws a whisker with caps that extend by `half` to either side.
-pub(super) fn interval(
+/// Draws the interval of an estimate, if it has one. An end beyond the axis is an arrowhead.
+pub(super) fn estimate(
     area: &Area<'_>,
+    panel: &super::sheet::Panel<'_>,
     (x, half): (i32, i32),
-    (low, high): (i32, i32),
+    estimate: &crate::stats::Estimate,
     colour: RGBColor,
 ) -> Drawn {
+    let (Some(low), Some(high)) = (estimate.low, estimate.high) else { return Ok(()) };
     let style = colour.stroke_width(9);
-    area.draw(&PathElement::new([(x, low), (x, high)], style))?;
-    for y in [low, high] {
-        area.draw(&PathElement::new([(x - half, y), (x + half, y)], style))?;
+    area.draw(&PathElement::new([(x, panel.y_at(low)), (x, panel.y_at(high))], style))?;
+    for (end, back) in [(low, -45), (high, 45)] {
+        let (y, back) = (panel.y_at(end), if panel.y.holds(end) { 0 } else { back });
+        area.draw(&PathElement::new([(x - half, y + back), (x, y), (x + half, y + back)], style))?;
     }
     Ok(())
 }

@@ -56,7 +56,7 @@ pub fn draw(data: &FigureData) -> Result<Drawing, FigureError> {
 
 /// The figure as SVG for `report.html`, in the colours of the page and without a fixed size.
 pub fn for_page(data: &FigureData) -> Result<String, FigureError> {
-    alone(data).for_page(data)
+    alone(data).for_page(data, data.adjusted.bare)
 }
 
 /// Same as [`draw`], without title and footnote, which the caption beside the figure contains.
@@ -65,7 +65,7 @@ pub fn draw_bare(data: &FigureData) -> Result<Drawing, FigureError> {
 }
 
 fn alone(data: &FigureData) -> Theme {
-    Theme::of(std::slice::from_ref(data))
+    Theme::of(std::slice::from_ref(data), &[])
 }
 
 impl Theme {
@@ -74,8 +74,8 @@ impl Theme {
         convert(&self.inked(sheet(data, is_bare, self)?)).map_err(failed)
     }
 
-    pub fn for_page(&self, data: &FigureData) -> Result<String, FigureError> {
-        Ok(inline_svg::inline(&sheet(data, data.adjusted.bare, self)?))
+    pub fn for_page(&self, data: &FigureData, is_bare: bool) -> Result<String, FigureError> {
+        Ok(inline_svg::inline(&sheet(data, is_bare, self)?))
     }
 
     /// A line about the letters of `figures` that the font lacks, if there are any.

@@ -1,10 +1,11 @@
 //! What the panels of a figure have in common: the looks of the series, and the range and unit of y.
 
-use super::style::{Look, looks};
+use super::style::Look;
 use crate::caption::panels;
 pub(super) use crate::data::without_count;
-use crate::data::{FigureData, Plot, Point, SeriesKey, Stack, Timeline, TimelineEstimate};
+use crate::data::{FigureData, Plot, Point, Stack, Timeline, TimelineEstimate};
 use crate::stats::Estimate;
+use serde_json::Value;
 
 pub(super) struct Shared {
     looks: Vec<(String, Look)>,
@@ -30,9 +31,9 @@ impl Shared {
         let mut looks: Vec<(String, Look)> = Vec::new();
         let mut bounds: Vec<String> = Vec::new();
         for panel in &all {
-            for (name, _, simulated) in names(panel) {
+            for Drawn { name, plain, simulated, .. } in series(panel) {
                 if looks.iter().all(|known| known.0 != name) {
-                    looks.push((name.clone(), theme.look(&name, simulated)));
+                    looks.push((name, theme.look(&plain, simulated)));
                 }
             }
             if let Plot::Points(points) = &panel.plot {
@@ -77,7 +78,7 @@ impl Shared {
 
     pub fn look(&self, name: &str) -> Look {
         let known = self.looks.iter().find(|known| known.0 == without_count(name));
-        known.map_or_else(|| looks(&[(name, false)])[0], |known| known.1)
+        known.map_or_else(|| Look::new(0, 0, 0, false), |known| known.1)
     }
 
     /// The index of a series among all series, as the page counts them.
@@ -91,28 +92,31 @@ impl Shared {
     }
 }
 
-/// For each series its name in the legend, the parameters behind the name, and true if it is
-/// simulated. The parameters decide the colour, so that a renamed series keeps it.
-pub(super) fn names(data: &FigureData) -> Vec<(String, String, bool)> {
+/// A series or a part of bars.
+pub(super) struct Drawn {
+    /// Its name in the legend, and that without the mark of a simulation.
+    pub name: String,
+    pub plain: String,
+    /// The parameters decide the colour, so that a renamed series keeps it.
+    pub parameters: Vec<(String, Value)>,
+    pub simulated: bool,
+}
+
+pub(super) fn series(data: &FigureData) -> Vec<Drawn> {
     let look_of = |name: &str, simulated: bool| {
-        let name = without_count(name);
-        let key = data
-            .keys
-            .iter()
-            .find(|key| key.name == name && !crate::published::is_published(data, name));
-        let stands_for = key.map_or_else(|| name.to_owned(), SeriesKey::written);
-        (name.to_owned(), stands_for, simulated)
+        let key = data.key(name);
+        let plain = key.map_or(name, |key| key.plain_name()).to_owned();
+        let parameters = key.map(|key| key.parameters.clone()).unwrap_or_default();
+        Drawn { name: name.to_owned(), plain, parameters, simulated }
     };
     match &data.plot {
         Plot::Points(points) => {
             points.series.iter().map(|line| look_of(&line.name, line.simulated)).collect()
         }
-        Plot::Stacked(bars) => {
-            bars.parts.iter().map(|part| (part.name.clone(), part.name.clone(), false)).collect()
-        }
+        Plot::Stacked(bars) => bars.parts.iter().map(|part| look_of(&part.name, false)).collect(),
         Plot::Timeline(all) => all.iter().map(|one| look_of(&one.name, one.simulated)).collect(),
         Plot::Distributions(all) => {
-            all.iter().map(|one| look_of(&one.name, one.simulated)).collect()
+            all.iter().map(|one| look_of(one.series(), one.simulated)).collect()
         }
         Plot::Surface(_) | Plot::Facets(_) => Vec::new(),
     }
@@ -155,7 +159,12 @@ fn ys(data: &FigureData) -> Vec<f64> {
             let theory = points.bounds.iter().flat_map(|bound| bound.points.iter().map(|at| at.1));
             // A ratio is compared with 1, so the axis includes 1.
             let one = data.adjusted.ratio.then_some(1.0);
-            all.flat_map(|point: &Point| ends(&point.y)).chain(theory).chain(one).collect()
+            // One very wide interval must not flatten all points, so it runs off the axis instead.
+            let values = || all.clone().map(|point| point.y.value());
+            let least = values().fold(f64::INFINITY, f64::min) / INTERVAL_REACH;
+            let reach = least..=values().fold(0.0, f64::max) * INTERVAL_REACH;
+            let near = all.clone().flat_map(|point| ends(&point.y)).filter(|y| reach.contains(y));
+            values().chain(near).chain(theory).chain(one).collect()
         }
         Plot::Stacked(bars) => {
             let sum = |stack: &Stack| {
@@ -171,3 +180,6 @@ fn ys(data: &FigureData) -> Vec<f64> {
         Plot::Distributions(_) | Plot::Surface(_) | Plot::Facets(_) => Vec::new(),
     }
 }
+
+/// The axis includes the ends of intervals up to this factor beyond all points.
+const INTERVAL_REACH: f64 = 1.6;

@@ -1,11 +1,13 @@
 //! The looks of the series in all figures: colours, dashes, markers, patterns and text.
 //!
-//! A policy keeps its colour in all figures. Colour is never the only cue: each series also has a
+//! Copies are blue and codes are warm in all figures. Colour is never the only cue: each series also has a
 //! dash and a marker, and each bar a pattern, so that a print in grey can be read.
 
+use distkv_core::types::Code;
 use plotters::prelude::{IntoFont as _, RGBColor, TextStyle};
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 use plotters::style::{BLACK, FontDesc, FontStyle, IntoTextStyle as _, register_font};
+use serde_json::Value;
 use std::sync::OnceLock;
 
 pub(super) const FONT: &[u8] = include_bytes!("../fonts/DejaVuSansCondensed.ttf");
@@ -33,29 +35,27 @@ const PALETTE: [RGBColor; 7] = [
     RGBColor(90, 90, 90),
 ];
 
-/// Names with a fixed colour. If a legend entry contains several, the first one in this list
-/// decides.
-const COLOURS: [(&str, usize); 19] = [
-    ("chain", 5),
-    ("flexraft", 3),
-    ("copies", 0),
-    ("coded", 1),
-    ("RS-Paxos", 2),
-    ("replicate", 0),
-    ("craft", 1),
-    ("rs-paxos", 2),
+/// The values of parameters that have a fixed colour.
+const COLOURS: [(&str, usize); 16] = [
+    ("replicate", COPIES),
+    ("chain", 4),
+    ("craft", CODED),
+    ("rs-paxos", CODED),
+    ("hybrid", 5),
     ("crossword", 3),
-    ("hybrid", 4),
+    ("flexraft", 3),
     ("reed-solomon-erasure", 0),
     ("reed-solomon-simd", 1),
     ("rusty-erasure", 2),
     ("distkv", 1),
-    ("etcd", 5),
-    ("redis", 3),
+    ("etcd", 2),
+    ("redis", 6),
     ("linearizable", 0),
     ("lease", 2),
     ("eventual", 1),
 ];
+const COPIES: usize = 0;
+const CODED: usize = 1;
 
 /// Dash and gap in units; 0 is a full line.
 const DASHES: [(i32, i32); 7] =
@@ -116,14 +116,6 @@ pub(super) struct Look {
     pub simulated: bool,
 }
 
-/// The looks of all series of one figure. `names` has the name of each series, and true if the
-/// series is simulated. No two looks are the same.
-pub(super) fn looks(names: &[(&str, bool)]) -> Vec<Look> {
-    let theme = super::Theme::default()
-        .with_names([names.iter().map(|one| (one.0.to_owned(), one.0.to_owned()))]);
-    names.iter().map(|(name, simulated)| theme.look(name, *simulated)).collect()
-}
-
 impl Look {
     /// The number of colours, and of forms.
     pub const KINDS: usize = PALETTE.len();
@@ -151,14 +143,16 @@ fn shaded(colour: RGBColor, shade: usize) -> RGBColor {
     RGBColor(part(colour.0), part(colour.1), part(colour.2))
 }
 
-/// True if the name has the same colour in all figures.
-pub(super) fn has_look(name: &str) -> bool {
-    colour_of(name).is_some()
-}
-
-pub(super) fn colour_of(name: &str) -> Option<usize> {
-    let has = |known: &&(&str, usize)| name.split([' ', ',']).any(|word| word == known.0);
-    COLOURS.iter().find(has).map(|known| known.1)
+/// The fixed colour of a series with these parameters: that of its policy, or else of another name,
+/// or else of its code.
+pub(super) fn colour_of(parameters: &[(String, Value)]) -> Option<usize> {
+    let has = |name: &str| parameters.iter().any(|(key, value)| key != "label" && value == name);
+    let of_code = || {
+        let code =
+            parameters.iter().find(|one| one.0 == "code")?.1.as_str()?.parse::<Code>().ok()?;
+        Some(if code.k() == 1 { COPIES } else { CODED })
+    };
+    COLOURS.iter().find(|known| has(known.0)).map(|known| known.1).or_else(of_code)
 }
 
 pub(super) fn text_style(size: f64, horizontal: HPos, vertical: VPos) -> TextStyle<'static> {
@@ -207,29 +201,6 @@ pub(super) fn wrapped(text: &str, size: f64, width: i32) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_policy_keeps_its_colour_and_no_two_series_look_alike() {
-        let alone = looks(&[("craft", false)]);
-        let names = ["replicate", "craft", "craft lease", "etcd", "1+4", "3+2"];
-        let pairs: Vec<_> = names.iter().map(|name| (*name, false)).collect();
-        let all = looks(&pairs);
-        assert_eq!(alone[0].colour, all[1].colour);
-        assert_eq!(all[2].colour, shaded(all[1].colour, 1), "the same hue, told apart");
-        for (index, one) in all.iter().enumerate() {
-            for other in &all[index + 1..] {
-                assert_ne!(one.shape, other.shape);
-                assert_ne!(one.dash, other.dash);
-                assert_ne!(one.pattern, other.pattern);
-            }
-        }
-    }
-
-    #[test]
-    fn a_simulated_series_is_its_twin_with_another_marker() {
-        let both = looks(&[("craft", false), ("craft (sim)", true)]);
-        assert_eq!(Look { simulated: true, ..both[0] }, both[1]);
-    }
 
     #[test]
     fn text_is_measured_and_wrapped() {

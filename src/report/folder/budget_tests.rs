@@ -135,25 +135,7 @@ fn every_claim_gets_an_answer_and_pairs_go_where_it_is_open() {
         |both: &Vec<TrialConfig>| both.len() == 2 && both[0].value_bytes == both[1].value_bytes;
     assert!(launcher.together.iter().all(is_pair));
     assert_eq!(launcher.together.len() as u64, pairs.iter().sum::<u64>());
-    let lines: Vec<&str> = text.lines().collect();
-    assert!(
-        lines[0].starts_with("Does it pay? In") && lines[1].starts_with("  Coding is 3.0"),
-        "{text}"
-    );
-    let mut results = TrialResult::read_all(&bench.out().join("trials")).unwrap();
-    results.retain(|result| result.trial.config.value_bytes < 4096);
-    let experiments = Definitions::read(bench.0.path()).unwrap().experiments;
-    let said = crate::sentences::answer(&figure::data_of(&experiments, &results).unwrap()[0]);
-    assert!(
-        said.ends_with("Coded 3+2 falls below the baseline between 1 KiB and 2 KiB."),
-        "{said}"
-    );
-    assert!(
-        lines[3].contains(" times as fast (95 % interval ")
-            && lines[3].ends_with("was at least 1, and the result is near that threshold."),
-        "{text}"
-    );
-    assert_eq!(lines[4], "Claims (holds: 1, does not hold: 1, near threshold: 1)");
+    insta::assert_snapshot!(text);
     let has = |id: &str| bench.out().join(format!("figures/{id}.svg")).exists();
     assert!(has("gain") && !has("tail"), "the profile names its figures");
     let again = bench.run(&mut launcher, |request| request.precision = Some(0.08)).unwrap();
@@ -182,10 +164,7 @@ fn a_claim_is_undecided_only_until_a_larger_budget_goes_on() {
     efforts.write(&bench.out()).unwrap();
     let (tally, text) = bench.run(&mut launcher, |_| ()).unwrap();
     assert_eq!((tally.run, bench.outcomes()), (0, vec![("undecided".to_owned(), 3); 3]));
-    assert!(
-        text.contains("which is undecided and needs ") && text.contains("; to go on: --budget "),
-        "{text}"
-    );
+    assert!(text.contains(" --budget "), "{text}");
     let (tally, text) = bench.run(&mut launcher, budget(3600)).unwrap();
     assert!(tally.reused == 18 && tally.run > 0 && !text.contains("undecided"), "{text}");
 }
@@ -256,7 +235,7 @@ fn quick_asks_nine_questions_in_fourteen_figures_and_leaves_time_for_its_claims(
 }
 
 #[test]
-fn committed_runs_keep_their_verdicts_and_end_in_few_lines() {
+fn committed_runs_keep_their_verdicts_and_have_short_answers() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     for name in
         ["tests/released/results-packed", "tests/released/results-budget", "results/published"]
@@ -271,9 +250,15 @@ fn committed_runs_keep_their_verdicts_and_end_in_few_lines() {
             BTreeSet::from_iter(rows.into_iter().map(|row| (row.id, row.verdict, row.pairs)))
         });
         assert!(before.is_subset(&now), "{name}: {:?}", before.difference(&now));
-        let Definitions { experiments, catalogue, .. } = &folder.defined;
-        let figures = figure::data_of(experiments, &folder.results).unwrap();
-        let text = page::answers_text(out.path(), (experiments, catalogue), &figures, LINES_MAX);
-        assert!((2..=LINES_MAX).contains(&text.unwrap().lines().count()), "{name}");
+        let Definitions { experiments, catalogue, prices, .. } = &folder.defined;
+        let results = &folder.results;
+        let figures = figure::listed_data((experiments, catalogue), results).unwrap();
+        let sources = Sources { experiments, catalogue, results, prices, predictions: &[] };
+        let answers = Answered::all(sources, &Vec::from_iter(&figures));
+        assert!(!answers.is_empty(), "{name}");
+        for Answered { said, .. } in answers {
+            let is_short = |text: &String| text.split(' ').count() <= 32 && !text.contains(';');
+            assert!(said.sentences.len() <= 3 && said.sentences.iter().all(is_short), "{said:?}");
+        }
     }
 }

@@ -12,7 +12,7 @@ mod wishes;
 pub use definitions::Definitions;
 pub use live::LiveReport;
 
-use crate::choices::Choices;
+use crate::answers::{self, Answered, Sources};
 use crate::claims::ClaimsFileError;
 use crate::data::FigureData;
 use crate::draw::Theme;
@@ -20,7 +20,7 @@ use crate::figure::{self, FigureError};
 use crate::page::{self, PageError};
 use crate::paper::{self, PaperError};
 use crate::result::{ResultError, SET_ASIDE, TrialResult, write_atomically};
-use crate::{hlog, summary};
+use crate::{hlog, predictions, results_json, summary};
 use distkv_core::config::NamedPolicy;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
@@ -29,10 +29,6 @@ use distkv_experiment::spec::{Experiment, SpecError, seed_of_repeat};
 use distkv_experiment::trial::DISTKV;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-
-/// The most lines of answers and warnings. With the tally of the trials and the place of the report,
-/// the end of a run then has at most 25.
-const LINES_MAX: usize = 22;
 
 /// Why a folder cannot be read, decided or drawn.
 #[derive(Debug, thiserror::Error)]
@@ -92,8 +88,8 @@ pub struct Wanted {
 }
 
 impl Wanted {
-    pub(crate) fn theme(&self, figures: &[FigureData]) -> Theme {
-        let mut theme = Theme::of(figures);
+    pub(crate) fn theme(&self, figures: &[FigureData], experiments: &[Experiment]) -> Theme {
+        let mut theme = Theme::of(figures, experiments);
         (theme.size_cm, theme.is_grey) = (self.size_cm, self.is_grey);
         theme
     }
@@ -186,7 +182,9 @@ impl<'a> RunFolder<'a> {
         let whole = is_part
             .then(|| figure::listed_data((&self.wanted_experiments(), catalogue), results).ok())
             .flatten();
-        let theme = wanted.theme(whole.as_ref().unwrap_or(&figures)).with(&figures);
+        let theme = wanted
+            .theme(whole.as_ref().unwrap_or(&figures), experiments)
+            .with(&figures, experiments);
         figure::write_all(&figures, &out.join("figures"), &theme)?;
         theme.lacking_letters(&figures).inspect(|line| (self.notice)(line));
         figure::unmatched(chosen, results).iter().for_each(|line| (self.notice)(line));
@@ -217,26 +215,24 @@ impl<'a> RunFolder<'a> {
             return Ok(Drawn { text: summary::sentences(&figures), places });
         }
         distkv_experiment::trials_csv::write(out, results)?;
-        let answers =
-            |lines| page::answers_text(self.dir, (experiments, catalogue), &figures, lines);
-        let lead = answers(usize::MAX)?;
-        let mut all =
-            summary::listed(chosen, &lead, &figures, results, &self.set_aside, Some(prices));
-        let mut tables = String::new();
-        for choices in chosen.iter().filter_map(|one| Choices::of(one, catalogue, results, prices))
-        {
-            all += &choices.markdown();
-            tables += &choices.plain();
+        let decided = predictions::text_of(self.dir)?;
+        let predictions = &predictions::read(decided.as_deref()).map_err(PageError::from)?;
+        let sources = Sources { experiments: chosen, catalogue, results, prices, predictions };
+        let answers = Answered::all(sources, &Vec::from_iter(&figures));
+        for choices in answers.iter().flat_map(|answer| &answer.choices) {
             places.push(("table", choices.write(out)?));
         }
+        let all = summary::of_answers(&answers, results, &self.set_aside, Some(prices));
         write_atomically(&out.join("summary.md"), all.as_bytes())?;
+        places.push(("data", results_json::write(out, (experiments, catalogue), results)?));
+        places.push(("figures", out.join("figures")));
         places.push(("report", self.write_page(out, &figures)?));
         let warnings = (summary::histories(results) + &summary::warnings(results))
             .replace("\n\n", "\n")
             .trim_start()
             .to_owned();
-        let text =
-            answers(LINES_MAX.saturating_sub(warnings.lines().count()))? + &tables + &warnings;
+        let budget = predictions::next_budget(predictions, &self.efforts);
+        let text = answers::plain(&answers, predictions, budget.as_deref()) + &warnings;
         Ok(Drawn { text, places })
     }
 

@@ -1,11 +1,11 @@
 //! The artifact appendix, `paper/appendix.tex`: what a reviewer needs to repeat a run. It tells in
 //! two pages of LaTeX what the report knows of the machine, the commands, the times and the claims.
 
-use super::claims::{self, ShownClaim};
-use super::story::Shown;
-use super::{Content, Page, PageError, RunState, environment, read_claims, written};
+use super::shown::Shown;
+use super::{Content, Page, PageError, RunState, environment, written};
 use crate::data::FigureData;
 use crate::paper;
+use crate::predictions::{self, Prediction};
 use crate::result::write_atomically;
 use crate::table::tex_escaped;
 use askama::Template;
@@ -22,7 +22,6 @@ use std::path::{Path, PathBuf};
 #[template(path = "appendix.tex")]
 struct Appendix<'a> {
     marks: Vec<String>,
-    /// The marks that are whole sentences.
     warnings: Vec<String>,
     machine: Vec<(String, String)>,
     commands: Vec<String>,
@@ -30,7 +29,8 @@ struct Appendix<'a> {
     experiments: Vec<[String; 4]>,
     trials: usize,
     minutes: String,
-    claims: Vec<&'a ShownClaim<'a>>,
+    claims: Vec<&'a Prediction>,
+    shown: Shown<'a>,
     /// The figures of `main.tex`, in its order.
     main: Vec<&'a FigureData>,
 }
@@ -58,9 +58,8 @@ pub(crate) fn write(
 ) -> Result<PathBuf, PageError> {
     let Content { run, results, .. } = *content;
     let (state, efforts, shown) = (&RunState::read(run)?, &Efforts::read(run)?, Shown::of(content));
-    let verdicts = claims::read(read_claims(run)?.as_deref(), |row| shown.figure_of(row))?;
-    let mut verdicts = verdicts.unwrap_or_default();
-    verdicts.sort_by_key(|one| catalogue.rank(one.experiment()));
+    let mut verdicts = predictions::read(predictions::text_of(run)?.as_deref())?;
+    verdicts.sort_by_key(|one| catalogue.rank(&one.experiment));
     let trials = |id: &str| results.iter().filter(|one| one.trial.experiment == id).count();
     let mut ran = Vec::from_iter(content.experiments.iter().filter(|one| trials(&one.id) > 0));
     ran.sort_by_key(|one| catalogue.rank(&one.id));
@@ -77,12 +76,11 @@ pub(crate) fn write(
     };
     let properties = environment::table(results).rows;
     let property = |name: &str| {
-        let values = properties.iter().filter(|row| row[0] == name).map(|row| row[1].as_str());
+        let values = properties.iter().filter(|row| row[0].text() == name).map(|row| row[1].text());
         (name.to_owned(), Vec::from_iter(values).join("; "))
     };
-    let page = Page { content, state, efforts, answers: Vec::new(), verdicts: &verdicts };
-    let (warnings, mut marks): (Vec<_>, Vec<_>) =
-        environment::marks(results).into_iter().partition(|mark| mark.ends_with('.'));
+    let page = Page { content, state, efforts, predictions: &verdicts };
+    let (warnings, mut marks) = (environment::warnings(results), environment::marks(results));
     marks.extend(state.unfinished.as_ref().map(|_| "the run is unfinished".to_owned()));
     let appendix = Appendix {
         marks,
@@ -92,7 +90,8 @@ pub(crate) fn write(
         experiments: ran.iter().map(row).collect(),
         trials: ran.iter().map(|one| trials(&one.id)).sum(),
         minutes: minutes(&ran),
-        claims: verdicts.iter().filter(|one| !one.is_check()).collect(),
+        claims: verdicts.iter().filter(|one| !one.check).collect(),
+        shown,
         main: paper::chosen(content.figures.iter().map(|figure| figure.0)),
     };
     let (text, begin) = (appendix.to_string() + "\n", "\\begin{document}");
@@ -133,7 +132,7 @@ fn commands(page: &Page<'_>, ran: &[&Experiment], catalogue: &Catalogue) -> Vec<
         }
         commands.push(format!("distkv reproduce{} --out {again}", written(&options)));
     }
-    let claims = if page.verdicts.iter().all(ShownClaim::is_check) { "" } else { " --claims" };
+    let claims = if page.predictions.iter().all(|one| one.check) { "" } else { " --claims" };
     commands.push(format!("distkv compare {} {again}{claims}", shell_word(run)));
     commands.push(format!("distkv plot --results {again} --paper"));
     commands
@@ -141,19 +140,11 @@ fn commands(page: &Page<'_>, ran: &[&Experiment], catalogue: &Catalogue) -> Vec<
 
 impl Appendix<'_> {
     /// The id of the figure that supports a claim, with its number if `main.tex` has it.
-    fn figure(&self, claim: &ShownClaim<'_>) -> String {
-        let id = claim.figure.map_or("none", |data| &data.id);
+    fn figure(&self, claim: &Prediction) -> String {
+        let id = self.shown.figure_of(claim).map_or("none", |data| &data.id);
         let place = self.main.iter().position(|data| data.id == id);
         place.map_or_else(|| id.to_owned(), |place| format!("{id} (Fig. {})", place + 1))
     }
-}
-
-fn name_of<'a>(claim: &'a ShownClaim<'_>) -> &'a str {
-    claim.text(&["name", "id"])
-}
-
-fn verdict_of(claim: &ShownClaim<'_>) -> String {
-    format!("{}: {}", claim.text(&["threshold"]), claim.verdict().replace('_', " "))
 }
 
 /// Escapes all text in the template. Commands keep their two hyphens and straight quotes, and may

@@ -1,6 +1,6 @@
 //! Provenance of the numbers on the page: marks, machines, invalid trials, citation.
 
-use super::Grid;
+use crate::table::{Field, Table};
 use distkv_experiment::Parameters;
 use distkv_experiment::hosts::facts::machines;
 use distkv_experiment::result::{Provenance, TrialResult};
@@ -29,9 +29,13 @@ pub(super) fn marks(results: &[TrialResult]) -> Vec<String> {
     if builds.len() > 1 {
         marks.push(format!("trials of {} builds", builds.len()));
     }
-    let warnings = crate::summary::histories(results) + &crate::summary::warnings(results);
-    marks.extend(warnings.lines().filter(|line| !line.is_empty()).map(str::to_owned));
     marks
+}
+
+/// What the histories have shown, and what has distorted the trials.
+pub(super) fn warnings(results: &[TrialResult]) -> Vec<String> {
+    let all = crate::summary::histories(results) + &crate::summary::warnings(results);
+    all.lines().filter(|line| !line.is_empty()).map(str::to_owned).collect()
 }
 
 /// The commit of the program. None if its checkout was gone or had changed at the time of the trial;
@@ -50,7 +54,7 @@ pub(super) fn profile_of<'a>(
 }
 
 /// A table of every value of every property, with its number of trials.
-pub(super) fn table(results: &[TrialResult]) -> Grid {
+pub(super) fn table(results: &[TrialResult]) -> Table {
     let mut properties: BTreeMap<&str, BTreeMap<String, usize>> = BTreeMap::new();
     for result in results {
         let one = &result.provenance;
@@ -86,23 +90,25 @@ pub(super) fn table(results: &[TrialResult]) -> Grid {
         }
     }
     let rows = properties.into_iter().flat_map(|(name, values)| {
-        values
-            .into_iter()
-            .map(move |(value, count)| vec![name.to_owned(), value, count.to_string()])
+        values.into_iter().map(move |(value, count)| {
+            vec![Field::plain(name), Field::Text(value), Field::count(count)]
+        })
     });
-    Grid::of(["property", "value", "trials"], rows)
+    Table::for_people(["property", "value", "trials"], rows)
 }
 
 /// A table of the invalid trials, with the reasons.
-pub(super) fn invalid(results: &[TrialResult]) -> Grid {
+pub(super) fn invalid(results: &[TrialResult]) -> Table {
     let row = |TrialResult { id, trial, invalid_reasons, .. }: &TrialResult| {
         let Parameters { policy, code, value_bytes, nodes, .. } = &trial.parameters();
         let parameters = format!("{policy} {code} {value_bytes} B, N={nodes}");
         let why = invalid_reasons.join("; ");
-        vec![trial.experiment.clone(), id.clone(), trial.repeat.to_string(), parameters, why]
+        let texts =
+            [trial.experiment.clone(), id.clone(), trial.repeat.to_string(), parameters, why];
+        Vec::from(texts.map(Field::Text))
     };
     let rows = results.iter().filter(|result| !result.is_valid()).map(row);
-    Grid::of(["experiment", "trial", "repeat", "parameters", "why"], rows)
+    Table::for_people(["experiment", "trial", "repeat", "parameters", "why"], rows)
 }
 
 /// A BibTeX entry for the program, with the builds that produced the results.
@@ -135,7 +141,7 @@ mod tests {
             let provenance = &mut results[0].provenance;
             (provenance.commit, provenance.dirty, provenance.source) =
                 (commit.to_owned(), true, Some("d1".to_owned()));
-            marks(&results).concat() + &table(&results).rows.concat().concat() + &citation(&results)
+            marks(&results).concat() + &table(&results).plain() + &citation(&results)
         };
         let (known, unknown) = (said("c1"), said("unknown"));
         assert!(known.matches("uncommitted").count() == 2 && known.contains("{commit c1}"));

@@ -1,12 +1,10 @@
 //! One figure of the page: drawing, controls, caption, data and command.
 
-use super::Grid;
-use super::claims::ShownClaim;
-use crate::caption::note;
+use crate::caption::{capitalised, footnote, method};
 use crate::data::FigureData;
-use crate::sentences::{answer, caption};
 use crate::table::Table;
 use askama::Template;
+use distkv_experiment::figure_spec::Width;
 use distkv_experiment::spec::Experiment;
 
 #[derive(Template)]
@@ -17,8 +15,8 @@ pub(super) struct Figure<'a> {
     pub svg: &'a str,
     /// The command that reproduces it.
     pub command: String,
-    /// The claims that it decides.
-    pub decides: Vec<&'a ShownClaim<'a>>,
+    /// What it shows, unless the answer says that.
+    pub finding: String,
 }
 
 impl Figure<'_> {
@@ -51,9 +49,15 @@ impl Figure<'_> {
     }
 
     /// The rows are in the order of the points in the drawing.
-    fn table(&self) -> Grid {
-        let table = Table::of(self.data);
-        let (headings, rows) = table.read_by_people();
-        Grid::of(headings, rows.iter().map(|row| row.iter().map(|field| field.text()).collect()))
+    fn table(&self) -> String {
+        Table::of(self.data).html()
+    }
+
+    fn is_wide(&self) -> bool {
+        self.data.adjusted.width == Width::Text
+    }
+
+    fn footnote(&self) -> Option<String> {
+        Some(capitalised(&footnote(self.data))).filter(|text| !text.is_empty())
     }
 }

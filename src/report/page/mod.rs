@@ -1,21 +1,19 @@
-//! The page `report.html`: the answers beside their figures, all other figures by question, the
-//! environment, and the checks. Each figure is there once, with its data and command.
+//! The page `report.html`: one screen with all answers, a section for each with its figures, table and
+//! method, the environment, and the checks. Each figure is there once, with its data and command.
 //!
 //! The page is one file that fetches nothing: styles, script and figures are inline, and its
 //! content security policy forbids all else. The same files of a run give the same bytes.
 
-mod answers;
 pub(crate) mod appendix;
-mod claims;
 mod environment;
 mod figures;
+mod shown;
 mod state;
-mod story;
 
-pub use claims::ClaimsError;
+pub use crate::predictions::ClaimsError;
 pub use state::{Given, RunState, Unfinished};
 
-use super::choices::Choices;
+use super::answers::{Answered, Sources};
 use super::claims::{Claims, ClaimsFileError};
 use super::cost::Prices;
 use super::data::FigureData;
@@ -24,10 +22,10 @@ use super::figure::FigureError;
 use super::findings::built_in_catalogue;
 use super::result::TrialResult;
 use super::result::{ResultError, write_atomically};
-use answers::Answered;
+use crate::predictions::{self, Prediction};
+use crate::table::Table;
 use askama::Template;
 use askama::filters::Escaper;
-use claims::ShownClaim;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::{Experiment, PROFILES, kept};
@@ -35,9 +33,7 @@ use distkv_store::system::quoting::shell_word;
 use figures::Figure;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use story::{Chapter, Shown, chapters};
 use thiserror::Error;
 
 const STYLE: &str = include_str!("page.css");
@@ -104,11 +100,11 @@ pub(crate) fn write_listed(
     prices: &Prices,
     stated_claims: &Claims,
 ) -> Result<PathBuf, PageError> {
-    let (mut drawn, theme) = (Vec::new(), draw::Theme::of(figures));
+    let (mut drawn, theme) = (Vec::new(), draw::Theme::of(figures, experiments));
     for data in figures {
-        drawn.push((data, theme.for_page(data)?));
+        drawn.push((data, theme.for_page(data, true)?));
     }
-    let claims = read_claims(run)?;
+    let claims = predictions::text_of(run)?;
     let claims = claims.as_deref();
     let content =
         Content { run, experiments, figures: &drawn, results, claims, prices, stated_claims };
@@ -116,26 +112,6 @@ pub(crate) fn write_listed(
     let path = out.join("report.html");
     write_atomically(&path, page.as_bytes())?;
     Ok(path)
-}
-
-fn read_claims(run: &Path) -> Result<Option<String>, ResultError> {
-    let path = run.join("claims.json");
-    match std::fs::read_to_string(&path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        claims => claims.map(Some).map_err(|source| ResultError::Io { path, source }),
-    }
-}
-
-/// The answers that the page of the run begins with, as plain text of at most `lines` lines.
-pub(crate) fn answers_text(
-    run: &Path,
-    listed: (&[Experiment], &Catalogue),
-    figures: &[FigureData],
-    lines: usize,
-) -> Result<String, PageError> {
-    let verdicts = claims::read(read_claims(run)?.as_deref(), |_| None)?.unwrap_or_default();
-    let answers = Answered::all(listed, &Vec::from_iter(figures), &verdicts);
-    Ok(answers::text(&answers, &verdicts, &Efforts::read(run)?, lines))
 }
 
 /// The input of the page.
@@ -168,42 +144,24 @@ fn page_of(
     efforts: &Efforts,
     catalogue: &Catalogue,
 ) -> Result<String, ClaimsError> {
+    let Content { experiments, results, prices, .. } = *content;
     let data: Vec<&FigureData> = content.figures.iter().map(|figure| figure.0).collect();
-    let chapters = chapters(content.experiments, catalogue);
-    let shown = Shown::of(content);
-    let verdicts = claims::read(content.claims, |row| shown.figure_of(row))?;
-    let has_claims = verdicts.is_some();
-    let verdicts = &verdicts.unwrap_or_default();
-    let answers = Answered::all((content.experiments, catalogue), &data, verdicts);
-    let page = Page { content, state, efforts, answers, verdicts };
-    let chapters = chapters.iter().map(|chapter| {
-        (chapter, Vec::from_iter(chapter.experiments.iter().filter_map(|one| page.section(one))))
-    });
-    let chapters: Vec<_> = chapters.filter(|(_, sections)| !sections.is_empty()).collect();
-    let answers = page.answers.iter().map(|answer| {
-        let mut sections = chapters.iter().flat_map(|one| &one.1);
-        let own = sections.find(|section| section.experiment.id == answer.experiment);
-        (answer, own.map_or(&[][..], |section| &section.above))
-    });
-    let (checks, claims) = verdicts.iter().partition(|one| one.is_check());
-    let choices = content.experiments.iter().filter_map(|one| {
-        let choices = Choices::of(one, catalogue, content.results, content.prices)?;
-        let (headings, rows) = choices.texts();
-        Some((one.name(), Grid::of(headings, rows), choices.notes()))
-    });
+    let predictions = &predictions::read(content.claims)?;
+    let sources = Sources { experiments, catalogue, results, prices, predictions };
+    let answers = Answered::all(sources, &data);
+    let page = Page { content, state, efforts, predictions };
+    let is_elsewhere = |one: &&Prediction| {
+        one.check || answers.iter().all(|answer| answer.experiment.id != one.experiment)
+    };
     let html = Html {
         run: content.run_name(),
         unfinished: state.unfinished.as_ref(),
-        results: content.results,
-        prices: content.prices,
-        has_claims,
-        claims,
-        checks,
-        undecided: claims::undecided(verdicts).map(|text| (text, page.command_for_more())),
-        numbers: claims::table(verdicts),
-        answers: answers.collect(),
-        choices: choices.collect(),
-        chapters: &chapters,
+        results,
+        prices,
+        tallies: predictions::tallies(predictions).join(" "),
+        more: predictions::need_trials(predictions).then(|| page.command_for_more()),
+        checks: predictions::table(&Vec::from_iter(predictions.iter().filter(is_elsewhere))),
+        sections: answers.iter().map(|answer| page.section(answer)).collect(),
     };
     Ok(html.to_string() + "\n")
 }
@@ -215,47 +173,25 @@ struct Html<'a> {
     unfinished: Option<&'a Unfinished>,
     results: &'a [TrialResult],
     prices: &'a Prices,
-    /// False without a `claims.json`.
-    has_claims: bool,
-    claims: Vec<&'a ShownClaim<'a>>,
-    checks: Vec<&'a ShownClaim<'a>>,
-    /// What is undecided, and the command that adds trials for it.
-    undecided: Option<(String, String)>,
-    numbers: Grid,
-    /// The tables of configurations, each with its experiment and its notes.
-    choices: Vec<(&'a str, Grid, String)>,
-    answers: Vec<(&'a Answered<'a>, &'a [Figure<'a>])>,
-    chapters: &'a [(&'a Chapter<'a>, Vec<Section<'a>>)],
+    tallies: String,
+    /// The command that adds trials for what is undecided.
+    more: Option<String>,
+    /// The checks, and the claims of unknown experiments.
+    checks: Table,
+    sections: Vec<Section<'a>>,
 }
 
 /// The section of one experiment.
 struct Section<'a> {
-    experiment: &'a Experiment,
+    answer: &'a Answered<'a>,
     trials: usize,
     invalid: usize,
     profile: Option<&'static str>,
-    costs: Option<Grid>,
-    /// Its figures that lead the page.
-    above: Vec<Figure<'a>>,
-    figures: Vec<Figure<'a>>,
-}
-
-/// A table of texts.
-#[derive(Template)]
-#[template(path = "table.html")]
-struct Grid {
-    headings: Vec<String>,
-    rows: Vec<Vec<String>>,
-}
-
-impl Grid {
-    fn of(
-        headings: impl IntoIterator<Item = impl Into<String>>,
-        rows: impl IntoIterator<Item = Vec<String>>,
-    ) -> Self {
-        let headings = headings.into_iter().map(Into::into).collect();
-        Self { headings, rows: rows.into_iter().collect() }
-    }
+    predictions: Table,
+    costs: Option<Table>,
+    /// The figure beside its table, and all others.
+    first: Option<Figure<'a>>,
+    further: Vec<Figure<'a>>,
 }
 
 impl Content<'_> {
@@ -272,8 +208,7 @@ struct Page<'a> {
     content: &'a Content<'a>,
     state: &'a RunState,
     efforts: &'a Efforts,
-    answers: Vec<Answered<'a>>,
-    verdicts: &'a [ShownClaim<'a>],
+    predictions: &'a [Prediction],
 }
 
 impl Page<'_> {
@@ -329,7 +264,7 @@ impl Page<'_> {
         let file_of = |id: &str| {
             self.state.options.get(id)?.iter().find(|option| option.0 == "--experiments")
         };
-        let first = self.verdicts.first().and_then(|one| one.row.get("experiment")?.as_str());
+        let first = self.predictions.first().map(|one| one.experiment.as_str());
         let file = first.and_then(file_of);
         let is_run = |one: &&Experiment| {
             file_of(&one.id) == file
@@ -341,7 +276,7 @@ impl Page<'_> {
         let had = had.filter(|option| option.0 == CLAIM_REPEATS);
         let had = had.filter_map(|option| option.1.parse::<u32>().ok()).max();
         let had = had.filter(|had| *had > 0);
-        let budget = answers::next_budget(self.verdicts, self.efforts);
+        let budget = predictions::next_budget(self.predictions, self.efforts);
         options.retain(|option| option.0 != CLAIM_REPEATS && option.0 != "--budget");
         // A whole profile names none of its experiments, and so draws only its own figures.
         let has_list = |one: &&Experiment| {
@@ -392,35 +327,25 @@ impl Page<'_> {
         profile.into_iter().chain(set).collect()
     }
 
-    /// True for a figure that stands beside an answer.
-    fn is_leading(&self, data: &FigureData) -> bool {
-        self.answers.iter().flat_map(|one| &one.figures).any(|figure| figure.id == data.id)
-    }
-
-    /// The section of an experiment; None if it has no figure.
-    fn section<'a>(&'a self, experiment: &'a Experiment) -> Option<Section<'a>> {
-        let Content { figures, results, prices, .. } = self.content;
-        let own = figures.iter().filter(|(data, _)| data.experiment == experiment.id);
-        let shown = own.map(|(data, svg)| {
-            let decides = self
-                .verdicts
-                .iter()
-                .filter(|one| one.figure.is_some_and(|figure| figure.id == data.id))
-                .collect();
-            Figure { experiment, data, svg, command: self.command(experiment, data), decides }
+    fn section<'a>(&'a self, answer: &'a Answered<'a>) -> Section<'a> {
+        let (Content { figures, results, prices, .. }, experiment) =
+            (self.content, answer.experiment);
+        let mut shown = answer.main.iter().chain(&answer.further).filter_map(|data| {
+            let (data, svg) = figures.iter().find(|figure| figure.0.id == data.id)?;
+            let (command, finding) = (self.command(experiment, data), answer.finding(data));
+            Some(Figure { experiment, data, svg, command, finding })
         });
-        let (above, figures): (Vec<_>, Vec<_>) = shown.partition(|one| self.is_leading(one.data));
         let ours = || results.iter().filter(|result| result.trial.experiment == experiment.id);
-        (above.len() + figures.len() > 0).then(|| Section {
-            experiment,
+        Section {
+            answer,
             trials: ours().count(),
             invalid: ours().filter(|result| !result.is_valid()).count(),
             profile: environment::profile_of(experiment, ours()),
-            costs: crate::cost_table::of(experiment, results, prices)
-                .map(|costs| Grid::of(costs.headings, costs.rows.into_iter().map(Vec::from))),
-            above,
-            figures,
-        })
+            predictions: predictions::table(&answer.predictions),
+            costs: crate::cost_table::of(experiment, results, prices),
+            first: shown.next(),
+            further: shown.collect(),
+        }
     }
 }
 
@@ -437,7 +362,10 @@ pub(crate) struct NamedEntities;
 
 impl Escaper for NamedEntities {
     fn write_escaped_str<W: fmt::Write>(&self, mut to: W, text: &str) -> fmt::Result {
-        let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-        to.write_str(&text.replace('"', "&quot;"))
+        to.write_str(&escaped(text))
     }
+}
+
+pub(crate) fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }

@@ -1,7 +1,8 @@
 //! Puts the latencies that the FlexRaft paper measured in a cloud beside those of `flexraft-paper`.
 
-use super::{Source, is_published, range, single};
-use crate::data::{Facet, FigureData, Plot, Point, Series, short};
+use super::{Source, is_published};
+use crate::data::{Facet, FigureData, Plot, Point, Series};
+use crate::findings::contest::exactly;
 use crate::metric::Statistic;
 use crate::quantity::PUT;
 
@@ -31,7 +32,7 @@ pub(crate) fn add_published(figure: &mut FigureData) {
     for facet in facets {
         for (system, (policy, code, name)) in SYSTEMS.into_iter().enumerate() {
             let point = |(own, theirs): (&Point, f64)| Point {
-                y: single(theirs),
+                y: exactly(theirs),
                 hollow: false,
                 notes: Vec::new(),
                 ..own.clone()
@@ -66,9 +67,18 @@ fn pairs(Facet { value, data, .. }: &Facet, system: usize) -> Vec<(&Point, f64)>
     paired.collect()
 }
 
-/// Says how far our ratios and latencies agree with theirs; None unless a figure has both.
-pub(crate) fn findings<'a>(mut figures: impl Iterator<Item = &'a FigureData>) -> Option<String> {
-    let Plot::Facets(facets) = &figures.find(|data| SOURCE.is_in(data))?.plot else { return None };
+/// How well some of our points fit theirs.
+pub(crate) struct Fit {
+    /// The greatest share by which a ratio between two policies differs from theirs.
+    pub error: f64,
+    /// Each of our latencies over theirs.
+    pub shares: Vec<f64>,
+}
+
+/// The fit from 1 MiB on, and that below; None unless a figure has their latencies.
+pub(crate) fn findings(figures: &[&FigureData]) -> Option<[Option<Fit>; 2]> {
+    let figure = figures.iter().find(|data| SOURCE.is_in(data))?;
+    let Plot::Facets(facets) = &figure.plot else { return None };
     // For each point its size, our latency over theirs, and that of the first system.
     let mut all = Vec::new();
     for facet in facets {
@@ -81,19 +91,10 @@ pub(crate) fn findings<'a>(mut figures: impl Iterator<Item = &'a FigureData>) ->
             }));
         }
     }
-    let sentence = |(is_large, sizes): (bool, &str)| {
+    Some([true, false].map(|is_large| {
         let own = all.iter().filter(|(bytes, ..)| (*bytes >= LARGE_BYTES) == is_large);
         let errors =
             own.clone().filter_map(|(_, share, base)| Some((share / (*base)? - 1.0).abs()));
-        let error = 100.0 * errors.reduce(f64::max)?;
-        Some(format!(
-            "{sizes}, our ratios between the policies are within {:.0} % of the paper's, and our \
-             latencies are {} times theirs.",
-            error.ceil(),
-            range(own.map(|(_, share, _)| *share), short)?
-        ))
-    };
-    let sentences =
-        [(true, "From 1 MiB on"), (false, "Below 1 MiB")].into_iter().filter_map(sentence);
-    Some(Vec::from_iter(sentences).join(" ")).filter(|text| !text.is_empty())
+        Some(Fit { error: errors.reduce(f64::max)?, shares: own.map(|one| one.1).collect() })
+    }))
 }

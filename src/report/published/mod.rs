@@ -5,7 +5,6 @@ pub(crate) mod thesis;
 
 use crate::caption::panels;
 use crate::data::{FigureData, SeriesKey};
-use crate::stats::Estimate;
 
 /// The parameter that only published series have. Its value is the name of their [`Source`].
 pub(crate) const MEASURED_BY: &str = "measured_by";
@@ -46,14 +45,4 @@ impl Source {
         data.keys.push(SeriesKey { name: name.clone(), simulated: false, parameters });
         name
     }
-}
-
-const fn single(median: f64) -> Estimate {
-    Estimate { median, low: None, high: None, trials: 1 }
-}
-
-/// The least and the greatest of some numbers, in words.
-fn range(numbers: impl Iterator<Item = f64> + Clone, text: fn(f64) -> String) -> Option<String> {
-    let [least, most] = [numbers.clone().reduce(f64::min)?, numbers.reduce(f64::max)?].map(text);
-    Some(if least == most { least } else { format!("{least} to {most}") })
 }

@@ -1,230 +1,252 @@
-//! Makes all sentences about a figure from its data: the answer, and the caption.
+//! The words for what `findings` has found: one sentence, one for the catch, and a small table.
 //!
-//! An answer names the winner, and then each rival's worst and best point with its conditions. It names
-//! a threshold only between two points whose intervals are on opposite sides of the baseline. It says
-//! what was measured, and never why.
+//! Every sentence is written whole, here or in an experiment file, and has blanks for names and
+//! numbers. The data chooses it and fills them. It says what was measured, and never why.
 
-mod contest;
-mod kinds;
+mod agreement;
+mod blanks;
+mod published;
+mod tables;
 #[cfg(test)]
 mod tests;
 
-use crate::caption::{self, baseline, capitalised, doubt, estimate_text, panels, trials_text};
-use crate::data::{FigureData, Plot, short};
-use crate::stats::Estimate;
-use contest::{Contest, Entrant, Standing};
+pub(crate) use blanks::times;
 
-/// The finding of a figure, with its numbers.
-pub(crate) fn answer(data: &FigureData) -> String {
-    ended(data, sentences(data, Detail::Intervals))
+use crate::caption::{self, trials_text};
+use crate::data::FigureData;
+use crate::findings::catch::{self, Catch};
+use crate::findings::contest::Contest;
+use crate::findings::duel::{Duel, Lead, Outcome};
+use crate::findings::largest_part;
+use crate::remarks::BEYOND_BOUND;
+use crate::result::TrialResult;
+use crate::table::Table;
+use blanks::{filled, place, value, what};
+use distkv_experiment::Experiment;
+use distkv_experiment::spec::catalogue::Entry;
+use distkv_experiment::spec::wording::Wording;
+
+/// An answer in words and numbers.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Said {
+    /// The sentence that answers the question, and then those of the catch.
+    pub sentences: Vec<String>,
+    pub table: Option<Table>,
+    /// What a reader of the table must know.
+    pub notes: Vec<String>,
 }
 
-/// The finding and the set-up in two or three sentences.
-pub(crate) fn caption(data: &FigureData) -> String {
-    let mut finding = sentences(data, Detail::Plain);
-    // The ranges of many rivals are easier to see in the figure.
-    let is_crowded = data.series_names().len() > RIVALS_MAX || data.has_several_metrics();
-    finding.truncate(if is_crowded && winners(data).is_some() { 1 } else { 2 });
-    format!("{} {}", ended(data, finding), caption::set_up(data))
-}
-
-/// Whether numbers have their intervals. A figure shows those itself.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Detail {
-    Plain,
-    Intervals,
-}
-
-fn ended(data: &FigureData, sentences: Vec<String>) -> String {
-    let all = Vec::from_iter(sentences.iter().map(|sentence| capitalised(sentence)));
-    let simulated = if is_simulated(data) { " (all simulated)" } else { "" };
-    format!("{}{simulated}{}.", all.join(". "), doubt(data))
-}
-
-fn is_simulated(data: &FigureData) -> bool {
-    let mut keys = panels(data).into_iter().flat_map(|panel| &panel.keys);
-    data.origin.simulated && keys.all(|key| key.simulated)
-}
-
-/// The name of a series. If all are simulated, a text says so once.
-fn name_of<'a>(data: &FigureData, series: &'a str) -> &'a str {
-    series.strip_suffix(" (sim)").filter(|_| is_simulated(data)).unwrap_or(series)
-}
-
-/// The sentences without their capitals and full stops, the most important first.
-fn sentences(data: &FigureData, detail: Detail) -> Vec<String> {
-    if data.has_several_metrics() {
-        let varying =
-            panels(data).into_iter().map(Contest::of).filter(|one| one.places().len() > 1);
-        let ranges = varying.filter_map(|contest| ranges(&contest, detail));
-        let all =
-            Vec::from_iter(winners(data).into_iter().chain(ranges).chain(across_panels(data)));
-        return if all.is_empty() {
-            vec!["the panels have no rivals to compare".to_owned()]
-        } else {
-            all
-        };
+/// What a figure shows, with its catch.
+pub(crate) fn finding(figure: &FigureData) -> String {
+    if let Some((part, share)) = largest_part(figure) {
+        let sentence =
+            format!("The largest part is {part}, with {:.0} % of a bar on average.", 100.0 * share);
+        return marked(figure, vec![sentence]).join(" ");
     }
-    if let Some(sentences) = kinds::sentences(data, detail) {
-        return sentences;
-    }
-    let contest = Contest::of(data);
-    let rest = [ranges(&contest, detail), crossings(&contest), kinds::beside_theory(data)];
-    let mut all = Vec::from_iter(winners(data).into_iter().chain(rest.into_iter().flatten()));
-    if detail == Detail::Intervals && data.origin.trials_max == 1 {
-        all.push("each point is one trial".to_owned());
-    }
-    all
+    let contests = Contest::all(figure);
+    let duel = Duel::of(&contests[0], None, None, &[]);
+    let catch = duel
+        .as_ref()
+        .and_then(|duel| Some(catch_sentence(duel, &catch::in_numbers(duel, &contests[1..])?)));
+    let first = duel.map_or_else(|| without_rival(&contests[0]), |duel| sentence(&duel));
+    marked(figure, [first].into_iter().chain(catch).collect()).join(" ")
 }
 
-fn winners(data: &FigureData) -> Option<String> {
-    let Plot::Facets(facets) = &data.plot else { return leaders(&Contest::of(data)) };
-    if !data.has_several_metrics() {
-        return leaders(&Contest::of(data));
-    }
-    // Panels with the same leaders are named together.
-    let mut by_leaders: Vec<(String, Vec<String>)> = Vec::new();
-    for facet in facets {
-        let Some(lead) = lead(&Contest::of(&facet.data)) else { continue };
-        match by_leaders.iter_mut().find(|known| known.0 == lead) {
-            Some(known) => known.1.push(facet.name.clone()),
-            None => by_leaders.push((lead, vec![facet.name.clone()])),
-        }
-    }
-    let each = by_leaders.iter().map(|(lead, names)| format!("in {}, {lead}", listed(names)));
-    Some(Vec::from_iter(each).join("; ")).filter(|text| !text.is_empty())
+/// The finding of a figure, and its set-up.
+pub(crate) fn caption(figure: &FigureData) -> String {
+    format!("{} {}", finding(figure), caption::set_up(figure))
 }
 
-/// The panel in which each rival does best against the baseline, and that in which it does worst. Only
-/// panels with one place count.
-fn across_panels(data: &FigureData) -> Option<String> {
-    let Plot::Facets(facets) = &data.plot else { return None };
-    let of_rival = |rival: &str| {
-        let own = facets.iter().filter(|facet| facet.data.axes[0].values.len() == 1).filter_map(
-            |facet| {
-                let ratio =
-                    facet.data.ratios.iter().find(|ratio| ratio.series == rival)?.ratio.value();
-                let gain = if facet.data.metric.more_is_better()? { ratio } else { ratio.recip() };
-                Some((gain, format!("{} in {}", short(ratio), facet.name)))
-            },
-        );
-        let mut own = Vec::from_iter(own);
-        own.sort_by(|one, other| one.0.total_cmp(&other.0));
-        let [worst, .., best] = &own[..] else { return None };
-        Some(format!("{} is at best {}, and at worst {}", name_of(data, rival), best.1, worst.1))
+/// The answer of an experiment from its `figures`, of which the first is the main one.
+pub(crate) fn answer(
+    experiment: &Experiment,
+    entry: Option<&Entry>,
+    figures: &[&FigureData],
+    results: &[TrialResult],
+) -> Said {
+    let contests = Vec::from_iter(figures.iter().flat_map(|figure| Contest::all(figure)));
+    // The sentences of a file speak of its own set-up.
+    let is_as_written = experiment.overridden.iter().all(|set| set.trim().starts_with("repeats"));
+    let [answers, catches] = match entry.filter(|_| is_as_written) {
+        Some(entry) => [&entry.answers[..], &entry.catches[..]],
+        None => [&[][..]; 2],
     };
-    let each = that_of(data.series_names().into_iter().filter_map(of_rival));
-    (!each.is_empty())
-        .then(|| format!("against {}, the ratio of {each}", baseline(&facets[0].data)))
-}
-
-fn leaders(contest: &Contest<'_>) -> Option<String> {
-    let what = caption::what(&contest.data.metric);
-    let what = if contest.has_several_baselines() { format!("the gain in {what}") } else { what };
-    Some(format!("in {what}, {}", lead(contest)?))
-}
-
-/// Who leads at how many places.
-fn lead(contest: &Contest<'_>) -> Option<String> {
-    let standings = contest.standings()?;
-    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
-    for Standing { arena, first, near, behind_count } in &standings {
-        let who = match (near.len(), behind_count) {
-            (0, _) => format!("{WINNER}{first}"),
-            (_, 0) => TIE.to_owned(),
-            (1 | 2, _) => format!("{first} is first, but not clearly ahead of {},", listed(near)),
-            (count, _) => format!("{first} is first, but not clearly ahead of {count} others,"),
-        };
-        match groups.iter_mut().find(|group| group.0 == who) {
-            Some(group) => group.1.push(arena),
-            None => groups.push((who, vec![arena])),
-        }
-    }
-    groups.sort_by_key(|group| (group.0 == TIE, std::cmp::Reverse(group.1.len())));
-    let all = standings.len();
-    let clause = |(who, places): &(String, Vec<&str>)| match &places[..] {
-        _ if all == 1 && contest.places().len() == 1 => who.clone(),
-        [_, _] if all == 2 && who == TIE => format!("{who} at either point"),
-        [_, _] if all == 2 => format!("{who} at both points"),
-        [place] => format!("{who} {place}").trim_end().to_owned(),
-        _ if places.len() == all => format!("{who} at all {all} points"),
-        _ => format!("{who} at {} of {all} points", places.len()),
-    };
-    let mut clauses = Vec::from_iter(groups.iter().take(GROUPS_MAX).map(clause));
-    for at in (1..clauses.len()).rev() {
-        if clauses[at - 1].starts_with(WINNER) {
-            clauses[at] = clauses[at].trim_start_matches(WINNER).to_owned();
-        }
-    }
-    let rest: usize = groups.iter().skip(GROUPS_MAX).map(|group| group.1.len()).sum();
-    clauses.extend((rest > 0).then(|| format!("others or none lead at {rest} more")));
-    let last = clauses.pop()?;
-    let last = last.trim_end_matches(',');
-    // Commas would not separate clauses that have their own.
-    let mark = if clauses.iter().any(|one| one.contains(',')) { ";" } else { "," };
-    let text = match clauses.join(&format!("{mark} ")) {
-        earlier if earlier.is_empty() => last.to_owned(),
-        earlier => format!("{earlier}{mark} and {last}"),
-    };
-    let sizes = standings.iter().map(|standing| standing.near.len() + standing.behind_count);
-    let has_gaps = sizes.clone().min() != sizes.max();
-    Some(if has_gaps { text + " (some rivals have no value at some points)" } else { text })
-}
-
-/// The least and the greatest value of each rival: its ratio to the baseline, if there is one.
-fn ranges(contest: &Contest<'_>, detail: Detail) -> Option<String> {
-    let (data, unit) = (contest.data, contest.data.metric.unit_kind());
-    let at = |entrant: &Entrant<'_>| {
-        let number = match (entrant.ratio, detail) {
-            (Some(ratio), _) => ratio_words(ratio, detail),
-            (None, Detail::Intervals) if entrant.value.low.is_some() => {
-                estimate_text(entrant.value, unit)
+    let tolerance = entry.and_then(|entry| entry.tolerance);
+    let special = published::thesis(figures)
+        .or_else(|| published::flexraft(figures))
+        .or_else(|| agreement::answer(figures, tolerance?));
+    let written_catch = catches.iter().find_map(|block| written(block, figures, &contests));
+    let mut said = if let Some(mut said) = special {
+        said.sentences.extend(written_catch.map(|(text, _)| text));
+        said
+    } else {
+        let found =
+            answers.iter().find_map(|block| Some((written(block, figures, &contests)?, block)));
+        let block = found.as_ref().map(|found| found.1);
+        let (first, duel) = found.map_or_else(|| fixed(&contests[0]), |found| found.0);
+        let catches = match (written_catch, &duel) {
+            (Some((text, _)), _) => vec![text],
+            (None, Some(duel)) => {
+                let others = if block.is_some() { &[] } else { &contests[1..] };
+                let form = block.and_then(|block| form_of(block, duel));
+                let is_told = form.is_some_and(|form| form.contains("{worst"));
+                let mut all = Vec::from_iter(catch::in_numbers(duel, others).filter(|_| !is_told));
+                if let Some(failure) = catch::in_failures(duel, experiment, results) {
+                    all.retain(|catch| matches!(catch, Catch::Loses));
+                    all.push(failure);
+                }
+                all.iter().map(|catch| catch_sentence(duel, catch)).collect()
             }
-            (None, _) => caption::amount_text(entrant.value.value(), unit),
+            (None, None) => Vec::new(),
         };
-        format!("{number} {}", entrant.place).trim_end().to_owned()
+        let id = duel.as_ref().map_or(&figures[0].id, |duel| &duel.contest.data.id);
+        let figure = figures.iter().find(|figure| figure.id == *id).unwrap_or(&figures[0]);
+        let (table, notes) = tables::of(figure, block.unwrap_or(&Wording::default()));
+        Said { sentences: [vec![first], catches].concat(), table, notes }
     };
-    let range = |[least, most]: [&Entrant<'_>; 2]| match std::ptr::eq(least, most) {
-        true => format!("is {}", at(least)),
-        false => format!("goes from {} to {}", at(least), at(most)),
-    };
-    let (extremes, what) = (contest.extremes(), caption::what(&data.metric));
-    let each = that_of(extremes.iter().map(|ends| format!("{} {}", ends[0].rival, range(*ends))));
-    Some(match extremes[..] {
-        [] => return None,
-        [[first, _], ..] if first.ratio.is_some() => {
-            format!("against the {what} of {}, the ratio of {each}", baseline(data))
-        }
-        [ends] if data.keys.iter().all(|key| key.parameters.is_empty()) => {
-            format!("in {what}, the result {}", range(ends))
-        }
-        _ => format!("in {what}, the result of {each}"),
-    })
+    said.sentences = marked(figures[0], said.sentences);
+    said.notes.extend(entry.and_then(|entry| entry.remark.clone()));
+    said
 }
 
-/// Clauses that each begin with the name of a rival, after a noun and `of`.
-fn that_of(clauses: impl Iterator<Item = String>) -> String {
-    Vec::from_iter(clauses).join("; that of ")
+/// The sentence of `block` for the outcome of its comparison, if it has one.
+fn written<'a>(
+    block: &Wording,
+    figures: &[&FigureData],
+    contests: &'a [Contest<'a>],
+) -> Option<(String, Option<Duel<'a>>)> {
+    let duel = || {
+        let id = block.figure.as_ref().unwrap_or(&figures[0].id);
+        let figure = figures.iter().find(|figure| figure.id == *id)?;
+        let panel = block.panel.as_ref().map_or(Some(0), |column| figure.panel_index(column))?;
+        let contest = contests.iter().filter(|contest| contest.data.id == *id).nth(panel)?;
+        let rival = |name: &Option<String>| match name {
+            Some(name) => contest.rival_named(name).map(Some),
+            None => Some(None),
+        };
+        Duel::of(contest, rival(&block.of)?, rival(&block.over)?, &tables::wanted(block))
+    };
+    let Some(duel) = duel() else { return Some((block.unmeasured.clone()?, None)) };
+    Some((filled(form_of(block, &duel)?, &duel), Some(duel)))
 }
 
-fn ratio_words(ratio: &Estimate, detail: Detail) -> String {
-    let value = short(ratio.value());
-    match ratio.low.zip(ratio.high) {
-        _ if detail == Detail::Plain || ratio.trials == 1 => value,
-        Some((low, high)) => format!("{value} ({}-{})", short(low), short(high)),
-        None => format!("{value} ({})", trials_text(ratio.trials)),
+fn form_of<'a>(block: &'a Wording, duel: &Duel<'_>) -> Option<&'a String> {
+    let own = match duel.outcome() {
+        Outcome::Ahead => &block.ahead,
+        Outcome::From => &block.from,
+        Outcome::Mixed => &block.mixed,
+        Outcome::Behind => &block.behind,
+        Outcome::Level => &block.level,
+        Outcome::Uncertain => &block.uncertain,
+    };
+    own.as_ref().or(block.otherwise.as_ref())
+}
+
+/// The fixed form for the best rival of a contest.
+fn fixed<'a>(contest: &'a Contest<'a>) -> (String, Option<Duel<'a>>) {
+    let duel = Duel::of(contest, None, None, &[]);
+    (duel.as_ref().map_or_else(|| without_rival(contest), sentence), duel)
+}
+
+fn sentence(duel: &Duel<'_>) -> String {
+    // Names may be singular or plural, so their verbs are in the past tense.
+    let form = match (duel.outcome(), duel.peers().is_empty()) {
+        _ if duel.contest.is_more_better().is_none() => {
+            "Beside {over}, {of} had {range} times the {what}."
+        }
+        (Outcome::Ahead, true) if duel.is_among_several_baselines() => {
+            "The greatest gain is that of {of}, with {ratio} times the {what} of {over}."
+        }
+        (Outcome::Ahead, true) => "The winner is {of}, with {ratio} times the {what} of {over}.",
+        (Outcome::Ahead, false) => {
+            "The lead is a tie between {peers}, the first with {ratio} times the {what} of {over}."
+        }
+        (Outcome::From, true) => {
+            "From {from} on, the winner is {of}, with {ratio} times the {what} of {over}."
+        }
+        (Outcome::From, false) => {
+            "From {from} on, the lead is a tie between {peers}, the first with {ratio} times the \
+             {what} of {over}."
+        }
+        (Outcome::Mixed, _) if duel.deciding().len() == 1 => {
+            "At {best_at} alone, {of} won with {ratio} times the {what} of {over}."
+        }
+        (Outcome::Mixed, _) => {
+            "At {wins} of {points} points, {of} won with {ratio} times the {what} of {over}."
+        }
+        (Outcome::Behind, _) if duel.rounds.len() == 1 => {
+            "Nothing beats {over}: {of} had {worst} times the {what}."
+        }
+        (Outcome::Behind, _) => {
+            "Nothing beats {over}: at {worst_at}, {of} had {worst} times the {what}."
+        }
+        (Outcome::Level, _) => "It is a tie: {of} had {ratio} times the {what} of {over}.",
+        (Outcome::Uncertain, _) => {
+            "The trials name no winner yet: so far, {of} had {ratio} times the {what} of {over}."
+        }
+    };
+    filled(form, duel)
+}
+
+fn catch_sentence(duel: &Duel<'_>, catch: &Catch<'_>) -> String {
+    match catch {
+        Catch::Loses => filled("At {worst_at} it loses, with {worst} times the {what}.", duel),
+        Catch::LosesIn(other) if other.contest.places.len() == 1 => {
+            filled("It loses in {panel}, with {worst} times that of {over}.", other)
+        }
+        Catch::LosesIn(other) => {
+            filled("At {worst_at} it loses in {panel}, with {worst} times that of {over}.", other)
+        }
+        Catch::Ties if duel.worst().lead == Lead::Level => {
+            filled("At {worst_at} it is a tie.", duel)
+        }
+        Catch::Ties => filled("At {worst_at} the trials name no winner.", duel),
+        Catch::StopsWithoutSite if !duel.contest.data.baseline_sizes().is_empty() => {
+            filled("The loss of a site would stop {of}, but not those copies.", duel)
+        }
+        Catch::StopsWithoutSite => {
+            filled("The loss of a site would stop {of}, but not {over}.", duel)
+        }
+        Catch::ToleratesFewer { own, baseline } => {
+            let form = format!(
+                "The number of nodes that may be away is {own} with {{of}}, and {baseline} with {{over}}."
+            );
+            filled(&form, duel)
+        }
     }
 }
 
-/// The places between which a rival passes its baseline.
-fn crossings(contest: &Contest<'_>) -> Option<String> {
-    let text = |[before, after]: [&Entrant<'_>; 2]| {
-        let way = if after.measured().value() > 1.0 { "rises above" } else { "falls below" };
-        let (rival, from, to) = (&before.rival, before.x_text, after.x_text);
-        let text = format!("{rival} {way} the baseline between {from} and {to} {}", before.panel);
-        text.trim_end().to_owned()
-    };
-    contest.crossings().into_iter().map(text).reduce(|all, one| format!("{all}; {one}"))
+/// The range of the values of a contest in which nothing is compared.
+fn without_rival(contest: &Contest<'_>) -> String {
+    let mut entries = Vec::from_iter(&contest.entries);
+    entries.sort_by(|one, other| one.value.value().total_cmp(&other.value.value()));
+    let what = what(contest);
+    let ends = entries.first().zip(entries.last());
+    let Some((least, most)) = ends else { return format!("No {what} was measured.") };
+    let [from, to] = [least, most].map(|entry| value(contest, entry.value.value()));
+    if from == to {
+        format!("The {what} is {from}.")
+    } else if contest.rivals.len() == 1 {
+        let [here, there] = [least, most].map(|entry| place(contest, &contest.places[entry.place]));
+        format!("The {what} goes from {from} at {here} to {to} at {there}.")
+    } else {
+        let [one, other] = [least, most].map(|entry| &contest.rivals[entry.rival].name);
+        format!("The {what} goes from {from} with {one} to {to} with {other}.")
+    }
+}
+
+/// Adds what a reader must know before trusting the `sentences` about a figure.
+fn marked(figure: &FigureData, mut sentences: Vec<String>) -> Vec<String> {
+    let mut keys = figure.keys.iter();
+    if keys.all(|key| key.simulated) {
+        let first = sentences[0].trim_end_matches('.');
+        sentences[0] = format!("{first} (simulated).");
+    }
+    if let Some(count) = figure.origin.remarks.get(BEYOND_BOUND) {
+        let trials = trials_text(*count);
+        sentences.push(format!("Do not rely on it: the throughput is {BEYOND_BOUND} in {trials}."));
+    }
+    sentences
 }
 
 /// `a`, `a and b`, or `a, b and c`.
@@ -235,10 +257,3 @@ pub(crate) fn listed(names: &[impl AsRef<str>]) -> String {
         _ => names.concat(),
     }
 }
-
-const WINNER: &str = "the winner is ";
-const TIE: &str = "none is clearly ahead";
-/// A caption gives the ranges of so many series at most.
-const RIVALS_MAX: usize = 3;
-/// A sentence names so many different leaders at most.
-const GROUPS_MAX: usize = 4;

@@ -1,76 +1,69 @@
-//! Tests of the answers for sweeps whose numbers are made up.
+//! Snapshots of the words. `INSTA_UPDATE=always cargo test` writes them anew.
 
 use super::*;
-use distkv_experiment::sample::sample;
-use distkv_experiment::{Experiment, TrialConfig};
+use crate::findings::tests::Run;
+use distkv_experiment::spec::catalogue::Catalogue;
+use std::path::Path;
 
-/// The figure of policies that have these multiples of the throughput of copies at 0, 1, 2... % loss.
-/// The three trials of a point differ by 2 %.
-fn figure(gains: &[(&str, &[f64])]) -> FigureData {
-    let text = "id = 'X'\nbaseline = 'replicate'\naxes.policy = ['replicate', 'craft']\n\
-        [[figures]]\nid = 'f'\ntitle = 'T'\n\
-        x = 'loss_percent'\ny = 'throughput'\nseries = ['policy']";
-    let (copies, mut results) = (vec![1.0; gains[0].1.len()], Vec::new());
-    for (policy, gains) in gains.iter().copied().chain([("replicate", &copies[..])]) {
-        for (gain, loss) in gains.iter().zip(0..) {
-            for repeat in 0..3 {
-                let is_copies = policy == "replicate";
-                let code = if is_copies { "1+4" } else { "3+2" }.to_owned();
-                let (policy, loss_percent) = (policy.to_owned(), f64::from(loss));
-                let config = TrialConfig { policy, code, loss_percent, ..TrialConfig::default() };
-                let mut result = sample("X", repeat, config, 1000);
-                let noise = if is_copies { 1.0 } else { 1.02_f64.powf(f64::from(repeat) - 1.0) };
-                result.phases[1].throughput_ops_per_s = 100.0 * gain * noise;
-                results.push(result);
+fn text(said: &Said) -> String {
+    let table = said.table.as_ref().map(Table::plain).unwrap_or_default();
+    format!("{}\n{table}{}\n", said.sentences.join("\n"), said.notes.join(" "))
+}
+
+#[test]
+fn fixed_forms() {
+    let runs = [
+        Run::of(&[("craft", &[2.3])]),
+        Run::of(&[("craft", &[0.7, 1.0, 1.3, 1.4])]),
+        Run::of(&[("craft", &[1.3, 1.0, 1.3])]),
+        Run::of(&[("craft", &[1.01, 0.72, 0.98])]),
+        Run::of(&[("craft", &[1.04, 0.98])]),
+        Run::with("", 1.5, &[("craft", &[1.4])]),
+        Run::of(&[("craft", &[2.0, 2.0]), ("hybrid", &[2.0, 2.02])]),
+        Run::of(&[("rs-paxos", &[2.0, 0.5])]),
+        Run::with("sites = 'east-us,central-us,west-europe'", 1.02, &[("rs-paxos", &[2.0])]),
+    ];
+    let said = |run: &Run| text(&answer(&run.experiment, None, &[&run.figure], &run.results));
+    insta::assert_snapshot!(String::from_iter(runs.iter().map(said)) + &caption(&runs[1].figure));
+}
+
+#[test]
+fn the_sentences_of_a_file_are_chosen_by_the_outcome_and_not_used_for_another_set_up() {
+    let said = |gains, set: &[&str]| {
+        let mut run = Run::of(&[("craft", gains)]);
+        run.experiment.overridden = set.iter().map(|one| (*one).to_owned()).collect();
+        let mut entry = Catalogue::built_in().unwrap().1.entries.remove(0);
+        let block = |text| vec![toml::from_str::<Wording>(text).unwrap()];
+        entry.answers = block("from = 'From {from}: {ratio}, {value} over {over_value}.'");
+        entry.catches = block("figure = 'absent'\nunmeasured = 'Not measured.'");
+        answer(&run.experiment, Some(&entry), &[&run.figure], &run.results).sentences
+    };
+    let written = ["From 1 % loss: 1.3 to 1.4, 140 op/s over 100 op/s.", "Not measured."];
+    assert_eq!(said(&[1.0, 1.3, 1.4], &[]), written);
+    assert_eq!(said(&[2.0], &[])[0], finding(&Run::of(&[("craft", &[2.0])]).figure));
+    assert!(said(&[1.0, 1.3, 1.4], &["clients=1"]).iter().all(|one| !written.contains(&&**one)));
+}
+
+/// The published trials are real data for every built-in question.
+#[test]
+#[ignore = "long"]
+fn answers_of_the_published_runs() {
+    let published = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published");
+    let (experiments, catalogue) = Catalogue::built_in().unwrap();
+    let mut all = String::new();
+    for folder in ["", "thesis", "kernel-links", "other-stores"] {
+        let trials = published.join(folder).join("trials");
+        let results = TrialResult::read_noting(&trials, &|_| ()).unwrap();
+        let figures = crate::figure::listed_data((&experiments, &catalogue), &results).unwrap();
+        for experiment in &experiments {
+            let mut own =
+                Vec::from_iter(figures.iter().filter(|one| one.experiment == experiment.id));
+            own.sort_by_key(|figure| !figure.adjusted.paper);
+            if let Some(entry) = catalogue.get(&experiment.id).filter(|_| !own.is_empty()) {
+                let said = answer(experiment, Some(entry), &own, &results);
+                all += &format!("{}\n{}\n", entry.question.as_ref().unwrap(), text(&said));
             }
         }
     }
-    let experiment = Experiment::parse("x.toml", text).unwrap();
-    crate::figure::data_of(&[experiment], &results).unwrap().remove(0)
-}
-
-#[test]
-fn a_dip_between_level_ends_is_named_with_its_conditions() {
-    assert_eq!(
-        answer(&figure(&[("craft", &[1.01, 0.72, 0.86, 0.98])])),
-        "In throughput, the winner is 5 copies at 2 of 4 points, and none is clearly ahead at 2 \
-         of 4 points. Against the throughput of 5 copies, the ratio of coded 3+2 goes from 0.72 \
-         (0.69-0.76) with 1 % loss to 1.01 (0.96-1.06) with 0 % loss."
-    );
-}
-
-#[test]
-fn the_winner_is_named_whatever_its_name_and_a_small_lead_makes_none() {
-    let said = answer(&figure(&[("craft", &[1.5, 1.5, 2.0]), ("hybrid", &[2.0, 2.0, 2.02])]));
-    let lead = "In throughput, the winner is hybrid 3+2 at 2 of 3 points, and hybrid 3+2 is first, \
-        but not clearly ahead of coded 3+2, with 2 % loss.";
-    assert!(
-        said.starts_with(lead) && said.contains("; that of hybrid 3+2 goes from 2.00"),
-        "{said}"
-    );
-}
-
-#[test]
-fn a_threshold_needs_clear_points_on_both_sides() {
-    let said = |gains| answer(&figure(&[("craft", gains)]));
-    let crossed = said(&[1.3, 1.0, 0.7]);
-    assert!(crossed.ends_with("falls below the baseline between 0 % and 2 %."), "{crossed}");
-    for gains in [&[1.3, 1.0, 1.3][..], &[1.0, 1.3, 1.4]] {
-        assert!(!said(gains).contains("between"), "{}", said(gains));
-    }
-}
-
-#[test]
-fn a_rival_without_a_value_is_not_taken_for_beaten() {
-    let said = answer(&figure(&[("craft", &[1.5, 1.5]), ("hybrid", &[3.0])]));
-    assert!(said.contains("(some rivals have no value at some points)"), "{said}");
-}
-
-#[test]
-fn a_caption_has_at_most_three_sentences_and_no_notes_on_trials() {
-    let few = caption(&figure(&[("craft", &[1.3, 1.0, 0.7])]));
-    let many = caption(&figure(&[("craft", &[2.0]), ("hybrid", &[3.0]), ("crossword", &[1.5])]));
-    assert_eq!([&few, &many].map(|text| text.split(". ").count()), [3, 2], "{few}\n{many}");
-    assert!(few.contains("from 0.70 with 2 % loss") && few.contains("5 nodes"), "{few}");
-    assert!(["drift", "limited by", "identified"].iter().all(|note| !few.contains(note)), "{few}");
+    insta::assert_snapshot!(all);
 }

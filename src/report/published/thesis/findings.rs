@@ -1,10 +1,9 @@
 //! Tells from a run's figures which findings of the thesis it reproduces.
 
 use super::{SOURCE, SYSTEMS, published};
-use crate::caption::{doubt, number_text};
-use crate::data::{Facet, FigureData, Plot, short};
+use crate::data::{Facet, FigureData, Plot};
 use crate::metric::Statistic;
-use crate::published::{is_published, range};
+use crate::published::is_published;
 use crate::quantity::{GET, PUT};
 
 /// The mean latencies of both systems at one rate and size.
@@ -17,9 +16,55 @@ struct Place {
     least: [f64; 2],
 }
 
-/// A paragraph on each line; None unless these are the figures of the thesis's experiment.
-pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Option<String> {
-    let figures = Vec::from_iter(figures.filter(|data| SOURCE.is_in(data)));
+pub(crate) struct Findings {
+    pub repeated: Vec<Repeated>,
+    /// The latencies of our large writes on slow links, over what arithmetic allows.
+    pub over_bound: Vec<f64>,
+}
+
+/// What the thesis has found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Statement {
+    CodingWinsOnSlowLinks,
+    CodingStopsPaying,
+    CopiesWinOnFastLinks,
+    CopiesWinForSmallValues,
+    CopiesReadFaster,
+}
+
+/// The latency of coding over that of copies, at the places of one statement; never empty.
+pub(crate) struct Repeated {
+    pub statement: Statement,
+    pub ours: Vec<f64>,
+    pub theirs: Vec<f64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    Reproduced,
+    Partly,
+    NotReproduced,
+}
+
+impl Repeated {
+    /// The number of places at which we have the same winner as the thesis.
+    pub fn same_count(&self) -> usize {
+        let pairs = self.ours.iter().zip(&self.theirs);
+        pairs.filter(|(ours, theirs)| (**ours < 1.0) == (**theirs < 1.0)).count()
+    }
+
+    pub fn verdict(&self) -> Verdict {
+        match self.same_count() * 5 {
+            fifths if fifths >= 4 * self.ours.len() => Verdict::Reproduced,
+            fifths if fifths <= self.ours.len() => Verdict::NotReproduced,
+            _ => Verdict::Partly,
+        }
+    }
+}
+
+/// None unless these are the figures of the thesis's experiment.
+pub(crate) fn findings(figures: &[&FigureData]) -> Option<Findings> {
+    let figures = Vec::from_iter(figures.iter().filter(|data| SOURCE.is_in(data)));
     // The mean latency of an operation over the rate.
     let figure = |operation: &str| {
         figures.iter().find(|data| {
@@ -35,66 +80,23 @@ pub(crate) fn findings<'a>(figures: impl Iterator<Item = &'a FigureData>) -> Opt
             |place: &&Place| place.is_large == is_large && (from..=to).contains(&place.rate_mbit);
         Vec::from_iter(writes.iter().filter(is_wanted).copied())
     };
-    // The places at which the thesis finds that copies are faster.
-    let lost =
-        |all: Vec<Place>| Vec::from_iter(all.into_iter().filter(|place| ratio(place.theirs) > 1.0));
-    let (limited, fast) = (some(true, 1.0, 70.0), some(true, 1e4, 1e4));
-    let over_bound =
-        limited.iter().flat_map(|place| [0, 1].map(|at| place.ours[at] / place.least[at]));
-    let arithmetic = range(over_bound, short).map_or_else(String::new, |times| {
-        format!(
-            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {times} times what arithmetic \
-             allows{}.",
-            doubt(of_writes)
-        )
-    });
-    let costs = range(fast.iter().map(|place| place.ours[0]), number_text).map(|ours| {
-        format!(
-            "At 10 Gbit/s, the thesis's large coded writes take 207 to 470 ms, and ours {ours} ms."
-        )
-    });
+    let mut limited = some(true, 1.0, 70.0);
+    let over_bound = |place: &Place| [0, 1].map(|at| place.ours[at] / place.least[at]);
+    let over_bound = limited.iter().flat_map(over_bound).collect();
+    limited.retain(|place| ratio(place.theirs) > 1.0);
     let all = [
-        finding(
-            "coding writes large values faster at up to 25 Mbit/s",
-            &some(true, 1.0, 25.0),
-            "Arithmetic gives 0.6. The thesis's client sends its values in base64.",
-        ),
-        finding(
-            "coding stops paying between 40 and 70 Mbit/s",
-            &lost(limited),
-            &costs.unwrap_or_default(),
-        ),
-        finding("copies write large values faster at 10 Gbit/s", &fast, ""),
-        finding(
-            "copies write 1 KiB faster from 10 Mbit/s on",
-            &some(false, 10.0, 1e4),
-            "No coded write of the thesis takes less than 48 ms.",
-        ),
-        finding(
-            "copies read faster",
-            &reads.unwrap_or_default(),
-            "The set-ups differ here. The thesis does not limit the answers to its client. \
-             Ours cross the link, and have no cache.",
-        ),
+        (Statement::CodingWinsOnSlowLinks, some(true, 1.0, 25.0)),
+        (Statement::CodingStopsPaying, limited),
+        (Statement::CopiesWinOnFastLinks, some(true, 1e4, 1e4)),
+        (Statement::CopiesWinForSmallValues, some(false, 10.0, 1e4)),
+        (Statement::CopiesReadFaster, reads.unwrap_or_default()),
     ];
-    Some(all.into_iter().flatten().fold(arithmetic, |text, one| text + "\n" + one.trim_end()))
-}
-
-/// Judges a finding by the `places` at which we have the same winner as the thesis.
-fn finding(claim: &str, places: &[Place], remark: &str) -> Option<String> {
-    let ours = range(places.iter().map(|place| ratio(place.ours)), short)?;
-    let theirs = range(places.iter().map(|place| ratio(place.theirs)), short)?;
-    let agrees = |place: &&Place| (ratio(place.ours) < 1.0) == (ratio(place.theirs) < 1.0);
-    let (same, all) = (places.iter().filter(agrees).count(), places.len());
-    let verdict = match same * 5 {
-        fifths if fifths >= 4 * all => "reproduce",
-        fifths if fifths <= all => "do not reproduce",
-        _ => "partly reproduce",
+    let repeated = |(statement, places): (Statement, Vec<Place>)| {
+        let (ours, theirs) = places.iter().map(|one| (ratio(one.ours), ratio(one.theirs))).unzip();
+        Repeated { statement, ours, theirs }
     };
-    Some(format!(
-        "We {verdict} that {claim}: {same} of {all} points have the same winner. There, \
-         coding takes {ours} times as long as copies, and {theirs} times in the thesis. {remark}"
-    ))
+    let repeated = all.into_iter().filter(|one| !one.1.is_empty()).map(repeated).collect();
+    Some(Findings { repeated, over_bound })
 }
 
 /// The complete places of a figure over the rate, with a panel for each size.

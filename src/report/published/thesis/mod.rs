@@ -2,10 +2,11 @@
 
 mod findings;
 
-pub(crate) use findings::findings;
+pub(crate) use findings::{Findings, Repeated, Statement, Verdict, findings};
 
-use super::{MEASURED_BY, Source, single};
+use super::{MEASURED_BY, Source};
 use crate::data::{Facet, FigureData, Origin, Plot, Point, Series};
+use crate::findings::contest::exactly;
 use crate::metric::Statistic;
 use crate::quantity::PUT;
 
@@ -35,7 +36,7 @@ fn add_series(Facet { value, data, .. }: &mut Facet) {
     for system in [1, 0] {
         let point = |own: &Point| {
             let at = if points.x_key == "rate_mbit" { [own.x, other] } else { [other, own.x] };
-            let y = single(published(data, at)?[system]);
+            let y = exactly(published(data, at)?[system]);
             Some(Point { y, hollow: false, notes: Vec::new(), ..own.clone() })
         };
         let theirs = Vec::from_iter(places.iter().filter_map(point));
@@ -56,9 +57,10 @@ fn published_map(ours: &FigureData) -> Option<FigureData> {
     let mut theirs = FigureData { origin: Origin::default(), ..ours.clone() };
     for cell in &mut map.cells {
         let [coded, copies] = published(ours, [map.xs[cell.x].0, map.ys[cell.y].0])?;
-        cell.ratio = single(coded / copies);
+        cell.ratio = exactly(coded / copies);
     }
-    map.xs.iter_mut().for_each(|x| x.1 = x.1.replace(" (sim)", ""));
+    // None of its columns is simulated.
+    map.xs.iter_mut().zip(&ours.axes[0].values).for_each(|(x, plain)| x.1.clone_from(&plain.0));
     [map.series, map.baseline] = [0, 1].map(|system| add_key(&mut theirs, system));
     map.simulated = false;
     Some(FigureData { plot: Plot::Surface(map), ..theirs })

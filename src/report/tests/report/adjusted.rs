@@ -39,11 +39,7 @@ fn y_is_the_ratio_to_the_baseline_and_series_have_the_names_and_order_given() {
     let csv = Table::of(&data).csv();
     assert!(csv.starts_with("policy,value_bytes,throughput_ratio,low,high,"), "{csv}");
     assert!(csv.contains("\ncraft,1048576,"), "programs read what it stands for: {csv}");
-    assert!(
-        sentence(&data).contains("of 5 copies, the ratio of crossword "),
-        "{}",
-        sentence(&data)
-    );
+    insta::assert_snapshot!(sentence(&data));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Tests of the report in a real browser: links between verdicts and figures, values by pointer and
+//! Tests of the report in a real browser: links from answers to their sections, values by pointer and
 //! by key, choice of series and figures, both widths, both themes, and print. The page fetches
 //! nothing and reports no error.
 //!
@@ -45,7 +45,7 @@ fn a_page_holds_claims_figures_commands_and_what_is_invalid() {
     assert_eq!(text.matches("class=\"zoom\"").count(), figures);
     assert_eq!(text.matches("role=\"img\"").count(), figures);
     for wanted in [
-        "<td>T1<td>a &lt; b &amp; c<td>G-size<td>holds<td>2.10",
+        "<td>T1<td>a &lt; b &amp; c<td><td class=n>2.10<td class=n>-<td class=n>0<td>held",
         "--only g-size-throughput --out ",
         "the generator was late: p99 of lag 4.1 ms",
         "Synthetic CPU &amp; Co &lt;test&gt; (2 logical cores)",
@@ -157,20 +157,17 @@ fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
     page::write(run.path(), &experiments, &figures, &results).unwrap();
     let text = text_of(run.path());
     assert!(text.len() < 3_000_000, "{} bytes", text.len());
-    let questions =
-        ["does coding pay?", "does coding save?", "What do reads cost?", "Other experiments"];
+    let questions = ["does coding pay?", "does coding save?", "What do reads cost?"];
     let places = questions.map(|name| text.find(&format!("{name}</h2>")).unwrap());
     assert!(places.is_sorted(), "{places:?}");
-    // The answers lead the page, each beside its figure, and each figure is there once.
-    let main = text.split_once("<section id=\"claims\">").unwrap().1;
-    let answers: Vec<&str> =
-        main.split("</section>").next().unwrap().split("class=\"answer\"").collect();
-    assert!(answers[1].contains("<h3>From which size does coding pay?</h3>"), "{}", answers[1]);
-    assert!(answers[1].contains("<figure id=\"e1-gain\""), "{}", answers[1]);
-    assert!(answers[1..].iter().all(|answer| answer.contains("<figure ")));
+    // The answers lead the page. Each has a section with its figure, and each figure is there once.
+    let parts = Vec::from_iter(text.split("<section class=\"experiment\""));
+    assert_eq!(parts[0].matches("<dd>").count(), parts.len() - 1);
+    assert!(!parts[0].contains("<figure ") && parts[1].contains("<figure id=\"e1-gain\""));
+    assert!(parts[1..].iter().all(|part| part.contains("<figure ")));
     assert_eq!(text.matches("<figure ").count(), figures.len());
     for id in ["ycsb", "load-balancer", "slow-disk"] {
-        assert!(text.contains(&format!("<summary>Costs of {id}</summary>")), "{id}");
+        assert!(text.contains(&format!("<h3>Costs of {id}</h3>")), "{id}");
     }
 }
 
@@ -201,7 +198,7 @@ fn assert_quiet(browser: &Chromium) {
 
 #[test]
 #[ignore = "uses other programs"]
-fn the_keyboard_alone_reaches_the_theme_verdicts_values_series_and_the_large_figure() {
+fn the_keyboard_alone_reaches_the_theme_answers_values_series_and_the_large_figure() {
     let Some((_run, figures, mut browser)) = opened() else { return };
     // The theme changes, and changes back.
     let paper = "getComputedStyle(document.body).backgroundColor";
@@ -211,12 +208,10 @@ fn the_keyboard_alone_reaches_the_theme_verdicts_values_series_and_the_large_fig
     assert_ne!(browser.eval(paper), light);
     browser.press("Enter");
     assert_eq!(browser.eval(paper), light);
-    // From the verdict to its figure, and back.
-    browser.tab_to("focus.closest('#claim-T1') && focus.hash.startsWith('#g-size')");
+    // From an answer to its section.
+    browser.tab_to("focus.closest('#answers') && focus.hash === '#G-size'");
     browser.press("Enter");
-    browser.tab_to("focus.hash === '#claim-T1'");
-    browser.press("Enter");
-    assert_eq!(browser.eval("location.hash"), "#claim-T1");
+    assert_eq!(browser.eval("document.querySelector(':target h2') !== null"), true);
     // Each key shows another value, and screen readers get the same text.
     browser.tab_to("focus.type === 'range'");
     let tip = "document.querySelector('.tip').textContent";
@@ -300,7 +295,7 @@ const FAINT: &str = "(() => {
     const [more, less] = [ink(node), behind(node)].map(light).sort((a, b) => b - a);
     return (more + 0.05) / (less + 0.05) < 4.5;
   };
-  const texts = 'h1, h2, h3, p, a, li, small, button, label, th, td, summary, code, .verdict';
+  const texts = 'h1, h2, h3, p, a, li, small, button, label, th, td, summary, code, dd, .catch';
   return all(`${texts}, svg text`).filter(faint)
     .map((node) => node.outerHTML.slice(0, 200)).slice(0, 5);
 })()";

@@ -92,11 +92,10 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
     let found = findings(&refs);
     assert_eq!(found.len(), 5);
     assert_eq!(found[0].question, "From which size does coding pay?");
-    assert!(found[0].answer.contains("Against the throughput of 5 copies"), "{}", found[0].answer);
     assert_eq!(found[3].figure.id, "e3-disk", "it is marked for the paper");
     for one in &found {
         assert!(one.answer.ends_with('.') && one.answer.contains(char::is_numeric), "{one:?}");
-        assert!(one.answer.split(". ").all(|sentence| sentence.len() < 330), "{}", one.answer);
+        assert!(one.answer.split(". ").all(|sentence| sentence.len() < 160), "{}", one.answer);
     }
     // Experiments that were not run have no finding, and others take their place.
     all.retain(|data| ["E7", "E14"].contains(&data.experiment.as_str()));
@@ -109,23 +108,16 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
 
 #[test]
 fn a_sentence_says_what_the_data_show() {
-    let text = sentence(&figure("g-size-throughput"));
-    assert!(
-        text.starts_with("In throughput, ") && text.contains("of 5 copies, the ratio"),
-        "{text}"
-    );
-    assert!(text.contains("none is clearly ahead with values of 1 KiB"), "{text}");
-    assert!(text.contains("with values of 1 MiB") && !text.contains("between"), "{text}");
-    let text = sentence(&figure("g-surface"));
-    assert!(text.contains("the winner is coded 3+2 at") && text.contains("10 Mbit/s"), "{text}");
-    let text = sentence(&figure("g-stages"));
-    assert!(text.contains(" with coded 3+2 and values of 4 KiB"), "{text}");
-    let text = sentence(&figure("g-facets-own"));
-    assert!(text.contains("copies") && !text.contains("measured"), "one bar each: {text}");
-    let text = sentence(&figure("g-failure-throughput"));
-    assert!(text.contains("until 'kill leader', and at worst 0 op/s at 3.0 s"), "{text}");
-    let text = sentence(&figure("g-failure-first-commit"));
-    assert!(text.contains("the median of 5 copies is"), "{text}");
+    let ids = [
+        "size-throughput",
+        "surface",
+        "stages",
+        "facets-own",
+        "failure-throughput",
+        "failure-first-commit",
+    ];
+    let lines = ids.map(|id| format!("{id}: {}\n", sentence(&figure(&format!("g-{id}")))));
+    insta::assert_snapshot!(lines.concat());
 }
 
 #[test]
@@ -170,7 +162,7 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
     );
     assert_eq!(
         places("e3-disk").0,
-        ["3 copies", "2+1", "5 copies", "3+2", "4+2", "7 copies", "9 copies", "6+3", "10+4"]
+        ["3 copies", "2+1", "5 copies", "3+2", "4+2", "7 copies", "6+3", "9 copies", "10+4"]
     );
     let (codes, bounds) = places("e4-gain");
     assert_eq!(codes, ["2+1", "2+3", "3+2", "4+2", "4+3", "6+3", "10+4"]);

@@ -1,50 +1,17 @@
-//! The plotted numbers as a table: exact in CSV for programs, rounded in LaTeX (booktabs) and HTML
-//! for people.
+//! The plotted numbers of a figure as a table.
 //!
 //! People read `64 KiB` where programs read 65536. Programs have one column for each parameter, and
 //! the same columns for any number of trials.
 
-use super::caption::{is_mixed, label, number_text, trials_text, with_unit, y_words};
-use super::data::{
+use super::{Column, Field, Table};
+use crate::caption::{is_mixed, label, trials_text, with_unit, y_words};
+use crate::data::{
     Distribution, EXACT, Facet, FigureData, Plot, Points, StackedBars, Surface, Timeline,
+    legend_name,
 };
-use super::metric::{Metric, Unit};
-use super::stats::{Estimate, RANGE_BELOW};
-use distkv_experiment::trials_csv::csv_text;
-use distkv_store::system::quoting::one_line;
+use crate::metric::{Metric, Unit};
+use crate::stats::{Estimate, RANGE_BELOW};
 use serde_json::Value;
-use std::fmt::Write as _;
-
-/// The plotted numbers.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Table {
-    /// Names and headings of the columns.
-    pub columns: Vec<Column>,
-    /// Rows with one field for each column.
-    pub rows: Vec<Vec<Field>>,
-}
-
-/// A column, for programs, for people, or for both.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Column {
-    /// Name in CSV, with the unit; empty if the column is for people alone.
-    pub name: String,
-    /// Heading for people; empty if the column is for programs alone.
-    pub heading: String,
-}
-
-/// The content of a cell of a table.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Field {
-    /// A text that programs and people read alike.
-    Text(String),
-    /// A number, which is rounded for people.
-    Number(f64),
-    /// A value for programs, and its text for people.
-    Named(Value, String),
-    /// No value, such as an end of the interval of a single trial.
-    Empty,
-}
 
 impl Table {
     /// The table of any figure.
@@ -68,112 +35,13 @@ impl Table {
         table.rows.iter_mut().for_each(|row| row.push(notes.clone()));
         table
     }
-
-    /// The table as CSV, with fields quoted where needed. No text starts like a formula.
-    pub fn csv(&self) -> String {
-        let is_named = |column: &Column| !column.name.is_empty();
-        let names = self.columns.iter().filter(|column| is_named(column));
-        let mut text = names.map(|column| csv_text(&column.name)).collect::<Vec<_>>().join(",");
-        for row in &self.rows {
-            let fields = self.columns.iter().zip(row).filter(|(column, _)| is_named(column));
-            let fields: Vec<String> = fields.map(|(_, field)| field.csv()).collect();
-            text.push('\n');
-            text.push_str(&fields.join(","));
-        }
-        text + "\n"
-    }
-
-    /// The headings and rows that people read.
-    pub fn read_by_people<'a>(&'a self) -> (Vec<&'a str>, Vec<Vec<&'a Field>>) {
-        let is_shown = |column: &Column| !column.heading.is_empty();
-        let shown = self.columns.iter().filter(|column| is_shown(column));
-        let row = |row: &'a Vec<Field>| -> Vec<&'a Field> {
-            let fields = self.columns.iter().zip(row).filter(|(column, _)| is_shown(column));
-            fields.map(|(_, field)| field).collect()
-        };
-        let headings = shown.map(|column| column.heading.as_str()).collect();
-        (headings, self.rows.iter().map(row).collect())
-    }
-
-    /// A `tabular` with booktabs' rules, `title` as a comment above it.
-    pub fn tex(&self, title: &str) -> String {
-        let (headings, rows) = self.read_by_people();
-        let is_number = |column: usize| {
-            rows.iter().all(|row| matches!(row[column], Field::Number(_) | Field::Empty))
-        };
-        let letters: String =
-            (0..headings.len()).map(|at| if is_number(at) { 'r' } else { 'l' }).collect();
-        let title = title.split_whitespace().collect::<Vec<_>>().join(" ");
-        let mut text = format!("% {title}\n\\begin{{tabular}}{{{letters}}}\n\\toprule\n");
-        let headings: Vec<String> = headings.into_iter().map(str::to_owned).collect();
-        let _ = writeln!(text, "{}\n\\midrule", tex_row(&headings));
-        for row in rows {
-            let fields: Vec<String> = row.iter().map(|field| field.text()).collect();
-            let _ = writeln!(text, "{}", tex_row(&fields));
-        }
-        text + "\\bottomrule\n\\end{tabular}\n"
-    }
 }
 
-impl Field {
-    /// The field as people read it.
-    pub fn text(&self) -> String {
-        match self {
-            Self::Text(text) | Self::Named(_, text) => text.clone(),
-            Self::Number(number) => number_text(*number),
-            Self::Empty => "-".to_owned(),
-        }
-    }
-
-    fn csv(&self) -> String {
-        match self {
-            Self::Text(text) => csv_text(text),
-            Self::Number(number) => number.to_string(),
-            Self::Named(Value::String(text), _) => csv_text(text),
-            Self::Named(Value::Null, _) | Self::Empty => String::new(),
-            Self::Named(value, _) => {
-                value.as_f64().map_or_else(|| csv_text(&value.to_string()), |n| n.to_string())
-            }
-        }
-    }
-}
-
-/// One row of a LaTeX table. Without the guard, LaTeX would read a row that starts with `[` or `*`
-/// as an argument of the line before.
-pub(super) fn tex_row(fields: &[String]) -> String {
-    let row = fields.iter().map(|field| tex_escaped(field)).collect::<Vec<_>>().join(" & ");
-    let guard = if row.starts_with(['[', '*']) { "{}" } else { "" };
-    format!("{guard}{row} \\\\")
-}
-
-/// Escapes the characters that are special in LaTeX.
-pub fn tex_escaped(text: &str) -> String {
-    let mut escaped = String::new();
-    for letter in one_line(text).chars() {
-        match letter {
-            '%' | '_' | '&' | '#' | '$' | '{' | '}' => {
-                escaped.push('\\');
-                escaped.push(letter);
-            }
-            '\\' => escaped.push_str("\\textbackslash{}"),
-            '~' => escaped.push_str("\\textasciitilde{}"),
-            '^' => escaped.push_str("\\textasciicircum{}"),
-            '|' => escaped.push_str("\\textbar{}"),
-            '<' => escaped.push_str("$<$"),
-            '>' => escaped.push_str("$>$"),
-            '\u{b5}' => escaped.push_str("$\\mu$"),
-            '\u{2020}' => escaped.push_str("\\dag{}"),
-            other => escaped.push(other),
-        }
-    }
-    escaped
-}
-
-fn column(name: &str, heading: &str) -> Column {
+pub(super) fn column(name: &str, heading: &str) -> Column {
     Column { name: name.to_owned(), heading: heading.to_owned() }
 }
 
-fn text(text: &str) -> Field {
+pub(super) fn text(text: &str) -> Field {
     Field::Text(text.to_owned())
 }
 
@@ -182,7 +50,7 @@ fn end(end: Option<f64>) -> Field {
 }
 
 /// The name of a metric's column, with the unit at the end: `put_p50_ms`.
-fn metric_name(metric: &Metric) -> String {
+pub(crate) fn metric_name(metric: &Metric) -> String {
     column_name(&metric.to_string(), metric.unit_kind())
 }
 
@@ -215,7 +83,7 @@ fn series_columns(data: &FigureData, heading: &str, without: &str) -> Vec<Column
 
 /// The fields for [`series_columns`]; a theoretical line has empty parameters.
 fn series_fields(data: &FigureData, name: &str, without: &str) -> Vec<Field> {
-    let key = data.keys.iter().find(|key| key.name == name);
+    let key = data.key(name);
     let parameters = data.keys.first().map_or(&[][..], |key| &key.parameters);
     let places = (0..parameters.len()).filter(|at| parameters[*at].0 != without);
     let value = |at: usize| key.map_or(Value::Null, |key| key.parameters[at].1.clone());
@@ -226,10 +94,7 @@ fn series_fields(data: &FigureData, name: &str, without: &str) -> Vec<Field> {
 /// A place on an axis: the value of its parameter, and its text.
 fn place(data: &FigureData, axis: usize, shown: &str) -> Field {
     let values = data.axes.get(axis).map_or(&[][..], |axis| &axis.values);
-    let value = values
-        .iter()
-        .find(|value| value.0 == shown.trim_end_matches(" (sim)"))
-        .map(|value| value.1.clone());
+    let value = values.iter().find(|value| value.0 == shown).map(|value| value.1.clone());
     Field::Named(value.unwrap_or(Value::Null), shown.to_owned())
 }
 
@@ -264,7 +129,7 @@ fn estimate(data: &FigureData, estimate: &Estimate) -> [Field; 5] {
 
 /// `measured`, `simulated`, `published` or `theory`.
 fn source(data: &FigureData, name: &str) -> Field {
-    match data.keys.iter().find(|key| key.name == name) {
+    match data.key(name) {
         _ if crate::published::is_published(data, name) => text("published"),
         Some(key) if key.simulated => text("simulated"),
         Some(_) => text("measured"),
@@ -301,7 +166,7 @@ fn of_points(data: &FigureData, points: &Points) -> Table {
     }
     for bound in &points.bounds {
         for (x, y) in &bound.points {
-            let is_here = |point: &&super::data::Point| (point.x - x).abs() < 1e-9;
+            let is_here = |point: &&crate::data::Point| (point.x - x).abs() < 1e-9;
             let measured = points.series.iter().flat_map(|line| &line.points).find(is_here);
             let at = measured.map_or_else(|| x.to_string(), |point| point.x_text.clone());
             let none = || Field::Empty;
@@ -365,8 +230,7 @@ fn of_distributions(data: &FigureData, all: &[Distribution]) -> Table {
     columns.extend([column("share_at_or_below", "share at or below"), column("source", "")]);
     let mut rows = Vec::new();
     for one in all {
-        // The name in the legend ends with the number of samples, which the keys do not have.
-        let name = one.name.rsplit_once(", n=").map_or(one.name.as_str(), |split| split.0);
+        let name = one.series();
         for (index, value) in one.values.iter().enumerate() {
             let share = (index + 1) as f64 / one.values.len() as f64;
             let mut row = series_fields(data, name, "");
@@ -404,10 +268,12 @@ fn of_facets(data: &FigureData, all: &[Facet]) -> Table {
 
 /// The name of a series as programs know it: by its parameters, unless the figure has renamed it.
 fn written(data: &FigureData, name: &str) -> String {
-    let is_given =
-        data.adjusted.names.values().any(|given| name.trim_end_matches(" (sim)") == given);
-    let key = data.keys.iter().find(|key| key.name == name && !is_given);
-    key.map_or(name.to_owned(), |key| key.written() + if key.simulated { " (sim)" } else { "" })
+    match data.key(name) {
+        Some(key) if data.adjusted.names.values().all(|given| given != key.plain_name()) => {
+            legend_name(&key.written(), key.simulated)
+        }
+        Some(_) | None => name.to_owned(),
+    }
 }
 
 fn of_surface(data: &FigureData, surface: &Surface) -> Table {
@@ -418,64 +284,15 @@ fn of_surface(data: &FigureData, surface: &Surface) -> Table {
     columns.push(column(axis_name(data, 1), &surface.y_label));
     columns.extend(estimate_columns(data, &ratio, &heading));
     columns.push(column("source", ""));
-    let row = |cell: &super::data::Cell| {
+    let row = |cell: &crate::data::Cell| {
         let names = [&surface.series, &surface.baseline].map(|name| text(&written(data, name)));
-        let places = [place(data, 0, &surface.xs[cell.x].1), place(data, 1, &surface.ys[cell.y].1)];
+        let [x, y] = [(0, cell.x), (1, cell.y)].map(|(axis, at)| &data.axes[axis].values[at]);
+        let shown = &surface.xs[cell.x].1;
+        let places = [Field::Named(x.1.clone(), shown.clone()), place(data, 1, &y.0)];
         let head = names.into_iter().chain(places).chain(estimate(data, &cell.ratio));
-        let is_simulated = surface.xs[cell.x].1.ends_with(" (sim)");
+        let is_simulated = *shown == legend_name(&x.0, true);
         head.chain([if is_simulated { text("simulated") } else { source(data, &surface.series) }])
             .collect()
     };
     Table { columns, rows: surface.cells.iter().map(row).collect() }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn fields_are_quoted_for_csv_and_escaped_for_latex() {
-        let rows = vec![
-            vec![text("craft, sim"), Field::Number(1234.5)],
-            vec![text("loss 5 %"), Field::Empty],
-        ];
-        let columns = vec![column("series", "series"), column("put_p50_us", "put_p50 (\u{b5}s)")];
-        let table = Table { columns, rows };
-        assert_eq!(table.csv(), "series,put_p50_us\n\"craft, sim\",1234.5\nloss 5 %,\n");
-        let tex = table.tex("T");
-        assert!(tex.contains("{lr}"), "{tex}");
-        assert!(tex.contains("series & put\\_p50 ($\\mu$s) \\\\"), "{tex}");
-        assert!(tex.contains("loss 5 \\% & - \\\\") && tex.contains("craft, sim & 1234"), "{tex}");
-    }
-
-    #[test]
-    fn people_and_programs_each_have_their_own() {
-        let size = Field::Named(65536.into(), "64 KiB".to_owned());
-        let columns =
-            vec![column("", "series"), column("policy", ""), column("value_bytes", "size")];
-        let rows = vec![vec![text("craft (sim)"), text("craft"), size]];
-        let table = Table { columns, rows };
-        assert_eq!(table.csv(), "policy,value_bytes\ncraft,65536\n");
-        assert!(
-            table.tex("T").contains("series & size \\\\\n\\midrule\ncraft (sim) & 64 KiB \\\\")
-        );
-    }
-
-    #[test]
-    fn a_name_is_no_formula_and_no_argument() {
-        for (name, in_csv) in [
-            ("=1+1", "'=1+1"),
-            ("@x", "'@x"),
-            ("-a,b", "\"'-a,b\""),
-            ("-5", "-5"),
-            ("3+2", "3+2"),
-            ("a\rb", "\"a\rb\""),
-        ] {
-            assert_eq!(text(name).csv(), in_csv);
-        }
-        let table = Table { columns: vec![column("n", "[h]")], rows: vec![vec![text("[a] b")]] };
-        let tex = table.tex("one\n\\input{two}");
-        assert!(tex.starts_with("% one \\input{two}\n\\begin"), "{tex}");
-        assert!(tex.contains("\n{}[h] \\\\\n\\midrule\n{}[a] b \\\\\n"), "{tex}");
-    }
 }

@@ -1,0 +1,64 @@
+//! The sentences that an experiment file offers for its answer and its catch.
+
+use super::{Experiment, Values};
+use serde::Deserialize;
+
+/// An `[[answer]]` or `[[catch]]` block: one comparison, and a sentence for each of its outcomes.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Wording {
+    /// The id of the figure that has the numbers; by default the main one.
+    pub figure: Option<String>,
+    /// The `column` of a panel, if that figure has one for each of several metrics.
+    pub panel: Option<String>,
+    /// The panels that the answer's table shows; by default all.
+    pub columns: Vec<String>,
+    /// The series that the sentence is about; by default the best one.
+    pub of: Option<String>,
+    /// The series that it is compared with; by default its baseline.
+    pub over: Option<String>,
+    /// The points that count; by default all.
+    pub at: Values,
+    /// It is ahead at every point.
+    pub ahead: Option<String>,
+    /// It is ahead from one point of the x axis on.
+    pub from: Option<String>,
+    /// It is ahead at some other points only.
+    pub mixed: Option<String>,
+    /// It is behind at some point, and ahead at none.
+    pub behind: Option<String>,
+    /// It is a tie.
+    pub level: Option<String>,
+    /// The trials do not tell.
+    pub uncertain: Option<String>,
+    /// For all of these outcomes that have no sentence of their own.
+    pub otherwise: Option<String>,
+    /// The run has no numbers for the comparison.
+    pub unmeasured: Option<String>,
+}
+
+/// The names that may stand in braces in a sentence.
+pub const BLANKS: [&str; 10] =
+    ["of", "over", "ratio", "best", "best_at", "worst", "worst_at", "from", "value", "over_value"];
+
+impl Wording {
+    /// Refuses a figure that `experiment` does not have, and a blank that nothing would fill.
+    pub(super) fn check(&self, experiment: &Experiment) -> Result<(), String> {
+        if let Some(id) = self.figure.as_ref().filter(|id| !experiment.has_figure(id)) {
+            return Err(format!("no [[figures]] block has the id '{id}'"));
+        }
+        let Self { ahead, from, mixed, behind, level, uncertain, otherwise, .. } = self;
+        let sentences = [ahead, from, mixed, behind, level, uncertain, otherwise];
+        for rest in sentences.into_iter().flatten().flat_map(|text| text.split('{').skip(1)) {
+            let blank = rest.split('}').next().unwrap_or_default();
+            if !BLANKS.contains(&blank) {
+                return Err(format!("{{{blank}}} is no blank; there are {}", BLANKS.join(", ")));
+            }
+        }
+        if self.unmeasured.as_ref().is_some_and(|text| text.contains('{')) {
+            return Err("'unmeasured' has no numbers for blanks".to_owned());
+        }
+        Ok(())
+    }
+}

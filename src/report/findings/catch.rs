@@ -1,0 +1,89 @@
+//! The catch of a duel: a place or a metric in which its winner loses, or a failure that it does not
+//! survive.
+
+use super::contest::Contest;
+use super::duel::{Duel, Lead, Outcome};
+use crate::baseline::{self, Found};
+use crate::choices::sites::service_survives;
+use crate::data::is_wanted;
+use crate::result::TrialResult;
+use distkv_experiment::{Experiment, Parameters};
+
+#[derive(Debug)]
+pub(crate) enum Catch<'a> {
+    /// It is behind in the worst round of the duel.
+    Loses,
+    /// It is behind in the worst round of this duel, which is about another metric.
+    LosesIn(Duel<'a>),
+    /// It stops when a site is lost, and its baseline does not.
+    StopsWithoutSite,
+    /// It goes on without fewer nodes than its baseline.
+    ToleratesFewer { own: u32, baseline: u32 },
+    /// It is neither ahead nor behind in the worst round.
+    Ties,
+}
+
+/// The weightiest catch of `duel` in its numbers. `others` have the other metrics of the same trials.
+pub(crate) fn in_numbers<'a>(duel: &Duel<'a>, others: &'a [Contest<'a>]) -> Option<Catch<'a>> {
+    duel.contest.is_more_better()?;
+    if !matches!(duel.outcome(), Outcome::Ahead | Outcome::From | Outcome::Mixed) {
+        return None;
+    }
+    if duel.worst().lead == Lead::Behind {
+        return Some(Catch::Loses);
+    }
+    let rival = &duel.contest.rivals[duel.of];
+    for other in others.iter().filter(|other| other.is_more_better().is_some()) {
+        let Some(of) = other.rivals.iter().position(|own| own == rival) else { continue };
+        let found = Duel::of(other, Some(of), None, &[]);
+        let Some(found) = found.filter(|found| found.over.or(duel.over).is_none()) else {
+            continue;
+        };
+        // Among so many numbers, some of those without an interval would be behind by chance.
+        let worst = found.worst();
+        if worst.lead == Lead::Behind && worst.ratio.low.is_some() && worst.entry.flaws.is_empty() {
+            return Some(Catch::LosesIn(found));
+        }
+    }
+    (duel.worst().lead != Lead::Ahead).then_some(Catch::Ties)
+}
+
+/// A failure that the baseline survives, and the rival of `duel` does not.
+pub(crate) fn in_failures<'a>(
+    duel: &Duel<'a>,
+    experiment: &Experiment,
+    results: &[TrialResult],
+) -> Option<Catch<'a>> {
+    let name = experiment.baseline.as_deref().filter(|_| duel.over.is_none())?;
+    let spec = experiment.figures.iter().find(|spec| spec.id == duel.contest.data.id)?;
+    let shown = Vec::from_iter(spec.parameters().map(String::as_str).chain(["policy", "code"]));
+    let mut points: Vec<(Parameters, baseline::ParameterValues)> = Vec::new();
+    for result in results.iter().filter(|result| result.trial.experiment == experiment.id) {
+        let mut point = result.trial.parameters();
+        point.seed = 0;
+        if points.iter().all(|known| known.0 != point) {
+            let values = point.by_name();
+            points.push((point, values));
+        }
+    }
+    let rival = &duel.contest.rivals[duel.of];
+    for (own, values) in &points {
+        let all = own.for_figures();
+        let has =
+            |(key, value): &(String, _)| all.get(key).is_some_and(|own| is_wanted(own, value));
+        if !rival.parameters.iter().all(has) {
+            continue;
+        }
+        let candidates = points.iter().map(|(point, values)| (point, values));
+        let Found::Base(base) = baseline::find(name, &shown, values, candidates) else { continue };
+        if [own, base].map(service_survives) == [Some(false), Some(true)] {
+            return Some(Catch::StopsWithoutSite);
+        }
+        if let (Some(own), Some(baseline)) = (own.tolerated(), base.tolerated())
+            && own < baseline
+        {
+            return Some(Catch::ToleratesFewer { own, baseline });
+        }
+    }
+    None
+}

@@ -1,0 +1,75 @@
+//! The answers to questions of agreement, which name no winner.
+
+use super::{Said, times};
+use crate::caption::{baseline, label, number_text, what};
+use crate::data::FigureData;
+use crate::findings::agreement::{furthest, gains, nearness};
+use crate::table::{Field, Table};
+
+/// The answer from figures of ratios, or from one of stores and codes; None for other figures.
+pub(super) fn answer(figures: &[&FigureData], tolerance: f64) -> Option<Said> {
+    of_ratios(figures, tolerance).or_else(|| of_stores(figures[0], tolerance))
+}
+
+fn of_ratios(figures: &[&FigureData], tolerance: f64) -> Option<Said> {
+    let (all, percent) = (nearness(figures[0], tolerance), percent(tolerance));
+    let worst = all.iter().max_by_key(|panel| panel.count - panel.near_count)?;
+    let near: usize = all.iter().map(|panel| panel.near_count).sum();
+    let count: usize = all.iter().map(|panel| panel.count).sum();
+    let (metric, baseline) = (what(&figures[0].metric), baseline(figures[0]));
+    let sentences = if near == count {
+        vec![format!(
+            "Yes: the {metric} is within {percent} % of that of '{baseline}' at all points."
+        )]
+    } else {
+        vec![
+            format!("They agree within {percent} % in {metric} at {near} of {count} points."),
+            format!(
+                "At {}, only {} of {} points agree.",
+                worst.panel, worst.near_count, worst.count
+            ),
+        ]
+    };
+    let rows = figures.iter().flat_map(|figure| {
+        nearness(figure, tolerance).into_iter().map(|panel| {
+            let name = Field::Text(format!("{}, {}", what(&figure.metric), panel.panel));
+            let ratios = [panel.least, panel.most].map(ratio);
+            [
+                [name, Field::count(panel.count), Field::count(panel.near_count)].to_vec(),
+                ratios.to_vec(),
+            ]
+            .concat()
+        })
+    });
+    let within = format!("within {percent} %");
+    let table = Table::for_people(["", "points", &within, "least ratio", "greatest ratio"], rows);
+    Some(Said { sentences, table: Some(table), notes: Vec::new() })
+}
+
+fn of_stores(figure: &FigureData, tolerance: f64) -> Option<Said> {
+    let all = gains(figure);
+    let (other, [theirs, ours]) = furthest(&all)?;
+    let (store, is_near) = (other.store, (theirs / ours - 1.0).abs() <= tolerance);
+    let [theirs, ours] = [theirs, ours].map(times);
+    let sentence = if is_near {
+        format!("Yes: coding gains {theirs} times in {store}, where it gains {ours} times in ours.")
+    } else {
+        format!("No: coding gains {theirs} times in {store}, where it gains {ours} times in ours.")
+    };
+    let rows = all.iter().map(|one| {
+        let name = Field::Text(format!("{}, {}", one.store, one.panel));
+        let number = |value: Option<f64>| value.map_or(Field::Empty, Field::Number);
+        vec![name, number(one.copies), number(one.coded), one.gain().map_or(Field::Empty, ratio)]
+    });
+    let table = Table::for_people([&label(&figure.metric), "copies", "coded", "gain"], rows);
+    Some(Said { sentences: vec![sentence], table: Some(table), notes: Vec::new() })
+}
+
+fn ratio(ratio: f64) -> Field {
+    Field::Named(ratio.into(), crate::data::short(ratio))
+}
+
+fn percent(share: f64) -> String {
+    let percent = 100.0 * share;
+    if percent >= 1.0 { format!("{percent:.0}") } else { number_text(percent) }
+}
