@@ -197,7 +197,7 @@ impl Across {
         for (share, name) in [(0.5, "half"), (0.9, "90 %"), (0.99, "99 %"), (1.0, "all")] {
             for one in all {
                 let field = format!("at most {}", number_text(one.quantile(share)));
-                self.put(vec![name.to_owned()], &one.name, field);
+                self.put(vec![name.to_owned()], one.series(), field);
             }
         }
     }

@@ -3,7 +3,7 @@
 use crate::choices::Choices;
 use crate::cost::Prices;
 use crate::data::FigureData;
-use crate::predictions::{self, Prediction};
+use crate::predictions::{self, Prediction, Verdict};
 use crate::result::TrialResult;
 use crate::sentences::{self, Said};
 use crate::table::{Table, WIDTH, wrapped};
@@ -73,7 +73,10 @@ impl<'a> Answered<'a> {
             (said.table, said.notes) = (Some(table), notes.into_iter().chain(remark).collect());
         }
         let question = catalogue.question(id).map(str::to_owned);
-        let question = question.unwrap_or_else(|| format!("{id}: {}", experiment.title));
+        let question = question.unwrap_or_else(|| match &experiment.title {
+            title if title == id => id.clone(),
+            title => format!("{id}: {title}"),
+        });
         let is_of_agreement = catalogue.get(id).is_some_and(|entry| entry.tolerance.is_some());
         Self { experiment, question, is_of_agreement, said, main, further, choices, predictions }
     }
@@ -112,14 +115,14 @@ impl<'a> Answered<'a> {
     }
 }
 
-/// The answers for a terminal, with the tally of the predictions. A run with one question lists these.
+/// The answers for a terminal, with the tally of the predictions. Those that failed are listed, and
+/// all if there is one question.
 pub(crate) fn plain(answers: &[Answered<'_>], all: &[Prediction], budget: Option<&str>) -> String {
     let mut text = String::from_iter(answers.iter().map(Answered::plain));
-    if let [only] = answers
-        && !only.predictions.is_empty()
-    {
-        let table = predictions::brief_table(&only.predictions).plain();
-        text.extend(table.lines().map(|line| format!("  {line}\n")));
+    let mut listed = Vec::from_iter(answers.iter().flat_map(|one| one.predictions.iter().copied()));
+    listed.retain(|one| answers.len() == 1 || one.verdict() == Verdict::Failed);
+    if !listed.is_empty() {
+        text += &predictions::brief_table(&listed).plain();
         text += "\n";
     }
     let more = budget.map(|budget| format!("To decide more, go on with --budget {budget}."));

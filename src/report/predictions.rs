@@ -143,51 +143,37 @@ impl Prediction {
         all.trim_start_matches("; ").to_owned()
     }
 
-    fn measured(&self) -> Field {
-        self.ratio.map_or(Field::Empty, Field::Number)
+    /// Its fields under [`BRIEF`].
+    fn brief(&self) -> Vec<Field> {
+        let [name, threshold, verdict] =
+            [self.name(), &self.threshold, self.verdict().word()].map(Field::plain);
+        let measured = self.ratio.map_or(Field::Empty, Field::Number);
+        vec![name, threshold, measured, self.interval().map_or(Field::Empty, Field::Text), verdict]
     }
 }
 
 /// The table with all that is known of each.
 pub(crate) fn table(all: &[&Prediction]) -> Table {
     let row = |one: &&Prediction| {
-        let interval = one.interval().map_or(Field::Empty, Field::Text);
-        let [name, claim, verdict] =
-            [one.name(), &one.claim, one.verdict().word()].map(Field::plain);
-        let (pairs, remarks) = (Field::count(one.pairs), Field::Text(one.remarks()));
-        vec![
-            name,
-            claim,
-            Field::plain(&one.threshold),
-            one.measured(),
-            interval,
-            pairs,
-            verdict,
-            remarks,
-        ]
+        let found = one
+            .answer
+            .as_ref()
+            .zip(one.ratio)
+            .map(|(form, ratio)| form.replace("{}", &number_text(ratio)));
+        let words = Field::Text(found.unwrap_or_else(|| one.claim.clone()));
+        [one.brief(), vec![Field::count(one.pairs), words, Field::Text(one.remarks())]].concat()
     };
-    let headings = [
-        "name",
-        "prediction",
-        "threshold",
-        "measured",
-        "95 % interval",
-        "pairs",
-        "verdict",
-        "remarks",
-    ];
-    Table::for_people(headings, all.iter().map(row))
+    Table::for_people(
+        BRIEF.into_iter().chain(["pairs", "in words", "remarks"]),
+        all.iter().map(row),
+    )
 }
+
+const BRIEF: [&str; 5] = ["prediction", "threshold", "measured", "95 % interval", "verdict"];
 
 /// The table for a terminal.
 pub(crate) fn brief_table(all: &[&Prediction]) -> Table {
-    let row = |one: &&Prediction| {
-        let interval = one.interval().map_or(Field::Empty, Field::Text);
-        let [name, verdict] = [one.name(), one.verdict().word()].map(Field::plain);
-        vec![name, Field::plain(&one.threshold), one.measured(), interval, verdict]
-    };
-    let headings = ["prediction", "threshold", "measured", "95 % interval", "verdict"];
-    Table::for_people(headings, all.iter().map(row))
+    Table::for_people(BRIEF, all.iter().map(|one| one.brief()))
 }
 
 /// A line that counts the verdicts of the predictions, and one for the checks, as far as there are any.
@@ -249,7 +235,8 @@ mod tests {
     fn no_interval_contradicts_its_verdict() {
         let interval = |verdict: &str, corrected: &str| {
             let row = format!(
-                r#"[{{"threshold": "at most 0.4", "verdict": "{verdict}", "corrected": {corrected}}}]"#
+                r#"[{{"threshold": "at most 0.4", "verdict": "{verdict}",
+                "corrected": {corrected}}}]"#
             );
             read(Some(&row)).unwrap()[0].interval()
         };

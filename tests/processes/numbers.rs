@@ -106,8 +106,8 @@ fn the_thesis_stands_beside_our_points_with_its_credit() {
          --set target=sim",
         0,
     );
-    assert!(said.contains("We reproduce that coding writes large values faster"), "{said}");
-    assert!(said.contains("0.70 times in the thesis") && said.contains("set-ups differ"), "{said}");
+    let row = said.lines().find(|line| line.trim().starts_with("coding writes large")).unwrap();
+    assert!(row.contains(" yes ") && row.ends_with(" 0.70"), "{said}");
     let file = "r/figures/thesis-write-by-size.csv";
     assert_eq!(numbers(&folder, file, "put_mean_ms")[2..4], [9498.4, 6626.1]);
     assert_eq!(

@@ -102,7 +102,7 @@ fn etcd_is_paired_with_copies_behind_the_links() {
         policy = 'replicate'\nshaper = 'kernel'\nrate_mbit = 50\nvalue_bytes = 65536\nrecords = 8";
     std::fs::write(dir.path().join("x.toml"), experiment).unwrap();
     let (said, results) = measured(dir.path(), "--experiments x.toml");
-    assert!(said.contains("the ratio of etcd 3."), "{said}");
+    assert!(said.contains("\n  etcd 3."), "{said}");
     let run = run_of(&results, "etcd");
     // The leader sends each value to a majority at least.
     assert!(received(run).len() == 3 && received(run)[1] > 0.9, "{run:?}");
@@ -117,7 +117,7 @@ fn the_steps_of_the_manual_measure_a_redis_by_its_own_name() {
     }
     let dir = as_in_the_manual();
     let (said, results) = measured(dir.path(), "--experiments mine.toml --set repeats=1");
-    assert!(said.contains("the ratio of Redis with replicas"), "{said}");
+    assert!(said.contains("\n  Redis with replicas"), "{said}");
     let run = run_of(&results, "Redis with replicas");
     let [replica, _, primary] = received(run)[..] else { panic!("{run:?}") };
     assert!(replica > 0.1 && (0.9..1.5).contains(&primary), "{run:?}");

@@ -50,10 +50,14 @@ fn the_published_table_of_the_kernels_links_follows_from_its_trials() {
     let page = fs::read_to_string("docs/results.md").unwrap().replace("1,000", "1000");
     for rate in ["10 Mbit/s", "200 Mbit/s", "1000 Mbit/s"] {
         let row = page.lines().find_map(|line| line.strip_prefix(&format!("| {rate} | "))).unwrap();
-        for cell in row.trim_end_matches(" |").split(" | ") {
-            let words = cell.replace(" (", &format!(" points at {rate} (ratios of "));
-            assert!(said.contains(&words), "{words} is not in:\n{said}");
-        }
+        // A cell reads "14 of 15 (0.98 to 1.12)", and the answer has a row for each metric.
+        let cells = row.trim_end_matches(" |").split(" | ").map(|cell| {
+            let words = Vec::from_iter(cell.split([' ', '(', ')']).filter(|word| !word.is_empty()));
+            [words[2], words[0], words[3], words[5]].join(" ")
+        });
+        let rows = said.lines().filter_map(|line| line.split_once(&format!(", {rate} ")));
+        let rows = rows.map(|(_, numbers)| Vec::from_iter(numbers.split_whitespace()).join(" "));
+        assert_eq!(Vec::from_iter(cells), Vec::from_iter(rows), "{said}");
     }
 }
 

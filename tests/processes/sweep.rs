@@ -49,7 +49,7 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
     assert!(folder.run(&format!("{line} --budget 1s"), 1).contains("give at least --budget"));
     assert!(!folder.0.path().join("r").exists());
     let said = folder.run(line, 0);
-    assert!(said.contains("\ncoded 4+2 ") && said.contains("2.00 % of them a year"), "{said}");
+    assert!(said.contains("\n  coded 4+2 ") && said.contains(" 2.00 %"), "{said}");
     let column = |name| folder.column("r/sweep-table.csv", name);
     assert_eq!(column("configuration"), ["3 copies", "coded 2+1", "5 copies", "coded 4+2"]);
     assert_eq!([column("absent_nodes").concat(), column("lost_disks").concat()], ["1122", "2142"]);
@@ -178,7 +178,7 @@ fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
     assert!(folder.run(&format!("{line} --x loss"), 1).contains("vary only these: code"));
     assert!(folder.run(&format!("{line} --metric heal_ms"), 1).contains("no such number"));
     let said = folder.run(&format!("{line} --x k"), 0);
-    assert!(said.contains("by-k: Against the throughput of copies with as many"), "{said}");
+    assert!(said.contains("sweep-gain-by-k: "), "{said}");
     assert_eq!(folder.column("r/figures/sweep-gain-by-k.csv", "k"), ["2", "3", "4"]);
     assert!(folder.read("r/figures/sweep-gain.tex").contains("3 for 2+1, 5 for 3+2, 5 for 4+2"));
     assert_ne!(

@@ -54,8 +54,10 @@ pub struct Entry {
     #[doc(hidden)]
     #[serde(skip)]
     pub catches: Vec<Wording>,
+    /// False if it gets the figures of a sweep.
+    #[doc(hidden)]
     #[serde(skip)]
-    pub(super) has_figures: bool,
+    pub has_figures: bool,
     pub(super) repeats: Option<u32>,
     #[serde(default)]
     pub(super) profile: BTreeMap<String, ProfileEntry>,

@@ -45,6 +45,11 @@ impl Layout {
         });
         let size = if is_written("nodes") && !is_written("code") && counts["nodes"] > 1 {
             "nodes"
+        } else if points.iter().any(|point| {
+            point.external_store().is_some() || point.measures_command() && !is_written("code")
+        }) {
+            // Such a store has no code, and must not stand over that of full copies.
+            "store"
         } else {
             "code"
         };

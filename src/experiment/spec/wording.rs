@@ -1,6 +1,7 @@
 //! The sentences that an experiment file offers for its answer and its catch.
 
-use super::{Experiment, Values};
+use super::figure::PERCENTILE;
+use super::{Experiment, Values, parameter_names};
 use serde::Deserialize;
 
 /// An `[[answer]]` or `[[catch]]` block: one comparison, and a sentence for each of its outcomes.
@@ -39,14 +40,30 @@ pub struct Wording {
 }
 
 /// The names that may stand in braces in a sentence.
-pub const BLANKS: [&str; 10] =
-    ["of", "over", "ratio", "best", "best_at", "worst", "worst_at", "from", "value", "over_value"];
+const BLANKS: [&str; 12] = [
+    "of",
+    "over",
+    "ratio",
+    "best",
+    "best_at",
+    "worst",
+    "worst_at",
+    "from",
+    "value",
+    "over_value",
+    "what",
+    "others_at",
+];
 
 impl Wording {
-    /// Refuses a figure that `experiment` does not have, and a blank that nothing would fill.
+    /// Refuses a figure, a parameter or a blank that `experiment` does not have.
     pub(super) fn check(&self, experiment: &Experiment) -> Result<(), String> {
         if let Some(id) = self.figure.as_ref().filter(|id| !experiment.has_figure(id)) {
             return Err(format!("no [[figures]] block has the id '{id}'"));
+        }
+        let known = parameter_names();
+        if let Some(key) = self.at.keys().find(|key| !known.contains(*key) && *key != PERCENTILE) {
+            return Err(format!("at: '{key}' is no parameter"));
         }
         let Self { ahead, from, mixed, behind, level, uncertain, otherwise, .. } = self;
         let sentences = [ahead, from, mixed, behind, level, uncertain, otherwise];

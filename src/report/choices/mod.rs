@@ -278,12 +278,7 @@ impl Row<'_> {
     }
 }
 
-fn table(
-    rows: &[Row<'_>],
-    system: &[String],
-    conditions: &[String],
-    baseline: Option<&str>,
-) -> Table {
+fn columns(rows: &[Row<'_>], system: &[String], conditions: &[String]) -> Vec<Column> {
     // A heading leaves the unit out if the cells have it.
     let names = conditions.iter().map(|key| {
         let bare = ["_mbit", "_bytes", "_percent", "_ms"].map(|unit| key.strip_suffix(unit));
@@ -327,6 +322,16 @@ fn table(
         name: name.to_owned(),
         heading: heading.replace('_', " "),
     });
+    columns.collect()
+}
+
+fn table(
+    rows: &[Row<'_>],
+    system: &[String],
+    conditions: &[String],
+    baseline: Option<&str>,
+) -> Table {
+    let has_sites = rows.iter().any(|row| row.parameters["sites"] != "");
     let named = |(key, value): (&String, &Value)| {
         let all = Vec::from_iter(rows.iter().filter_map(|row| row.parameters.get(key).cloned()));
         Field::Named(value.clone(), parameter_text(key, &words::shown_value(key, value, &all)))
@@ -338,12 +343,13 @@ fn table(
     };
     let shown = Vec::from_iter(system.iter().chain(conditions).map(String::as_str));
     let fields = |row: &Row<'_>| {
-        let has_errors = row.trials.iter().any(|one| error_share(one) > ERROR_SHARE_BOUND);
+        let is_lacking = row.trials.iter().any(|one| error_share(one) > ERROR_SHARE_BOUND);
         let mut fields = Vec::from_iter(conditions.iter().zip(&row.conditions).map(named));
         let mut notes = notes_of(&row.trials);
         let limit = notes.pop_if(|last| limit_words(last).is_some());
         let marks = [
-            (has_errors, ERRORS),
+            (notes.contains(&ERRORS), ERRORS),
+            (is_lacking && !notes.contains(&ERRORS), "overloaded"),
             (notes.contains(&BEYOND_BOUND), BEYOND_BOUND),
             (notes.contains(&NO_PREDICTION), NO_PREDICTION),
         ];
@@ -375,7 +381,10 @@ fn table(
         fields.extend(row.latencies(RARER).into_iter().chain(row.reported()).map(number));
         fields
     };
-    let mut table = Table { columns: columns.collect(), rows: rows.iter().map(fields).collect() };
+    let mut table = Table {
+        columns: columns(rows, system, conditions),
+        rows: rows.iter().map(fields).collect(),
+    };
     move_behind(&mut table, "least_get_ms", "get_p50_ms");
     move_behind(&mut table, "least_put_ms", "put_p50_ms");
     table
@@ -392,7 +401,8 @@ fn move_behind(table: &mut Table, name: &str, earlier: &str) {
 
 const fn disk_note(is_steady: bool) -> &'static str {
     if is_steady {
-        "In a steady state and for other stores, disk is the allocated space per user byte at the end."
+        "In a steady state and for other stores, disk is the allocated space per user \
+         byte at the end."
     } else {
         "Disk is the log's records per user byte after the load; overwrites need room beyond it."
     }

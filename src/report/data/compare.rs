@@ -47,8 +47,8 @@ impl<'g, 'a> Comparison<'g, 'a> {
         let spots: Vec<(Spot<'g, 'a>, ParameterValues)> = spots.collect();
         let x = if ["k", "m"].contains(&&*spec.x) { "code" } else { &spec.x };
         let shown: Vec<&str> = spec.series.iter().map(String::as_str).chain([x]).collect();
-        let is_along_x =
-            ["code", "nodes", "write_to"].contains(&x) || grid.xs.iter().any(|x| x == name);
+        let is_along_x = ["code", "nodes", "write_to", "store"].contains(&x)
+            || grid.xs.iter().any(|x| x == name);
         for (own, parameters) in &spots {
             // Simulated series are compared with simulated ones, unless the figure compares targets.
             let near = spots.iter().filter(|(other, _)| {

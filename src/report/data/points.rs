@@ -177,9 +177,13 @@ fn is_tail(metric: &Metric) -> bool {
 }
 
 impl Point {
-    /// The notes for which it is drawn hollow.
+    /// The notes for which it is drawn hollow, or is no measurement.
     pub(crate) fn flaws(&self) -> Vec<&'static str> {
-        self.notes.iter().copied().filter(|note| self.hollow && HOLLOW.contains(note)).collect()
+        self.notes
+            .iter()
+            .copied()
+            .filter(|note| self.hollow && HOLLOW.contains(note) || *note == STOPPED)
+            .collect()
     }
 
     /// False if operations failed or fell behind, or the numbers cannot be right.

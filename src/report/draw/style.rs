@@ -1,7 +1,7 @@
 //! The looks of the series in all figures: colours, dashes, markers, patterns and text.
 //!
-//! Copies are blue and codes are warm in all figures. Colour is never the only cue: each series also has a
-//! dash and a marker, and each bar a pattern, so that a print in grey can be read.
+//! Copies are blue and codes are warm in all figures. Colour is never the only cue: each series
+//! also has a dash and a marker, and each bar a pattern, so that a print in grey can be read.
 
 use distkv_core::types::Code;
 use plotters::prelude::{IntoFont as _, RGBColor, TextStyle};
@@ -152,7 +152,9 @@ pub(super) fn colour_of(parameters: &[(String, Value)]) -> Option<usize> {
             parameters.iter().find(|one| one.0 == "code")?.1.as_str()?.parse::<Code>().ok()?;
         Some(if code.k() == 1 { COPIES } else { CODED })
     };
-    COLOURS.iter().find(|known| has(known.0)).map(|known| known.1).or_else(of_code)
+    COLOURS.iter().find(|known| has(known.0)).map(|known| known.1).or_else(|| {
+        of_code().filter(|_| parameters.iter().all(|(key, _)| key != "policy" && key != "store"))
+    })
 }
 
 pub(super) fn text_style(size: f64, horizontal: HPos, vertical: VPos) -> TextStyle<'static> {

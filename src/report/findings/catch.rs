@@ -15,6 +15,10 @@ pub(crate) enum Catch<'a> {
     Loses,
     /// It is behind in the worst round of this duel, which is about another metric.
     LosesIn(Duel<'a>),
+    /// It is behind in the worst round of this duel with a third rival.
+    LosesTo(Duel<'a>),
+    /// Another rival is behind its baseline in the worst round of this duel.
+    OtherLoses(Duel<'a>),
     /// It stops when a site is lost, and its baseline does not.
     StopsWithoutSite,
     /// It goes on without fewer nodes than its baseline.
@@ -33,7 +37,12 @@ pub(crate) fn in_numbers<'a>(duel: &Duel<'a>, others: &'a [Contest<'a>]) -> Opti
         return Some(Catch::Loses);
     }
     let rival = &duel.contest.rivals[duel.of];
-    for other in others.iter().filter(|other| other.is_more_better().is_some()) {
+    // A sentence could not tell another figure's set-up from this one's. A panel has a name.
+    let is_alike = |other: &Contest<'_>| {
+        let (own, theirs) = (duel.contest.data, other.data);
+        other.panel.is_some() || own.metric != theirs.metric && own.set_up() == theirs.set_up()
+    };
+    for other in others.iter().filter(|other| other.is_more_better().is_some() && is_alike(other)) {
         let Some(of) = other.rivals.iter().position(|own| own == rival) else { continue };
         let found = Duel::of(other, Some(of), None, &[]);
         let Some(found) = found.filter(|found| found.over.or(duel.over).is_none()) else {
@@ -45,7 +54,21 @@ pub(crate) fn in_numbers<'a>(duel: &Duel<'a>, others: &'a [Contest<'a>]) -> Opti
             return Some(Catch::LosesIn(found));
         }
     }
+    if let Some(lost) = duel.with_others().into_iter().find(|one| one.worst().lead == Lead::Behind)
+    {
+        return Some(Catch::LosesTo(lost));
+    }
     (duel.worst().lead != Lead::Ahead).then_some(Catch::Ties)
+}
+
+/// The heaviest loss of any rival against its baseline, unless that is the one of `duel`.
+pub(crate) fn in_other_rivals<'a>(duel: &Duel<'a>) -> Option<Catch<'a>> {
+    let contest = duel.contest;
+    contest.is_more_better()?;
+    let all = (0..contest.rivals.len()).filter_map(|of| Duel::of(contest, Some(of), None, &[]));
+    let lost = all.filter(|one| one.over.is_none() && one.worst().lead == Lead::Behind);
+    let worst = lost.min_by(|one, other| one.worst().gain.total_cmp(&other.worst().gain))?;
+    (worst.of != duel.of).then_some(Catch::OtherLoses(worst))
 }
 
 /// A failure that the baseline survives, and the rival of `duel` does not.

@@ -23,6 +23,8 @@ pub(crate) struct Contest<'a> {
     pub entries: Vec<Entry>,
     /// True if the places lie along one numeric axis.
     pub is_ordered: bool,
+    /// True if each entry that has a baseline has a ratio.
+    pub is_paired: bool,
 }
 
 /// What the values of a contest are.
@@ -70,7 +72,7 @@ pub(crate) struct Entry {
     pub value: Estimate,
     /// The ratio to its baseline, from paired trials.
     pub ratio: Option<Estimate>,
-    /// The reasons for which the figure draws it hollow.
+    /// The reasons for which it is no plain measurement.
     pub flaws: Vec<&'static str>,
 }
 
@@ -109,6 +111,7 @@ impl<'a> Contest<'a> {
             places: Vec::new(),
             entries: Vec::new(),
             is_ordered: false,
+            is_paired: false,
         };
         for (panel, condition) in panels {
             Reader { contest: &mut contest, panel, condition }.read();
@@ -209,6 +212,7 @@ impl Reader<'_, '_> {
     fn read_points(&mut self, points: &Points) {
         let panel = self.panel;
         self.contest.is_ordered = points.categories.is_none() && points.x_key != PERCENTILE;
+        self.contest.is_paired = true;
         let axis = &panel.axes[0].values;
         let has_rivals_on_x = names_rivals(panel, points);
         let all =

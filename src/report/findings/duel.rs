@@ -21,7 +21,7 @@ pub(crate) struct Round<'a> {
     pub entry: &'a Entry,
     pub ratio: Estimate,
     /// The logarithm of the ratio, with the sign that makes more better.
-    gain: f64,
+    pub gain: f64,
     pub lead: Lead,
 }
 
@@ -89,12 +89,12 @@ impl<'a> Duel<'a> {
         for entry in contest.entries.iter().filter(|entry| entry.rival == of) {
             // Paired trials tell a rival from its baseline more exactly than their two intervals do.
             let paired = entry.ratio.filter(|_| over.is_none());
-            // Where a figure has ratios, only a zero lacks one without a reason.
-            let is_open = over.is_some() || !contest.has_ratios() || entry.value.value() == 0.0;
             let unpaired = || {
-                let other =
-                    contest.entry(other.filter(|other| is_open && *other != of)?, entry.place)?;
-                quotient(&entry.value, &other.value)
+                let other = contest.entry(other.filter(|other| *other != of)?, entry.place)?;
+                // Where trials are paired, only a zero lacks one without a reason.
+                let has_zero = entry.value.value() * other.value.value() == 0.0;
+                let is_open = over.is_some() || !contest.is_paired || has_zero;
+                quotient(&entry.value, &other.value).filter(|_| is_open)
             };
             if let Some(ratio) = paired.or_else(unpaired).filter(|_| contest.is_at(entry.place, at))
             {
@@ -114,9 +114,7 @@ impl<'a> Duel<'a> {
             Outcome::Mixed
         } else if self.with(Lead::Behind).next().is_some() {
             Outcome::Behind
-        } else if self.with(Lead::Level).next().is_some()
-            && self.rounds.iter().all(|round| round.gain.abs() <= LEAD_WITHOUT_INTERVAL.ln())
-        {
+        } else if self.with(Lead::Level).count() == self.rounds.len() {
             Outcome::Level
         } else {
             Outcome::Uncertain
@@ -166,23 +164,35 @@ impl<'a> Duel<'a> {
         self.rounds.iter().fold(&self.rounds[0], worse)
     }
 
-    /// The other rivals that it is ahead of nowhere, and that have the same outcome.
-    pub fn peers(&self) -> Vec<usize> {
+    /// Its duels with each other rival, at its own places.
+    pub fn with_others(&self) -> Vec<Self> {
         let contest = self.contest;
-        let is_peer = |other: &usize| {
-            let theirs = Self::between(contest, *other, self.over, &[]);
-            let direct = Self::between(contest, self.of, Some(*other), &[]);
-            theirs.zip(direct).is_some_and(|(theirs, direct)| {
-                (theirs.outcome(), direct.rounds.len()) == (self.outcome(), self.rounds.len())
-                    && direct.with(Lead::Ahead).next().is_none()
-            })
-        };
         // Equal values may be unequal gains over baselines of different sizes.
         let count = if contest.data.baseline_sizes().is_empty() { contest.rivals.len() } else { 0 };
-        (0..count).filter(is_peer).collect()
+        let against = |other| {
+            let mut duel = Self::between(contest, self.of, Some(other), &[])?;
+            duel.rounds
+                .retain(|one| self.rounds.iter().any(|own| own.entry.place == one.entry.place));
+            (duel.over.is_some() && duel.over != self.over && !duel.rounds.is_empty())
+                .then_some(duel)
+        };
+        (0..count).filter_map(against).collect()
     }
 
-    /// True if other rivals are held against other baselines, so that the best gain is not the best value.
+    /// Its duels with the rivals that have the same outcome, and that it neither beats nor loses to.
+    pub fn peers(&self) -> Vec<Self> {
+        let mut all = self.with_others();
+        all.retain(|direct| {
+            let theirs =
+                direct.over.and_then(|other| Self::between(self.contest, other, self.over, &[]));
+            theirs.is_some_and(|theirs| theirs.outcome() == self.outcome())
+                && direct.rounds.len() == self.rounds.len()
+                && matches!(direct.outcome(), Outcome::Level | Outcome::Uncertain)
+        });
+        all
+    }
+
+    /// True if other rivals have other baselines, so that the best gain is not the best value.
     pub fn is_among_several_baselines(&self) -> bool {
         let is_other = |entry: &Entry| entry.rival != self.of && entry.ratio.is_some();
         !self.contest.data.baseline_sizes().is_empty() && self.contest.entries.iter().any(is_other)
@@ -195,7 +205,7 @@ impl<'a> Duel<'a> {
 
 impl<'a> Round<'a> {
     fn of(entry: &'a Entry, ratio: Estimate, is_more_better: bool) -> Self {
-        let size = ratio.value().max(RATIO_MIN).ln();
+        let size = ratio.value().clamp(RATIO_MIN, RATIO_MIN.recip()).ln();
         let gain = if is_more_better { size } else { -size };
         let (is_clear, is_near) = match ratio.low.zip(ratio.high) {
             Some((low, high)) => (
@@ -221,7 +231,7 @@ impl<'a> Round<'a> {
 fn quotient(one: &Estimate, other: &Estimate) -> Option<Estimate> {
     let over =
         |above: Option<f64>, below: Option<f64>| Some(above? / below?.max(f64::MIN_POSITIVE));
-    (other.value() > 0.0).then(|| Estimate {
+    (one.value() > 0.0 || other.value() > 0.0).then(|| Estimate {
         median: one.value() / other.value(),
         low: over(one.low, other.high),
         high: over(one.high, other.low),
@@ -234,5 +244,5 @@ const LEAD: f64 = 1.05;
 const LEAD_WITHOUT_INTERVAL: f64 = 1.1;
 /// A tie needs an interval within this factor of 1.
 const TIE_WITHIN: f64 = 1.25;
-/// A rival that serves nothing still needs a finite gain.
+/// If one side serves nothing, the gain must still be finite.
 const RATIO_MIN: f64 = 1e-6;

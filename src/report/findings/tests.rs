@@ -1,6 +1,6 @@
 //! Tests of what is found in sweeps whose numbers are made up.
 
-use super::catch::{Catch, in_failures, in_numbers};
+use super::catch::{Catch, in_failures, in_numbers, in_other_rivals};
 use super::contest::Contest;
 use super::duel::{Duel, Lead, Outcome};
 use crate::data::FigureData;
@@ -110,9 +110,30 @@ fn the_catch_is_the_point_that_is_lost_and_else_the_one_that_is_not_won() {
 fn the_best_rival_is_taken_and_those_as_good_share_its_lead() {
     let gains = [("craft", &[2.0, 2.0][..]), ("hybrid", &[2.0, 2.02]), ("crossword", &[1.5, 2.0])];
     let (best, peers) = Run::of(&gains).judged(|duel| {
-        (name(duel, duel.of), Vec::from_iter(duel.peers().into_iter().map(|one| name(duel, one))))
+        (
+            name(duel, duel.of),
+            Vec::from_iter(duel.peers().into_iter().map(|one| name(duel, one.over.unwrap()))),
+        )
     });
     assert_eq!((best, peers), ("hybrid".to_owned(), vec!["craft".to_owned()]));
+}
+
+#[test]
+fn a_point_that_a_third_rival_wins_is_a_catch() {
+    let lost = Run::of(&[("craft", &[4.0, 2.0]), ("hybrid", &[1.5, 3.0])]).judged(|duel| {
+        let Some(Catch::LosesTo(lost)) = in_numbers(duel, &[]) else { panic!("{duel:?}") };
+        (name(duel, duel.of), name(duel, lost.over.unwrap()), lost.worst().entry.place)
+    });
+    assert_eq!(lost, ("craft".to_owned(), "hybrid".to_owned(), 1));
+}
+
+#[test]
+fn a_tie_of_the_best_rival_does_not_hide_the_loss_of_another() {
+    let lost = Run::of(&[("craft", &[0.5]), ("hybrid", &[1.0])]).judged(|duel| {
+        let Some(Catch::OtherLoses(lost)) = in_other_rivals(duel) else { panic!("{duel:?}") };
+        (duel.outcome(), name(duel, lost.of))
+    });
+    assert_eq!(lost, (Outcome::Level, "craft".to_owned()));
 }
 
 #[test]
@@ -147,4 +168,6 @@ fn a_policy_that_cannot_serve_has_no_throughput_and_loses() {
     let worst = duel.worst();
     assert_eq!((worst.lead, worst.ratio.value(), duel.rounds.len()), (Lead::Behind, 0.0, 3));
     assert_eq!(contest.places[worst.entry.place][0].value, "2");
+    let back = Duel::of(contest, contest.rival_named("craft"), Some(duel.of), &[]).unwrap();
+    assert_eq!((back.best().lead, back.best().entry.place), (Lead::Ahead, worst.entry.place));
 }

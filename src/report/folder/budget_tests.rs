@@ -166,7 +166,8 @@ fn a_claim_is_undecided_only_until_a_larger_budget_goes_on() {
     assert_eq!((tally.run, bench.outcomes()), (0, vec![("undecided".to_owned(), 3); 3]));
     assert!(text.contains(" --budget "), "{text}");
     let (tally, text) = bench.run(&mut launcher, budget(3600)).unwrap();
-    assert!(tally.reused == 18 && tally.run > 0 && !text.contains("undecided"), "{text}");
+    assert!(tally.reused == 18 && tally.run > 0 && !text.contains("--budget"), "{text}");
+    assert!(bench.outcomes().iter().all(|(outcome, _)| outcome != "undecided"));
 }
 
 #[test]

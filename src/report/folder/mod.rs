@@ -187,7 +187,8 @@ impl<'a> RunFolder<'a> {
             .with(&figures, experiments);
         figure::write_all(&figures, &out.join("figures"), &theme)?;
         theme.lacking_letters(&figures).inspect(|line| (self.notice)(line));
-        figure::unmatched(chosen, results).iter().for_each(|line| (self.notice)(line));
+        let expected = if is_part { chosen.clone() } else { self.expected(chosen, &figures) };
+        figure::unmatched(&expected, results).iter().for_each(|line| (self.notice)(line));
         if is_new && figures.is_empty() {
             return Err(FolderError::Other(
                 "--metric: no trial has enough values of it".to_owned(),
@@ -234,6 +235,21 @@ impl<'a> RunFolder<'a> {
         let budget = predictions::next_budget(predictions, &self.efforts);
         let text = answers::plain(&answers, predictions, budget.as_deref()) + &warnings;
         Ok(Drawn { text, places })
+    }
+
+    /// The `chosen` experiments with the figures that should be there. The usual figures of a user's
+    /// program cover all that it might report, so only the `drawn` ones count.
+    fn expected(&self, chosen: &[Experiment], drawn: &[FigureData]) -> Vec<Experiment> {
+        let mut all = chosen.to_vec();
+        for one in &mut all {
+            let is_usual =
+                self.defined.catalogue.get(&one.id).is_some_and(|entry| !entry.has_figures);
+            let mut own = self.results.iter().filter(|result| result.trial.experiment == one.id);
+            if is_usual && own.any(|result| result.trial.parameters().own_store_name().is_some()) {
+                one.figures.retain(|spec| drawn.iter().any(|data| data.id == spec.id));
+            }
+        }
+        all
     }
 
     /// Those of the `chosen` experiments that can show what is `wanted`, with the figures for it.

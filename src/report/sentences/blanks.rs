@@ -31,9 +31,17 @@ fn blank(name: &str, duel: &Duel<'_>) -> String {
             None => caption::baseline(contest.data).to_owned(),
         },
         "peers" => {
-            let all = [duel.of].into_iter().chain(duel.peers());
-            listed(&Vec::from_iter(all.map(|one| rival(contest, one))))
+            let all =
+                [duel.of].into_iter().chain(duel.peers().into_iter().filter_map(|one| one.over));
+            let quoted = |name: String| if name.contains(',') { format!("'{name}'") } else { name };
+            listed(&Vec::from_iter(all.map(|one| quoted(rival(contest, one)))))
         }
+        "others_at" => {
+            let others = duel.rounds.iter().filter(|round| round.lead != Lead::Ahead);
+            let each = Vec::from_iter(others.map(|round| place_in(duel, round)));
+            if each.len() > 3 { format!("{} points", each.len()) } else { each.join(" and at ") }
+        }
+        "losses" => duel.with(Lead::Behind).count().to_string(),
         "ratio" => range(duel.deciding().into_iter().map(ratio)),
         "range" => range(duel.rounds.iter().map(ratio)),
         "best" => times(ratio(best)),
@@ -68,10 +76,10 @@ pub(super) fn rival(contest: &Contest<'_>, index: usize) -> String {
 
 /// What the values of a contest are, without an article or a unit.
 pub(super) fn what(contest: &Contest<'_>) -> String {
-    let metric = match &contest.data.plot {
-        crate::data::Plot::Stacked(bars) => bars.y_what.clone(),
-        _ => caption::what(&contest.data.metric),
-    };
+    let mut metric = caption::what(&contest.data.metric);
+    if let crate::data::Plot::Stacked(bars) = &contest.data.plot {
+        metric.clone_from(&bars.y_what);
+    }
     match contest.quantity {
         Quantity::Metric | Quantity::Ratio => metric,
         Quantity::Median => format!("median {metric}"),
@@ -89,11 +97,11 @@ pub(super) fn unit(contest: &Contest<'_>) -> Unit {
 
 /// A value of a contest with its unit.
 pub(super) fn value(contest: &Contest<'_>, value: f64) -> String {
-    match unit(contest) {
-        Unit::Times => times(value),
-        Unit::PerByte => number_text(value),
-        unit => amount_text(value, unit),
+    let unit = unit(contest);
+    if unit == Unit::Times {
+        return times(value);
     }
+    if unit == Unit::PerByte { number_text(value) } else { amount_text(value, unit) }
 }
 
 /// The place of a round, without the conditions that all rounds of its duel share.
@@ -105,11 +113,11 @@ fn place_in(duel: &Duel<'_>, round: &Round<'_>) -> String {
     place(duel.contest, if telling.is_empty() { own } else { &telling })
 }
 
-/// A place as it follows the word "at": `1 % loss and 16 KiB`.
+/// A place as it follows the word "at": `1 % loss with 16 KiB`.
 pub(super) fn place(contest: &Contest<'_>, place: &[Condition]) -> String {
     let each = Vec::from_iter(place.iter().map(|one| words(contest, one)));
     if !each.is_empty() {
-        return listed(&each);
+        return each.join(" with ");
     }
     let x = &contest.data.axes[0];
     match x.values.first().filter(|_| !x.key.is_empty()).cloned() {
@@ -129,6 +137,8 @@ pub(super) fn words(contest: &Contest<'_>, Condition { key, value, text }: &Cond
         ("value_bytes", _) => text.clone(),
         ("label", Some(label)) => format!("{label} = {text}"),
         ("label", None) => format!("the case '{text}'"),
+        ("failed_nodes", _) if *value == 1 => "1 failed node".to_owned(),
+        ("failed_nodes", _) => format!("{value} failed nodes"),
         ("rate_mbit", _) if value.as_f64() > Some(0.0) => text.clone(),
         ("write_to" | "read_from" | "code" | "policy", _) => {
             crate::data::words::panel_text(key, value)
@@ -141,6 +151,7 @@ pub(super) fn words(contest: &Contest<'_>, Condition { key, value, text }: &Cond
 pub(crate) fn times(ratio: f64) -> String {
     match ratio.abs() {
         0.0 => "0".to_owned(),
+        f64::INFINITY => "infinitely many".to_owned(),
         ..0.1 => number_text(ratio),
         ..1.195 => format!("{ratio:.2}"),
         ..9.95 => format!("{ratio:.1}"),

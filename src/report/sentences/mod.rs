@@ -13,7 +13,7 @@ mod tests;
 pub(crate) use blanks::times;
 
 use crate::caption::{self, trials_text};
-use crate::data::FigureData;
+use crate::data::{FigureData, Plot};
 use crate::findings::catch::{self, Catch};
 use crate::findings::contest::Contest;
 use crate::findings::duel::{Duel, Lead, Outcome};
@@ -75,22 +75,33 @@ pub(crate) fn answer(
     let special = published::thesis(figures)
         .or_else(|| published::flexraft(figures))
         .or_else(|| agreement::answer(figures, tolerance?));
-    let written_catch = catches.iter().find_map(|block| written(block, figures, &contests));
+    let found = |block| Some((written(block, figures, &contests)?, block));
+    let written_catch = catches.iter().find_map(found).map(|found| found.0.0);
     let mut said = if let Some(mut said) = special {
-        said.sentences.extend(written_catch.map(|(text, _)| text));
+        said.sentences.extend(written_catch);
         said
     } else {
-        let found =
-            answers.iter().find_map(|block| Some((written(block, figures, &contests)?, block)));
+        let open = || {
+            let duel = duel_of(answers.first()?, figures, &contests)?;
+            let is_open = duel.outcome() == Outcome::Uncertain;
+            is_open.then(|| ((sentence(&duel), Some(duel)), &answers[0]))
+        };
+        let found = answers.iter().find_map(found).or_else(open);
         let block = found.as_ref().map(|found| found.1);
         let (first, duel) = found.map_or_else(|| fixed(&contests[0]), |found| found.0);
+        // A written catch speaks of the series of the written answer.
+        let written_catch = written_catch.filter(|_| block.is_some() || answers.is_empty());
         let catches = match (written_catch, &duel) {
-            (Some((text, _)), _) => vec![text],
+            (Some(text), _) => vec![text],
             (None, Some(duel)) => {
                 let others = if block.is_some() { &[] } else { &contests[1..] };
                 let form = block.and_then(|block| form_of(block, duel));
-                let is_told = form.is_some_and(|form| form.contains("{worst"));
+                let is_told =
+                    form.is_some_and(|form| form.contains("{worst") || form.contains("{others_at"));
                 let mut all = Vec::from_iter(catch::in_numbers(duel, others).filter(|_| !is_told));
+                if all.is_empty() && block.is_none() {
+                    all.extend(catch::in_other_rivals(duel));
+                }
                 if let Some(failure) = catch::in_failures(duel, experiment, results) {
                     all.retain(|catch| matches!(catch, Catch::Loses));
                     all.push(failure);
@@ -105,6 +116,14 @@ pub(crate) fn answer(
         Said { sentences: [vec![first], catches].concat(), table, notes }
     };
     said.sentences = marked(figures[0], said.sentences);
+    let is_known = |name: &&String| contests.iter().any(|one| one.rival_named(name).is_some());
+    let sure = answers.iter().chain(catches).filter(|block| block.unmeasured.is_none());
+    let unknown =
+        sure.flat_map(|block| block.of.iter().chain(&block.over)).find(|one| !is_known(one));
+    said.notes.extend(unknown.map(|name| {
+        let there = Vec::from_iter(contests[0].rivals.iter().map(|rival| &rival.name));
+        format!("The file's sentences name '{name}', but the series are {}.", listed(&there))
+    }));
     said.notes.extend(entry.and_then(|entry| entry.remark.clone()));
     said
 }
@@ -115,19 +134,27 @@ fn written<'a>(
     figures: &[&FigureData],
     contests: &'a [Contest<'a>],
 ) -> Option<(String, Option<Duel<'a>>)> {
-    let duel = || {
-        let id = block.figure.as_ref().unwrap_or(&figures[0].id);
-        let figure = figures.iter().find(|figure| figure.id == *id)?;
-        let panel = block.panel.as_ref().map_or(Some(0), |column| figure.panel_index(column))?;
-        let contest = contests.iter().filter(|contest| contest.data.id == *id).nth(panel)?;
-        let rival = |name: &Option<String>| match name {
-            Some(name) => contest.rival_named(name).map(Some),
-            None => Some(None),
-        };
-        Duel::of(contest, rival(&block.of)?, rival(&block.over)?, &tables::wanted(block))
+    let Some(duel) = duel_of(block, figures, contests) else {
+        return Some((block.unmeasured.clone()?, None));
     };
-    let Some(duel) = duel() else { return Some((block.unmeasured.clone()?, None)) };
     Some((filled(form_of(block, &duel)?, &duel), Some(duel)))
+}
+
+/// The comparison that `block` names, if the run has its numbers.
+fn duel_of<'a>(
+    block: &Wording,
+    figures: &[&FigureData],
+    contests: &'a [Contest<'a>],
+) -> Option<Duel<'a>> {
+    let id = block.figure.as_ref().unwrap_or(&figures[0].id);
+    let figure = figures.iter().find(|figure| figure.id == *id)?;
+    let panel = block.panel.as_ref().map_or(Some(0), |column| figure.panel_index(column))?;
+    let contest = contests.iter().filter(|contest| contest.data.id == *id).nth(panel)?;
+    let rival = |name: &Option<String>| match name {
+        Some(name) => contest.rival_named(name).map(Some),
+        None => Some(None),
+    };
+    Duel::of(contest, rival(&block.of)?, rival(&block.over)?, &tables::wanted(block))
 }
 
 fn form_of<'a>(block: &'a Wording, duel: &Duel<'_>) -> Option<&'a String> {
@@ -150,7 +177,9 @@ fn fixed<'a>(contest: &'a Contest<'a>) -> (String, Option<Duel<'a>>) {
 
 fn sentence(duel: &Duel<'_>) -> String {
     // Names may be singular or plural, so their verbs are in the past tense.
-    let form = match (duel.outcome(), duel.peers().is_empty()) {
+    let peers = duel.peers();
+    let is_tie = peers.iter().all(|one| one.outcome() == Outcome::Level);
+    let form = match (duel.outcome(), peers.is_empty()) {
         _ if duel.contest.is_more_better().is_none() => {
             "Beside {over}, {of} had {range} times the {what}."
         }
@@ -158,6 +187,13 @@ fn sentence(duel: &Duel<'_>) -> String {
             "The greatest gain is that of {of}, with {ratio} times the {what} of {over}."
         }
         (Outcome::Ahead, true) => "The winner is {of}, with {ratio} times the {what} of {over}.",
+        (Outcome::Ahead, false) if !is_tie => {
+            "The best are {peers}, the first with {ratio} times the {what} of {over}."
+        }
+        (Outcome::From, false) if !is_tie => {
+            "From {from} on, the best are {peers}, the first with {ratio} times the \
+             {what} of {over}."
+        }
         (Outcome::Ahead, false) => {
             "The lead is a tie between {peers}, the first with {ratio} times the {what} of {over}."
         }
@@ -169,7 +205,7 @@ fn sentence(duel: &Duel<'_>) -> String {
              {what} of {over}."
         }
         (Outcome::Mixed, _) if duel.deciding().len() == 1 => {
-            "At {best_at} alone, {of} won with {ratio} times the {what} of {over}."
+            "Only at {best_at} did {of} win, with {ratio} times the {what} of {over}."
         }
         (Outcome::Mixed, _) => {
             "At {wins} of {points} points, {of} won with {ratio} times the {what} of {over}."
@@ -181,6 +217,10 @@ fn sentence(duel: &Duel<'_>) -> String {
             "Nothing beats {over}: at {worst_at}, {of} had {worst} times the {what}."
         }
         (Outcome::Level, _) => "It is a tie: {of} had {ratio} times the {what} of {over}.",
+        (Outcome::Uncertain, _) if duel.rounds.len() == 1 && duel.contest.places.len() > 1 => {
+            "The trials name no winner yet: at {worst_at}, {of} had {ratio} times the \
+             {what} of {over}."
+        }
         (Outcome::Uncertain, _) => {
             "The trials name no winner yet: so far, {of} had {ratio} times the {what} of {over}."
         }
@@ -190,12 +230,31 @@ fn sentence(duel: &Duel<'_>) -> String {
 
 fn catch_sentence(duel: &Duel<'_>, catch: &Catch<'_>) -> String {
     match catch {
+        Catch::Loses if duel.worst().ratio.value() == 0.0 => {
+            filled("At {worst_at} it stops serving.", duel)
+        }
+        Catch::Loses if duel.with(Lead::Behind).count() > 1 => filled(
+            "It loses at {losses} points, and at {worst_at} has {worst} times the {what}.",
+            duel,
+        ),
+        Catch::OtherLoses(other) if other.contest.places.len() == 1 => {
+            filled("The loser is {of}, with {worst} times the {what} of {over}.", other)
+        }
+        Catch::OtherLoses(other) => {
+            filled("At {worst_at}, {of} lost with {worst} times the {what} of {over}.", other)
+        }
+        Catch::Ties if duel.rounds.len() - duel.deciding().len() > 1 => {
+            filled("It does not win at {others_at}.", duel)
+        }
         Catch::Loses => filled("At {worst_at} it loses, with {worst} times the {what}.", duel),
         Catch::LosesIn(other) if other.contest.places.len() == 1 => {
             filled("It loses in {panel}, with {worst} times that of {over}.", other)
         }
         Catch::LosesIn(other) => {
             filled("At {worst_at} it loses in {panel}, with {worst} times that of {over}.", other)
+        }
+        Catch::LosesTo(other) => {
+            filled("At {worst_at} it loses to {over}, with {worst} times the {what}.", other)
         }
         Catch::Ties if duel.worst().lead == Lead::Level => {
             filled("At {worst_at} it is a tie.", duel)
@@ -209,7 +268,8 @@ fn catch_sentence(duel: &Duel<'_>, catch: &Catch<'_>) -> String {
         }
         Catch::ToleratesFewer { own, baseline } => {
             let form = format!(
-                "The number of nodes that may be away is {own} with {{of}}, and {baseline} with {{over}}."
+                "The number of nodes that may be away is {own} with {{of}}, and {baseline} \
+                 with {{over}}."
             );
             filled(&form, duel)
         }
@@ -237,10 +297,14 @@ fn without_rival(contest: &Contest<'_>) -> String {
 
 /// Adds what a reader must know before trusting the `sentences` about a figure.
 fn marked(figure: &FigureData, mut sentences: Vec<String>) -> Vec<String> {
-    let mut keys = figure.keys.iter();
-    if keys.all(|key| key.simulated) {
-        let first = sentences[0].trim_end_matches('.');
-        sentences[0] = format!("{first} (simulated).");
+    let has_samples = matches!(caption::panels(figure)[0].plot, Plot::Distributions(_));
+    let marks = [
+        figure.keys.iter().all(|key| key.simulated).then_some("simulated"),
+        (figure.origin.trials_max == 1 && !has_samples).then_some("one trial"),
+    ];
+    let marks = Vec::from_iter(marks.into_iter().flatten()).join(", ");
+    if !marks.is_empty() {
+        sentences[0] = format!("{} ({marks}).", sentences[0].trim_end_matches('.'));
     }
     if let Some(count) = figure.origin.remarks.get(BEYOND_BOUND) {
         let trials = trials_text(*count);

@@ -12,12 +12,14 @@ pub(super) fn thesis(figures: &[&FigureData]) -> Option<Said> {
     let thesis::Findings { repeated, over_bound } = thesis::findings(figures)?;
     let count = repeated.iter().filter(|one| one.verdict() == Verdict::Reproduced).count();
     let first = repeated.first()?;
-    let mut sentences = vec![format!("We reproduce {count} of its {} findings.", repeated.len())];
+    let mut sentences =
+        vec![format!("We reproduce {count} of the {} findings that we tested.", repeated.len())];
     let missed = repeated.iter().find(|one| one.verdict() == Verdict::NotReproduced);
     let told = missed.unwrap_or(first);
     let (words, ours) = (statement(told.statement), range(told.ours.iter().copied()));
     sentences.push(format!(
-        "Where it finds that {words}, our coding takes {ours} times as long as copies."
+        "Where the thesis finds that {words}, our coding takes {ours} times as long \
+         as copies."
     ));
     let row = |one: &Repeated| {
         let verdict = match one.verdict() {
@@ -31,16 +33,18 @@ pub(super) fn thesis(figures: &[&FigureData]) -> Option<Said> {
     };
     let headings = ["The thesis finds that", "ours too", "same winner", "our ratio", "its ratio"];
     let mut notes = vec![
-        "A ratio is the mean latency of coding over that of copies. For writes, arithmetic gives 0.6."
+        "A ratio is the mean latency of coding over that of copies. For writes, \
+         arithmetic gives 0.6."
             .to_owned(),
-        "The thesis's client sends its values in base64, and the answers to it are not limited. Ours \
-         cross the link, and have no cache."
+        "The thesis's client sends its values in base64, and the answers to it are not \
+         limited. Ours cross the link, and have no cache."
             .to_owned(),
     ];
     if !over_bound.is_empty() {
         let times = range(over_bound.into_iter());
         notes.push(format!(
-            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {times} times what arithmetic allows."
+            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {times} times what \
+             arithmetic allows."
         ));
     }
     Some(Said {
@@ -67,11 +71,12 @@ pub(super) fn flexraft(figures: &[&FigureData]) -> Option<Said> {
     let shares = |fit: &Fit| range(fit.shares.iter().copied());
     let first = large.as_ref().map(|fit| match percent(fit) {
         near @ ..=10.0 => format!(
-            "Yes, from 1 MiB on: our ratios between the policies are within {near} % of the paper's."
+            "Yes, from 1 MiB on: our ratios between the policies are within {near} % of \
+             the paper's."
         ),
         far => format!(
-            "No: even from 1 MiB on, our ratios between the policies differ by up to {far} % from the \
-             paper's."
+            "No: even from 1 MiB on, our ratios between the policies differ by up to {far} % \
+             from the paper's."
         ),
     });
     let second = small.as_ref().map(|fit| {

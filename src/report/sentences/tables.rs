@@ -41,7 +41,8 @@ pub(super) fn of(figure: &FigureData, block: &Wording) -> (Option<Table>, Vec<St
         }
         (_, [contest, ..]) => {
             cells.add_places(contest);
-            match (contest.places[0].first(), &figure.adjusted.x.label) {
+            match (contest.places.first().and_then(|place| place.first()), &figure.adjusted.x.label)
+            {
                 (Some(x), Some(label)) if x.key == "label" => {
                     format!("{} by {label}", heading(contest).0)
                 }
@@ -188,6 +189,6 @@ fn heading(contest: &Contest<'_>) -> (String, f64) {
     }
 }
 
-/// It stands before a value that the figure draws hollow.
+/// It stands before a value with flaws.
 const MARK: &str = "\u{2020}";
 const WIDTH_MAX: usize = 88;

@@ -40,7 +40,7 @@ fn the_sentences_of_a_file_are_chosen_by_the_outcome_and_not_used_for_another_se
     };
     let written = ["From 1 % loss: 1.3 to 1.4, 140 op/s over 100 op/s.", "Not measured."];
     assert_eq!(said(&[1.0, 1.3, 1.4], &[]), written);
-    assert_eq!(said(&[2.0], &[])[0], finding(&Run::of(&[("craft", &[2.0])]).figure));
+    assert_eq!(said(&[2.0], &[]), [finding(&Run::of(&[("craft", &[2.0])]).figure)]);
     assert!(said(&[1.0, 1.3, 1.4], &["clients=1"]).iter().all(|one| !written.contains(&&**one)));
 }
 

@@ -45,7 +45,7 @@ fn a_page_holds_claims_figures_commands_and_what_is_invalid() {
     assert_eq!(text.matches("class=\"zoom\"").count(), figures);
     assert_eq!(text.matches("role=\"img\"").count(), figures);
     for wanted in [
-        "<td>T1<td>a &lt; b &amp; c<td><td class=n>2.10<td class=n>-<td class=n>0<td>held",
+        "2.10<td class=n>-<td>held<td class=n>0<td>a &lt; b &amp; c",
         "--only g-size-throughput --out ",
         "the generator was late: p99 of lag 4.1 ms",
         "Synthetic CPU &amp; Co &lt;test&gt; (2 logical cores)",

@@ -169,7 +169,7 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
     let bounds = bounds[0].points.iter().map(|(x, y)| format!("{x} {y:.1}"));
     assert!(bounds.eq(["0 2.0", "1 2.0", "2 3.0", "3 3.2", "4 4.0", "5 4.5", "6 6.2"]));
     // These are single trials, which the sentence says, and no star.
-    assert!(findings(&[&drawn("e1-gain")])[0].answer.ends_with("Each point is one trial."));
+    assert!(findings(&[&drawn("e1-gain")])[0].answer.contains("(one trial)"));
     assert!(!distkv_report::draw::for_page(&drawn("e2-break-even")).unwrap().contains('*'));
 }
 
