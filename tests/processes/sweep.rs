@@ -66,7 +66,7 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
     }
     fs::remove_file(folder.0.path().join("mixed")).unwrap();
     fs::rename(folder.0.path().join("r"), folder.0.path().join("moved")).unwrap();
-    assert!(folder.run("plot --results moved", 0).contains("\ncoded 4+2 "));
+    assert!(folder.run("plot --results moved", 0).contains("\n  coded 4+2 "));
     assert!(folder.read("moved/report.html").contains("<td>coded 4+2"));
 }
 

@@ -162,6 +162,16 @@ impl<'a> Grid<'a> {
             let shown = legend(&spec.series, &group.key, &trials).or(store.cloned().flatten());
             group.shown = shown.unwrap_or(group.name.clone());
         }
+        // A single server is measured anew beside clusters of each size.
+        let names = Vec::from_iter(grid.groups.iter().map(Group::legend_name));
+        for group in &mut grid.groups {
+            let is_ambiguous =
+                names.iter().filter(|name| **name == group.legend_name()).count() > 1;
+            let first = group.cells.values().flat_map(BTreeMap::values).next();
+            if let Some(first) = first.filter(|_| is_ambiguous) {
+                group.shown += &format!(" beside N={}", first.trial.parameters().nodes);
+            }
+        }
         let baseline = experiment.baseline.as_deref();
         let order = &spec.adjusted.order;
         grid.groups.sort_by_cached_key(|group| {

@@ -290,3 +290,15 @@ fn the_answer_on_offered_load_names_the_highest_that_was_served() {
     let served = Vec::from_iter(contest.entries.iter().map(|entry| entry.value.value()));
     assert_eq!((contest.quantity, served), (Quantity::ServedLoad, vec![600.0; 2]));
 }
+
+#[test]
+fn one_redis_server_stands_apart_from_the_copies_under_its_own_name() {
+    let file =
+        "id = 'X'\nrepeats = 1\naxes.store = ['distkv', 'redis']\nfixed.policy = 'replicate'";
+    let experiment = Experiment::parse("x.toml", file).unwrap();
+    let trials = experiment.trials(1).unwrap().into_iter();
+    let all = Vec::from_iter(trials.map(|trial| sample("X", 0, trial.config, 900)));
+    let data = figure(&experiment, &all);
+    assert_eq!(data.series_names(), ["5 copies", "redis (1 server)"]);
+    assert_eq!((data.axes[0].key.as_str(), data.ratios.len()), ("store", 1));
+}

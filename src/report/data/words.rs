@@ -7,7 +7,7 @@ use super::{AxisValues, FigureData, SeriesKey};
 use distkv_core::netem::LinkModel;
 use distkv_core::types::Code;
 use distkv_experiment::result::TrialResult;
-use distkv_experiment::trial::TrialKind;
+use distkv_experiment::trial::{DISTKV, TrialKind};
 use distkv_experiment::{Parameter, Parameters, StoreKind};
 use serde_json::Value;
 
@@ -90,11 +90,12 @@ pub(crate) fn system_name(
     let is_copies = known("code").and_then(|code| copies(code.as_str()?)).is_some();
     let policy = known("policy").and_then(Value::as_str).unwrap_or("craft");
     let is_ours = policy.parse::<distkv_core::config::NamedPolicy>().is_ok();
+    // The name of another store has its code if the series has that, and one server has none.
+    let is_named =
+        policy == StoreKind::Redis.name() || key.parameters.iter().any(|one| one.0 == "code");
     let (system, said): (String, &[&str]) = match code {
         _ if parameters.is_empty() => (String::new(), &[]),
-        _ if !is_ours && policy == StoreKind::Redis.name() => {
-            (key.plain_name().to_owned(), &OF_CLUSTER)
-        }
+        _ if is_named && !is_ours => (key.plain_name().to_owned(), &OF_CLUSTER),
         Some(code) if !is_ours || own("store").is_some() => {
             (format!("{} with {code}", key.plain_name()), &["policy", "store", "code"])
         }
@@ -107,7 +108,8 @@ pub(crate) fn system_name(
         }
         None => (as_noun(&place_text("policy", &policy.into())), &["policy"]),
     };
-    let rest = parameters.iter().filter(|(name, _)| !said.contains(&name.as_str()));
+    let is_said = |name: &str| said.contains(&name) || name == "store" && !said.is_empty();
+    let rest = parameters.iter().filter(|(name, _)| !is_said(name));
     let parts = [system].into_iter().chain(rest.map(|(name, value)| parameter_text(name, value)));
     Vec::from_iter(parts.filter(|part| !part.is_empty())).join(", ")
 }
@@ -145,11 +147,7 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
     let is_ours = first.policy.parse::<distkv_core::config::NamedPolicy>().is_ok();
     let (system, said): (String, &[&str]) = match code {
         _ if is_one_server(trials[0]) && (has("policy") || has("store")) => {
-            let has_size = OF_CLUSTER[2..].iter().any(|key| has(key));
-            // It is measured anew beside clusters of each size.
-            let beside =
-                if has_size { format!(" beside N={}", first.nodes) } else { String::new() };
-            (format!("{} (1 server){beside}", store_name(trials[0])?), &OF_CLUSTER)
+            (format!("{} (1 server)", store_name(trials[0])?), &OF_CLUSTER)
         }
         _ if !is_ours && (has("policy") || has("store")) => {
             (store_name(trials[0])?, &["policy", "store"])
@@ -165,7 +163,8 @@ pub(crate) fn legend(keys: &[String], values: &[Value], trials: &[&TrialResult])
         None if has("policy") => (policy, &["policy"]),
         Some(_) | None => return None,
     };
-    let rest = keys.iter().zip(values).filter(|(key, _)| !said.contains(&key.as_str()));
+    let is_said = |key: &str| said.contains(&key) || key == "store" && first.store == DISTKV;
+    let rest = keys.iter().zip(values).filter(|(key, _)| !is_said(key));
     let rest =
         rest.filter(|(key, _)| code.is_none() || !["k", "m", "copies"].contains(&key.as_str()));
     // Copies use no coding library.

@@ -298,7 +298,7 @@ const LATER: [Later; 7] = [
         LaterMutant::PreparesWithMajority,
         "wide",
         scenarios::wide,
-        "enough shards or one value per slot",
+        "enough shards or one value per slot or order",
     ),
     (LaterMutant::StandsInForNobody, "replacement", scenarios::replacement, "enough shards"),
     (LaterMutant::CountsUnrepaired, "slow_return", scenarios::slow_return, "enough shards"),

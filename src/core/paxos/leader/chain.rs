@@ -163,7 +163,7 @@ impl Chain {
                 // Its link is busy, and a bypass would only fill the leader's too. But it may be
                 // catching up because this very value is lost.
                 Some(_) if value.ahead.len() == 1 && catching_up.contains(next) => {
-                    now > value.due_at + timing.election() * BUSY_ELECTIONS
+                    now > value.due_at + BUSY_MAX
                 }
                 Some(_) if value.first_hop.is_some() => now > value.due_at + slack,
                 // No time is known for the first hop, but the own transport sees all of it.
@@ -216,8 +216,8 @@ impl Paxos {
 /// A hop may take so many times as long as the first one, and this part of an election timeout more.
 const HOP_TIMES: u32 = 4;
 const SLACK_PART: u32 = 6;
-/// The last follower may take so many election timeouts more while it catches up.
-const BUSY_ELECTIONS: u32 = 8;
+/// The last follower may take so much longer while it catches up. Its queue may hold seconds of values.
+const BUSY_MAX: Duration = Duration::from_secs(30);
 /// The time by which the first hop may exceed [`HOP_TIMES`] a later one.
 const SLOW_HEAD: Duration = Duration::from_millis(60);
 /// A first follower may be so many times as slow as the others. To leave it out of the route would cost
