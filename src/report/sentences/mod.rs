@@ -77,6 +77,7 @@ pub(crate) fn answer(
         .or_else(|| agreement::answer(figures, tolerance?));
     let found = |block| Some((written(block, figures, &contests)?, block));
     let written_catch = catches.iter().find_map(found).map(|found| found.0.0);
+    let has_written = answers.iter().any(|block| found(block).is_some());
     let mut said = if let Some(mut said) = special {
         said.sentences.extend(written_catch);
         said
@@ -116,7 +117,11 @@ pub(crate) fn answer(
         Said { sentences: [vec![first], catches].concat(), table, notes }
     };
     said.sentences = marked(figures[0], said.sentences);
-    let is_known = |name: &&String| contests.iter().any(|one| one.rival_named(name).is_some());
+    // A narrow profile may lack the series of one answer, and then takes another.
+    let is_known = |name: &&String| {
+        contests.iter().any(|one| one.rival_named(name).is_some())
+            || has_written && answers.iter().any(|block| block.of.as_ref() == Some(name))
+    };
     let sure = answers.iter().chain(catches).filter(|block| block.unmeasured.is_none());
     let unknown =
         sure.flat_map(|block| block.of.iter().chain(&block.over)).find(|one| !is_known(one));
