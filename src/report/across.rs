@@ -6,7 +6,7 @@
 use super::caption::{number_text, with_unit, y_words};
 use super::data::{Distribution, FigureData, Plot, Points, StackedBars, Surface};
 use super::stats::Estimate;
-use super::table::{tex_escaped, tex_row};
+use super::table::{Field, Table, tex_comment};
 
 /// Marks a point that is drawn hollow.
 const HOLLOW: &str = "\u{2020}";
@@ -80,38 +80,35 @@ impl Across {
     /// A `tabular` with booktabs' rules, `title` as a comment above it. Series that do not fit side by
     /// side continue below, and rows that do not fit on a page continue in a further `tabular`.
     pub fn tex(&self, title: &str) -> String {
-        let title = title.split_whitespace().collect::<Vec<_>>().join(" ");
-        let (places, (series, _)) = (self.places.len(), self.layout());
-        let letters = "l".repeat(places) + &"r".repeat(series);
-        let (columns, what) = (places + series, tex_escaped(&self.what));
-        let tabular = |lines: String| {
-            format!(
-                "\\begin{{tabular}}{{{letters}}}\n\\toprule\n\
-                 \\multicolumn{{{columns}}}{{c}}{{{what}}} \\\\\n\
-                 {lines}\\bottomrule\n\\end{{tabular}}\n"
-            )
+        let (pieces, what) = (self.pieces(), Some(self.what.as_str()));
+        let tabulars = match pieces.split_first() {
+            Some((first, below)) if !self.is_long() => vec![first.tabular(what, below)],
+            Some(_) | None => pieces.iter().map(|piece| piece.tabular(what, &[])).collect(),
         };
-        let mut pieces = Vec::new();
-        for block in 0..self.series.len().div_ceil(series).max(1) {
-            let row = |place: &[String], fields: &[String]| {
-                let own = fields.iter().skip(block * series).take(series);
-                let own =
-                    own.map(|field| if field.is_empty() { "-".to_owned() } else { field.clone() });
-                tex_row(&Vec::from_iter(place.iter().cloned().chain(own))) + "\n"
+        tex_comment(title) + &tabulars.join("\n\\medskip\n")
+    }
+
+    /// Tables of its series and rows, each of which fits on a page.
+    fn pieces(&self) -> Vec<Table> {
+        let (count, mut pieces) = (self.layout().0, Vec::new());
+        for first in (0..self.series.len().max(1)).step_by(count) {
+            let row = |(place, fields): &(Vec<String>, Vec<String>)| {
+                let numbers =
+                    fields.iter().skip(first).take(count).map(|text| match text.is_empty() {
+                        true => Field::Empty,
+                        false => Field::Named(serde_json::Value::Null, text.clone()),
+                    });
+                place.iter().cloned().map(Field::Text).chain(numbers).collect()
             };
+            let headings = self.places.iter().chain(self.series.iter().skip(first).take(count));
             for rows in self.rows.chunks(PAGE.1 - 4) {
-                let rows = String::from_iter(rows.iter().map(|(place, fields)| row(place, fields)));
-                pieces.push(format!(
-                    "\\midrule\n{}\\midrule\n{rows}",
-                    row(&self.places, &self.series)
+                pieces.push(Table::for_people(
+                    headings.clone().map(String::as_str),
+                    rows.iter().map(row),
                 ));
             }
         }
-        let pieces = if self.is_long() { pieces } else { vec![pieces.concat()] };
-        format!(
-            "% {title}\n{}",
-            Vec::from_iter(pieces.into_iter().map(tabular)).join("\n\\medskip\n")
-        )
+        pieces
     }
 
     /// True if [`Self::tex`] is longer than a page.
@@ -197,7 +194,7 @@ impl Across {
         for (share, name) in [(0.5, "half"), (0.9, "90 %"), (0.99, "99 %"), (1.0, "all")] {
             for one in all {
                 let field = format!("at most {}", number_text(one.quantile(share)));
-                self.put(vec![name.to_owned()], one.series(), field);
+                self.put(vec![name.to_owned()], &one.name, field);
             }
         }
     }

@@ -30,15 +30,54 @@ pub fn bounds(kind: BoundKind, metric: &Metric, cells: &[(f64, Vec<&TrialResult>
         let line = |points| Bound { name: "one round trip + one sync".to_owned(), points };
         return points.map(line).into_iter().collect();
     }
+    let lines = lines(kind, metric, cells).into_iter();
+    lines.map(|(class, points)| Bound { name: class.name, points }).collect()
+}
+
+/// The theoretical gains: all other lines divided by that of full copies. Empty without that line.
+pub(crate) fn gains(
+    kind: BoundKind,
+    metric: &Metric,
+    cells: &[(f64, Vec<&TrialResult>)],
+) -> Vec<Bound> {
+    let mut lines = lines(kind, metric, cells);
+    // Of two such lines, that of the leader comes before that of any node.
+    let full = lines.keys().find(|class| class.is_of_full_copies).cloned();
+    let Some(full) = full.and_then(|class| lines.remove(&class)) else { return Vec::new() };
+    let over = |(x, y): (f64, f64)| {
+        let below = full.iter().find(|at| (at.0 - x).abs() < 1e-9 && at.1 > 0.0)?;
+        Some((x, y / below.1))
+    };
+    let gain = |(class, points): (Class, Line)| Bound {
+        name: class.name,
+        points: points.into_iter().filter_map(over).collect(),
+    };
+    lines.into_iter().map(gain).collect()
+}
+
+type Line = Vec<(f64, f64)>;
+
+/// The configurations that share a line.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Class {
+    name: String,
+    is_of_full_copies: bool,
+}
+
+fn lines(
+    kind: BoundKind,
+    metric: &Metric,
+    cells: &[(f64, Vec<&TrialResult>)],
+) -> BTreeMap<Class, Line> {
     let classes = Classes::of(cells);
-    let mut lines: BTreeMap<String, Vec<(f64, f64)>> = BTreeMap::new();
+    let mut lines: BTreeMap<Class, Line> = BTreeMap::new();
     let mut ambiguous = BTreeSet::new();
     for (x, trials) in cells {
-        let mut here: BTreeMap<String, (f64, String)> = BTreeMap::new();
+        let mut here: BTreeMap<Class, (f64, String)> = BTreeMap::new();
         for trial in trials {
             let config = &trial.trial.parameters();
             let Some(value) = value_of(kind, metric, config) else { continue };
-            let class = classes.name(kind, config);
+            let class = classes.class(kind, config);
             // Policies of one code share the line of the one that can do best.
             let (first, policy) =
                 here.entry(class.clone()).or_insert((value, config.policy.clone()));
@@ -55,9 +94,8 @@ pub fn bounds(kind: BoundKind, metric: &Metric, cells: &[(f64, Vec<&TrialResult>
             lines.entry(class).or_default().push((*x, value));
         }
     }
-    let is_clear = |line: &(String, Vec<(f64, f64)>)| !ambiguous.contains(&line.0);
-    let lines = lines.into_iter().filter(is_clear);
-    lines.map(|(name, points)| Bound { name, points }).collect()
+    lines.retain(|class, _| !ambiguous.contains(class));
+    lines
 }
 
 /// The classes of configurations with a line each: replication, coding, or each code if one x has
@@ -85,6 +123,15 @@ impl Classes {
             has_both: cells.iter().any(has_both),
             codes_at_one_x: cells.iter().map(|cell| coded(&cell.1).len()).max().unwrap_or(0),
             only_code: (all.len() == 1).then(|| all.into_iter().next()).flatten(),
+        }
+    }
+
+    fn class(&self, kind: BoundKind, config: &Parameters) -> Class {
+        let has_own_line = kind != BoundKind::NOverK || self.has_both;
+        let is_copied = shares(config) <= 1.0 && !config.is_relayed();
+        Class {
+            name: self.name(kind, config),
+            is_of_full_copies: kind == BoundKind::LinkFullCopies || has_own_line && is_copied,
         }
     }
 
@@ -170,6 +217,20 @@ mod tests {
             ["craft", "flexraft", "of-a-fork"].map(bound_of),
             [Some(4.0 / 3.0), Some(4.0 / 3.0), None]
         );
+    }
+
+    #[test]
+    fn copies_from_any_node_are_the_base_of_a_theoretical_gain_too() {
+        let trials = [("replicate", "1+4"), ("craft", "3+2")].map(|(policy, code)| {
+            let mut point = Parameters::default();
+            (point.policy, point.code) = (policy.to_owned(), code.to_owned());
+            (point.write_to, point.rate_mbit) = (distkv_core::types::WriteTo::Any, 50.0);
+            point.links = distkv_core::netem::LinkModel::Duplex;
+            sample("E1", 0, point.into(), 900)
+        });
+        let found = gains(BoundKind::Link, &Metric::Throughput, &[(0.0, trials.iter().collect())]);
+        // Each link takes in a whole copy of every put, or 7/15 of its bytes.
+        assert!(found.len() == 1 && (found[0].points[0].1 - 15.0 / 7.0).abs() < 0.1, "{found:?}");
     }
 
     #[test]

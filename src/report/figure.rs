@@ -122,10 +122,15 @@ pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>
         match plan_problem(planned, spec, &trials) {
             None => {}
             Some(PlanProblem::Unselected(_)) if is_drawn_by_file(&id) => {}
-            Some(PlanProblem::Empty(why)) if is_drawn_by_file(&id) => {
-                // The remedy behind the colon is for a figure that no profile can draw.
-                let why = why.split(": choose").next().unwrap_or_default();
+            Some(PlanProblem::Empty(why) | PlanProblem::Unrecorded(why))
+                if is_drawn_by_file(&id) =>
+            {
                 notices.push(format!("figure {id}: not drawn in this run: {why}"));
+            }
+            Some(PlanProblem::Unrecorded(why)) => {
+                let remedy =
+                    "choose another y, or trials of a kind and with operations that have it";
+                return Err(FigureError::Draw { id, reason: format!("{why}: {remedy}") });
             }
             Some(PlanProblem::Partial(why)) => notices.push(format!("figure {id}: {why}")),
             Some(

@@ -114,9 +114,7 @@ fn method(
         let _ = writeln!(text, "\nExpected before the run: {}", escaped(&experiment.claim));
     }
     for notice in crate::figure::unmatched(std::slice::from_ref(experiment), results) {
-        if notice.contains("no ratio") {
-            let _ = writeln!(text, "\nNote on {}.", escaped(&notice));
-        }
+        let _ = writeln!(text, "\nNote on {}.", escaped(&notice));
     }
     let ratios = figures().flat_map(|data| {
         data.ratios.iter().map(|ratio| {

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 /// The figures of a file without any, as far as its trials record them: the end of the id, the title,
 /// and the metric.
-const FIGURES: [(&str, &str, &str); 25] = [
+const FIGURES: [(&str, &str, &str); 26] = [
     ("capacity", "Highest load that is held", quantity::CAPACITY_OPS_PER_S),
     ("throughput", "Throughput", "throughput"),
     (GAIN, "Throughput over that of the baseline", "throughput"),
@@ -34,6 +34,7 @@ const FIGURES: [(&str, &str, &str); 25] = [
     (SENT, "Bytes that the leader sends", "wire_leader"),
     ("disk", "Disk space at the end", "allocated_after_run"),
     ("cpu", "CPU time of an operation", "cpu_per_operation"),
+    ("written", "Bytes written to disk for an operation", "bytes_written_per_op"),
     ("traffic", "Bytes that all nodes send", "wire_per_user_byte"),
     ("encode", "Speed of encoding with digests", "encode_speed"),
     ("decode", "Speed of decoding into a value", "decode_speed"),
@@ -184,7 +185,7 @@ impl Experiment {
         // What a program of the user reports is known only afterwards.
         let has_program = points.iter().any(|point| point.measures_command());
         let is_wanted = |name| match name {
-            "disk" | "cpu" | "traffic" => has_program,
+            "disk" | "cpu" | "written" | "traffic" => has_program,
             GAIN => self.baseline.is_some(),
             SENT => policies.len() > 1,
             "get-p50" | "get-p99" | "put-p50" | "put-p99" => {

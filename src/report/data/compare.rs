@@ -3,7 +3,7 @@
 use super::grid::{Grid, Group, Row};
 use super::{AxisValues, BASELINES, Points, Ratio};
 use crate::baseline::{self, Found, ParameterValues};
-use crate::bound::{Bound, bounds};
+use crate::bound::{Bound, gains};
 use crate::paired::stand_together;
 use distkv_experiment::Parameters;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
@@ -91,8 +91,8 @@ impl<'g, 'a> Comparison<'g, 'a> {
         self.pairs.iter().filter_map(ratio).collect()
     }
 
-    /// The theoretical lines of `points` and of their baselines, which may be at another x.
-    pub fn bounds(&self, spec: &FigureSpec, points: &Points) -> Vec<Bound> {
+    /// The theoretical gains of `points` over their baselines, which may be at another x.
+    pub fn gains(&self, spec: &FigureSpec, points: &Points) -> Vec<Bound> {
         let mut cells: BTreeMap<usize, (f64, Vec<&TrialResult>)> = BTreeMap::new();
         for [own, base] in &self.pairs {
             let series = points.series.iter().find(|line| line.name == own.group.legend_name());
@@ -105,7 +105,7 @@ impl<'g, 'a> Comparison<'g, 'a> {
             cell.1.extend(own.trials.values().chain(base.trials.values()));
         }
         let cells = Vec::from_iter(cells.into_values());
-        spec.bound.map_or_else(Vec::new, |kind| bounds(kind, &spec.y, &cells))
+        spec.bound.map_or_else(Vec::new, |kind| gains(kind, &spec.y, &cells))
     }
 
     /// Marks the ratios whose baseline is beyond its bound.

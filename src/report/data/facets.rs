@@ -5,7 +5,6 @@ use super::grid::{Mixed, Row, axis, same};
 use super::points::{Point, Points};
 use super::words::{panel_text, shown_value};
 use super::{FigureData, Origin, Plot, Ratio};
-use crate::bound::Bound;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::Experiment;
 use serde_json::Value;
@@ -112,7 +111,6 @@ impl FigureData {
             line.points = line.points.iter().filter_map(as_ratio).collect();
         }
         points.series.retain(|line| !line.points.is_empty());
-        points.bounds = bounds_over_full_copies(points);
         remove_empty_places(points);
         let pairs = || points.series.iter().flat_map(|line| &line.points).map(|p| p.y.trials);
         self.origin.trials_min = pairs().min()?;
@@ -138,22 +136,6 @@ fn remove_empty_places(Points { categories, series, bounds, .. }: &mut Points) {
     }
 }
 
-/// The theoretical gain of coding: all other lines divided by the line of full copies. Empty
-/// without a line of full copies.
-fn bounds_over_full_copies(points: &Points) -> Vec<Bound> {
-    // Of two such lines, that of the leader comes before that of any node.
-    let is_full = |bound: &&Bound| bound.name.contains("full copies");
-    let Some(full) = points.bounds.iter().find(is_full) else { return Vec::new() };
-    let over = |bound: &Bound| {
-        let at = |(x, y): &(f64, f64)| {
-            let below = full.points.iter().find(|at| (at.0 - x).abs() < 1e-9 && at.1 > 0.0)?;
-            Some((*x, y / below.1))
-        };
-        Bound { name: bound.name.clone(), points: bound.points.iter().filter_map(at).collect() }
-    };
-    points.bounds.iter().filter(|bound| bound.name != full.name).map(over).collect()
-}
-
 impl Origin {
     /// The common origin of two panels.
     fn with(&self, other: &Self) -> Self {
@@ -169,28 +151,5 @@ impl Origin {
             *both.remarks.entry(remark).or_default() += count;
         }
         both
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn copies_from_any_node_are_the_base_of_a_theoretical_gain_too() {
-        let line = |name: &str, y: f64| Bound { name: name.to_owned(), points: vec![(0.0, y)] };
-        let points = Points {
-            x_key: String::new(),
-            x_label: String::new(),
-            categories: None,
-            as_bars: true,
-            series: Vec::new(),
-            bounds: vec![
-                line("link, coded via any node", 15.0),
-                line("link, full copies via any node", 7.5),
-            ],
-        };
-        let gains = bounds_over_full_copies(&points).into_iter().map(|bound| bound.points);
-        assert_eq!(Vec::from_iter(gains), [[(0.0, 2.0)]]);
     }
 }

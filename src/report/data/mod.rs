@@ -21,7 +21,6 @@ pub(crate) use points::{CALCULATED, HOLLOW, notes_of};
 pub use problems::unmatched;
 pub(crate) use problems::{PlanProblem, plan_problem};
 pub use surface::{Cell, Level, Surface};
-pub(crate) use timelines::without_count;
 pub use timelines::{Distribution, Timeline, TimelineEstimate};
 pub(crate) use words::{legend, legend_name, store_name};
 
@@ -222,7 +221,7 @@ impl FigureData {
                 None => ratios = compared.ratios(spec, &grid),
             }
             if spec.adjusted.ratio && spec.x != PERCENTILE {
-                points.bounds = compared.bounds(spec, points);
+                points.bounds = compared.gains(spec, points);
             }
             if spec.adjusted.ratio {
                 compared.mark(spec, &grid, points);

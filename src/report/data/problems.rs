@@ -20,6 +20,8 @@ pub(crate) enum PlanProblem {
     Mixed(String),
     /// The figure selects no trial.
     Unselected(String),
+    /// None of the selected trials records what it plots.
+    Unrecorded(String),
     /// The selected trials give it nothing to draw.
     Empty(String),
     /// It is drawn, but some of its points have no ratio.
@@ -42,9 +44,8 @@ pub(crate) fn plan_problem(
     });
     if rows.is_empty() {
         let what = if spec.kind == FigureKind::Cdf { "samples of " } else { "" };
-        let remedy = "choose another y, or trials of a kind and with operations that have it";
-        return Some(PlanProblem::Empty(format!(
-            "none of its trials records {what}{}: {remedy}",
+        return Some(PlanProblem::Unrecorded(format!(
+            "none of its trials records {what}{}",
             spec.y
         )));
     }

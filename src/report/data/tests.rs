@@ -302,3 +302,18 @@ fn one_redis_server_stands_apart_from_the_copies_under_its_own_name() {
     assert_eq!(data.series_names(), ["5 copies", "redis (1 server)"]);
     assert_eq!((data.axes[0].key.as_str(), data.ratios.len()), ("store", 1));
 }
+
+#[test]
+fn a_tick_leaves_out_the_unit_that_its_axis_names() {
+    for (key, value, tick) in [
+        ("rate_mbit", serde_json::json!(200), "200"),
+        ("rate_mbit", serde_json::json!(0), "no limit"),
+        ("nodes", serde_json::json!(5), "5"),
+        ("value_bytes", serde_json::json!(65536), "64 KiB"),
+        ("label", serde_json::json!("N=5 ms"), "N=5 ms"),
+    ] {
+        let text = parameter_text(key, &value);
+        let axis = AxisValues { key: key.to_owned(), values: vec![(text.clone(), value)] };
+        assert_eq!(axis.tick(&text), tick);
+    }
+}

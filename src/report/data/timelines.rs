@@ -45,11 +45,6 @@ pub struct Distribution {
 }
 
 impl Distribution {
-    /// The name of its series, without the number of samples.
-    pub(crate) fn series(&self) -> &str {
-        without_count(&self.name)
-    }
-
     /// The least value with at least this share of samples at or below it.
     pub fn quantile(&self, share: f64) -> f64 {
         let count = self.values.len() as f64;
@@ -85,23 +80,13 @@ pub(super) fn distributions(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<Distribut
         let mut values: Vec<f64> = samples.copied().filter(|value| value.is_finite()).collect();
         values.sort_by(f64::total_cmp);
         let median = Estimate::of(&values)?;
-        Some(Distribution {
-            name: format!("{}, n={}", group.legend_name(), values.len()),
-            simulated: group.simulated,
-            values,
-            median,
-        })
+        Some(Distribution { name: group.legend_name(), simulated: group.simulated, values, median })
     };
     grid.groups.iter().filter_map(distribution_of).collect()
 }
 
 /// Number of the quantiles that stand for a histogram.
 const QUANTILES: u32 = 200;
-
-/// The name without the number of samples: `craft` for `craft, n=210`.
-pub(crate) fn without_count(name: &str) -> &str {
-    name.rsplit_once(", n=").map_or(name, |split| split.0)
-}
 
 fn latencies(operation: &str, group: &Group<'_>) -> Option<Distribution> {
     let mut all = trials(group).into_iter().filter_map(|trial| trial.latencies(operation));
@@ -118,7 +103,7 @@ fn latencies(operation: &str, group: &Group<'_>) -> Option<Distribution> {
     let (low, high) =
         (of_trials.low.map(|low| low.min(median)), of_trials.high.map(|high| high.max(median)));
     Some(Distribution {
-        name: format!("{}, n={}", group.legend_name(), sum.len()),
+        name: group.legend_name(),
         simulated: group.simulated,
         values: (1..=QUANTILES).map(at).collect(),
         median: Estimate { median, low, high, ..of_trials },

@@ -37,6 +37,17 @@ pub(crate) fn shown_value(key: &str, value: &Value, all: &[Value]) -> Value {
     name(value).filter(is_unique).map_or_else(|| value.clone(), Value::from)
 }
 
+impl AxisValues {
+    /// The text of the place `text` at its tick, where the label of the axis names the unit.
+    pub(crate) fn tick(&self, text: &str) -> String {
+        let Some((_, value)) = self.values.iter().find(|place| place.0 == text) else {
+            return text.to_owned();
+        };
+        let parameter = Parameter::named(&self.key);
+        text.replacen(&parameter.value_text(value), &parameter.tick_text(value), 1)
+    }
+}
+
 const ROUTES: [&str; 2] = ["write_to", "read_from"];
 
 /// A parameter's value as the name of a panel, which has no axis to say what a bare number means.

@@ -2,8 +2,8 @@
 
 use super::legend::{Entry, Sample};
 use super::lines::{
-    self, draw_bounds, draw_hint, draw_one, fill_of, hint_lanes, legend, short_text, theory,
-    x_axis, x_label, y_axis,
+    self, draw_bounds, draw_hint, draw_one, fill_of, hint_lanes, legend, theory, x_axis, x_label,
+    y_axis,
 };
 use super::marks::{self, Fill};
 use super::panels::{Shared, heights};
@@ -195,7 +195,7 @@ pub(super) fn stacked<'a>(
         (false, _) => bars.bars[stack.bar].clone(),
     };
     let longest = bars.stacks.iter().map(|stack| text_width(&label(stack), NOTE)).max();
-    let name = |(index, name): (usize, &String)| (index as f64, short_text(name));
+    let name = |(index, name): (usize, &String)| (index as f64, data.axes[0].tick(name));
     let ticks: Vec<Tick> = bars.categories.iter().enumerate().map(name).collect();
     let x = Axis {
         scale: Scale::names(bars.categories.len()),

@@ -81,7 +81,7 @@ pub(super) fn theory(points: &Points, shared: &Shared) -> Vec<Entry> {
 /// The x axis, with a tick at every measured x.
 pub(super) fn x_axis(data: &FigureData, points: &Points, shared: &Shared) -> Axis {
     if let Some(names) = &points.categories {
-        let name = |(index, name): (usize, &String)| (index as f64, short_text(name));
+        let name = |(index, name): (usize, &String)| (index as f64, data.axes[0].tick(name));
         let ticks: Vec<Tick> = names.iter().enumerate().map(name).collect();
         let label = x_label(data, &points.x_label, &ticks);
         return Axis { scale: Scale::names(names.len()), ticks, label, is_named: true };
@@ -100,7 +100,7 @@ pub(super) fn x_axis(data: &FigureData, points: &Points, shared: &Shared) -> Axi
     }
     let scale = Scale::adjusted(&xs, false, &adjusted);
     let is_seen = |point: &&&Point| (0.0..=1.0).contains(&scale.share(point.x));
-    let ticks = all.iter().filter(is_seen).map(|point| (point.x, short_text(&point.x_text)));
+    let ticks = all.iter().filter(is_seen).map(|point| (point.x, data.axes[0].tick(&point.x_text)));
     let ticks: Vec<Tick> = ticks.collect();
     let label = x_label(data, &points.x_label, &ticks);
     Axis { scale, ticks, label, is_named: false }
@@ -121,19 +121,6 @@ pub(super) fn x_label(data: &FigureData, label: &str, ticks: &[Tick]) -> String 
         None => format!("{what}{unit}"),
     }
 }
-
-/// The text of a tick. A number with one unit stands without it, because the axis names the unit.
-/// Sizes and times keep theirs, because they have several.
-pub(super) fn short_text(text: &str) -> String {
-    let has_unit_of_axis = |(number, unit): &(&str, &str)| {
-        number.parse::<f64>().is_ok() && UNITS_OF_AXES.contains(unit)
-    };
-    let number = text.split_once(' ').filter(has_unit_of_axis).map(|split| split.0);
-    text.strip_prefix("N=").or(number).unwrap_or(text).to_owned()
-}
-
-/// Units of numbers that the labels of axes name.
-const UNITS_OF_AXES: [&str; 7] = ["%", "Mbit/s", "ms", "clients", "op/s", "failed", "records"];
 
 pub(super) fn y_axis(data: &FigureData, shared: &Shared) -> Axis {
     let (what, unit) = y_words(data);
@@ -241,28 +228,4 @@ fn draw_point(
 ) -> Drawn {
     marks::estimate(area, panel, (at.0, 28), &point.y, look.colour)?;
     marks::marker(area, at, look, fill_of(point, look))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::data::parameter_text;
-
-    #[test]
-    fn only_a_number_with_one_unit_stands_without_it() {
-        for (text, short) in [
-            ("200 Mbit/s", "200"),
-            ("0.5 %", "0.5"),
-            ("N=5", "5"),
-            ("64 KiB", "64 KiB"),
-            ("1 % long", "1 % long"),
-            ("2 KiB, one slow disk", "2 KiB, one slow disk"),
-            ("3+2", "3+2"),
-        ] {
-            assert_eq!(short_text(text), short);
-        }
-        for key in ["loss_percent", "delay_ms", "clients", "offered_ops_per_s", "records"] {
-            assert_eq!(short_text(&parameter_text(key, &5.into())), "5", "{key}");
-        }
-    }
 }

@@ -2,7 +2,6 @@
 
 use super::style::Look;
 use crate::caption::panels;
-pub(super) use crate::data::without_count;
 use crate::data::{FigureData, Plot, Point, Stack, Timeline, TimelineEstimate};
 use crate::stats::Estimate;
 use serde_json::Value;
@@ -77,13 +76,13 @@ impl Shared {
     }
 
     pub fn look(&self, name: &str) -> Look {
-        let known = self.looks.iter().find(|known| known.0 == without_count(name));
+        let known = self.looks.iter().find(|known| known.0 == name);
         known.map_or_else(|| Look::new(0, 0, 0, false), |known| known.1)
     }
 
     /// The index of a series among all series, as the page counts them.
     pub fn index(&self, name: &str) -> usize {
-        self.looks.iter().position(|known| known.0 == without_count(name)).unwrap_or(0)
+        self.looks.iter().position(|known| known.0 == name).unwrap_or(0)
     }
 
     /// The index of a theoretical line.
@@ -116,7 +115,7 @@ pub(super) fn series(data: &FigureData) -> Vec<Drawn> {
         Plot::Stacked(bars) => bars.parts.iter().map(|part| look_of(&part.name, false)).collect(),
         Plot::Timeline(all) => all.iter().map(|one| look_of(&one.name, one.simulated)).collect(),
         Plot::Distributions(all) => {
-            all.iter().map(|one| look_of(one.series(), one.simulated)).collect()
+            all.iter().map(|one| look_of(&one.name, one.simulated)).collect()
         }
         Plot::Surface(_) | Plot::Facets(_) => Vec::new(),
     }

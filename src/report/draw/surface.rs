@@ -2,7 +2,7 @@
 //! and a border between the places of the two winners.
 
 use super::legend::{Entry, Sample};
-use super::lines::{short_text, x_label};
+use super::lines::x_label;
 use super::scale::{Axis, Scale, Tick};
 use super::sheet::{Panel, SheetPart};
 use super::style::{NOTE, TEXT, text_style, text_width};
@@ -23,7 +23,7 @@ pub(super) fn part<'a>(data: &'a FigureData, surface: &'a Surface) -> (Vec<Entry
     let ticks = |axis: usize, places: &[(f64, String)]| {
         let names = data.axes[axis].values.iter().zip(places).enumerate();
         let name = |(index, (plain, shown)): (usize, (&(String, _), &(f64, String)))| {
-            (index as f64, legend_name(&short_text(&plain.0), plain.0 != shown.1))
+            (index as f64, legend_name(&data.axes[axis].tick(&plain.0), plain.0 != shown.1))
         };
         names.map(name).collect::<Vec<Tick>>()
     };

@@ -3,7 +3,7 @@
 use super::legend::{Entry, Sample};
 use super::lines::{x_label, y_axis};
 use super::marks::{self, At, Fill};
-use super::panels::{Shared, without_count};
+use super::panels::Shared;
 use super::scale::{Axis, Scale};
 use super::sheet::{LANE, Panel, SheetPart};
 use super::style::{GRID, Look, NOTE, text_style, text_width};
@@ -124,11 +124,12 @@ pub(super) fn distributions<'a>(
         }
         inline_svg::series(area, None)
     };
-    // The number of samples differs between panels, so a common legend leaves it out.
-    let shown = |name: &'a str| if shared.is_alone { name } else { without_count(name) };
     let mut entries = legend(all.iter().map(|one| one.name.as_str()), shared);
-    for (entry, one) in entries.iter_mut().zip(all) {
-        shown(&one.name).clone_into(&mut entry.name);
+    // Panels differ in the number of samples, and the values of latencies are quantiles.
+    if shared.is_alone && data.metric.latency().is_none() {
+        for (entry, one) in entries.iter_mut().zip(all) {
+            entry.name += &format!(", n={}", one.values.len());
+        }
     }
     let x = axis(x, x_label(data, &label(&data.metric), &[]));
     (entries, SheetPart::new(x, y, 0, body))

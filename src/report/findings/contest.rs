@@ -202,7 +202,7 @@ impl Reader<'_, '_> {
             Plot::Distributions(all) => {
                 self.contest.quantity = Quantity::Median;
                 for one in all {
-                    self.add(one.series(), Vec::new(), one.median);
+                    self.add(&one.name, Vec::new(), one.median);
                 }
             }
             Plot::Facets(_) => {}

@@ -230,7 +230,7 @@ fn of_distributions(data: &FigureData, all: &[Distribution]) -> Table {
     columns.extend([column("share_at_or_below", "share at or below"), column("source", "")]);
     let mut rows = Vec::new();
     for one in all {
-        let name = one.series();
+        let name = one.name.as_str();
         for (index, value) in one.values.iter().enumerate() {
             let share = (index + 1) as f64 / one.values.len() as f64;
             let mut row = series_fields(data, name, "");

@@ -11,7 +11,6 @@ use super::caption::number_text;
 use distkv_experiment::trials_csv::csv_text;
 use distkv_store::system::quoting::one_line;
 use serde_json::Value;
-use std::fmt::Write as _;
 
 /// The plotted numbers.
 #[derive(Clone, Debug, PartialEq)]
@@ -95,21 +94,32 @@ impl Table {
 
     /// A `tabular` with booktabs' rules, `title` as a comment above it.
     pub fn tex(&self, title: &str) -> String {
+        tex_comment(title) + &self.tabular(None, &[])
+    }
+
+    /// The `tabular` under a heading for all columns. Tables with as many columns continue it `below`.
+    pub(crate) fn tabular(&self, heading: Option<&str>, below: &[Self]) -> String {
         let (headings, rows) = self.read_by_people();
         let is_number = |column: usize| {
-            rows.iter().all(|row| matches!(row[column], Field::Number(_) | Field::Empty))
+            rows.iter().all(|row| match row[column] {
+                Field::Number(_) | Field::Empty | Field::Named(Value::Null, _) => true,
+                Field::Text(_) | Field::Named(..) => false,
+            })
         };
         let letters: String =
             (0..headings.len()).map(|at| if is_number(at) { 'r' } else { 'l' }).collect();
-        let title = title.split_whitespace().collect::<Vec<_>>().join(" ");
-        let mut text = format!("% {title}\n\\begin{{tabular}}{{{letters}}}\n\\toprule\n");
-        let headings: Vec<String> = headings.into_iter().map(str::to_owned).collect();
-        let _ = writeln!(text, "{}\n\\midrule", tex_row(&headings));
-        for row in rows {
-            let fields: Vec<String> = row.iter().map(|field| field.text()).collect();
-            let _ = writeln!(text, "{}", tex_row(&fields));
+        let mut parts = Vec::from_iter(heading.map(|heading| {
+            format!("\\multicolumn{{{}}}{{c}}{{{}}} \\\\\n", letters.len(), tex_escaped(heading))
+        }));
+        for table in [self].into_iter().chain(below) {
+            let (headings, rows) = table.read_by_people();
+            parts.push(tex_row(headings.into_iter().map(str::to_owned)));
+            parts.push(rows.iter().map(|row| tex_row(row.iter().map(|one| one.text()))).collect());
         }
-        text + "\\bottomrule\n\\end{tabular}\n"
+        let parts = parts.join("\\midrule\n");
+        format!(
+            "\\begin{{tabular}}{{{letters}}}\n\\toprule\n{parts}\\bottomrule\n\\end{{tabular}}\n"
+        )
     }
 }
 
@@ -144,12 +154,16 @@ impl Field {
     }
 }
 
+pub(crate) fn tex_comment(text: &str) -> String {
+    format!("% {}\n", Vec::from_iter(text.split_whitespace()).join(" "))
+}
+
 /// One row of a LaTeX table. Without the guard, LaTeX would read a row that starts with `[` or `*`
 /// as an argument of the line before.
-pub(super) fn tex_row(fields: &[String]) -> String {
-    let row = fields.iter().map(|field| tex_escaped(field)).collect::<Vec<_>>().join(" & ");
+fn tex_row(fields: impl Iterator<Item = String>) -> String {
+    let row = fields.map(|field| tex_escaped(&field)).collect::<Vec<_>>().join(" & ");
     let guard = if row.starts_with(['[', '*']) { "{}" } else { "" };
-    format!("{guard}{row} \\\\")
+    format!("{guard}{row} \\\\\n")
 }
 
 /// Escapes the characters that are special in LaTeX.

@@ -145,6 +145,15 @@ impl<'a> Parameter<'a> {
         }
     }
 
+    /// A value on an axis whose label names the unit. Sizes and times keep theirs, as they have several.
+    pub fn tick_text(&self, value: &Value) -> String {
+        match self.text {
+            Text::Pattern(_) if value.is_number() => Self { text: Text::Pattern("{}"), ..*self },
+            Text::Pattern(_) | Text::Seconds | Text::Flag(_) => *self,
+        }
+        .value_text(value)
+    }
+
     /// The phrase for a value in a caption; None if captions leave the parameter out.
     pub fn caption_text(&self, value: &Value) -> Option<String> {
         let pattern = self.zero.filter(|_| *value == 0.0).map_or(self.caption?, |zero| zero[1]);

@@ -199,7 +199,7 @@ fn latencies_are_drawn_by_percentile_and_as_a_distribution() {
     assert!(data.ratios.iter().any(|ratio| ratio.x_text == "99 %" && ratio.ratio.median < 0.5));
     let Plot::Distributions(all) = figure("g-size-cdf").plot else { panic!() };
     let most = own.iter().map(|latency| latency.max_us).max().unwrap() as f64 / 1e3;
-    assert_eq!((all[0].name.as_str(), all[0].quantile(1.0)), ("5 copies, n=5000", most));
+    assert_eq!((all[0].name.as_str(), all[0].quantile(1.0)), ("5 copies", most));
 }
 
 #[test]
