@@ -40,6 +40,14 @@ impl Links {
         let more = own.map(|own| own.0 - self.round_trips[0].0);
         more.filter(|more| *more >= FAR).unwrap_or_default()
     }
+
+    /// The number of large gaps between the round trips up to that of `node`. It is equal for the nodes
+    /// of one site, so that jitter does not change their order.
+    pub(super) fn distance_class(&self, node: u8) -> usize {
+        let place = self.round_trips.iter().position(|own| own.1 == node);
+        let nearer = &self.round_trips[..place.map_or(self.round_trips.len(), |place| place + 1)];
+        nearer.windows(2).filter(|pair| pair[1].0 - pair[0].0 >= FAR).count()
+    }
 }
 
 impl Paxos {

@@ -7,6 +7,7 @@
 
 use super::PeerState;
 use crate::config::Timing;
+use crate::paxos::links::Links;
 use crate::paxos::{Message, Paxos, Role, ShardedValue};
 use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
@@ -57,6 +58,7 @@ impl Chain {
         value: ShardedValue,
         able: NodeSet,
         home: impl Fn(u8) -> u8,
+        links: &Links,
     ) -> NodeSet {
         let (nodes, slot) = (able.without(self.bypassed), value.meta.slot());
         if nodes.count() < 2 {
@@ -64,6 +66,8 @@ impl Chain {
         }
         self.order.retain(|node| nodes.contains(*node));
         self.order.extend(nodes.without(self.order.iter().copied().collect()).iter());
+        // A majority must not wait for a detour over a far site. Near followers keep their order.
+        self.order.sort_by_key(|node| links.distance_class(*node));
         let ahead = self.order.clone();
         let route = Route::from_iter(ahead.iter().map(|to| [*to, home(*to) % value.meta.code.n()]));
         match self.outgoing.back_mut() {

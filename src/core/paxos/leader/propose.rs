@@ -300,7 +300,7 @@ impl Paxos {
             let able: NodeSet = able.map(|(node, _)| *node).collect();
             let able = able.intersection(self.features.with(Feature::RelayedValues));
             let value = ShardedValue { meta: meta.clone(), shards: shards[..1].to_vec() };
-            served = served.union(chain.send(now, value, able, home));
+            served = served.union(chain.send(now, value, able, home, &self.links));
         }
         for (to, peer) in
             peers.iter_mut().filter(|(to, peer)| !served.contains(**to) && is_able(peer))
