@@ -57,7 +57,7 @@ until [[ $(ceph osd stat) == *": $DISTKV_NODES up"* ]]; do
     sleep 0.5
 done
 if ((k == 1)); then
-    ceph osd pool create trial "$groups" "$groups" replicated --size "$DISTKV_NODES"
+    ceph osd pool create trial "$groups" "$groups" replicated --size $((k + m))
 else
     ceph osd erasure-code-profile set code k="$k" m="$m" crush-failure-domain=osd
     ceph osd pool create trial "$groups" "$groups" erasure code

@@ -59,7 +59,7 @@ pub struct SweepArgs {
     /// Sites of the clients [default: the first of --sites]
     #[arg(long, value_name = "LIST", num_args = 1.., requires = "sites")]
     client_site: Vec<String>,
-    /// Numbers of clients [default: 8]
+    /// Numbers of clients [default: 8, and then as many as give each cluster its peak]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     clients: Vec<String>,
     /// Workloads in place of puts: traces, YCSB files, the letters a to f, or built-in ones such as

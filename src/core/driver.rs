@@ -8,7 +8,7 @@
 use crate::config::SyncThread;
 use crate::netem::CardRoom;
 use crate::replica::{BATCH_BYTES, Output, Replica, Ticket};
-use crate::resources::{NODE, NodeResources};
+use crate::resources::{NODE, NodeResources, SURPLUS_VALUES};
 use crate::storage::{Disk, Log, LogError, StoredValue};
 use crate::time::{Duration, Instant};
 use crate::transport::Transmit;
@@ -242,6 +242,7 @@ impl<D: Disk> NodeDriver<D> {
         let (replica, log) = (&self.replica, self.log.usage());
         let transport = replica.transport_stats();
         let counts = replica.counters().into_iter().map(|(name, count, _)| (name.into(), count));
+        let surplus = self.log.surplus().len() as u64;
         NodeResources {
             role: NODE.to_owned(),
             node: u32::from(replica.node().0),
@@ -256,7 +257,7 @@ impl<D: Disk> NodeDriver<D> {
             payload_bytes: log.payload_bytes,
             record_bytes: log.record_bytes,
             allocated_bytes: log.allocated_bytes,
-            counts: counts.collect(),
+            counts: counts.chain((surplus > 0).then(|| (SURPLUS_VALUES.into(), surplus))).collect(),
             ..NodeResources::default()
         }
     }

@@ -22,6 +22,10 @@ pub const IN_FLIGHT_WAIT_NANOS: &str = "in_flight_wait_nanos";
 #[doc(hidden)]
 pub const BYTES_BETWEEN_SITES: &str = "bytes_between_sites";
 
+/// No counter, but a level: the values of which a node may hold surplus shards.
+#[doc(hidden)]
+pub const SURPLUS_VALUES: &str = "surplus_values";
+
 /// Resources that one process used.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -3,6 +3,7 @@
 use crate::choices::Choices;
 use crate::cost::Prices;
 use crate::data::FigureData;
+use crate::peak;
 use crate::predictions::{self, Prediction, Verdict};
 use crate::result::TrialResult;
 use crate::sentences::{self, Said};
@@ -51,7 +52,10 @@ impl<'a> Answered<'a> {
         let Sources { catalogue, results, prices, predictions, .. } = sources;
         let id = &experiment.id;
         let own = figures.iter().copied().filter(|data| data.experiment == *id);
-        let (mut main, mut further): (Vec<_>, Vec<_>) = own.partition(|data| data.adjusted.paper);
+        let has_twin =
+            |data: &FigureData| figures.iter().any(|one| one.id == peak::twin_id(&data.id));
+        let (mut main, mut further): (Vec<_>, Vec<_>) =
+            own.partition(|data| data.adjusted.paper && !has_twin(data));
         if main.is_empty() && !further.is_empty() {
             main.push(further.remove(0));
         }

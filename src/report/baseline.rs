@@ -5,6 +5,7 @@
 //! policy `replicate`. A label is different: it stands for a case that the user has put together. So
 //! it may differ in everything that the figure does not tell apart, but for the size of the cluster.
 
+use distkv_core::types::Code;
 use distkv_experiment::{Parameter, Parameters};
 use serde_json::{Map, Value};
 
@@ -61,7 +62,11 @@ pub(crate) fn find<'a, T>(
             misfits.retain(|other| !(*other == "nodes" || is_of_copies && SYSTEM.contains(other)));
             misfits.extend((class(own) != class(base)).then_some("baseline_by"));
         }
-        Some(((misfits.len(), count), misfits, candidate))
+        // Of two codes that both differ from its own, that with as many data shards is nearer.
+        let k = |values: &ParameterValues| {
+            Some(values.get("code")?.as_str()?.parse::<Code>().ok()?.k())
+        };
+        Some(((misfits.len(), count, k(own) != k(base)), misfits, candidate))
     };
     let mut judged: Vec<_> = candidates.into_iter().filter_map(judge).collect();
     judged.sort_by_key(|one| one.0);

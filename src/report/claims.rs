@@ -383,7 +383,7 @@ impl Claim {
         // A ratio with 0 means nothing, and without these pairs the ratio would cover successes
         // only.
         if pairs.iter().any(|(above, below)| *above <= 0.0 || *below <= 0.0) {
-            let is_of_work = self.metric == Metric::Throughput;
+            let is_of_work = [Metric::Throughput, crate::peak::metric()].contains(&self.metric);
             let what = if is_of_work { "completed nothing" } else { "measured 0" };
             let why = Some(format!("a trial {what}: no ratio"));
             return Found {

@@ -86,6 +86,9 @@ pub(crate) fn listed_data(
             let panels = entry.and_then(|entry| entry.panels.get(&spec.id));
             let panelled =
                 panels.and_then(|all| crate::panels::figure(experiment, (spec, all), &rows));
+            if let Some(twin) = crate::peak::twin(spec).filter(|_| panelled.is_none()) {
+                all.extend(FigureData::of(experiment, &twin, &rows).map_err(mixed)?);
+            }
             all.extend(panelled.or(plain));
         }
         // Others have measured only the set-up of the file.

@@ -32,6 +32,7 @@ pub mod page;
 pub mod paired;
 mod panels;
 pub mod paper;
+mod peak;
 mod predictions;
 mod published;
 pub mod reproduced;

@@ -1,10 +1,14 @@
 //! A figure with a panel for each of several metrics. Each panel repeats the figure of the experiment's
 //! file with its own metric and trials.
 
+use crate::bound::Bound;
 use crate::choices::durability;
+use crate::data::words::place_text;
 use crate::data::{CALCULATED, Facet, FigureData, Plot, Points, Row};
 use crate::metric::Metric;
+use crate::peak;
 use crate::stats::Estimate;
+use distkv_core::types::Code;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::spec::catalogue::DiskFailures;
 use distkv_experiment::spec::panel::{Calculated, Content, Panel};
@@ -26,28 +30,52 @@ pub(crate) fn figure(
     for panel in panels {
         let mut own = spec.clone();
         own.only.extend(panel.only.clone());
-        own.adjusted.y.label = Some(panel.name.clone());
+        let selected = Vec::from_iter(rows.iter().filter(|row| row.is_selected(experiment, &own)));
+        let mut name = panel.name.clone();
         if let Content::Measured(metric) = &panel.content {
             own.y = metric.clone();
+            let has_peak =
+                |row: &&Row<'_>| !row.result.is_valid() || peak::metric().of(row.result).is_some();
+            if *metric == Metric::Throughput && selected.iter().all(has_peak) {
+                (own.y, name) = (peak::metric(), format!("peak {name}"));
+            }
         }
+        own.adjusted.y.label = Some(name.clone());
         let Ok(Some(mut data)) = FigureData::of(experiment, &own, rows) else { continue };
         if let Content::Calculated(what) = panel.content {
-            let selected =
-                Vec::from_iter(rows.iter().filter(|row| row.is_selected(experiment, &own)));
             let Some(()) = calculate(&mut data, what, &selected) else { continue };
+        }
+        if let Some(code) = panel.spread {
+            add_spread_bound(&mut data, code, &selected);
         }
         // The remarks on trials that several panels show count once.
         if selections.contains(&own.only) {
             data.origin.remarks.clear();
         }
         selections.push(own.only);
-        facets.push(Facet { value: panel.column.as_str().into(), name: panel.name.clone(), data });
+        facets.push(Facet { value: panel.column.as_str().into(), name, data });
     }
     let mut whole = FigureData::of_facets(spec, facets)?;
     // On a common axis, one panel with a wide range would flatten the others.
     whole.adjusted.own_y = true;
     whole.adjusted.facet = Some(QUANTITY.to_owned());
     Some(whole)
+}
+
+/// Adds the puts that the links would allow a store which spreads `code` over the most nodes of `rows`.
+fn add_spread_bound(data: &mut FigureData, code: Code, rows: &[&Row<'_>]) {
+    let points = rows.iter().map(|row| row.result.trial.parameters());
+    let Some(largest) = points.max_by_key(|point| point.nodes) else { return };
+    let (Plot::Points(points), Some(rate)) = (&mut data.plot, largest.spread_puts_per_s(code))
+    else {
+        return;
+    };
+    let xs = points.series.iter().take(1).flat_map(|line| &line.points);
+    let what = place_text("code", &code.to_string().into());
+    points.bounds.push(Bound {
+        name: format!("bound of {what} spread over {} nodes", largest.nodes),
+        points: xs.map(|point| (point.x, rate)).collect(),
+    });
 }
 
 /// Replaces the measured points of `data` by what follows from the parameters of their trials.

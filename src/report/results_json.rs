@@ -1,8 +1,9 @@
 //! `results.json`: every point of a run with its numbers, in a form that needs no library to read.
 
-use crate::choices::storage_overhead;
-use crate::data::notes_of;
+use crate::choices::{passing_overhead, storage_overhead};
+use crate::data::{notes_during, notes_of};
 use crate::metric::{Metric, Statistic};
+use crate::peak;
 use crate::quantity::OPERATION_KINDS;
 use crate::result::{ResultError, TrialResult, write_atomically};
 use crate::stats::Estimate;
@@ -27,11 +28,23 @@ struct Point<'a> {
     invalid_trials: usize,
     notes: Vec<&'static str>,
     throughput_ops_per_s: Option<Number>,
+    /// None unless its trials have searched for their peak.
+    peak: Option<Peak>,
     storage_overhead: Option<Number>,
+    /// The overhead before surplus shards were dropped; None if there were none to wait for.
+    storage_overhead_passing: Option<Number>,
     /// By kind of operation.
     latency: BTreeMap<&'static str, Latency>,
     /// What else the figures of its experiment show.
     metrics: BTreeMap<String, Number>,
+}
+
+#[derive(Serialize)]
+struct Peak {
+    ops_per_s: Number,
+    /// The median over the trials.
+    clients: Option<f64>,
+    notes: Vec<&'static str>,
 }
 
 /// An estimate with its 95 % interval.
@@ -112,6 +125,12 @@ impl<'a> Point<'a> {
             notes: notes_of(&valid),
             throughput_ops_per_s: Metric::Throughput.estimate(&valid).map(Number::from),
             storage_overhead: storage_overhead(&valid).map(Number::from),
+            storage_overhead_passing: passing_overhead(&valid).map(Number::from),
+            peak: peak::metric().estimate(&valid).map(|rate| Peak {
+                ops_per_s: rate.into(),
+                clients: peak::clients(&valid),
+                notes: notes_during(&peak::metric(), &valid),
+            }),
             latency: OPERATION_KINDS.into_iter().filter_map(latency).collect(),
             metrics: others.filter_map(other).collect(),
         }

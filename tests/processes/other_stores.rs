@@ -93,6 +93,27 @@ fn ceph_hands_out_shards_behind_the_links() {
 
 #[test]
 #[ignore = "uses other programs"]
+fn three_copies_in_groups_use_all_five_links_alike() {
+    if !has_kernel_links() {
+        return;
+    }
+    let dir = folder();
+    let experiment = include_str!("../../experiments/engineering/other-stores.toml");
+    let is_kept = |line: &&str| !line.starts_with("  {") || line.contains("groups.sh");
+    let one_point = Vec::from_iter(experiment.lines().filter(is_kept)).join("\n");
+    std::fs::write(dir.path().join("x.toml"), one_point.replace("baseline = \"distkv\"", ""))
+        .unwrap();
+    let (_, results) =
+        measured(dir.path(), "--experiments x.toml --set repeats=1 --set duration=5s");
+    let run = run_of(&results, "DistKV in groups");
+    // Each node holds three of five values.
+    assert!(received(run).iter().all(|bytes| (0.45..0.9).contains(bytes)), "{run:?}");
+    assert!(run.throughput_ops_per_s < 5.0 / 3.0 * LINK_BYTES / 262_144.0, "{run:?}");
+    assert_eq!(processes_in(dir.path()), 0);
+}
+
+#[test]
+#[ignore = "uses other programs"]
 fn etcd_is_paired_with_copies_behind_the_links() {
     if !StoreKind::Etcd.is_built() || !has("etcd") {
         return;

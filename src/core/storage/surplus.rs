@@ -79,7 +79,8 @@ impl<D: Disk> Log<D> {
         Ok(true)
     }
 
-    fn surplus(&self) -> &BTreeSet<Slot> {
+    /// The slots that may have surplus shards here.
+    pub(crate) fn surplus(&self) -> &BTreeSet<Slot> {
         match &self.backing {
             Backing::Disk(log) => &log.surplus,
             Backing::Memory { log, .. } => &log.surplus,

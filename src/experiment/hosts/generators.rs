@@ -96,7 +96,8 @@ impl Generators {
         sessions: &Sessions,
     ) -> Result<Option<Self>, String> {
         let threads = Place::threads(count.saturating_sub(1), trial.nodes)?;
-        let places: Vec<Place> = hosts.into_iter().chain(threads).collect();
+        // Each generator needs a client in the run, which may have fewer than there are sessions.
+        let places = Vec::from_iter(hosts.into_iter().chain(threads).take(trial.sessions() - 1));
         let is_divided = !places.is_empty() && trial.is_load_divisible();
         is_divided
             .then(|| Ok(Self::open(places, 1, sessions)?.routed(trial.read_from, trial.write_to)))

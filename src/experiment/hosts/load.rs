@@ -62,7 +62,7 @@ impl Sessions {
         Self {
             store: trial.store.clone(),
             cluster: None,
-            clients: trial.sessions(),
+            clients: trial.opened_sessions(),
             timeout: trial.operation_timeout(),
             read_mode: trial.read_mode,
             has_scans: trial.has_scans(),

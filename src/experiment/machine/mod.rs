@@ -1,6 +1,7 @@
 //! The machine that measures: what it is, what disturbs it, and whether it is free.
 
 pub(super) mod costs;
+pub(crate) mod disk;
 pub mod guard;
 pub mod provenance;
 pub(super) mod restrictions;

@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::Experiment;
-use crate::model::result::PhaseResult;
+use crate::model::remarks::limit;
+use crate::model::result::{PhaseResult, TrialResult};
 use crate::systems::simulated::SimulatedStore;
 use distkv_core::resources::{BYTES_BETWEEN_SITES, IN_FLIGHT_WAIT_NANOS};
 
@@ -10,17 +11,27 @@ const USUAL: &str = "target = 'sim'\nplacement = 'apart'\nrecords = 32\nvalue_by
     warmup_ms = 2000\nduration_ms = 2000\nseed = 3";
 const SITES: &str = "sites = ['east-us', 'central-us', 'west-europe']";
 
-/// The run of a trial with these lines of an experiment file.
-fn run(policy: &str, lines: &str) -> PhaseResult {
+/// The result of a trial with these lines of an experiment file.
+fn result(policy: &str, lines: &str) -> TrialResult {
     let mut experiment: Experiment = toml::from_str("id = 'X'").unwrap();
     for text in [USUAL, lines, &format!("policy = '{policy}'")] {
         experiment.fixed.extend(text.parse::<toml::Table>().unwrap());
     }
     let (trial, cancel) = (experiment.points().unwrap().remove(0), CancelFlag::default());
     let mut store = SimulatedStore::start(&trial, &cancel).unwrap();
-    let mut outcome = load::run(&mut store, &trial, None, &cancel).unwrap();
+    let outcome = load::run(&mut store, &trial, None, &cancel).unwrap();
     assert_eq!(outcome.invalid, [""; 0]);
-    outcome.phases.remove(1)
+    let mut result = crate::model::sample::sample("X", 0, trial.into(), 900);
+    (result.phases, result.provenance.simulated) = (outcome.phases, true);
+    result
+}
+
+fn run(policy: &str, lines: &str) -> PhaseResult {
+    result(policy, lines).phases.remove(1)
+}
+
+fn number(result: &TrialResult, metric: &str) -> f64 {
+    metric.parse::<crate::model::metric::Metric>().unwrap().of(result).unwrap()
 }
 
 fn assert_median(run: &PhaseResult, kind: &str, least_ms: f64) {
@@ -35,6 +46,61 @@ fn operations_wait_for_the_nearest_nodes_that_suffice() {
         assert_median(&run, quantity::PUT, put_ms);
         assert_median(&run, quantity::GET, 33.0);
     }
+}
+
+#[test]
+fn every_repeat_has_its_leader_at_its_site_and_a_chain_that_passes_near_nodes_first() {
+    for seed in 0..8 {
+        let lines = format!(
+            "sites = 'east-us,japan-east,west-europe'\nclients = 1\nrecords = 4\nseed = {seed}"
+        );
+        for policy in ["replicate", "chain"] {
+            assert_median(&run(policy, &lines), quantity::PUT, 85.0);
+        }
+    }
+}
+
+#[test]
+fn every_repeat_fails_the_same_nodes_and_its_bound_knows_them() {
+    for seed in 0..4 {
+        let lines = format!("{SITES}\nnodes = 3\nfailed_nodes = 1\nrecords = 4\nseed = {seed}");
+        let result = result("replicate", &lines);
+        assert_median(&result.phases[1], quantity::PUT, 85.0);
+        assert_eq!(result.trial.parameters().least_round_trips_ms(true).round(), 85.0);
+    }
+}
+
+#[test]
+fn storage_is_that_of_the_shards_that_stay_with_the_passing_peak_beside_it() {
+    let result = result("hybrid", &format!("{SITES}\nrecords = 128\nduration_ms = 100"));
+    let [kept, passing] =
+        ["records_after_load", "records_passing_peak"].map(|one| number(&result, one));
+    assert!((1.67..1.75).contains(&kept) && passing > 2.5, "{kept} {passing}");
+}
+
+#[test]
+fn puts_at_far_entry_nodes_are_limited_by_the_round_trips() {
+    for policy in ["replicate", "craft"] {
+        let result = result(policy, &format!("{SITES}\nwrite_to = 'any'"));
+        assert_eq!(limit(&result), Some("limited by the round trips"), "{policy}");
+        let usual_ms = 1e3 * result.trial.parameters().usual_round_trip_seconds(1.0);
+        let share = usual_ms / number(&result, "put_mean");
+        assert!((0.8..1.2).contains(&share), "{policy}: {share}");
+    }
+}
+
+#[test]
+fn gathered_reads_and_the_peak_of_puts_at_any_node_come_near_their_bounds() {
+    let links = "rate_mbit = 50\nvalue_bytes = 65536\nwarmup_ms = 200\nrecords = 128";
+    let reads = "read_share = 1.0\nread_from = 'any'\ncache_bytes = 262144\nclients = 64";
+    let reads = result("craft", &format!("{links}\n{reads}"));
+    let puts = result("craft", &format!("{links}\nwrite_to = 'any'\npeak = true"));
+    let reached = |one: &TrialResult| number(one, "throughput") / number(one, "bound_ops_per_s");
+    let shares = [&reads, &puts.at_peak().unwrap(), &puts].map(reached);
+    assert!(
+        shares[..2].iter().all(|share| (0.75..1.0).contains(share)) && shares[2] < 0.7,
+        "{shares:?}"
+    );
 }
 
 #[test]

@@ -5,7 +5,7 @@
 
 use crate::model::quantity;
 use crate::model::remarks::VIOLATION;
-use crate::model::result::TrialOutcome;
+use crate::model::result::{PEAK_PHASE, TrialOutcome};
 use distkv_bench::{Call, Target, TargetCompletion, TargetError, TargetOp};
 use distkv_core::history::{LineOp, LineOutcome, Recorded};
 use distkv_core::types::{Bytes, ReadMode};
@@ -80,7 +80,8 @@ impl HistoryRecorder {
 
     /// Gives `outcome` the number of linearizable operations, or makes it invalid by the violation.
     pub fn judge(&self, mode: ReadMode, outcome: &mut TrialOutcome) {
-        match (self.check(mode), outcome.phases.last_mut()) {
+        let run = outcome.phases.iter_mut().rfind(|phase| phase.name != PEAK_PHASE);
+        match (self.check(mode), run) {
             (Ok(count), Some(run)) => {
                 run.numbers.insert(quantity::LINEARIZABLE_COUNT.to_owned(), count as f64);
             }

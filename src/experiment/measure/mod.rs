@@ -129,7 +129,8 @@ impl TrialLauncher for ProcessLauncher {
             return trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect();
         }
         let sites = self.site.for_clusters(trials.len());
-        time_slices::side_by_side(trials.len(), trials[0].0.seed, |index, seat| {
+        let series = 1 + u32::from(trials.iter().any(|(trial, _)| trial.typed().has_peak()));
+        time_slices::side_by_side(trials.len(), trials[0].0.seed, series, |index, seat| {
             let (trial, dir) = trials[index];
             let trial = &trial.typed();
             if trial.kind == TrialKind::Codec {

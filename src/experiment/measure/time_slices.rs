@@ -2,7 +2,8 @@
 //!
 //! Each trial has a thread and a [`Seat`]. All start their stores and load their records at once.
 //! Then they warm up one after the other, run in alternating time slices, and stop together. Every
-//! round of slices has a random order of its own.
+//! round of slices has a random order of its own. Trials with a peak search for it one after the other,
+//! and have a second series of slices.
 //!
 //! Invariant: from the first warm-up to the end of the last slice, at most one trial does anything.
 
@@ -39,10 +40,12 @@ impl Seat {
     }
 }
 
-/// Runs `count` trials side by side. Each gets its index and its seat.
+/// Runs `count` trials side by side. Each gets its index and its seat, and at most so many `series`
+/// of slices.
 pub(super) fn side_by_side<T: Send>(
     count: usize,
     seed: u64,
+    series: u32,
     trial: impl Fn(usize, Seat) -> T + Sync,
 ) -> Vec<T> {
     thread::scope(|scope| {
@@ -51,13 +54,13 @@ pub(super) fn side_by_side<T: Send>(
             (scope.spawn(move || trial(index, Seat { done, called })), (call, is_done))
         };
         let (threads, seats): (Vec<_>, Vec<_>) = (0..count).map(begin).unzip();
-        interleave(seats, Rng::new(seed));
+        interleave(seats, Rng::new(seed), series);
         let ended = threads.into_iter().map(thread::ScopedJoinHandle::join);
         ended.map(|end| end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
     })
 }
 
-fn interleave(mut seats: Vec<(Sender<u32>, Receiver<u32>)>, mut order: Rng) {
+fn interleave(mut seats: Vec<(Sender<u32>, Receiver<u32>)>, mut order: Rng, series: u32) {
     seats.retain(|(_, is_done)| is_done.recv().is_ok());
     let mut round = |number: u32| {
         seats.sort_by_cached_key(|_| order.next_u64());
@@ -67,9 +70,11 @@ fn interleave(mut seats: Vec<(Sender<u32>, Receiver<u32>)>, mut order: Rng) {
         });
         answers.min()
     };
-    let slices = round(0).unwrap_or(0).max(1);
-    for _ in 0..slices {
-        round(slices);
+    for _ in 0..series {
+        let slices = round(0).unwrap_or(0).max(1);
+        for _ in 0..slices {
+            round(slices);
+        }
     }
 }
 
@@ -80,10 +85,30 @@ mod tests {
     use std::sync::Mutex;
 
     #[test]
+    fn a_second_series_of_slices_is_for_those_that_stay_and_all_work_between_is_alone() {
+        let busy = Mutex::new(());
+        let alone = || drop(busy.try_lock().map(|_held| thread::yield_now()).unwrap());
+        let counts = side_by_side(3, 1, 2, |index, seat| {
+            seat.wait_for_warm_up();
+            let series = |most| {
+                alone();
+                let count = seat.wait_for_first_slice(most);
+                for _ in 0..count {
+                    alone();
+                    seat.end_slice();
+                }
+                count
+            };
+            (series(4), (index > 0).then(|| series(1 + index as u32)))
+        });
+        assert_eq!(counts, [(4, None), (4, Some(2)), (4, Some(2))]);
+    }
+
+    #[test]
     fn trials_get_equally_many_slices_one_at_a_time_and_one_that_fails_holds_up_nobody() {
         let log = Mutex::new(Vec::new());
         let note = |what: &'static str, index: usize| log.lock().unwrap().push((what, index));
-        let counts = side_by_side(5, 1, |index, seat| {
+        let counts = side_by_side(5, 1, 1, |index, seat| {
             note("load", index);
             if index == 3 {
                 return 0;

@@ -1,5 +1,6 @@
 //! What limited a trial, by the use of links, cores, disks and windows that it measured.
 
+use super::facts::HostFacts;
 use super::quantity;
 use super::remarks::fell_behind;
 use super::result::{NodeResources, PhaseResult, TrialResult};
@@ -19,6 +20,8 @@ const DISK: &str = "limited by the disk";
 pub(crate) const SHARED_CORES: u32 = 2;
 /// From this use on, a resource is a limit.
 const FULL: f64 = 0.8;
+/// The measured rate of a host counts while no node sends more than this multiple of it.
+const MEASURED_WITHIN: f64 = 1.25;
 
 /// What limited the throughput of a run under load; None if its use was not measured.
 #[doc(hidden)]
@@ -131,7 +134,7 @@ fn round_trip_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
 
 /// The bound for the puts and gets that the run has made.
 pub(super) fn bound_ops_per_s(result: &TrialResult) -> Option<f64> {
-    let (trial, run) = (result.trial.parameters(), steady_run(result)?);
+    let (trial, run) = (with_measured_links(result), steady_run(result)?);
     let all = run.served() as f64;
     let puts = (run.user_bytes_written as f64 / trial.value_bytes as f64).min(all);
     let seconds = trial.least_seconds(puts, all - puts);
@@ -140,6 +143,51 @@ pub(super) fn bound_ops_per_s(result: &TrialResult) -> Option<f64> {
 
 pub(super) fn link_share(result: &TrialResult) -> Option<f64> {
     Some(busiest_link(result)?.0)
+}
+
+/// The parameters of a trial. On hosts and without an emulated rate, it gets the rates that were
+/// measured from each node's host, unless nodes share a host or the run has shown these to be too low.
+fn with_measured_links(result: &TrialResult) -> Parameters {
+    let mut trial = result.trial.parameters();
+    let hosts = result.provenance.hosts.iter().filter(|host| host.has_nodes);
+    let fastest =
+        |host: &HostFacts| host.links.values().map(|link| link.mbit_per_s).fold(0.0, f64::max);
+    let rates = Vec::from_iter(hosts.map(fastest).take(trial.nodes.into()));
+    let is_known = rates.len() == usize::from(trial.nodes) && rates.iter().all(|rate| *rate > 0.0);
+    let Some(run) = steady_run(result).filter(|_| is_known && trial.link_model().is_none()) else {
+        return trial;
+    };
+    // One sender's burst cannot fill a very fast link.
+    let is_exceeded = run.nodes.iter().filter(|node| node.role == quantity::NODE).any(|node| {
+        let room = rates.get(node.node as usize).map_or(0.0, |rate| rate * 125e3 * run.seconds);
+        node.bytes_sent as f64 > MEASURED_WITHIN * room
+    });
+    if !is_exceeded {
+        trial.rate_mbit = rates.iter().copied().fold(0.0, f64::max);
+        trial.node_rate_shares = rates.iter().map(|rate| rate / trial.rate_mbit).collect();
+        // A burst shows what a host can send, and counts the payload.
+        trial.links = LinkModel::Egress;
+    }
+    trial
+}
+
+/// True if cores that the nodes share with each other were full, and no link was.
+pub(super) fn has_full_shared_cores(result: &TrialResult) -> bool {
+    let machine = &result.provenance;
+    let is_shared = match machine.simulated {
+        true => result.trial.parameters().placement == PlacementKind::Shared,
+        false => machine.shared_machine,
+    };
+    is_shared && limit(result) == Some(CORES)
+}
+
+/// True if a load generator had no time to spare, and no link was full.
+pub(super) fn has_full_generator(result: &TrialResult) -> bool {
+    let Some(run) = steady_run(result).filter(|_| !result.provenance.simulated) else {
+        return false;
+    };
+    let mut generators = run.nodes.iter().filter(|process| process.role == quantity::GENERATOR);
+    limit(result) == Some(CORES) && generators.any(|one| one.cpu_seconds >= FULL * run.seconds)
 }
 
 /// The run, if it served a load under conditions that stayed the same.
@@ -153,7 +201,11 @@ fn steady_run(result: &TrialResult) -> Option<&PhaseResult> {
 
 /// The use of the busiest link, and its words as a limit.
 fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
-    let (trial, run) = (result.trial.parameters(), steady_run(result)?);
+    link_use(&with_measured_links(result), steady_run(result)?)
+}
+
+/// The same for a `run` of `trial`.
+pub(crate) fn link_use(trial: &Parameters, run: &PhaseResult) -> Option<(f64, &'static str)> {
     let (model, room) = (trial.link_model()?, trial.rate_mbit * 125e3 * run.seconds);
     // The kernel counts the links of other stores, with headers and with the clients' bytes.
     let is_ours = trial.measures_distkv();
@@ -222,6 +274,7 @@ fn disk_share(run: &PhaseResult) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::facts::LinkFacts;
     use crate::model::sample::sample;
 
     /// The limit of `puts` of 64 KiB in a second, in which the leader has counted four seconds in each
@@ -260,6 +313,32 @@ mod tests {
         assert_eq!(limit_of(far(256), 1400, &[in_flight], 0), "the bytes in flight");
         assert_eq!(limit_of(far(256), 700, &[window, in_flight], 0), "the send windows");
         assert_eq!(limit_of(far(256), 700, &[window], 120_000_000), "a follower's link");
+    }
+
+    #[test]
+    fn the_measured_link_of_a_host_is_a_limit_unless_the_run_has_exceeded_it() {
+        let judged = |mbit_per_s: f64| {
+            let trial = Parameters {
+                policy: "replicate".into(),
+                code: "1+4".into(),
+                ..Parameters::default()
+            };
+            let mut result = sample("X", 0, trial.into(), 900);
+            let links =
+                [("other".to_owned(), LinkFacts { round_trip_us: 100.0, mbit_per_s })].into();
+            result.provenance.hosts =
+                vec![HostFacts { has_nodes: true, links, ..HostFacts::default() }; 5];
+            // The leader sends 1,000 values of 4 KiB to four followers in 1.5 s, which is 87 Mbit/s.
+            let nodes = result.phases[1].nodes.iter_mut();
+            nodes.for_each(|node| node.bytes_sent = if node.leader { 4000 * 4096 } else { 0 });
+            (
+                limit_words(limit(&result).unwrap()).unwrap(),
+                bound_ops_per_s(&result).map(f64::round),
+            )
+        };
+        assert_eq!(judged(100.0), ("the leader's link", Some(763.0)));
+        assert_eq!(judged(1000.0), ("not identified", Some(7629.0)));
+        assert_eq!(judged(50.0), ("not identified", None));
     }
 
     #[test]

@@ -1,7 +1,9 @@
 //! Remarks on valid trials: facts that a reader of their numbers must know.
 
 pub use super::bottleneck::{LIMITED_BY, limit, limit_words};
-use super::bottleneck::{bound_ops_per_s, rests_on_costs};
+use super::bottleneck::{
+    bound_ops_per_s, has_full_generator, has_full_shared_cores, rests_on_costs,
+};
 use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
@@ -28,6 +30,15 @@ pub const UNSTEADY: &str = "no steady state";
 
 /// The search for the number of clients chose the highest one that it tried: more may be better.
 pub const MOST_CLIENTS: &str = "best with the most clients tried";
+
+/// At the peak, the cores that all nodes share were full. Nodes on their own machines may reach more.
+#[doc(hidden)]
+pub const PEAK_OF_CORES: &str = "search ended by the shared cores";
+/// At the peak, a load generator was full. The store may reach more.
+#[doc(hidden)]
+pub const PEAK_OF_GENERATOR: &str = "search ended by the generator";
+/// The nodes had not dropped all surplus shards when the storage was measured.
+const SURPLUS_LEFT: &str = "surplus shards were not dropped";
 
 /// The load generator took much of the processor time of the machine that it shares with the store.
 pub const BUSY_GENERATOR: &str = "generator took over a quarter of the processor time";
@@ -98,8 +109,15 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     let is_at_limit =
         config.clients_max > config.clients && 2.0 * found > f64::from(config.clients_max);
     let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
-    let is_beyond = bound_ops_per_s(result)
-        .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most);
+    // The measured rate of a host's link is too rough for this check.
+    let is_exact = result.provenance.hosts.is_empty() || config.link_model().is_some();
+    let is_beyond = is_exact
+        && bound_ops_per_s(result)
+            .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most);
+    let surplus_left =
+        result.phase(Phase::Load).and_then(|load| load.numbers.get(quantity::SURPLUS_LEFT_COUNT));
+    let is_peak = config.peak && config.clients_max == 0 && found > 0.0;
+    let is_of_generator = is_peak && has_full_generator(result);
     let all = [
         (is_beyond && !config.has_unequal_nodes(), BEYOND_BOUND),
         (is_beyond && config.has_unequal_nodes(), LAGGING_NODE),
@@ -111,7 +129,10 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (is_behind, BEHIND),
         (run.steady == Some(false) || has(quantity::UNSETTLED_COUNT), UNSTEADY),
         (config.has_slow_disks(), SLOW_DISKS),
-        (is_at_limit, MOST_CLIENTS),
+        (is_at_limit || has(quantity::SEARCH_CUT_COUNT), MOST_CLIENTS),
+        (is_of_generator, PEAK_OF_GENERATOR),
+        (is_peak && !is_of_generator && has_full_shared_cores(result), PEAK_OF_CORES),
+        (surplus_left.is_some_and(|count| *count > 0.0), SURPLUS_LEFT),
         (is_generator_busy(result, run), BUSY_GENERATOR),
         (run.numbers.get(quantity::LATE_SHARE).is_some_and(|share| *share > 0.5), LATE_GENERATOR),
         (stolen > STOLEN_SHARE_MAX, STOLEN),

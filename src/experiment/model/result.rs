@@ -5,7 +5,7 @@
 use super::facts::HostFacts;
 use super::quantity;
 use super::trial::Trial;
-use distkv_bench::{Latencies, Phase, decode_histogram, encode_histogram};
+use distkv_bench::{Latencies, Phase, decode_histogram, encode_histogram, nearest_count};
 use distkv_core::resources::is_zero;
 pub use distkv_core::resources::{Leadership, NodeResources};
 use hdrhistogram::Histogram;
@@ -27,6 +27,9 @@ pub const CALIBRATION_KEY: &str = "calibration";
 /// The name of the only phase of a trial of kind `codec`.
 pub(crate) const LIBRARY_PHASE: &str = "library";
 
+/// The name of the phase in which a trial with `peak` measures its highest throughput.
+pub(crate) const PEAK_PHASE: &str = "peak";
+
 /// The whole result of one trial.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -43,7 +46,7 @@ pub struct TrialResult {
     pub trial: Trial,
     /// Program, machine and time of the measurement.
     pub provenance: Provenance,
-    /// The phases: `load`, then `run`. Trials of kind `failover`, `rejoin` and `replace`, and those
+    /// The phases: `load`, `run`, and then `peak` if the trial has that. Trials of kind `failover`, `rejoin` and `replace`, and those
     /// of the store `command`, have only `run`. Trials of kind `codec` have at most `library`, with the
     /// speeds of the library alone. Those that ended with an error have none.
     pub phases: Vec<PhaseResult>,
@@ -112,7 +115,7 @@ pub struct Provenance {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhaseResult {
-    /// `load`, `run` or `library`.
+    /// `load`, `run`, `peak` or `library`.
     pub name: String,
     /// Seconds: measured time, without the warm-up, and with the time for what followers still owed.
     pub seconds: f64,
@@ -291,6 +294,17 @@ impl TrialResult {
     pub fn phase(&self, phase: impl fmt::Display) -> Option<&PhaseResult> {
         let name = phase.to_string();
         self.phases.iter().find(|result| result.name == name)
+    }
+
+    /// The result as if the trial had run with the clients of its peak; None if it has no peak.
+    #[doc(hidden)]
+    pub fn at_peak(&self) -> Option<Self> {
+        let peak = PhaseResult { name: Phase::Run.to_string(), ..self.phase(PEAK_PHASE)?.clone() };
+        let mut parameters = self.trial.parameters();
+        let clients = nearest_count(*peak.numbers.get(quantity::CLIENTS_COUNT)?);
+        parameters.clients = u32::try_from(clients).ok()?;
+        let trial = Trial { config: parameters.into(), ..self.trial.clone() };
+        Some(Self { trial, phases: vec![peak], ..self.clone() })
     }
 
     /// This result for `trial`, which has the same parameters and repeat.

@@ -11,6 +11,7 @@ use crate::hosts::preflight::now_ms;
 use crate::hosts::probe::{self, Echo};
 use crate::hosts::wire::{Answer, Ask, GREETING, Message, NodesAsk, Refusal};
 use crate::machine::costs::machine_costs;
+use crate::machine::disk;
 use crate::machine::suspension::watched;
 use crate::measure::{ProcessLauncher, TrialLauncher as _};
 use crate::model::error::{TrialError, failed};
@@ -150,7 +151,8 @@ impl Agent {
         let is_new = matches!(ask, NodesAsk::Open(..) | NodesAsk::End);
         if is_new {
             self.clusters.remove(&cluster);
-            remove(&dir).map_err(|error| Refusal::new(format!("{}: {error}", dir.display())))?;
+            disk::free(&dir)
+                .map_err(|error| Refusal::new(format!("{}: {error}", dir.display())))?;
         }
         let executable = own_program().map_err(Refusal::new)?;
         let here =
@@ -207,7 +209,7 @@ impl DataDir {
             // Another agent may remove the folder at the same time.
             let is_free = |lock: File| lock.try_lock().is_ok();
             if is_data && lock_file(&path).is_ok_and(is_free) {
-                let _ = remove(&path);
+                let _ = disk::free(&path);
             }
         }
         // The folder is locked before it gets the name that other agents look for.
@@ -227,20 +229,13 @@ impl Drop for DataDir {
         // NFS removes no folder with an open file in it.
         self.lock = None;
         // The next agent removes what cannot be removed now.
-        let _ = remove(&self.path);
+        let _ = disk::free(&self.path);
     }
 }
 
 /// Opens the file that stands for a data folder. NFS locks only files that are open for writing.
 fn lock_file(dir: &Path) -> io::Result<File> {
     File::options().append(true).create(true).open(dir.join("lock"))
-}
-
-fn remove(dir: &Path) -> io::Result<()> {
-    match fs::remove_dir_all(dir) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        Ok(()) | Err(_) => Ok(()),
-    }
 }
 
 /// Time for a cancelled trial to end.

@@ -7,10 +7,10 @@ use super::progress::Progress;
 use super::{Reuse, RunError, RunTally, is_of_same_build};
 use crate::machine::restrictions::{OtherPrograms, withheld};
 use crate::machine::suspension::{SUSPENDED, watched};
-use crate::machine::{guard, provenance};
+use crate::machine::{disk, guard, provenance};
 use crate::measure::TrialLauncher;
 use crate::model::error::TrialError;
-use crate::model::result::CALIBRATION_KEY;
+use crate::model::result::{CALIBRATION_KEY, PEAK_PHASE};
 use crate::model::result::{
     Provenance, REPLACED, SCHEMA_VERSION, SET_ASIDE, TrialOutcome, TrialResult,
 };
@@ -350,7 +350,12 @@ fn outcome_text(result: &TrialResult) -> String {
             (Some(run), _) if run.operations > 0 && run.throughput_ops_per_s < 10.0 => {
                 format!("{:.3} op/s", run.throughput_ops_per_s)
             }
-            (Some(run), _) => format!("{:.0} op/s", run.throughput_ops_per_s),
+            (Some(run), _) => {
+                match result.phase(PEAK_PHASE).map(|peak| peak.throughput_ops_per_s) {
+                    Some(peak) => format!("{:.0} op/s, peak {peak:.0}", run.throughput_ops_per_s),
+                    None => format!("{:.0} op/s", run.throughput_ops_per_s),
+                }
+            }
             (None, Some(codec)) => format!("encode {:.2} GB/s", codec.encode_gb_per_s),
             (None, None) => "done".to_owned(),
         },
@@ -385,10 +390,5 @@ fn keep_logs(dir: &Path) -> Result<(), RunError> {
 }
 
 fn remove_dir(dir: &Path) -> Result<(), RunError> {
-    match std::fs::remove_dir_all(dir) {
-        Err(source) if source.kind() != std::io::ErrorKind::NotFound => {
-            Err(RunError::Io { path: dir.to_owned(), source })
-        }
-        Ok(()) | Err(_) => Ok(()),
-    }
+    disk::free(dir).map_err(|source| RunError::Io { path: dir.to_owned(), source })
 }

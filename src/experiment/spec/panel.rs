@@ -1,7 +1,8 @@
 //! The panels of a figure that shows several metrics side by side.
 
 use crate::model::metric::Metric;
-use serde::Deserialize;
+use distkv_core::types::Code;
+use serde::{Deserialize, Deserializer, de};
 use std::collections::BTreeMap;
 
 /// One `[[figures.panels]]` block.
@@ -20,6 +21,13 @@ pub struct Panel {
     pub only: BTreeMap<String, toml::Value>,
     /// A sentence on it for the notes of the table.
     pub note: Option<String>,
+    /// A code such as `1+2`. A line shows the puts that the links allow if it is spread over all nodes.
+    #[serde(default, deserialize_with = "code")]
+    pub spread: Option<Code>,
+}
+
+fn code<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Code>, D::Error> {
+    String::deserialize(from)?.parse().map(Some).map_err(de::Error::custom)
 }
 
 /// What a panel shows.

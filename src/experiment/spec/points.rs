@@ -35,6 +35,18 @@ impl Experiment {
         self
     }
 
+    /// The experiment as versions without the parameter `peak` had it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_peaks(mut self) -> Self {
+        let profiles = self.profile.values_mut();
+        let of_profiles = profiles.flat_map(|one| one.cases.iter_mut().chain([&mut one.fixed]));
+        for table in of_profiles.chain(&mut self.cases).chain([&mut self.fixed]) {
+            table.remove("peak");
+        }
+        self
+    }
+
     /// The parameters of each case, without the axes.
     pub(super) fn tables(&self) -> Vec<Values> {
         if self.cases.is_empty() {

@@ -5,7 +5,6 @@ use crate::model::trial::faults::{Fault, FaultAction};
 use crate::model::trial::{ClientSide, Parameters};
 use distkv_core::config::NamedPolicy;
 use distkv_core::kv::{Admin, Op};
-use distkv_core::rng::Rng;
 use distkv_core::types::{Code, NodeId};
 use distkv_store::system::control::NetemCommand;
 
@@ -30,12 +29,6 @@ impl Fault {
         };
         let action = match self {
             Self::Action(action) => action,
-            Self::KillAnyFollower => {
-                let ranks = ranks()?;
-                let followers = (ranks.len() as u64).saturating_sub(1).max(1);
-                let drawn = Rng::new(trial.seed ^ followers).below(followers);
-                return kill(&ranks, 1 + usize::try_from(drawn).unwrap_or(0));
-            }
             Self::Policy(policy, code) => return Ok(change_of_policy(policy, code)),
         };
         match action {

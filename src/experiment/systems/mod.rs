@@ -56,6 +56,12 @@ pub(super) trait TestedStore {
     fn replace_links(&mut self, _rate_mbit: f64) -> Result<(), TrialError> {
         Ok(())
     }
+
+    /// Hands the leadership to the node `to`, and waits until it leads.
+    fn let_lead(&mut self, _to: u8) -> Result<(), TrialError> {
+        Ok(())
+    }
+
     /// Resources used so far. Storage is as it is now.
     fn used(&mut self) -> Result<Used, TrialError>;
 

@@ -201,6 +201,10 @@ impl TestedStore for ProcessStore {
         Ok(())
     }
 
+    fn let_lead(&mut self, to: u8) -> Result<(), TrialError> {
+        let_lead(to, &mut self.operator)
+    }
+
     fn used(&mut self) -> Result<Used, TrialError> {
         let reports = self.cluster.reports().map_err(failed)?;
         let nodes = reports.into_values().map(|report| report.resources);

@@ -43,12 +43,14 @@ impl Program {
         let [data, output, errors] = ["data", OUTPUT, "stderr"].map(|name| dir.join(name));
         std::fs::create_dir_all(&data).map_err(failed)?;
         let mut words = Vec::from_iter(trial.command.words().into_iter().map(PathBuf::from));
-        if trial.command.to_string() == format!("bash {CEPH_PATH}")
-            && !Path::new(CEPH_PATH).exists()
+        let is_it = |(path, _): &(&str, &str)| trial.command.to_string() == format!("bash {path}");
+        if let Some((_, script)) =
+            SCRIPTS.into_iter().find(is_it).filter(|one| !Path::new(one.0).exists())
         {
-            words = vec!["bash".into(), dir.join("ceph.sh")];
-            std::fs::write(&words[1], CEPH_SCRIPT).map_err(failed)?;
+            words = vec!["bash".into(), dir.join("store.sh")];
+            std::fs::write(&words[1], script).map_err(failed)?;
         }
+        let program = supervisor.map(std::path::absolute).transpose().map_err(failed)?;
         let mut command = bound_to_us(&words[0].to_string_lossy(), trial.nice);
         if let Some(supervisor) = supervisor {
             let inner = std::mem::replace(&mut command, Command::new(supervisor));
@@ -60,6 +62,7 @@ impl Program {
             .envs(environment(trial))
             .envs(links.into_iter().flat_map(|links| links.environment(trial.nodes)))
             .env("DISTKV_DIR", data)
+            .env("DISTKV_PROGRAM", program.as_deref().unwrap_or(Path::new("distkv")))
             .stdin(Stdio::null())
             .stdout(File::create(&output).map_err(failed)?)
             .stderr(File::create(&errors).map_err(failed)?)
@@ -164,9 +167,11 @@ pub(crate) fn printed_version(dir: &Path) -> Option<String> {
 /// The beginning of a line that tells the store's version.
 pub(crate) const VERSION: &str = "version ";
 const OUTPUT: &str = "stdout";
-/// The script of a built-in experiment. Outside the checkout, this copy stands in for it.
-const CEPH_PATH: &str = "examples/ceph.sh";
-const CEPH_SCRIPT: &str = include_str!("../ceph.sh");
+/// The scripts of a built-in experiment. Outside the checkout, these copies stand in for them.
+const SCRIPTS: [(&str, &str); 2] = [
+    ("examples/ceph.sh", include_str!("../ceph.sh")),
+    ("examples/groups.sh", include_str!("../groups.sh")),
+];
 /// Longest time from SIGTERM to SIGKILL.
 const GRACE: Duration = Duration::from_secs(2);
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);

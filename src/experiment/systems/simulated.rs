@@ -62,26 +62,6 @@ impl SimulatedStore {
         Ok(store)
     }
 
-    /// Hands the leadership to the node `to`, as in real trials.
-    fn let_lead(&mut self, to: u8) -> Result<(), TrialError> {
-        let give_up = self.target.cluster.now() + START_LIMIT;
-        loop {
-            let leader = self.target.cluster.leader();
-            if leader == Some(NodeId(to)) {
-                // By then every node has heard of the leader.
-                return self.target.idle(Duration::from_millis(500));
-            }
-            if self.target.cluster.now() >= give_up {
-                return Err(failed(format!("n{to} did not lead in time")));
-            }
-            if leader.is_some() {
-                // The cluster refuses while another change is under way. The next pass asks again.
-                let _ = self.ask(Op::Admin(Admin::Transfer { to }));
-            }
-            self.target.idle(SETTLE_STEP)?;
-        }
-    }
-
     /// The running nodes in order, from the leader on.
     fn ranks(&self) -> Result<Vec<NodeId>, String> {
         let leader = self.target.cluster.leader().ok_or("no node leads")?;
@@ -134,6 +114,25 @@ impl TestedStore for SimulatedStore {
         self.target.cluster.set_network(self.link.clone(), rate_mbit);
         self.target.cluster.forget_paths();
         Ok(())
+    }
+
+    fn let_lead(&mut self, to: u8) -> Result<(), TrialError> {
+        let give_up = self.target.cluster.now() + START_LIMIT;
+        loop {
+            let leader = self.target.cluster.leader();
+            if leader == Some(NodeId(to)) {
+                // By then every node has heard of the leader.
+                return self.target.idle(Duration::from_millis(500));
+            }
+            if self.target.cluster.now() >= give_up {
+                return Err(failed(format!("n{to} did not lead in time")));
+            }
+            if leader.is_some() {
+                // The cluster refuses while another change is under way. The next pass asks again.
+                let _ = self.ask(Op::Admin(Admin::Transfer { to }));
+            }
+            self.target.idle(SETTLE_STEP)?;
+        }
     }
 
     fn used(&mut self) -> Result<Used, TrialError> {
@@ -311,7 +310,7 @@ pub(crate) fn timed_config(trial: &Parameters) -> Result<(TimedConfig, LogOption
             PlacementKind::Shared => Placement::Shared { cores: SHARED_CORES },
             PlacementKind::Apart => Placement::Apart,
         },
-        sessions: trial.sessions() + OPERATORS,
+        sessions: trial.opened_sessions() + OPERATORS,
         operation_timeout: trial.operation_timeout(),
         seed: trial.seed,
     };

@@ -1,6 +1,6 @@
 //! The table of configurations as the table of an answer, and as files.
 
-use super::Choices;
+use super::{Choices, move_behind};
 use crate::result::{ResultError, write_atomically};
 use crate::table::{Table, WIDTH};
 use distkv_store::system::quoting::file_name_part;
@@ -16,9 +16,14 @@ impl Choices {
     /// The table with as many columns as a terminal has room for, and the notes on these.
     pub fn narrow(&self) -> (Table, Vec<String>) {
         let (mut table, mut left_out) = (self.table.without_empty_columns(), Vec::new());
+        let mut order = LEAST_NEEDED_FIRST.to_vec();
+        if table.columns.iter().any(|one| one.name == "peak_ops_per_s" && !one.heading.is_empty()) {
+            lead_with_peak(&mut table, &mut left_out);
+            let at = order.iter().position(|name| *name == "p99_ms").unwrap_or(0);
+            order.insert(at, "throughput_ops_per_s");
+        }
         let is_wide =
             |table: &Table| table.plain().lines().any(|line| line.chars().count() > WIDTH);
-        let mut order = LEAST_NEEDED_FIRST;
         order.sort_by_key(|name| self.asked.contains(name));
         for name in order {
             let at =
@@ -57,6 +62,31 @@ impl Choices {
     }
 }
 
+/// Puts the peak in the place of the gain and the limit of the run.
+fn lead_with_peak(table: &mut Table, left_out: &mut Vec<String>) {
+    for column in &mut table.columns {
+        if ["throughput_within_percent", "gain", "link_use_percent", "limited_by"]
+            .contains(&&*column.name)
+        {
+            left_out
+                .extend(Some(std::mem::take(&mut column.heading)).filter(|one| !one.is_empty()));
+        }
+    }
+    let mut earlier = "configuration";
+    for name in [
+        "peak_ops_per_s",
+        "peak_within_percent",
+        "peak_gain",
+        "baseline",
+        "peak_clients",
+        "peak_limited_by",
+    ] {
+        move_behind(table, name, earlier);
+        earlier = name;
+    }
+    move_behind(table, "passing_disk_per_user_byte", "disk_per_user_byte");
+}
+
 const EXPLAINED: [&str; 6] = [
     "absent_nodes",
     "lost_disks",
@@ -66,7 +96,7 @@ const EXPLAINED: [&str; 6] = [
     "link_use_percent",
 ];
 /// The columns that a terminal can do without.
-const LEAST_NEEDED_FIRST: [&str; 28] = [
+const LEAST_NEEDED_FIRST: [&str; 32] = [
     "cost_of_gb_month",
     "written_bytes_per_op",
     "cost_of_million",
@@ -81,6 +111,7 @@ const LEAST_NEEDED_FIRST: [&str; 28] = [
     "put_p99_ms",
     "link_use_percent",
     "absent_nodes",
+    "peak_clients",
     "baseline",
     "p99_ms",
     "kb_between_sites_per_op",
@@ -92,7 +123,10 @@ const LEAST_NEEDED_FIRST: [&str; 28] = [
     "scan_p50_ms",
     "rmw_p50_ms",
     "throughput_within_percent",
+    "peak_within_percent",
+    "passing_disk_per_user_byte",
     "disk_per_user_byte",
     "p50_ms",
     "limited_by",
+    "peak_limited_by",
 ];

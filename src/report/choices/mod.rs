@@ -10,9 +10,12 @@ use crate::baseline::{self, Found};
 use crate::caption::number_text;
 use crate::cost::{Cost, Prices};
 use crate::data::words;
-use crate::data::{ERROR_SHARE_BOUND, ERRORS, legend, notes_of, paired_ratio, parameter_text};
+use crate::data::{
+    ERROR_SHARE_BOUND, ERRORS, legend, notes_during, notes_of, paired_ratio, parameter_text,
+};
 use crate::metric::{Metric, error_share};
-use crate::quantity::{ALL_KINDS, LINK_USE_SHARE};
+use crate::peak;
+use crate::quantity::{ALL_KINDS, LINK_USE_SHARE, PASSING_RECORD_BYTES, RECORDS_PASSING_PEAK};
 use crate::remarks::{BEYOND_BOUND, NO_PREDICTION, NOT_JUDGED, limit_words};
 use crate::result::TrialResult;
 use crate::stats::Estimate;
@@ -75,6 +78,16 @@ const REPORTED: [(&str, &str); 4] = [
     ("sent_bytes_per_op", "sent B/op"),
 ];
 
+/// The peak, and the disk before surplus shards are dropped.
+const PEAKS: [(&str, &str); 6] = [
+    ("peak_ops_per_s", "peak op/s"),
+    ("peak_within_percent", "peak within %"),
+    ("peak_gain", "peak gain"),
+    ("peak_clients", "peak clients"),
+    ("peak_limited_by", "peak limited by"),
+    ("passing_disk_per_user_byte", "disk at first"),
+];
+
 /// One configuration under one set of conditions.
 struct Row<'a> {
     trials: Vec<&'a TrialResult>,
@@ -82,6 +95,7 @@ struct Row<'a> {
     conditions: Vec<Value>,
     parameters: baseline::ParameterValues,
     numbers: [Option<f64>; NUMBERS.len()],
+    peak: Option<Estimate>,
 }
 
 impl Choices {
@@ -110,6 +124,7 @@ impl Choices {
                 .unwrap_or_else(|| trials[0].trial.parameters().policy.clone()),
             conditions: values(trials[0], &conditions),
             numbers: numbers(&trials, prices, disks),
+            peak: peak::metric().estimate(&trials),
             parameters: trials[0].trial.parameters().by_name(),
             trials,
         });
@@ -149,6 +164,18 @@ impl Choices {
         let points = Vec::from_iter(rows.iter().map(|row| row.trials[0].trial.parameters()));
         let has_sites = points.iter().any(|point| !point.sites.is_empty());
         notes.extend(sites::notes(&points));
+        if rows.iter().any(|row| row.peak.is_some()) {
+            let clients = BTreeSet::from_iter(points.iter().map(|point| point.clients));
+            let clients = Vec::from_iter(clients.iter().map(u32::to_string)).join(" or ");
+            let note =
+                format!("All columns but those of the peak are measured with {clients} clients.");
+            notes.push(("peak_ops_per_s", note));
+        }
+        if rows.iter().any(|row| passing_overhead(&row.trials).is_some()) {
+            let note =
+                "'disk at first' includes the surplus shards, which nodes drop after seconds.";
+            notes.push(("passing_disk_per_user_byte", note.to_owned()));
+        }
         let marks = BTreeSet::from_iter(rows.iter().flat_map(|row| notes_of(&row.trials)));
         let marks = Vec::from_iter(
             marks.into_iter().filter(|mark| limit_words(mark).is_none() && *mark != NOT_JUDGED),
@@ -204,14 +231,25 @@ fn numbers(
         code.map(|code| code.m().into()),
         stored,
         mean(Metric::Throughput),
-        estimate(Metric::Throughput)
-            .and_then(|rate| Some((100.0 * (rate.high? / rate.value() - 1.0)).ceil())),
+        estimate(Metric::Throughput).and_then(within_percent),
         mean(Metric::percentile(ALL_KINDS, 50.0)),
         mean(Metric::percentile(ALL_KINDS, 99.0)),
         cost.and_then(|cost| prices.of_million(&cost)),
         stored.map(|bytes| bytes * prices.stored_gb_month),
         code.map(|code| durability::yearly_loss(code, disks)),
     ]
+}
+
+/// How far the interval of `rate` extends above it.
+fn within_percent(rate: Estimate) -> Option<f64> {
+    Some((100.0 * (rate.high? / rate.value() - 1.0)).ceil())
+}
+
+/// The storage overhead right after the load, if the nodes had surplus shards to drop.
+pub(crate) fn passing_overhead(trials: &[&TrialResult]) -> Option<Estimate> {
+    let waited = Metric::Quantity(PASSING_RECORD_BYTES.to_owned());
+    let has_passed = trials.iter().any(|one| waited.of(one).is_some() && !is_disk_allocated(one));
+    Metric::Quantity(RECORDS_PASSING_PEAK.to_owned()).estimate(trials).filter(|_| has_passed)
 }
 
 /// The bytes on all disks for each byte that users have stored.
@@ -248,20 +286,44 @@ impl Row<'_> {
         ]
     }
 
-    /// Its throughput over that of the baseline `name`, and the name of that row.
-    fn gain<'r>(&self, name: &str, shown: &[&str], rows: &'r [Self]) -> Option<(f64, &'r str)> {
+    /// The row of its baseline `name`.
+    fn base<'r>(&self, name: &str, shown: &[&str], rows: &'r [Self]) -> Option<&'r Self> {
         let all = rows.iter().map(|row| (row, &row.parameters));
-        let Found::Base(base) = baseline::find(name, shown, &self.parameters, all) else {
-            return None;
-        };
-        let [own, other] =
-            [self, base].map(|row| row.trials.iter().map(|one| (one.trial.repeat, *one)).collect());
-        Some((paired_ratio(&Metric::Throughput, &own, &other)?.value(), &base.name))
+        match baseline::find(name, shown, &self.parameters, all) {
+            Found::Base(base) => Some(base),
+            Found::Missing(_) | Found::Unwanted => None,
+        }
+    }
+
+    /// Its `metric` over that of `base`.
+    fn gain(&self, metric: &Metric, base: Option<&Self>) -> Option<f64> {
+        let [own, other] = [self, base?]
+            .map(|row| row.trials.iter().map(|one| (one.trial.repeat, *one)).collect());
+        Some(paired_ratio(metric, &own, &other)?.value())
+    }
+
+    /// Its [`PEAKS`].
+    fn peaks(&self, base: Option<&Self>) -> [Field; PEAKS.len()] {
+        let notes = self.peak.map(|_| notes_during(&peak::metric(), &self.trials));
+        let limit = notes.iter().flatten().find_map(|note| limit_words(note));
+        [
+            number(self.peak.map(|rate| rate.value())),
+            number(self.peak.and_then(within_percent)),
+            self.gain(&peak::metric(), base).map_or(Field::Empty, Field::Number),
+            number(peak::clients(&self.trials)),
+            limit.map_or(Field::Empty, Field::plain),
+            number(passing_overhead(&self.trials).map(|overhead| overhead.value())),
+        ]
     }
 
     /// True if it is nowhere worse than `other` and somewhere better, as far as the table has digits.
     fn beats(&self, other: &Self) -> bool {
-        let mut is_better = false;
+        let peaks = [self, other].map(|row| row.peak.map(|rate| rate.value()));
+        let is_apart = peaks[0].map(number_text) != peaks[1].map(number_text);
+        if is_apart && peaks[0] < peaks[1] {
+            return false;
+        }
+        let mut is_better = is_apart;
         for (at, (.., better)) in NUMBERS.iter().enumerate().filter(|one| one.1.2 != Equal) {
             let [own, others] = [self, other].map(|row| row.numbers[at]);
             // A slow configuration may have too few operations for its tail.
@@ -318,7 +380,7 @@ fn columns(rows: &[Row<'_>], system: &[String], conditions: &[String]) -> Vec<Co
         rows.iter().any(|row| row.trials[0].trial.parameters().own_store_name().is_some());
     let names =
         names.chain(REPORTED.map(|(name, heading)| (name, if has_program { heading } else { "" })));
-    let columns = names.map(|(name, heading)| Column {
+    let columns = names.chain(PEAKS).map(|(name, heading)| Column {
         name: name.to_owned(),
         heading: heading.replace('_', " "),
     });
@@ -335,11 +397,6 @@ fn table(
     let named = |(key, value): (&String, &Value)| {
         let all = Vec::from_iter(rows.iter().filter_map(|row| row.parameters.get(key).cloned()));
         Field::Named(value.clone(), parameter_text(key, &words::shown_value(key, value, &all)))
-    };
-    let number = |number: Option<f64>| match number {
-        Some(whole) if whole.fract() == 0.0 => Field::Named(whole.into(), whole.to_string()),
-        Some(number) if number.is_finite() => Field::Number(number),
-        Some(_) | None => Field::Empty,
     };
     let shown = Vec::from_iter(system.iter().chain(conditions).map(String::as_str));
     let fields = |row: &Row<'_>| {
@@ -364,13 +421,14 @@ fn table(
                 .find(|other| other.beats(row))
                 .map_or(Field::Empty, |other| Field::Text(other.name.clone())),
         );
-        let (gain, base) = baseline.and_then(|name| row.gain(name, &shown, rows)).unzip();
+        let base = baseline.and_then(|name| row.base(name, &shown, rows));
+        let gain = row.gain(&Metric::Throughput, base);
         let link = Metric::Quantity(LINK_USE_SHARE.to_owned()).estimate(&row.trials);
         let text =
             |text: Option<&str>| text.map_or(Field::Empty, |text| Field::Text(text.to_owned()));
         fields.extend([
             gain.map_or(Field::Empty, Field::Number),
-            text(base),
+            text(gain.and(base).map(|base| base.name.as_str())),
             number(link.map(|share| (100.0 * share.value()).round())),
             text(limit.and_then(limit_words)),
             text(Some(if row.trials[0].provenance.simulated { "simulated" } else { "measured" })),
@@ -379,6 +437,7 @@ fn table(
         fields.extend(row.latencies(APART).map(number));
         fields.extend(sites::fields(&row.trials).into_iter().filter(|_| has_sites));
         fields.extend(row.latencies(RARER).into_iter().chain(row.reported()).map(number));
+        fields.extend(row.peaks(base));
         fields
     };
     let mut table = Table {
@@ -388,6 +447,14 @@ fn table(
     move_behind(&mut table, "least_get_ms", "get_p50_ms");
     move_behind(&mut table, "least_put_ms", "put_p50_ms");
     table
+}
+
+fn number(number: Option<f64>) -> Field {
+    match number {
+        Some(whole) if whole.fract() == 0.0 => Field::Named(whole.into(), whole.to_string()),
+        Some(number) if number.is_finite() => Field::Number(number),
+        Some(_) | None => Field::Empty,
+    }
 }
 
 /// Moves the column `name`, if there is one, behind an `earlier` one.
@@ -404,7 +471,7 @@ const fn disk_note(is_steady: bool) -> &'static str {
         "In a steady state and for other stores, disk is the allocated space per user \
          byte at the end."
     } else {
-        "Disk is the log's records per user byte after the load; overwrites need room beyond it."
+        "Disk is the log's records that stay after the load, per user byte; overwrites need more room."
     }
 }
 
@@ -415,7 +482,10 @@ fn notes(
 ) -> Vec<(&'static str, String)> {
     let plain = [
         ("absent_nodes", "A cluster goes on serving while that many nodes are absent."),
-        ("lost_disks", "Its data outlasts that many lost disks, if need be by 'distkv salvage'."),
+        (
+            "lost_disks",
+            "Its data outlasts that many lost disks, if need be by 'distkv salvage' and without the last puts.",
+        ),
         ("disk_per_user_byte", disk),
         ("throughput_within_percent", "'within' is the reach of the 95 % interval of op/s."),
         (
@@ -452,6 +522,7 @@ mod tests {
             Row {
                 parameters: Default::default(),
                 trials: Vec::new(),
+                peak: None,
                 name: String::new(),
                 conditions: vec![loss.into()],
                 numbers,

@@ -75,8 +75,9 @@ fn points(facet: &Facet) -> impl Iterator<Item = (&str, &Point)> {
 
 /// What limited each system in a panel of throughputs.
 fn limits(facet: &Facet) -> Option<String> {
+    let is_rate = [Metric::Throughput, crate::peak::metric()].contains(&facet.data.metric);
     let mut by_limit: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (name, point) in points(facet).filter(|_| facet.data.metric == Metric::Throughput) {
+    for (name, point) in points(facet).filter(|_| is_rate) {
         if let Some(limit) = point.notes.iter().find_map(|note| limit_words(note)) {
             by_limit.entry(limit).or_default().push(name);
         }

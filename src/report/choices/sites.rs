@@ -46,9 +46,12 @@ pub(super) fn fields(trials: &[&TrialResult]) -> [Field; COLUMNS.len()] {
 
 /// The most nodes that are away when a site is lost; None without sites.
 fn lost_with_a_site(trial: &Parameters) -> Option<usize> {
-    // The seed chooses the failed nodes, so they may be at other sites than the lost one.
-    let absent = if trial.failed_nodes_return { 0 } else { trial.failed_nodes };
-    Some(trial.site_layout()?.most_at_one_site(trial.nodes) + usize::from(absent))
+    let (layout, absent) = (trial.site_layout()?, trial.absent_nodes());
+    let away = |site: &str| {
+        let is_away = |node: &u8| absent.contains(node) || layout.site_of(*node) == site;
+        (0..trial.nodes).filter(is_away).count()
+    };
+    (0..trial.nodes).map(|node| away(layout.site_of(node))).max()
 }
 
 /// True if the cluster goes on without any one site; None without sites, and for another store.
@@ -78,6 +81,9 @@ pub(super) fn notes(points: &[Parameters]) -> Vec<(&'static str, String)> {
         first.round_trips.is_empty().then(|| format!("The round trips are those of {CREDIT}."));
     let notes = [
         places.map(|text| crate::caption::capitalised(&text) + "."),
+        placed.iter().any(|one| !one.absent_nodes().is_empty()).then(|| {
+            "The failed nodes are at the sites that follow the leader's in that list.".to_owned()
+        }),
         credit,
         Some(
             "'least' is the lowest latency in ms that the round trips allow. 'across' is the \

@@ -110,7 +110,9 @@ impl<'g, 'a> Comparison<'g, 'a> {
 
     /// Marks the ratios whose baseline is beyond its bound.
     pub fn mark(&self, spec: &FigureSpec, grid: &Grid<'_>, points: &mut Points) {
-        let is_beyond = |result: &&TrialResult| remarks(result).contains(&BEYOND_BOUND);
+        let is_beyond = |result: &&TrialResult| {
+            remarks(&crate::peak::during(&spec.y, result)).contains(&BEYOND_BOUND)
+        };
         for [own, _] in self.pairs.iter().filter(|[_, base]| base.trials.values().any(is_beyond)) {
             let at = grid.x_text(spec, own.x_index);
             let series =

@@ -8,6 +8,7 @@ use distkv_core::types::Code;
 use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::hosts::facts::machines;
+use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::TURNS_COUNT;
 use distkv_experiment::remarks::notes;
 use distkv_experiment::result::TrialResult;
@@ -228,8 +229,8 @@ impl<'a> Grid<'a> {
         cells.flat_map(BTreeMap::values).copied()
     }
 
-    /// How the numbers were produced.
-    pub fn origin(&self) -> Origin {
+    /// How the numbers of `metric` were produced.
+    pub fn origin(&self, metric: &Metric) -> Origin {
         let cells = || self.groups.iter().flat_map(|group| group.cells.values());
         let mut origin = Origin {
             trials_min: cells().map(BTreeMap::len).min().unwrap_or(0),
@@ -240,6 +241,7 @@ impl<'a> Grid<'a> {
         let sources = self.trials().map(|result| &result.provenance.source);
         origin.builds = sources.collect::<BTreeSet<_>>().len();
         for result in self.trials() {
+            let result = &*crate::peak::during(metric, result);
             let machine = &result.provenance;
             origin.simulated |= machine.simulated;
             if result.trial.parameters().kind == TrialKind::Codec {

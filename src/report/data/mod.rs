@@ -17,7 +17,7 @@ pub use facets::Facet;
 pub(crate) use grid::is_wanted;
 pub use grid::{Mixed, Row, parameter_text};
 pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
-pub(crate) use points::{CALCULATED, HOLLOW, notes_of};
+pub(crate) use points::{CALCULATED, HOLLOW, notes_during, notes_of};
 pub use problems::unmatched;
 pub(crate) use problems::{PlanProblem, plan_problem};
 pub use surface::{Cell, Level, Surface};
@@ -255,7 +255,7 @@ impl FigureData {
                 only.map_or_else(|| compared.name(plain), |group| group.shown.clone())
             }),
             ratios,
-            origin: grid.origin(),
+            origin: grid.origin(&spec.y),
             invalid_count: grid.invalid_count,
             keys: grid.groups.iter().map(|group| group.series_key(&spec.series)).collect(),
             axes,
@@ -344,6 +344,8 @@ fn axes(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<AxisValues> {
         axes.push(axis_of(y_axis, &grid.ys));
     }
     let mut set_up = words::set_up(&Vec::from_iter(grid.trials()));
+    // Each peak has its own number of clients.
+    set_up.retain(|one| one.key != "clients" || spec.y != crate::peak::metric());
     set_up.retain(|one| axes.iter().all(|axis| axis.key != one.key));
     axes.extend(set_up);
     axes

@@ -3,6 +3,7 @@
 use super::grid::{Grid, Group};
 use super::{ERROR_SHARE_BOUND, ERRORS, POOLED};
 use crate::bound::{Bound, bounds};
+use crate::peak;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::{Metric, Statistic, Unit, failed_share};
 use distkv_experiment::remarks::{
@@ -105,7 +106,7 @@ impl Points {
             let systematic_error =
                 cell.values().map(|result| spec.y.slack(result)).fold(0.0, f64::max);
             let y = spec.y.estimate(&trials)?.with_slack(systematic_error);
-            let mut notes = notes_of(&trials);
+            let mut notes = notes_during(&spec.y, &trials);
             if is_tail(&spec.y) && trials.iter().any(|result| result.provenance.simulated) {
                 notes.insert(0, SIMULATED_TAIL);
             }
@@ -122,7 +123,7 @@ impl Points {
         };
         let series = |group: &Group<'_>| {
             let mut points = Vec::from_iter(group.cells.iter().filter_map(point));
-            if spec.y == Metric::Throughput && !spec.adjusted.ratio {
+            if [Metric::Throughput, peak::metric()].contains(&spec.y) && !spec.adjusted.ratio {
                 points.extend((0..grid.xs.len()).filter(|x| is_stopped(grid, group, *x)).map(zero));
                 points.sort_by(|one, other| one.x.total_cmp(&other.x));
             }
@@ -205,6 +206,12 @@ pub(crate) fn notes_of(trials: &[&TrialResult]) -> Vec<&'static str> {
     }
     own.extend(limits.iter().max_by_key(|one| limits.iter().filter(|other| other == one).count()));
     own
+}
+
+/// The notes of a point while `metric` was measured.
+pub(crate) fn notes_during(metric: &Metric, trials: &[&TrialResult]) -> Vec<&'static str> {
+    let all = Vec::from_iter(trials.iter().map(|result| peak::during(metric, result)));
+    notes_of(&Vec::from_iter(all.iter().map(|result| &**result)))
 }
 
 impl StackedBars {

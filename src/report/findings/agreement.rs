@@ -23,12 +23,21 @@ pub(crate) struct StoreGain<'a> {
     pub is_ours: bool,
     pub copies: Option<f64>,
     pub coded: Option<f64>,
+    /// Fewer copies, which are spread over the same nodes.
+    pub spread: Option<f64>,
 }
 
 impl StoreGain<'_> {
     pub fn gain(&self) -> Option<f64> {
         Some(self.coded? / self.copies?)
     }
+}
+
+/// The gain of coding over the spread copies of `one`. Those of a store that has no code are held
+/// against our code in the same panel.
+pub(crate) fn over_spread(one: &StoreGain<'_>, all: &[StoreGain<'_>]) -> Option<f64> {
+    let ours = || all.iter().find(|other| other.is_ours && other.panel == one.panel)?.coded;
+    Some(one.coded.or_else(ours)? / one.spread?)
 }
 
 fn facets(figure: &FigureData) -> &[Facet] {
@@ -62,7 +71,8 @@ pub(crate) fn gains(figure: &FigureData) -> Vec<StoreGain<'_>> {
                     .and_then(|code| code.parse::<Code>().ok())
                     .is_some_and(|one| one.k() == 1)
             });
-        let ([(copies, _)], [(coded, _)]) = (&copies[..], &coded[..]) else { continue };
+        // The axis has the fewest copies first.
+        let ([fewer @ .., (copies, _)], [(coded, _)]) = (&copies[..], &coded[..]) else { continue };
         for line in &points.series {
             let value = |at: &str| Some(line.points.iter().find(|one| one.x_text == at)?.y.value());
             let ours = [("store".to_owned(), DISTKV.into())];
@@ -72,6 +82,7 @@ pub(crate) fn gains(figure: &FigureData) -> Vec<StoreGain<'_>> {
                 is_ours: data.key(&line.name).is_some_and(|key| key.parameters == ours),
                 copies: value(copies),
                 coded: value(coded),
+                spread: fewer.first().and_then(|(fewest, _)| value(fewest)),
             });
         }
     }

@@ -6,6 +6,7 @@ use super::duel::{Duel, Lead, Outcome};
 use crate::baseline::{self, Found};
 use crate::choices::sites::service_survives;
 use crate::data::is_wanted;
+use crate::peak;
 use crate::result::TrialResult;
 use distkv_experiment::{Experiment, Parameters};
 
@@ -40,7 +41,12 @@ pub(crate) fn in_numbers<'a>(duel: &Duel<'a>, others: &'a [Contest<'a>]) -> Opti
     // A sentence could not tell another figure's set-up from this one's. A panel has a name.
     let is_alike = |other: &Contest<'_>| {
         let (own, theirs) = (duel.contest.data, other.data);
-        other.panel.is_some() || own.metric != theirs.metric && own.set_up() == theirs.set_up()
+        let [ours, others] = [own, theirs].map(|data| {
+            let kept =
+                data.common().filter(|axis| axis.key != "clients" || own.metric != peak::metric());
+            Vec::from_iter(kept.map(|axis| &axis.values))
+        });
+        other.panel.is_some() || own.metric != theirs.metric && ours == others
     };
     for other in others.iter().filter(|other| other.is_more_better().is_some() && is_alike(other)) {
         let Some(of) = other.rivals.iter().position(|own| own == rival) else { continue };
@@ -78,7 +84,9 @@ pub(crate) fn in_failures<'a>(
     results: &[TrialResult],
 ) -> Option<Catch<'a>> {
     let name = experiment.baseline.as_deref().filter(|_| duel.over.is_none())?;
-    let spec = experiment.figures.iter().find(|spec| spec.id == duel.contest.data.id)?;
+    let id = &duel.contest.data.id;
+    let spec =
+        experiment.figures.iter().find(|spec| spec.id == *id || peak::twin_id(&spec.id) == *id)?;
     let shown = Vec::from_iter(spec.parameters().map(String::as_str).chain(["policy", "code"]));
     let mut points: Vec<(Parameters, baseline::ParameterValues)> = Vec::new();
     for result in results.iter().filter(|result| result.trial.experiment == experiment.id) {

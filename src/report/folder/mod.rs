@@ -152,7 +152,7 @@ impl<'a> RunFolder<'a> {
             Self { dir, defined, overrides, efforts, results, set_aside, notice, workloads };
         folder.workloads.clone().using(|| {
             folder.note_unreadable_points();
-            folder.keep_former_links();
+            folder.keep_former_defaults();
             folder.remove_stale();
         });
         folder.remove_other_seeds()?;
@@ -315,13 +315,18 @@ impl<'a> RunFolder<'a> {
         }
     }
 
-    /// Reads an experiment with the links that were the default when its trials ran.
-    fn keep_former_links(&mut self) {
+    /// Reads an experiment with the links that were the default when its trials ran, and without peaks
+    /// if its trials are older than these.
+    fn keep_former_defaults(&mut self) {
         for experiment in &mut self.defined.experiments {
             let own = self.results.iter().filter(|result| result.trial.experiment == experiment.id);
+            let has_peaks = own.clone().any(|result| result.trial.parameters().peak);
             let own = BTreeSet::from_iter(own.map(|result| result.trial.point_key()));
             if own.is_empty() {
                 continue;
+            }
+            if !has_peaks {
+                *experiment = experiment.clone().without_peaks();
             }
             let former = experiment.clone().with_former_links();
             let [new, old] = [&*experiment, &former].map(|one| &one.all_points() & &own);
@@ -399,7 +404,12 @@ impl<'a> RunFolder<'a> {
 
 /// The experiments with only the figures that `only` names, directly or by their experiment.
 fn selected(all: &[Experiment], only: &[String]) -> Result<Vec<Experiment>, FolderError> {
-    let only = || only.iter().map(|name| name.trim());
+    // A figure at the peak is drawn with the one whose twin it is.
+    let has_figure = |id: &&str| all.iter().any(|one| one.has_figure(id));
+    let only = || {
+        let names = only.iter().map(|name| name.trim());
+        names.map(|name| name.strip_suffix(crate::peak::ENDING).filter(has_figure).unwrap_or(name))
+    };
     let is_known =
         |name: &&str| all.iter().any(|one| !one.figures.is_empty() && one.is_selected(all, name));
     if let Some(name) = only().find(|name| !is_known(name)) {

@@ -40,12 +40,12 @@ impl Guide for LiveReport<'_> {
         let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
         for (index, spec) in own.figures.iter().enumerate().filter(|_| !is_for_claims) {
             if is_listed || is_named(&spec.id) || spec.adjusted.paper || !has_main && index == 0 {
-                wishes.extend(estimates(own, spec, &rows).into_iter().filter_map(
-                    |(point, estimate)| {
-                        let gain = gain(&estimate, plan.request.wanted_precision())?;
-                        Some(Wish::Narrower { point: Box::new(point.into()), gain })
-                    },
-                ));
+                let twin = crate::peak::twin(spec);
+                let all = twin.iter().chain([spec]).flat_map(|spec| estimates(own, spec, &rows));
+                wishes.extend(all.filter_map(|(point, estimate)| {
+                    let gain = gain(&estimate, plan.request.wanted_precision())?;
+                    Some(Wish::Narrower { point: Box::new(point.into()), gain })
+                }));
             }
         }
         wishes

@@ -3,7 +3,7 @@
 use super::{Said, times};
 use crate::caption::{baseline, label, number_text, what};
 use crate::data::FigureData;
-use crate::findings::agreement::{furthest, gains, nearness};
+use crate::findings::agreement::{furthest, gains, nearness, over_spread};
 use crate::table::{Field, Table};
 
 /// The answer from figures of ratios, or from one of stores and codes; None for other figures.
@@ -58,11 +58,27 @@ fn of_stores(figure: &FigureData, tolerance: f64) -> Option<Said> {
     };
     let rows = all.iter().map(|one| {
         let name = Field::Text(format!("{}, {}", one.store, one.panel));
-        let number = |value: Option<f64>| value.map_or(Field::Empty, Field::Number);
-        vec![name, number(one.copies), number(one.coded), one.gain().map_or(Field::Empty, ratio)]
+        let [copies, coded, spread] = [one.copies, one.coded, one.spread]
+            .map(|rate| rate.map_or(Field::Empty, Field::Number));
+        let [gain, over] =
+            [one.gain(), over_spread(one, &all)].map(|gain| gain.map_or(Field::Empty, ratio));
+        vec![name, copies, coded, gain, spread, over]
     });
-    let table = Table::for_people([&label(&figure.metric), "copies", "coded", "gain"], rows);
-    Some(Said { sentences: vec![sentence], table: Some(table), notes: Vec::new() })
+    let headings =
+        [&label(&figure.metric), "copies", "coded", "gain", "spread copies", "gain over these"];
+    let table = Table::for_people(headings, rows).without_empty_columns();
+    let most = all.iter().filter_map(|one| over_spread(one, &all)).reduce(f64::max);
+    let catch = most.map(|most| {
+        format!(
+            "Over fewer copies that are spread over the same nodes, it gains at most {} times.",
+            times(most)
+        )
+    });
+    Some(Said {
+        sentences: [sentence].into_iter().chain(catch).collect(),
+        table: Some(table),
+        notes: Vec::new(),
+    })
 }
 
 fn ratio(ratio: f64) -> Field {

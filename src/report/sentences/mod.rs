@@ -18,7 +18,8 @@ use crate::findings::catch::{self, Catch};
 use crate::findings::contest::Contest;
 use crate::findings::duel::{Duel, Lead, Outcome};
 use crate::findings::largest_part;
-use crate::remarks::BEYOND_BOUND;
+use crate::peak;
+use crate::remarks::{BEYOND_BOUND, MOST_CLIENTS, PEAK_OF_CORES, PEAK_OF_GENERATOR};
 use crate::result::TrialResult;
 use crate::table::Table;
 use blanks::{filled, place, value, what};
@@ -152,7 +153,9 @@ fn duel_of<'a>(
     contests: &'a [Contest<'a>],
 ) -> Option<Duel<'a>> {
     let id = block.figure.as_ref().unwrap_or(&figures[0].id);
-    let figure = figures.iter().find(|figure| figure.id == *id)?;
+    let named = |id: &str| figures.iter().find(|figure| figure.id == id);
+    let figure = named(&peak::twin_id(id)).or_else(|| named(id))?;
+    let id = &figure.id;
     let panel = block.panel.as_ref().map_or(Some(0), |column| figure.panel_index(column))?;
     let contest = contests.iter().filter(|contest| contest.data.id == *id).nth(panel)?;
     let rival = |name: &Option<String>| match name {
@@ -252,6 +255,17 @@ fn catch_sentence(duel: &Duel<'_>, catch: &Catch<'_>) -> String {
             filled("It does not win at {others_at}.", duel)
         }
         Catch::Loses => filled("At {worst_at} it loses, with {worst} times the {what}.", duel),
+        Catch::LosesIn(other)
+            if duel.contest.data.metric == peak::metric() && other.contest.panel.is_none() =>
+        {
+            let form = match other.contest.places.len() {
+                1 => "Below the peak it loses in {panel}, with {worst} times that of {over}.",
+                _ => {
+                    "Below the peak and at {worst_at} it loses in {panel}, with {worst} times that of {over}."
+                }
+            };
+            filled(form, other)
+        }
         Catch::LosesIn(other) if other.contest.places.len() == 1 => {
             filled("It loses in {panel}, with {worst} times that of {over}.", other)
         }
@@ -311,11 +325,27 @@ fn marked(figure: &FigureData, mut sentences: Vec<String>) -> Vec<String> {
     if !marks.is_empty() {
         sentences[0] = format!("{} ({marks}).", sentences[0].trim_end_matches('.'));
     }
+    sentences.extend(end_of_search(figure));
     if let Some(count) = figure.origin.remarks.get(BEYOND_BOUND) {
         let trials = trials_text(*count);
         sentences.push(format!("Do not rely on it: the throughput is {BEYOND_BOUND} in {trials}."));
     }
     sentences
+}
+
+/// Says if the harness or its machine has ended the search for some peaks, and not the store.
+fn end_of_search(figure: &FigureData) -> Option<String> {
+    let causes = [
+        (PEAK_OF_CORES, "the cores that all nodes share"),
+        (PEAK_OF_GENERATOR, "the load generator"),
+        (MOST_CLIENTS, "the most clients that are tried"),
+    ];
+    let found = causes
+        .iter()
+        .filter_map(|(remark, cause)| Some((figure.origin.remarks.get(remark)?, cause)));
+    let (count, cause) = found.max_by_key(|found| found.0)?;
+    let has_peaks = caption::panels(figure).iter().any(|panel| panel.metric == peak::metric());
+    has_peaks.then(|| format!("In {}, {cause} ended the search for the peak.", trials_text(*count)))
 }
 
 /// `a`, `a and b`, or `a, b and c`.

@@ -67,3 +67,24 @@ fn answers_of_the_published_runs() {
     }
     insta::assert_snapshot!(all);
 }
+
+#[test]
+fn the_peak_answers_and_says_if_the_shared_cores_have_ended_its_search() {
+    let Run { experiment, mut results, .. } = Run::with("peak = true", 1.02, &[("craft", &[1.1])]);
+    for result in &mut results {
+        let is_coded = result.trial.parameters().policy == "craft";
+        let mut peak = result.phases[1].clone();
+        peak.name = "peak".to_owned();
+        peak.throughput_ops_per_s *= if is_coded { 4.0 } else { 2.0 };
+        peak.numbers.insert(crate::quantity::CLIENTS_COUNT.to_owned(), 128.0);
+        peak.numbers
+            .insert(crate::quantity::IDLE_SHARE.to_owned(), if is_coded { 0.0 } else { 0.9 });
+        result.phases.push(peak);
+        result.provenance.shared_machine = true;
+    }
+    let figures = crate::figure::data_of(std::slice::from_ref(&experiment), &results).unwrap();
+    let said = answer(&experiment, None, &Vec::from_iter(&figures), &results);
+    insta::assert_snapshot!(
+        text(&said) + &String::from_iter(figures.iter().map(|one| caption(one) + "\n"))
+    );
+}

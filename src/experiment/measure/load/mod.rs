@@ -5,9 +5,11 @@
 
 mod interleaved;
 mod owed;
+mod peak;
 mod phase;
 mod preconditioning;
 mod search;
+mod surplus;
 #[cfg(test)]
 mod tests;
 
@@ -17,7 +19,7 @@ use super::time_slices::Seat;
 use crate::hosts::Site;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
-use crate::model::result::{Probe, TrialOutcome};
+use crate::model::result::{Leadership, PEAK_PHASE, PhaseResult, Probe, TrialOutcome};
 use crate::model::trial::faults::{Fault, FaultAction};
 use crate::model::trial::store::MeasuredStore;
 use crate::model::trial::workload::workload;
@@ -83,6 +85,12 @@ pub(crate) fn run(
         received_bytes: 0,
     };
     let measured = plain.phases(seat)?;
+    // The peak may insert further records.
+    let records = plain.records;
+    let peak = match measured.last().filter(|_| plain.trial.has_peak()) {
+        Some(run) => Some(plain.peak(run, seat)?),
+        None => None,
+    };
     let at_rest = plain.allocated_at_rest()?;
     if let Some(recorder) = &mut plain.recorder {
         recorder.read_back(plain.tested.target());
@@ -94,12 +102,16 @@ pub(crate) fn run(
     plain.check(&measured[0]);
     let unclean = plain.tested.stop();
     plain.invalid.extend(unclean);
-    let result = |phase| phase_result(phase, &plain.trial, &plain.workload, plain.records);
+    let result = |phase| phase_result(phase, &plain.trial, &plain.workload, records);
     let mut phases: Vec<_> = measured.into_iter().map(result).collect();
     if let Some(run) = phases.last_mut() {
         run.probes = plain.probes;
         let per_byte = at_rest.map(|bytes| bytes as f64 / run.live_user_bytes.max(1) as f64);
         run.numbers.extend(per_byte.map(|ratio| (quantity::ALLOCATED_AT_REST.to_owned(), ratio)));
+    }
+    if let Some(peak) = peak {
+        let peak = phase_result(peak, &plain.trial, &plain.workload, plain.records);
+        phases.push(PhaseResult { name: PEAK_PHASE.to_owned(), timeline: Vec::new(), ..peak });
     }
     let mut outcome = TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() };
     if let Some(recorder) = plain.recorder {
@@ -135,10 +147,13 @@ impl PlainTrial<'_> {
         }
         self.tested.set_loading(true);
         let load = PhaseConfig { offered: None, ..self.config(Duration::ZERO) };
-        phases.push(self.measured(Phase::Load, &load)?);
+        let mut loaded = self.measured(Phase::Load, &load)?;
         self.tested.set_loading(false);
+        self.await_surplus(&mut loaded)?;
+        phases.push(loaded);
+        self.restore_leader()?;
         for _ in 0..self.trial.failed_nodes {
-            self.tested.inject(Fault::KillAnyFollower).map_err(failed)?;
+            self.tested.inject(Fault::Action(FaultAction::KillFollower)).map_err(failed)?;
         }
         if self.trial.failed_nodes_return {
             self.bring_back(&load)?;
@@ -178,22 +193,46 @@ impl PlainTrial<'_> {
                     self.tested.settle(Rest::Level)?;
                 }
             }
-            let round = round_time(trial, warm.as_ref().unwrap_or(&phases[0]));
-            let config = self.config(trial.window(round));
-            let most = interleaved::most_slices(trial, round);
-            let slices = seat.map(|seat| (seat, seat.wait_for_first_slice(most)));
-            phases.push(match slices {
-                Some((seat, count)) if count > 1 => self.run_interleaved(seat, count)?,
-                _ if trial.kind == TrialKind::Capacity => self.capacity(&config)?,
-                _ => self.measured(Phase::Run, &config)?,
-            });
-            // A single time slice is a whole run, after which the other trials still have theirs.
-            seat.inspect(|seat| seat.end_slice());
+            self.restore_leader()?;
+            phases.push(self.timed_run(warm.as_ref().unwrap_or(&phases[0]).throughput(), seat)?);
         }
         if let Some(run) = phases.last_mut() {
             run.numbers.extend(preconditioned);
         }
         Ok(phases)
+    }
+
+    /// Measures for the trial's time, which is stretched if the pace of `ops_per_s` needs that.
+    fn timed_run(
+        &mut self,
+        ops_per_s: f64,
+        seat: Option<&Seat>,
+    ) -> Result<Measurement, TrialError> {
+        let round = round_time(&self.trial, ops_per_s);
+        let config = self.config(self.trial.window(round));
+        let most = interleaved::most_slices(&self.trial, round);
+        let slices = seat.map(|seat| (seat, seat.wait_for_first_slice(most)));
+        if let Some((seat, count @ 2..)) = slices {
+            return self.run_interleaved(seat, count);
+        }
+        let run = match self.trial.kind == TrialKind::Capacity {
+            true => self.capacity(&config)?,
+            false => self.measured(Phase::Run, &config)?,
+        };
+        // A single time slice is a whole run, after which the other trials still have theirs.
+        seat.inspect(|seat| seat.end_slice());
+        Ok(run)
+    }
+
+    /// Gives the leadership back to the trial's leader, where it matters which node leads.
+    fn restore_leader(&mut self) -> Result<(), TrialError> {
+        let matters = !self.trial.sites.is_empty() || self.trial.failed_nodes > 0;
+        let (wanted, used) =
+            (self.trial.leader(), if matters { self.tested.used()? } else { Vec::new() });
+        match Leadership::among(&used) {
+            Some(leader) if leader.node != u32::from(wanted) => self.tested.let_lead(wanted),
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// Waits for `rest_ms`, and returns the disk space of all nodes then; None without a rest.
@@ -254,9 +293,9 @@ fn operations_within(trial: &Parameters, ops_per_s: f64) -> u64 {
     nearest_count(ops_per_s * Duration::from_millis(trial.duration_ms).as_secs_f64())
 }
 
-/// The time for one operation of every client at the pace of `paced`, but no less than the links need.
-fn round_time(trial: &Parameters, paced: &Measurement) -> Duration {
+/// The time for one operation of every client at `ops_per_s`, but no less than the links need.
+fn round_time(trial: &Parameters, ops_per_s: f64) -> Duration {
     let (clients, puts) = (f64::from(trial.clients.max(1)), trial.put_share());
-    let seconds = (1.0 / paced.throughput()).max(trial.least_seconds(puts, 1.0 - puts)) * clients;
+    let seconds = (1.0 / ops_per_s).max(trial.least_seconds(puts, 1.0 - puts)) * clients;
     Duration::try_from_secs_f64(seconds).unwrap_or_default()
 }

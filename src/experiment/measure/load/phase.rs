@@ -62,8 +62,23 @@ impl PlainTrial<'_> {
         to.processes = NodeResources::between(before, self.tested.used()?);
         to.leader_at_start = Leadership::among(before);
         self.count_elections(to);
+        self.check_leader_site(to);
         self.note_owed(to);
         Ok(())
+    }
+
+    /// Makes the trial invalid if a node at another site than `leader_site` has led in a run.
+    fn check_leader_site(&mut self, run: &Measurement) {
+        let is_fixed = run.phase == Phase::Run && self.trial.faults.is_empty();
+        let Some(layout) = self.trial.site_layout().filter(|_| is_fixed) else { return };
+        for leader in [run.leader_at_start, Leadership::among(&run.processes)].into_iter().flatten()
+        {
+            let site = layout.site_of(u8::try_from(leader.node).unwrap_or(0));
+            if site != layout.leader {
+                self.invalid.push(format!("the leader was in {site}, not in {}", layout.leader));
+                return;
+            }
+        }
     }
 
     /// Counts the elections of a phase that no fault was to cause.

@@ -18,7 +18,8 @@ impl PlainTrial<'_> {
         for clients in self.trial.clients_tried() {
             trial.clients = clients;
             let seed = !trial.seed;
-            let span = trial.window(round_time(&trial, before.as_ref().unwrap_or(load)));
+            let span =
+                trial.window(round_time(&trial, before.as_ref().unwrap_or(load).throughput()));
             let config = PhaseConfig { clients: clients as usize, seed, ..self.config(span) };
             let run = self.phase(Phase::Run, &config, false)?;
             // A run with a number at which the generator is late would be invalid.

@@ -86,6 +86,8 @@ struct FakeStore {
     told: Vec<(String, usize)>,
     /// What each operation adds to the machine's times.
     ticks: MachineTimes,
+    /// False if faults find no leader.
+    has_leader: bool,
 }
 
 impl FakeStore {
@@ -104,7 +106,16 @@ impl FakeStore {
             submitted_count: 0,
         };
         let (told, ticks) = (Vec::new(), MachineTimes::default());
-        Self { target, is_broken, leaders, asked_count: 0, apart: None, told, ticks }
+        Self {
+            target,
+            is_broken,
+            leaders,
+            asked_count: 0,
+            apart: None,
+            told,
+            ticks,
+            has_leader: true,
+        }
     }
 }
 
@@ -156,12 +167,13 @@ impl TestedStore for FakeStore {
         };
         self.told.push((format!("{action:?}"), self.target.submitted_count));
         match action {
-            FaultAction::KillFollower => Err("no node leads".to_owned()),
+            FaultAction::KillFollower if !self.has_leader => Err("no node leads".to_owned()),
             FaultAction::Heal => {
                 self.target.refused = (1, 30);
                 Ok("heal".to_owned())
             }
             FaultAction::KillLeader
+            | FaultAction::KillFollower
             | FaultAction::KillDataHolder
             | FaultAction::KillBalancer
             | FaultAction::Size(_)
@@ -278,6 +290,37 @@ fn a_run_has_as_many_clients_as_its_store_can_use() {
 }
 
 #[test]
+fn the_peak_is_measured_anew_where_the_throughput_stops_growing_and_leaves_the_run_as_it_is() {
+    for (at_once, clients) in [(2, 2), (128, 128), (100_000, 2048)] {
+        let measured = |peak| {
+            let mut tested = FakeStore::new([false, false], &[(0, 1)]);
+            tested.target.at_once = at_once;
+            let trial = Parameters { peak, ..trial(&[]) };
+            let mut result = sample("X", 0, trial.clone().into(), 900);
+            result.phases = outcome(&mut tested, &trial).phases;
+            result
+        };
+        let [plain, result] = [false, true].map(measured);
+        assert_eq!(plain.phases[1].latency, result.phases[1].latency);
+        assert!(plain.at_peak().is_none());
+        let peak = result.at_peak().unwrap();
+        assert_eq!(peak.trial.parameters().clients, clients);
+        let expected = 1000.0 * f64::from(clients);
+        assert!((peak.phases[0].throughput_ops_per_s / expected - 1.0).abs() < 0.11, "{peak:?}");
+        assert_eq!(remarks::remarks(&peak).contains(&remarks::MOST_CLIENTS), clients == 2048);
+    }
+}
+
+#[test]
+fn a_run_whose_leader_is_at_another_site_is_invalid() {
+    let sites = "east-us,japan-east,west-europe".to_owned();
+    let mut trial = Parameters { sites, nodes: 3, code: "2+1".to_owned(), ..trial(&[]) };
+    trial.normalise();
+    let invalid = |leader| outcome(&mut FakeStore::new([false; 2], &[(leader, 1)]), &trial).invalid;
+    assert!(invalid(0).is_empty() && invalid(1).len() == 1, "{:?}", invalid(1));
+}
+
+#[test]
 fn no_more_clients_are_chosen_than_the_generator_can_serve() {
     let mut tested = FakeStore::new([false, false], &[(0, 1)]);
     (tested.target.seen_at_once, tested.target.answers_after) = (8, Duration::from_millis(10));
@@ -289,7 +332,8 @@ fn no_more_clients_are_chosen_than_the_generator_can_serve() {
 #[test]
 fn a_fault_that_cannot_be_carried_out_is_an_event_and_the_run_goes_on() {
     let trial = trial(&["kill follower", "loss 1"]);
-    let found = outcome(&mut FakeStore::new([false, false], &[(0, 1)]), &trial);
+    let mut tested = FakeStore { has_leader: false, ..FakeStore::new([false, false], &[(0, 1)]) };
+    let found = outcome(&mut tested, &trial);
     let run = &found.phases[1];
     assert!(found.invalid.is_empty() && run.operations > 0, "{:?}", found.invalid);
     let events: Vec<&str> = run.events.iter().map(|event| event.name.as_str()).collect();
@@ -317,7 +361,7 @@ fn nodes_that_return_have_missed_every_record_and_are_whole_before_the_run() {
     let found = outcome(&mut tested, &trial);
     assert!(found.invalid.is_empty() && found.phases.len() == 2, "{:?}", found.invalid);
     let told = tested.told.iter().map(|(what, count)| (what.as_str(), *count));
-    let kill = ("KillAnyFollower", 4);
+    let kill = ("KillFollower", 4);
     let expected = [("Level", 4), kill, kill, ("Restart", 8), ("Whole", 8)];
     assert_eq!(told.take(5).collect::<Vec<_>>(), expected);
 }
@@ -455,7 +499,7 @@ fn time_slices_add_up_to_the_whole_run_and_are_long_against_the_slowest_store() 
     let trial = Parameters { warmup_ms: 200, duration_ms: 2000, ..trial(&[]) };
     // A time slice has a quarter of a second, or 50 rounds of the slower store.
     for (slower_ms, slices) in [(2, Some(8.0)), (12, Some(3.0)), (30, None)] {
-        let runs = crate::measure::time_slices::side_by_side(2, 1, |index, seat| {
+        let runs = crate::measure::time_slices::side_by_side(2, 1, 1, |index, seat| {
             let mut tested = FakeStore::new([false, false], &[(0, 1)]);
             tested.target.answers_after = Duration::from_millis([1, slower_ms][index]);
             run(&mut tested, &trial, Some(&seat), &CancelFlag::default()).unwrap().phases.remove(1)

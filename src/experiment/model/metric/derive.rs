@@ -1,7 +1,7 @@
 //! Computes the values of metrics from a result.
 
 use crate::model::quantity::{self, GET};
-use crate::model::result::LIBRARY_PHASE;
+use crate::model::result::{LIBRARY_PHASE, PEAK_PHASE};
 use crate::model::result::{NodeResources, PhaseResult, StoredLatency, TimelinePoint, TrialResult};
 use crate::model::stats::median;
 use crate::model::trial::TrialKind;
@@ -46,6 +46,14 @@ pub(super) fn at_rest(
 ) -> Option<f64> {
     let phase = result.phase(phase)?;
     ratio(phase.counted_bytes(bytes)?, phase.live_user_bytes)
+}
+
+pub(super) fn passing_peak(result: &TrialResult) -> Option<f64> {
+    let load = result.phase(Phase::Load)?;
+    match load.numbers.get(quantity::PASSING_RECORD_BYTES) {
+        Some(bytes) => Some(bytes / load.live_user_bytes as f64),
+        None => at_rest(result, Phase::Load, |node| node.record_bytes),
+    }
 }
 
 /// As [`wire`], but None if no leader is known, or if the leadership changed, because the last
@@ -172,7 +180,8 @@ pub(super) fn quantity(result: &TrialResult, name: &str) -> Option<f64> {
         phase.numbers.get(name).copied().or_else(samples)
     };
     let recorded = result.phase(Phase::Run).and_then(in_phase);
-    recorded.or_else(|| result.phases.iter().find_map(in_phase)).or_else(|| counted(result, name))
+    let mut others = result.phases.iter().filter(|phase| phase.name != PEAK_PHASE);
+    recorded.or_else(|| others.find_map(in_phase)).or_else(|| counted(result, name))
 }
 
 /// `NAME_per_op`: the count `NAME` of all processes that store data, per operation of the run.

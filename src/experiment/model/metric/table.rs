@@ -6,7 +6,7 @@
 
 use super::{Metric, Unit, derive};
 use crate::model::bottleneck;
-use crate::model::result::TrialResult;
+use crate::model::result::{PEAK_PHASE, TrialResult};
 use crate::model::trial::faults::FaultAction;
 use crate::model::trial::{Parameters, TrialKind};
 use distkv_bench::Phase;
@@ -67,7 +67,7 @@ metrics! {
         .words("payload stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Run, |node| node.payload_bytes))
         .column(0, "payload_after_run_per_user_byte", 1.0).whole();
-    /// Records with headers over live user bytes, after load.
+    /// Records with headers over live user bytes, after load and without surplus shards.
     "records_after_load", number(has_load).variant(&Metric::RecordsAfterLoad)
         .words("records stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Load, |node| node.record_bytes))
@@ -260,6 +260,24 @@ metrics! {
         .unit(Unit::GigabytesPerSecond)
         .derived(|result| derive::of_library(result, names::LIBRARY_DECODE_SPEED))
         .column(23, "library_decode_bytes_per_s", 1e-9);
+    /// Successful operations per second at the peak, which a trial with `peak` measures after its run.
+    "peak_ops_per_s" as PEAK_OPS_PER_S, number(Parameters::has_peak).words("peak throughput")
+        .derived(|result| Some(result.phase(PEAK_PHASE)?.throughput_ops_per_s))
+        .column(33, "peak_ops_per_s", 1.0);
+    /// Number: clients at the peak.
+    "peak_clients_count" as PEAK_CLIENTS_COUNT, number(Parameters::has_peak)
+        .derived(|result| result.phase(PEAK_PHASE)?.numbers.get(names::CLIENTS_COUNT).copied())
+        .column(34, "peak_clients_count", 1.0);
+    /// Number: 1 if the search for the peak ended at the most clients that it may try.
+    "search_cut_count" as SEARCH_CUT_COUNT, number(Parameters::has_peak);
+    /// Derived: records over live user bytes right after the load, before surplus shards are dropped.
+    "records_passing_peak" as RECORDS_PASSING_PEAK, number(has_load)
+        .words("records stored per user byte for a while").unit(Unit::PerByte)
+        .derived(derive::passing_peak).column(35, "records_passing_peak_per_user_byte", 1.0);
+    /// Number: the bytes of these records, if the trial has waited for a surplus to be dropped.
+    "passing_record_bytes" as PASSING_RECORD_BYTES, number(has_load);
+    /// Number: values that still had surplus shards when that wait ended.
+    "surplus_left_count" as SURPLUS_LEFT_COUNT, number(has_load);
 }
 
 /// A row of the table. Each field is described at the function that sets it.

@@ -71,6 +71,10 @@ pub(super) const TIMED: Scope =
     scope("the kind `codec`, and loads without `overwrite_rounds` or a trace", |trial| {
         !has_store(trial) || is_timed(trial)
     });
+pub(super) const PEAKS: Scope = scope(
+    "timed closed loops of DistKV, etcd and Redis without `faults` or `clients_max`",
+    Parameters::can_have_peak,
+);
 pub(super) const KEYS: Scope = scope("loads on DistKV, etcd and Redis", has_keys);
 pub(super) const READ_MODES: Scope =
     scope("loads on DistKV and etcd", |trial| has_keys(trial) && !is_redis(trial));

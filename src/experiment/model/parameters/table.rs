@@ -77,6 +77,9 @@ parameters! {
     /// If above `clients`, the trial searches for the number of clients between the two: the
     /// smallest one that reaches nine tenths of the highest throughput.
     clients_max: u32 = 0, of(scope::LOAD).most(CLIENTS_MAX);
+    /// If true, the trial adds clients after its run until the throughput stops growing, and measures
+    /// `peak_ops_per_s` there. All other numbers are those of the run with `clients`.
+    peak: bool = false, of(scope::PEAKS).unsaid().column_group(32);
     /// Share of reads, 0 to 1; the rest are puts of whole records.
     read_share: f64 = 0.0, of(scope::MIXED).least(0).most(1).axis("share of reads (0 to 1)");
     /// Consistency of reads: `linearizable`, `lease` or `eventual`.
@@ -123,7 +126,7 @@ parameters! {
     /// Leaders killed in a trial of kind `failover`, or followers in one of kind `rejoin` or
     /// `replace`.
     kills: u32 = 3, of(scope::KILLS).most(10_000);
-    /// Followers killed between load and run. The seed chooses them, and the leader.
+    /// Followers killed between load and run: in every repeat those whose ids follow the leader's.
     failed_nodes: u8 = 0,
         of(scope::LOADED_NODES).text("{} failed").caption("{value} of the nodes failed");
     /// If true, every record is overwritten without the failed nodes, and these start again and get

@@ -57,12 +57,6 @@ impl SiteLayout {
         })
     }
 
-    /// The most of so many `nodes` that one site has.
-    pub fn most_at_one_site(&self, nodes: u8) -> usize {
-        let count = |site: &String| (0..nodes).filter(|node| self.site_of(*node) == site).count();
-        self.sites.iter().map(count).max().unwrap_or(0)
-    }
-
     /// The round trip between two of its sites.
     pub(crate) fn round_trip_ms(&self, one: &str, other: &str) -> f64 {
         self.round_trips.between(one, other).unwrap_or(0.0)

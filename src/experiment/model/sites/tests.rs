@@ -49,7 +49,7 @@ fn nodes_take_the_sites_in_turn_and_only_known_ones() {
     assert_eq!(built_in.pairs().count(), 21);
     let layout = SiteLayout::new("East US, west-europe", ("west-europe", ""), &built_in).unwrap();
     assert_eq!([2, 3].map(|node| layout.site_of(node)), ["east-us", "west-europe"]);
-    assert_eq!((layout.first_leader(5), layout.most_at_one_site(5)), (Ok(1), 3));
+    assert_eq!(layout.first_leader(5), Ok(1));
     assert_eq!(layout.round_trips.to_string(), "east-us/west-europe=85");
     assert!(layout.first_leader(1).unwrap_err().contains("west-europe"));
     let error = SiteLayout::new("east-us,west-euro", ("", ""), &built_in).unwrap_err();

@@ -8,7 +8,7 @@ use distkv_bench::{LengthDistribution, nearest_count};
 use distkv_core::config::{NamedPolicy, Policy, Quorums};
 use distkv_core::netem::LinkModel;
 use distkv_core::transport::TransportConfig;
-use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
+use distkv_core::types::{Code, ReadFrom, ReadMode, WriteTo};
 
 /// How a leader spreads a value if it sends the least that its policy allows.
 struct Spread {
@@ -61,6 +61,15 @@ impl Parameters {
         let puts = self.put_share();
         let seconds = self.link_seconds(puts, 1.0 - puts);
         (seconds > 0.0).then(|| 1.0 / seconds)
+    }
+
+    /// The most puts per second that the links allow a store which spreads each value over some of its
+    /// nodes, with `code`, and takes puts at all of them; None without a rate.
+    #[doc(hidden)]
+    pub fn spread_puts_per_s(&self, code: Code) -> Option<f64> {
+        // Each put comes in once, and its other holders get a share each.
+        let received = 1.0 + f64::from(code.n() - 1) / f64::from(code.k());
+        (self.rate_mbit > 0.0).then(|| f64::from(self.nodes) / received / self.value_seconds())
     }
 
     /// The lowest mean latency of a put, or else of a get; None if the links add none.
@@ -127,13 +136,45 @@ impl Parameters {
         1e3 * self.round_trip_seconds(f64::from(u8::from(is_put)))
     }
 
-    /// The mean time that delays add to an operation if all nodes share the gets alike. A follower
-    /// must ask the leader before it answers a linearizable one.
+    /// The mean time that delays add to an operation if all nodes that may take it have equal parts.
     pub(crate) fn usual_round_trip_seconds(&self, puts: f64) -> f64 {
-        let asks = self.read_mode == ReadMode::Linearizable && !self.reads_at_leader();
-        let at_followers =
-            if asks { (1.0 - puts) * (1.0 - 1.0 / f64::from(self.nodes)) } else { 0.0 };
-        self.round_trip_seconds(puts) + at_followers * 2e-3 * self.delay_ms
+        let [put, get] = [1.0, 0.0].map(|puts| self.round_trip_seconds(puts));
+        puts * put.max(self.entered_put_seconds())
+            + (1.0 - puts) * (get + self.further_get_seconds())
+    }
+
+    /// The mean time of a put at any node; 0 without these. Its shards travel from its entry node to
+    /// the holders, whose reports go to the leader. That has the put accepted, and answers the client.
+    fn entered_put_seconds(&self) -> f64 {
+        let known = self.distances().zip(self.spread()).filter(|_| self.has_entry_nodes());
+        let Some((all, spread)) = known else { return 0.0 };
+        let awaited = usize::try_from(nearest_count(spread.fewest_awaited)).unwrap_or(0);
+        let leader = self.leader();
+        let through = |entry: u8| {
+            let reported =
+                |holder| (all.between(entry, holder) + all.between(holder, leader)) / 2.0;
+            let mut reports = Vec::from_iter((0..self.nodes).map(reported));
+            reports.sort_by(f64::total_cmp);
+            let reported =
+                if entry == leader { 0.0 } else { *reports.get(awaited).unwrap_or(&0.0) };
+            let of_client = f64::midpoint(all.to_clients(entry), all.to_clients(leader));
+            of_client + reported + all.to_nearest(leader, awaited)
+        };
+        1e-3 * (0..self.nodes).map(through).sum::<f64>() / f64::from(self.nodes)
+    }
+
+    /// What a get usually waits for beyond the least. A follower must ask the leader before it answers
+    /// a linearizable one. Shards are gathered during that wait, and so delay only the other modes.
+    fn further_get_seconds(&self) -> f64 {
+        if self.read_mode == ReadMode::Linearizable {
+            let at_followers =
+                if self.reads_at_leader() { 0.0 } else { 1.0 - 1.0 / f64::from(self.nodes) };
+            return at_followers * 2e-3 * self.delay_ms;
+        }
+        let givers = self.parsed_code().map_or(0, |code| usize::from(code.k()) - 1);
+        let far_ms = self.distances().map_or(0.0, |all| all.to_nearest(self.leader(), givers));
+        let gathered = if self.fetched_share() > 0.0 { self.gathered_share() } else { 0.0 };
+        gathered * 1e-3 * (2.0 * self.delay_ms + far_ms)
     }
 
     /// The most bytes a second of values that the windows between the generators and the nodes carry
@@ -211,19 +252,37 @@ impl Parameters {
         self.policy.parse().is_ok_and(NamedPolicy::is_relayed)
     }
 
+    /// True if the policy chooses the number of shards by what it measures.
+    pub(crate) fn adapts_shards(&self) -> bool {
+        self.policy.parse().is_ok_and(|policy: NamedPolicy| policy.family().is_adaptive())
+    }
+
     /// The time of one value on a link; 0 without a limit.
     fn value_seconds(&self) -> f64 {
         if self.rate_mbit > 0.0 { self.value_bytes as f64 / (self.rate_mbit * 125e3) } else { 0.0 }
     }
 
-    /// The part of a value that a read is sure to fetch from other nodes. Adaptive policies and
-    /// failures may leave a node with more than one shard.
+    /// The part of a value that a read fetches from other nodes, on average and at least. Adaptive
+    /// policies and failures may leave a node with more than one shard.
     fn fetched_share(&self) -> f64 {
-        let is_adaptive =
-            self.policy.parse().is_ok_and(|policy: NamedPolicy| policy.family().is_adaptive());
-        let may_hold =
-            self.cache_bytes > 0 || self.leader_copy || self.failed_nodes > 0 || is_adaptive;
-        self.spread().filter(|_| !may_hold).map_or(0.0, |spread| 1.0 - spread.share)
+        let may_hold = self.leader_copy || self.failed_nodes > 0 || self.adapts_shards();
+        let missing = self.spread().filter(|_| !may_hold).map_or(0.0, |spread| 1.0 - spread.share);
+        missing * self.gathered_share()
+    }
+
+    /// The least share of the reads that find their value neither in a node's cache nor on its way there.
+    /// With popular keys, a small cache may serve nearly all.
+    fn gathered_share(&self) -> f64 {
+        if self.cache_bytes == 0 {
+            return 1.0;
+        }
+        if self.distribution != "uniform" || !self.has_one_length() {
+            return 0.0;
+        }
+        let readers = if self.reads_at_leader() { 1.0 } else { f64::from(self.nodes) };
+        let cached = self.cache_bytes as f64 / self.value_bytes as f64;
+        let under_way = self.sessions() as f64 / readers;
+        (1.0 - (cached + under_way) / self.records.max(1) as f64).max(0.0)
     }
 
     /// None for another store, and for a cluster that cannot serve.

@@ -40,14 +40,27 @@ impl Parameters {
                 let rounds = f64::from(self.overwrite_rounds);
                 all.saturating_sub(START_TIME).mul_f64(rounds / (rounds + 1.0))
             }
-            (_, TrialKind::Cluster) => self
-                .counted_time()
-                .unwrap_or_else(|| self.window(self.round_time()).max(self.round_time())),
+            (_, TrialKind::Cluster) => {
+                let timed = self.window(self.round_time()).max(self.round_time());
+                self.counted_time().unwrap_or(timed) + self.peak_time()
+            }
             (_, TrialKind::Capacity) => duration * PROBES_EXPECTED * 3 / 2,
             (_, TrialKind::Failover | TrialKind::Rejoin | TrialKind::Replace) => {
                 all.saturating_sub(START_TIME)
             }
         }
+    }
+
+    /// Expected time of the search for the peak and of its measurement. Both are saved if the clients
+    /// of the run keep a link busy.
+    fn peak_time(&self) -> Duration {
+        let (clients, puts) = (f64::from(self.clients), self.put_share());
+        let busy = self.link_seconds(clients * puts, clients * (1.0 - puts));
+        let is_saturated = busy >= SATURATED_SECONDS + 2.0 * self.round_trip_seconds(puts);
+        if !self.has_peak() || is_saturated {
+            return Duration::ZERO;
+        }
+        self.window(self.round_time()) + SEARCH_TIME
     }
 
     /// Expected time to write all records once.
@@ -113,7 +126,8 @@ impl Parameters {
         let duration = Duration::from_millis(self.duration_ms);
         if self.target == TrialTarget::Sim {
             let due = self.offered_ops_per_s * duration.as_secs_f64();
-            return SIMULATED_TIME + SIMULATED_OPERATION.mul_f64(due.max(0.0));
+            let runs = if self.peak_time().is_zero() { 1 } else { SIMULATED_RUNS_WITH_PEAK };
+            return SIMULATED_TIME * runs + SIMULATED_OPERATION.mul_f64(due.max(0.0));
         }
         let writing = |rounds: u32| self.writing_time() * rounds;
         // What is written without the failed nodes is sent to them when they return.
@@ -131,7 +145,8 @@ impl Parameters {
                 let tries = u32::try_from(self.clients_tried().count()).unwrap_or(0);
                 // The warm-up and the run end with a whole round.
                 let round = self.round_time();
-                warm + round + (self.window(round) + round / 2).max(round) + duration / 2 * tries
+                let run = (self.window(round) + round / 2).max(round);
+                warm + round + run + duration / 2 * tries + self.peak_time()
             }
             TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
             TrialKind::Codec => duration * 4,
@@ -164,6 +179,12 @@ const SMALL_PUTS_PER_S: f64 = 6000.0;
 const PROBE_TIME: Duration = Duration::from_millis(300);
 /// Real time that a simulated trial takes. The true time depends on the events in it.
 const SIMULATED_TIME: Duration = Duration::from_secs(1);
+/// Three short probes for a peak.
+const SEARCH_TIME: Duration = Duration::from_millis(900);
+/// A peak has several times the operations of its run.
+const SIMULATED_RUNS_WITH_PEAK: u32 = 4;
+/// Clients keep a link busy if their values occupy it for so much longer than they wait otherwise.
+const SATURATED_SECONDS: f64 = 0.015;
 /// Real time for each operation of a simulated open loop.
 const SIMULATED_OPERATION: Duration = Duration::from_micros(250);
 

@@ -126,8 +126,6 @@ impl FromStr for FaultAction {
 pub(crate) enum Fault {
     Action(FaultAction),
     Policy(NamedPolicy, Code),
-    /// Kills a follower that is drawn by the seed, for `failed_nodes`.
-    KillAnyFollower,
 }
 
 impl FromStr for Fault {

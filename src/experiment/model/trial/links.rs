@@ -33,7 +33,7 @@ impl Parameters {
 
     /// The time that slow links may add until the nodes are level.
     pub(crate) fn settling_time(&self) -> Duration {
-        let values = (self.records as f64 + self.sessions() as f64) * f64::from(self.nodes);
+        let values = (self.records as f64 + self.opened_sessions() as f64) * f64::from(self.nodes);
         self.link_time(2.0 * values * self.value_bytes as f64)
     }
 

@@ -11,6 +11,7 @@ pub mod faults;
 pub(crate) mod front;
 pub(crate) mod kinds;
 mod links;
+mod peak;
 mod sites;
 pub(crate) mod store;
 pub(crate) mod trace;
@@ -45,7 +46,7 @@ impl Parameters {
         self.code.parse()
     }
 
-    /// The highest number of clients, each with a session.
+    /// The highest number of clients in the run, each with a session.
     pub(crate) fn sessions(&self) -> usize {
         self.clients.max(self.clients_max).max(1) as usize
     }
@@ -144,7 +145,9 @@ impl Parameters {
             Ok(code) => code,
             Err(error) => return Some(error.to_string()),
         };
-        if self.kind != TrialKind::Codec && code.n() != self.nodes {
+        // A user's store may spread each value over some of its nodes.
+        let is_spread = self.measures_command() && code.n() < self.nodes;
+        if self.kind != TrialKind::Codec && code.n() != self.nodes && !is_spread {
             return Some(format!("code {} has {} shards, nodes is {}", code, code.n(), self.nodes));
         }
         if let Some(Err(error)) =
@@ -256,7 +259,7 @@ impl Parameters {
     /// a full copy for each node and client, and long ones a hundred round trips.
     pub(crate) fn operation_timeout(&self) -> Duration {
         let clients =
-            if self.has_load() { self.sessions() } else { 1 + self.busy_clients as usize };
+            if self.has_load() { self.opened_sessions() } else { 1 + self.busy_clients as usize };
         let copies = clients as f64 * f64::from(self.nodes);
         self.client_side.operation_timeout()
             + self.link_time(2.0 * copies * self.value_bytes as f64)

@@ -78,7 +78,12 @@ impl Distances<'_> {
 
     /// The time until the nearest `count` other nodes have answered `node`.
     pub fn to_nearest(&self, node: u8, count: usize) -> f64 {
-        let mut all = Vec::from_iter((0..self.trial.nodes).map(|other| self.between(node, other)));
+        // A fault may bring the absent nodes back.
+        let absent =
+            if self.trial.faults.is_empty() { self.trial.absent_nodes() } else { Vec::new() };
+        let running =
+            (0..self.trial.nodes).filter(|other| *other == node || !absent.contains(other));
+        let mut all = Vec::from_iter(running.map(|other| self.between(node, other)));
         all.sort_by(f64::total_cmp);
         all.get(count).copied().unwrap_or(0.0)
     }

@@ -81,7 +81,8 @@ impl Parameters {
         self.node_delays_ms.get(usize::from(node)).copied().unwrap_or(0.0)
     }
 
-    /// The node that leads at first: one of the fastest at `leader_site`, drawn by the seed.
+    /// The node that leads at first: one of the fastest at `leader_site`, drawn by the seed. With
+    /// `failed_nodes` it is the first of these, so that all repeats lose the same nodes.
     pub(crate) fn leader(&self) -> u8 {
         let layout = self.site_layout();
         let slowness = |node: u8| {
@@ -90,8 +91,17 @@ impl Parameters {
             (is_elsewhere, disk_ms, -self.rate_share(usize::from(node)), self.node_delay_ms(node))
         };
         let faster = |best: u8, node: u8| if slowness(node) < slowness(best) { node } else { best };
-        let drawn = Rng::new(self.seed).below(self.nodes.max(1).into());
+        let choices = if self.failed_nodes > 0 { 1 } else { self.nodes.max(1) };
+        let drawn = Rng::new(self.seed).below(choices.into());
         (0..self.nodes).fold(u8::try_from(drawn).unwrap_or(0), faster)
+    }
+
+    /// The nodes that are away in the run: those whose ids follow the leader's.
+    #[doc(hidden)]
+    pub fn absent_nodes(&self) -> Vec<u8> {
+        let count = if self.failed_nodes_return { 0 } else { self.failed_nodes };
+        let ring = (0..self.nodes).cycle().skip(usize::from(self.leader()) + 1);
+        ring.take(count.into()).collect()
     }
 }
 

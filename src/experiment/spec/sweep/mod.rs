@@ -90,6 +90,7 @@ impl Sweep {
                 return Err(refused(format!("--baseline {name}: no comparison with it is left")));
             }
         }
+        ask_for_peaks(&mut asked, &possible);
         let mut seen = BTreeSet::new();
         let of_all = ignored(&asked.id, &possible);
         possible.retain(|(_, point)| seen.insert(point.point_key()));
@@ -266,6 +267,17 @@ impl Sweep {
             return Err(refused("no combination is possible, for the reasons above"));
         }
         Ok(possible)
+    }
+}
+
+/// Lets all trials search for their peaks, unless the user has chosen their load, or some cannot.
+fn ask_for_peaks(asked: &mut Experiment, possible: &[(Values, Parameters)]) {
+    let is_free = |(table, point): &(Values, Parameters)| {
+        let has_clients = table.contains_key("clients") || table.contains_key("peak");
+        !has_clients && point.can_have_peak() && !point.measures_command()
+    };
+    if possible.iter().all(is_free) {
+        asked.fixed.insert("peak".to_owned(), true.into());
     }
 }
 

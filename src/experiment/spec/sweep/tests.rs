@@ -36,6 +36,18 @@ fn each_code_meets_the_copies_that_tolerate_as_much_or_the_given_baseline() {
 }
 
 #[test]
+fn a_sweep_searches_for_the_peaks_unless_its_load_is_given() {
+    let peaks = |set: &[&str]| {
+        let points = planned(&sweep(set)).0.points().unwrap();
+        points.iter().filter(|point| point.has_peak()).count()
+    };
+    assert_eq!([peaks(&[]), peaks(&["clients=4", "peak=true"]), peaks(&["workload=a"])], [2; 3]);
+    for set in ["clients=8", "peak=false", "offered_ops_per_s=0,100", "clients_max=64"] {
+        assert_eq!(peaks(&[set]), 0, "{set}");
+    }
+}
+
+#[test]
 fn a_tolerance_chooses_codes_or_selects_among_them() {
     let tolerating = |set: &[&str]| codes(&Sweep { tolerate: Some(2), ..sweep(set) });
     assert_eq!(tolerating(&[]), "2+3 3+2 4+2 6+2 1+4");

@@ -58,7 +58,18 @@ pub fn built_in(profile: &str) -> (Vec<Experiment>, Vec<TrialResult>) {
 
 fn results_of(experiments: &[Experiment]) -> Vec<TrialResult> {
     let trials = experiments.iter().flat_map(|experiment| experiment.trials(1).unwrap());
-    trials.map(result).collect()
+    trials.map(result).map(with_peak).collect()
+}
+
+fn with_peak(mut result: TrialResult) -> TrialResult {
+    if let Some(run) = result.phase("run").filter(|_| result.trial.parameters().peak) {
+        let mut peak = run.clone();
+        (peak.name, peak.throughput_ops_per_s) =
+            ("peak".to_owned(), 1.2 * run.throughput_ops_per_s);
+        peak.numbers.insert("clients_count".to_owned(), 128.0);
+        result.phases.push(peak);
+    }
+    result
 }
 
 fn simulated(mut result: TrialResult) -> TrialResult {

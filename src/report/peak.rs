@@ -1,0 +1,48 @@
+//! Figures at the peak. Where trials have measured one, a figure of their throughput gets a twin that
+//! shows it, and the twin answers the question.
+
+use crate::figure_spec::{FigureKind, FigureSpec};
+use crate::metric::Metric;
+use crate::quantity::{PEAK_CLIENTS_COUNT, PEAK_OPS_PER_S};
+use crate::result::TrialResult;
+use std::borrow::Cow;
+
+/// It ends the id of a twin.
+pub(crate) const ENDING: &str = "-peak";
+
+pub(crate) fn metric() -> Metric {
+    Metric::Quantity(PEAK_OPS_PER_S.to_owned())
+}
+
+pub(crate) fn twin_id(id: &str) -> String {
+    format!("{id}{ENDING}")
+}
+
+/// The twin of a figure; None unless it compares throughputs at one number of clients.
+pub(crate) fn twin(spec: &FigureSpec) -> Option<FigureSpec> {
+    let compares =
+        matches!(spec.kind, FigureKind::Lines | FigureKind::Bars | FigureKind::Surface { .. });
+    if !compares || spec.y != Metric::Throughput || spec.parameters().any(|key| key == "clients") {
+        return None;
+    }
+    let mut twin = FigureSpec { id: twin_id(&spec.id), y: metric(), ..spec.clone() };
+    twin.title += ", at the peak";
+    if !matches!(spec.kind, FigureKind::Surface { .. }) {
+        twin.adjusted.y.label = spec.adjusted.y.label.as_ref().map(|label| format!("peak {label}"));
+    }
+    Some(twin)
+}
+
+/// The trial as it was while `shown` was measured, which decides its limit and its notes.
+pub(crate) fn during<'a>(shown: &Metric, result: &'a TrialResult) -> Cow<'a, TrialResult> {
+    let at_peak = (*shown == metric()).then(|| result.at_peak()).flatten();
+    at_peak.map_or(Cow::Borrowed(result), Cow::Owned)
+}
+
+/// The clients at the peak in the middle one of `trials`.
+pub(crate) fn clients(trials: &[&TrialResult]) -> Option<f64> {
+    let metric = Metric::Quantity(PEAK_CLIENTS_COUNT.to_owned());
+    let mut all = Vec::from_iter(trials.iter().filter_map(|result| metric.of(result)));
+    all.sort_by(f64::total_cmp);
+    all.get(all.len() / 2).copied()
+}
