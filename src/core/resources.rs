@@ -127,7 +127,8 @@ impl NodeResources {
             ("bytes_written", &mut self.bytes_written),
             ("syncs", &mut self.syncs),
         ];
-        self.counts.iter_mut().map(|(name, count)| (name.as_str(), count)).chain(fields)
+        let named = self.counts.iter_mut().map(|(name, count)| (name.as_str(), count));
+        named.filter(|(name, _)| *name != SURPLUS_VALUES).chain(fields)
     }
 }
 

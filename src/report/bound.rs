@@ -75,7 +75,7 @@ fn lines(
     for (x, trials) in cells {
         let mut here: BTreeMap<Class, (f64, String)> = BTreeMap::new();
         for trial in trials {
-            let config = &trial.trial.parameters();
+            let config = &trial.with_measured_links();
             let Some(value) = value_of(kind, metric, config) else { continue };
             let class = classes.class(kind, config);
             // Policies of one code share the line of the one that can do best.

@@ -86,7 +86,12 @@ pub(crate) fn listed_data(
             let panels = entry.and_then(|entry| entry.panels.get(&spec.id));
             let panelled =
                 panels.and_then(|all| crate::panels::figure(experiment, (spec, all), &rows));
-            if let Some(twin) = crate::peak::twin(spec).filter(|_| panelled.is_none()) {
+            if let Some(twin) = crate::peak::twin(spec)
+                && panelled.is_none()
+                && crate::peak::is_in_all(
+                    rows.iter().filter(|row| row.is_selected(experiment, spec)),
+                )
+            {
                 all.extend(FigureData::of(experiment, &twin, &rows).map_err(mixed)?);
             }
             all.extend(panelled.or(plain));

@@ -34,9 +34,7 @@ pub(crate) fn figure(
         let mut name = panel.name.clone();
         if let Content::Measured(metric) = &panel.content {
             own.y = metric.clone();
-            let has_peak =
-                |row: &&Row<'_>| !row.result.is_valid() || peak::metric().of(row.result).is_some();
-            if *metric == Metric::Throughput && selected.iter().all(has_peak) {
+            if *metric == Metric::Throughput && peak::is_in_all(selected.iter().copied()) {
                 (own.y, name) = (peak::metric(), format!("peak {name}"));
             }
         }

@@ -1,6 +1,7 @@
 //! Figures at the peak. Where trials have measured one, a figure of their throughput gets a twin that
 //! shows it, and the twin answers the question.
 
+use crate::data::Row;
 use crate::figure_spec::{FigureKind, FigureSpec};
 use crate::metric::Metric;
 use crate::quantity::{PEAK_CLIENTS_COUNT, PEAK_OPS_PER_S};
@@ -45,4 +46,9 @@ pub(crate) fn clients(trials: &[&TrialResult]) -> Option<f64> {
     let mut all = Vec::from_iter(trials.iter().filter_map(|result| metric.of(result)));
     all.sort_by(f64::total_cmp);
     all.get(all.len() / 2).copied()
+}
+
+/// True if every valid one of `rows` has a peak. A figure of peaks would leave the others out.
+pub(crate) fn is_in_all<'a>(rows: impl IntoIterator<Item = &'a Row<'a>>) -> bool {
+    rows.into_iter().all(|row| !row.result.is_valid() || metric().of(row.result).is_some())
 }

@@ -147,7 +147,7 @@ pub(super) fn link_share(result: &TrialResult) -> Option<f64> {
 
 /// The parameters of a trial. On hosts and without an emulated rate, it gets the rates that were
 /// measured from each node's host, unless nodes share a host or the run has shown these to be too low.
-fn with_measured_links(result: &TrialResult) -> Parameters {
+pub(super) fn with_measured_links(result: &TrialResult) -> Parameters {
     let mut trial = result.trial.parameters();
     let hosts = result.provenance.hosts.iter().filter(|host| host.has_nodes);
     let fastest =

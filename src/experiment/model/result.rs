@@ -307,6 +307,12 @@ impl TrialResult {
         Some(Self { trial, phases: vec![peak], ..self.clone() })
     }
 
+    /// The parameters by which the trial's bounds are computed, with the measured rates of hosts.
+    #[doc(hidden)]
+    pub fn with_measured_links(&self) -> super::trial::Parameters {
+        super::bottleneck::with_measured_links(self)
+    }
+
     /// This result for `trial`, which has the same parameters and repeat.
     pub fn shared_with(&self, trial: &Trial, id: String) -> Self {
         let shared_with =

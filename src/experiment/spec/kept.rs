@@ -40,6 +40,13 @@ pub fn has_copies(out: &Path) -> bool {
     out.join(FOLDER).exists()
 }
 
+/// The experiments of which the folder `out` has readable copies.
+#[doc(hidden)]
+pub fn experiments(out: &Path) -> Vec<Experiment> {
+    let folders = fs::read_dir(out.join(FOLDER)).into_iter().flatten().flatten();
+    folders.flat_map(|folder| Experiment::all_in(&folder.path()).unwrap_or_default()).collect()
+}
+
 /// Copies all that defines the `trials` of the `experiments` at `given` into the folder `out`.
 pub(crate) fn write(
     out: &Path,

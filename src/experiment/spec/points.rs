@@ -35,6 +35,15 @@ impl Experiment {
         self
     }
 
+    /// True if the file names the parameter `peak`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn asks_for_peaks(&self) -> bool {
+        let of_profiles =
+            self.profile.values().flat_map(|one| one.cases.iter().chain([&one.fixed]));
+        of_profiles.chain(&self.cases).chain([&self.fixed]).any(|table| table.contains_key("peak"))
+    }
+
     /// The experiment as versions without the parameter `peak` had it.
     #[doc(hidden)]
     #[must_use]

@@ -319,7 +319,8 @@ impl Row<'_> {
     /// True if it is nowhere worse than `other` and somewhere better, as far as the table has digits.
     fn beats(&self, other: &Self) -> bool {
         let peaks = [self, other].map(|row| row.peak.map(|rate| rate.value()));
-        let is_apart = peaks[0].map(number_text) != peaks[1].map(number_text);
+        let is_apart =
+            matches!(peaks, [Some(own), Some(others)] if number_text(own) != number_text(others));
         if is_apart && peaks[0] < peaks[1] {
             return false;
         }

@@ -25,7 +25,7 @@ use distkv_core::config::NamedPolicy;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
 use distkv_experiment::spec::recorded::RecordedWorkloads;
-use distkv_experiment::spec::{Experiment, SpecError, seed_of_repeat};
+use distkv_experiment::spec::{Experiment, SpecError, kept, seed_of_repeat};
 use distkv_experiment::trial::DISTKV;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -325,8 +325,16 @@ impl<'a> RunFolder<'a> {
             if own.is_empty() {
                 continue;
             }
-            if !has_peaks {
+            let known = |one: &Experiment| (&one.all_points() & &own).len();
+            if !has_peaks && experiment.asks_for_peaks() {
                 *experiment = experiment.clone().without_peaks();
+                // Such a file also had other durations, which the folder's copy still has.
+                let mut copies = kept::experiments(self.dir).into_iter();
+                if let Some(copy) =
+                    copies.find(|copy| copy.id == experiment.id && known(copy) > known(experiment))
+                {
+                    *experiment = copy;
+                }
             }
             let former = experiment.clone().with_former_links();
             let [new, old] = [&*experiment, &former].map(|one| &one.all_points() & &own);

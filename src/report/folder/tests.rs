@@ -148,3 +148,27 @@ fn options_that_select_some_points_leave_those_of_the_whole_experiment() {
     assert_eq!(stored_after(&["workload=a", "repeats=6"], 3), ["repeats=1", "10"]);
     assert_eq!(stored_after(&["repeats=2"], 3), ["repeats=2", "10"]);
 }
+
+#[test]
+fn trials_from_before_the_peaks_are_read_with_the_copy_of_their_file() {
+    let file = |fixed: &str, duration_ms: u32| {
+        format!(
+            "id = 'X'\nfixed = {{ {fixed} }}\n\
+             cases = [{{ policy = 'craft', duration_ms = {duration_ms} }}, {{ policy = 'replicate' }}]"
+        )
+    };
+    let run = run_of(&[]);
+    let (copies, new) = (run.path().join("definitions/x"), run.path().join("x.toml"));
+    std::fs::create_dir(&copies).unwrap();
+    std::fs::write(copies.join("x.toml"), file("", 1500)).unwrap();
+    std::fs::write(&new, file("peak = true", 750)).unwrap();
+    let mut request = Request::new("paper");
+    (request.out, request.experiments) = (Some(run.path().join("other")), copies);
+    for trial in Plan::new(request, |_| false, &|_| ()).unwrap().trials {
+        sample("X", trial.repeat, trial.config, 900).write(&run.path().join("trials")).unwrap();
+    }
+    let notice = |text: &str| panic!("{text}");
+    let folder = RunFolder::read(run.path(), Some(&new), |_| true, &notice).unwrap();
+    let policies = folder.results.iter().map(|result| result.trial.parameters().policy);
+    assert_eq!(BTreeSet::from_iter(policies).len(), 2);
+}

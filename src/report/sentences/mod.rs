@@ -338,14 +338,17 @@ fn end_of_search(figure: &FigureData) -> Option<String> {
     let causes = [
         (PEAK_OF_CORES, "the cores that all nodes share"),
         (PEAK_OF_GENERATOR, "the load generator"),
-        (MOST_CLIENTS, "the most clients that are tried"),
+        (MOST_CLIENTS, "the limit on clients"),
     ];
-    let found = causes
-        .iter()
-        .filter_map(|(remark, cause)| Some((figure.origin.remarks.get(remark)?, cause)));
-    let (count, cause) = found.max_by_key(|found| found.0)?;
+    let mut found = Vec::new();
+    for (remark, cause) in causes {
+        if let Some(count) = figure.origin.remarks.get(remark) {
+            found.push(format!("by {cause} in {}", trials_text(*count)));
+        }
+    }
     let has_peaks = caption::panels(figure).iter().any(|panel| panel.metric == peak::metric());
-    has_peaks.then(|| format!("In {}, {cause} ended the search for the peak.", trials_text(*count)))
+    (has_peaks && !found.is_empty())
+        .then(|| format!("The search for the peak was ended {}.", listed(&found)))
 }
 
 /// `a`, `a and b`, or `a, b and c`.

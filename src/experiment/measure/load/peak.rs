@@ -67,7 +67,7 @@ impl PlainTrial<'_> {
     /// Returns the best number of clients, and whether more might have been better still.
     fn search(&mut self, mut best: Tried) -> Result<(Tried, bool), TrialError> {
         let most = self.trial.peak_clients_max();
-        let mut growth = f64::INFINITY;
+        let mut is_steep = true;
         loop {
             let rate = best.ops_per_s;
             let reached = self.share_of_bound(rate);
@@ -75,7 +75,7 @@ impl PlainTrial<'_> {
                 return Ok((best, false));
             }
             if best.clients >= most {
-                return Ok((best, reached < NEARING && growth >= STEEP));
+                return Ok((best, reached < NEARING && is_steep));
             }
             // Long rounds make a trial long, so the steps are smaller where they would follow.
             let (is_near, round) = (reached >= NEARING, f64::from(best.clients) / rate);
@@ -84,8 +84,10 @@ impl PlainTrial<'_> {
                 ..1.0 if is_near => 2,
                 _ => 4,
             };
-            let wanted = if step == 2 { GROWTH.sqrt() } else { GROWTH };
             let clients = best.clients.saturating_mul(step).min(most);
+            // The growths below are those of a step by four, and a shorter step gains less.
+            let part = (f64::from(clients) / f64::from(best.clients)).log(4.0).min(1.0);
+            let wanted = GROWTH.powf(part);
             let span = best.round(clients) * 3 / 2;
             let mut ops_per_s = self.probe(clients, span)?;
             // One stall of a shared machine must not end the search. It spoils only a short probe.
@@ -93,11 +95,12 @@ impl PlainTrial<'_> {
             if ops_per_s < least && span < 2 * PROBE && !self.tested.has_virtual_time() {
                 ops_per_s = ops_per_s.max(self.probe(clients, span)?);
             }
-            growth = ops_per_s / rate;
+            let growth = ops_per_s / rate;
+            is_steep = growth >= STEEP.powf(part);
             if growth >= LEAST_GAIN {
                 best = Tried { clients, ops_per_s };
             }
-            if growth < wanted {
+            if growth < wanted.max(LEAST_GAIN) {
                 return Ok((best, false));
             }
         }

@@ -242,7 +242,7 @@ impl Parameters {
         self.trace.is_none() && lengths.is_none_or(|length| length == LengthDistribution::Constant)
     }
 
-    fn reads_at_leader(&self) -> bool {
+    pub(super) fn reads_at_leader(&self) -> bool {
         self.read_mode != ReadMode::Eventual && self.read_from == ReadFrom::Leader
     }
 

@@ -146,7 +146,9 @@ impl Parameters {
                 // The warm-up and the run end with a whole round.
                 let round = self.round_time();
                 let run = (self.window(round) + round / 2).max(round);
-                warm + round + run + duration / 2 * tries + self.peak_time()
+                let leaves_surplus = self.adapts_shards() && self.round_trip_seconds(1.0) > 0.0;
+                let surplus = if leaves_surplus { SURPLUS_TIME } else { Duration::ZERO };
+                warm + surplus + round + run + duration / 2 * tries + self.peak_time()
             }
             TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
             TrialKind::Codec => duration * 4,
@@ -167,6 +169,8 @@ const WINDOWS_EXPECTED: u32 = 7;
 
 /// The time that `busy_clients` add to a kill.
 const BUSY_TIME: Duration = Duration::from_secs(2);
+/// The wait for nodes to drop the shards that they took in place of far ones.
+const SURPLUS_TIME: Duration = Duration::from_secs(6);
 /// Time to start and stop a cluster.
 const START_TIME: Duration = Duration::from_millis(800);
 /// Time from a kill until the node has caught up and the next pause is over.

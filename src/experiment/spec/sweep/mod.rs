@@ -274,7 +274,7 @@ impl Sweep {
 fn ask_for_peaks(asked: &mut Experiment, possible: &[(Values, Parameters)]) {
     let is_free = |(table, point): &(Values, Parameters)| {
         let has_clients = table.contains_key("clients") || table.contains_key("peak");
-        !has_clients && point.can_have_peak() && !point.measures_command()
+        !has_clients && point.can_have_peak()
     };
     if possible.iter().all(is_free) {
         asked.fixed.insert("peak".to_owned(), true.into());
