@@ -71,7 +71,8 @@ simulation() {
 # All that `cargo test` ignores, except what takes hours or writes files. Most of it waits a lot.
 long_tests() {
     cargo test --locked --tests -- --ignored --test-threads=3 \
-        --skip exhaustive::full_ --skip walks::full_ --skip mutants::draws:: --skip fuzz::write_seeds
+        --skip exhaustive::full_ --skip walks::full_ --skip mutants::draws:: --skip fuzz::write_seeds \
+        --skip digests::digests_
 }
 
 # Without -p, so that what `cargo test` has built counts.

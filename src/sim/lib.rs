@@ -18,6 +18,8 @@
 )]
 
 mod checks;
+#[cfg(test)]
+mod digests;
 mod faults;
 mod old_names;
 mod scenario;

@@ -14,6 +14,7 @@ use file::{File, Unsynced, index};
 use std::cell::{RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// A simulated disk; clones are handles to the same one.
 #[derive(Clone, Debug, Default)]
@@ -45,6 +46,7 @@ struct State {
     has_tripped: bool,
     is_unreadable: bool,
     bytes_read: u64,
+    written_digest: u64,
     #[cfg(test)]
     accesses: Vec<Access>,
     #[cfg(test)]
@@ -255,6 +257,13 @@ impl SimDisk {
         self.0.borrow().stats
     }
 
+    /// A digest of all writes since its creation; 0 in a release build.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn written_digest(&self) -> u64 {
+        self.0.borrow().written_digest
+    }
+
     /// Size of the files' contents in memory.
     #[must_use]
     pub fn memory_bytes(&self) -> usize {
@@ -396,6 +405,11 @@ impl Disk for SimDisk {
         state.reserve(name, grown)?;
         state.stats.bytes_written += total as u64;
         state.stats.writes += 1;
+        if cfg!(debug_assertions) {
+            for part in parts {
+                state.written_digest = xxh3_64_with_seed(part, state.written_digest);
+            }
+        }
         let file = state.file(name)?;
         let start = index(offset);
         file.bytes += grown;

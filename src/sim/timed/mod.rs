@@ -11,7 +11,7 @@ mod costs;
 mod machine;
 mod network;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use costs::{Costs, Placement};
 
@@ -435,6 +435,8 @@ impl TimedCluster {
     fn deliver(&mut self) {
         let wake = micros_of(self.config.costs.wake_us);
         while let Some(delivery) = self.netem.poll_deliver(self.now) {
+            #[cfg(test)]
+            crate::digests::note(self.now, &delivery.bytes);
             let Some(rank) = self.by_address.get(&delivery.to) else {
                 let client = &mut self.client;
                 client.machine.handle_datagram(self.now, delivery.from, &delivery.bytes);

@@ -1,7 +1,7 @@
 //! What must follow from the costs alone, without a real machine to compare with.
 
 mod recovery;
-mod rivals;
+pub(crate) mod rivals;
 mod slow;
 
 use super::{Costs, Placement, TimedCluster, TimedConfig};

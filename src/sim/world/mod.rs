@@ -429,6 +429,8 @@ impl World {
         while let Some(delivery) = self.netem.poll_deliver(self.now) {
             self.totals.datagrams += 1;
             self.note(delivery.bytes.len() as u64);
+            #[cfg(test)]
+            crate::digests::note(self.now, &delivery.bytes);
             self.hand(delivery.from, delivery.to, delivery.bytes);
         }
     }

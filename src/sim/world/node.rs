@@ -375,6 +375,8 @@ impl SimNode {
             Ok(()) => {}
             Err(error) => output.death = Some(self.death_of(&StorageError::Log(error))?),
         }
+        #[cfg(test)]
+        crate::digests::note(world, &self.disk.written_digest().to_le_bytes());
         Ok(output)
     }
 

@@ -105,6 +105,32 @@ fn follower(cluster: &TimedCluster, place: u8) -> NodeId {
     NodeId((cluster.leader().unwrap().0 + place) % 5)
 }
 
+/// Every policy on every route, near and far, with puts, reads, and a follower that dies and returns.
+pub(crate) fn runs() -> Vec<crate::digests::Run> {
+    let mut runs: Vec<crate::digests::Run> = Vec::new();
+    for policy in ["replicate", "chain", "rs-paxos", "craft", "flexraft", "crossword", "hybrid"] {
+        for (to, from) in [(WriteTo::Leader, ReadFrom::Leader), (WriteTo::Any, ReadFrom::Any)] {
+            for delay_ms in [0.0, 20.0] {
+                let run = move || {
+                    let mut loaded = Loaded::of(policy, (3, 5), 50.0, 16, |_| {});
+                    loaded.cluster.set_network(LinkConfig { delay_ms, ..Default::default() }, 50.0);
+                    loaded.cluster.set_write_to(to);
+                    loaded.cluster.set_read_from(from);
+                    loaded.span = Duration::from_secs(3);
+                    let away = follower(&loaded.cluster, 2);
+                    loaded.run(Some(ReadMode::Linearizable), |_| {});
+                    loaded.run(None, |cluster| cluster.kill(away));
+                    loaded.cluster.restart(away).unwrap();
+                    loaded.run(None, |_| {});
+                    loaded.run(Some(ReadMode::Linearizable), |_| {});
+                };
+                runs.push((format!("{policy} {to:?} {delay_ms} ms"), Box::new(run)));
+            }
+        }
+    }
+    runs
+}
+
 #[test]
 fn a_chain_fills_one_link_and_closes_around_any_dead_follower() {
     for place in 1..5 {
