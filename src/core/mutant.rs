@@ -226,6 +226,10 @@ pub enum LaterMutant {
     AcceptsOtherShards,
     /// Rules 6 and 28: a leader that lacks a dispersed value proposes a no-op at the same ballot.
     GivesUpSlot,
+    /// Rule 24: a relayed Accept is taken at a ballot whose leader this node has never heard.
+    TakesAnyRelay,
+    /// Rule 27: a put is withdrawn although a leader in between may have chosen it.
+    WithdrawsChosenPut,
 }
 
 #[cfg(debug_assertions)]

@@ -211,12 +211,7 @@ impl Envelope {
 
     /// Encodes the message as a list of parts, without a copy of the shards.
     pub fn encode(&self) -> Vec<Bytes> {
-        let mut to = Writer::with_room(self.message.list_bytes());
-        to.u8(Self::KIND);
-        to.u8(self.from.0);
-        to.u64(self.incarnation);
-        self.message.write(&mut to);
-        to.finish()
+        self.message.encode_from(self.from, self.incarnation)
     }
 
     /// True if `head` is the beginning of an encoded `Shards`.
@@ -253,6 +248,16 @@ impl Envelope {
 }
 
 impl Message {
+    /// Encodes the message in the envelope of the node `from`.
+    pub(crate) fn encode_from(&self, from: NodeId, incarnation: u64) -> Vec<Bytes> {
+        let mut to = Writer::with_room(self.list_bytes());
+        to.u8(Envelope::KIND);
+        to.u8(from.0);
+        to.u64(incarnation);
+        self.write(&mut to);
+        to.finish()
+    }
+
     #[expect(clippy::too_many_lines, reason = "an arm for each message")]
     fn write(&self, to: &mut Writer) {
         match self {

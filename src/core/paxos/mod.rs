@@ -33,7 +33,7 @@ pub(crate) use catch_up::reports::{LinkReport, is_near_rate};
 pub use choice::is_chosen;
 pub(crate) use dispersal::Ending;
 pub(crate) use features::{Feature, Features};
-pub(crate) use leader::chain::Route;
+pub(crate) use leader::chain::{Hop, Route};
 pub(crate) use leader::offers::Offered;
 pub(crate) use leader::room::Room;
 pub(crate) use links::Links;
@@ -41,6 +41,8 @@ pub(crate) use members::closing::Obstacle;
 pub(crate) use members::roll_call::{Absentees, RollCall};
 pub(crate) use members::surplus::held_by_all;
 pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
+#[cfg(test)]
+pub(crate) use message::Advice;
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
 pub(crate) use message::{DispersalId, DispersalMessage};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};

@@ -9,17 +9,15 @@
 
 mod admission;
 mod cache;
-mod greeting;
 mod healing;
 mod inquiries;
 mod lag;
 mod notices;
 mod objections;
+mod peers;
 mod reads;
 mod receive;
-mod relay;
 mod scrub;
-mod sending;
 mod shares;
 mod snapshots;
 mod stages;
@@ -28,7 +26,6 @@ mod status;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
-mod under_way;
 mod writes;
 
 pub use crate::old_names::replica::*;
@@ -52,8 +49,8 @@ use crate::types::{
 };
 use admission::Admission;
 use cache::Cache;
-use greeting::Greetings;
 use healing::Healing;
+use peers::greeting::Greetings;
 use reads::Reads;
 use scrub::Scrub;
 use snapshots::{Restored, Snapshots};
@@ -200,7 +197,7 @@ pub struct Replica {
     healing: Healing,
     looks: lag::Looks,
     /// Messages to nodes that this process has not greeted yet, the last one first.
-    held: VecDeque<(u8, paxos::Message)>,
+    awaiting_greeting: VecDeque<(u8, paxos::Message)>,
     snapshots: Snapshots,
     scrub: Scrub,
     shares: shares::Shares,
@@ -309,7 +306,7 @@ impl Replica {
             greetings,
             healing: Healing::new(now),
             looks: lag::Looks::default(),
-            held: VecDeque::new(),
+            awaiting_greeting: VecDeque::new(),
             snapshots,
             scrub: Scrub::new(now),
             shares: shares::Shares::default(),
@@ -353,7 +350,7 @@ impl Replica {
             self.notice_too_long(from);
         }
         self.handle_events(now);
-        self.send_held(now);
+        self.send_after_greetings(now);
         self.advance(now);
     }
 

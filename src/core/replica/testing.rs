@@ -1,9 +1,10 @@
 //! Replicas and helpers for the unit tests of this module.
 
+use super::peers::message::{PeerMessage, Sender};
 use super::{Output, Replica, ReplicaConfig};
 use crate::config::{ClusterConfig, Limits, Member, Policy};
 use crate::kv::{Bounds, Command, Operation, Response};
-use crate::paxos::Message;
+use crate::paxos::{Envelope, Message};
 use crate::storage::Recovered;
 use crate::time::Instant;
 use crate::transport::{Transport, TransportConfig, TransportEvent};
@@ -72,6 +73,19 @@ pub(super) fn member_of(cluster: ClusterConfig, id: u8) -> Replica {
     };
     let recovered = Recovered { boot: 1, incarnation: 7, ..Recovered::default() };
     Replica::new(config, recovered, Instant::ZERO, 1 + u64::from(id)).expect("a replica")
+}
+
+impl Replica {
+    /// Handles a message of Paxos from the address `from`. Returns false if it counts as garbage.
+    pub(super) fn handle_envelope(
+        &mut self,
+        now: Instant,
+        from: SocketAddr,
+        sent: Envelope,
+    ) -> bool {
+        let sender = Sender { node: sent.from, incarnation: sent.incarnation };
+        self.handle_peer_message(now, from, sender, PeerMessage::Paxos(sent.message))
+    }
 }
 
 /// Changes the limits of `replica`.

@@ -1,6 +1,6 @@
 //! Tests of which nodes take part and which are refused, with small clusters on simulated disks.
 
-use super::greeting::Greeting;
+use super::peers::message::Tag;
 use super::testing::{address, client_side, first_of_three};
 use super::{Output, Replica, ReplicaConfig};
 use crate::config::{ClusterConfig, Member, Policy};
@@ -434,7 +434,7 @@ fn no_message_of_a_process_comes_before_its_greeting() {
         replica.handle_timeout(now);
         peer.handle_timeout(now);
     }
-    assert_eq!(kinds.first(), Some(&Greeting::KIND));
+    assert_eq!(kinds.first(), Some(&(Tag::Greeting as u8)));
     assert!(kinds.contains(&Envelope::KIND), "candidates ask for votes: {kinds:?}");
 }
 
@@ -450,7 +450,7 @@ fn the_first_message_to_a_node_that_has_restarted_does_not_wait() {
     let now = cluster.now;
     let replica = cluster.replica(peer);
     replica.send(now, back, Message::PreVote { ballot: Ballot::ZERO, number: 1 });
-    assert!(replica.held.is_empty(), "it waits for another greeting");
+    assert!(replica.awaiting_greeting.is_empty(), "it waits for another greeting");
 }
 
 #[test]

@@ -9,10 +9,13 @@
 mod control;
 #[path = "recovery.rs"]
 mod log_recovery;
+#[path = "peers.rs"]
+mod peer_messages;
 #[path = "sealed.rs"]
 mod sealed_datagrams;
 
 pub use log_recovery::recovery;
+pub use peer_messages::peers;
 pub use sealed_datagrams::sealed;
 
 use distkv::bench::{MemoryTarget, Phase, PhaseConfig, Properties, Workload, run_phase};
@@ -41,6 +44,7 @@ pub type Target = (&'static str, fn(&[u8]));
 pub const TARGETS: &[Target] = &[
     ("datagrams", datagrams),
     ("envelopes", envelopes),
+    ("peers", peers),
     ("requests", requests),
     ("clients", clients),
     ("recovery", recovery),

@@ -126,6 +126,7 @@ macro_rules! targets {
 targets!(
     datagrams,
     envelopes,
+    peers,
     requests,
     clients,
     recovery,

@@ -46,7 +46,9 @@ impl Withdrawal {
             PromiseEntry::Accepted { ballot, .. } => *ballot > self.ballot,
             PromiseEntry::Faulty { .. } | PromiseEntry::AllFaulty => false,
         };
-        if promises.values().flat_map(Collected::entries).any(is_later) {
+        if promises.values().flat_map(Collected::entries).any(is_later)
+            && !LaterMutant::WithdrawsChosenPut.breaks()
+        {
             return;
         }
         for proposal in proposals {

@@ -13,8 +13,15 @@ use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The receivers of a relayed message in their order, each with the index of its home shard.
-pub(crate) type Route = Vec<[u8; 2]>;
+/// The receivers of a relayed message in their order.
+pub(crate) type Route = Vec<Hop>;
+
+/// A receiver of a relayed message, with the index of its home shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Hop {
+    pub(crate) node: u8,
+    pub(crate) home: u8,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Chain {
@@ -69,7 +76,8 @@ impl Chain {
         // A majority must not wait for a detour over a far site. Near followers keep their order.
         self.order.sort_by_key(|node| links.distance_class(*node));
         let ahead = self.order.clone();
-        let route = Route::from_iter(ahead.iter().map(|to| [*to, home(*to) % value.meta.code.n()]));
+        let hop = |to: &u8| Hop { node: *to, home: home(*to) % value.meta.code.n() };
+        let route = Route::from_iter(ahead.iter().map(hop));
         match self.outgoing.back_mut() {
             Some((last, values)) if *last == route => values.push(value),
             Some(_) | None => self.outgoing.push_back((route, vec![value])),
@@ -210,9 +218,9 @@ impl Paxos {
     pub(crate) fn poll_relayed(&mut self) -> Option<(Route, Message)> {
         let Role::Leader(leader) = &mut self.role else { return None };
         let (route, entries) = leader.chain.outgoing.pop_front()?;
-        let older = route.iter().filter(|[to, _]| self.reports.of(*to).is_none());
-        let commit =
-            older.fold(leader.commit, |commit, [to, _]| leader.chain.commit_for_older(*to, commit));
+        let older = route.iter().filter(|hop| self.reports.of(hop.node).is_none());
+        let commit = older
+            .fold(leader.commit, |commit, hop| leader.chain.commit_for_older(hop.node, commit));
         Some((route, Message::Accept { ballot: leader.ballot, commit, entries }))
     }
 }

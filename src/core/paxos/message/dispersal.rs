@@ -144,38 +144,3 @@ impl Advice {
         Ok(Self { able: NodeSet(from.u64("able")?), c: from.u8("c")? })
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::replica::testing::{address, value_of};
-    use crate::types::{Bytes, Code, Shard};
-
-    #[test]
-    fn messages_survive_the_wire_and_no_part_of_one_is_read() {
-        let meta = value_of(2, Code::new(3, 2).unwrap(), 6);
-        let shards = vec![Shard::new(1, Bytes::from_static(b"ab"))];
-        let (ballot, value, advice) = (meta.id.origin, meta.id, Advice { able: NodeSet(5), c: 2 });
-        let sharded = ShardedValue { meta: meta.clone(), shards };
-        let id = DispersalId { request: (1, 2), entry: 3, number: 4 };
-        for message in [
-            DispersalMessage::Disperse { value: sharded.clone(), advice, client: Some(address(9)) },
-            DispersalMessage::Holding { ballot, held: ShardSet(6) },
-            DispersalMessage::Advise { ballot, advice },
-            DispersalMessage::Overdue,
-            DispersalMessage::Declined,
-            DispersalMessage::AcceptHeld { meta, is_counted: true },
-            DispersalMessage::Lacking { value },
-            DispersalMessage::Recall { value, is_all: true },
-            DispersalMessage::Recalled { value, shards: Some(sharded) },
-            DispersalMessage::Recalled { value, shards: None },
-        ] {
-            let mut to = Writer::new();
-            message.write(id, &mut to);
-            let bytes = Bytes::from(to.finish().concat());
-            let read = |bytes: Bytes| DispersalMessage::read(&mut Reader::new(bytes));
-            assert!((0..bytes.len()).all(|cut| read(bytes.slice(..cut)).is_err()), "{message:?}");
-            assert_eq!(read(bytes), Ok((id, message)));
-        }
-    }
-}

@@ -94,6 +94,15 @@ fn a_put_that_a_leader_in_between_has_chosen_is_not_withdrawn() {
 }
 
 #[test]
+#[cfg(debug_assertions)]
+fn a_leader_that_withdraws_a_chosen_put_is_found() {
+    let mutant = crate::mutant::LaterMutant::WithdrawsChosenPut;
+    let (outcome, reached) =
+        mutant.breaking(a_put_that_a_leader_in_between_has_chosen_is_not_withdrawn);
+    assert!(outcome.is_err() && reached > 0);
+}
+
+#[test]
 fn a_leader_with_a_full_disk_refuses_no_put_for_good_while_the_others_have_room() {
     let mut cluster = Cluster::new(Policy::Craft, 3, 5);
     let full = cluster.elect();

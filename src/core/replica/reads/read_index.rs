@@ -10,31 +10,36 @@
 use super::{Caller, Replica, Unconfirmed};
 use crate::kv::Op;
 use crate::mutant::LaterMutant;
+use crate::replica::peers::message::PeerMessage;
 use crate::time::Instant;
-use crate::types::{Bytes, NODES_MAX, NodeId, Slot, pack, unpack};
+use crate::types::{NodeId, Slot};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
-use std::net::SocketAddr;
-
-/// The first byte of a question or an answer.
-pub(in crate::replica) const KIND: u8 = 7;
 
 #[derive(Debug, Default)]
 pub(super) struct ReadIndexes {
     /// The number of this node's last question.
     asked: u64,
-    /// The questions that this leader owes an answer, each with its heartbeat and its slot.
-    pub(super) owed: VecDeque<(ReadIndexMessage, (u64, Slot))>,
+    pub(super) owed: VecDeque<Owed>,
+}
+
+/// A question that this leader has yet to answer.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Owed {
+    to: NodeId,
+    question: ReadIndexMessage,
+    /// The heartbeat that must be confirmed, and the slot that must be applied.
+    sequence: u64,
+    slot: Slot,
 }
 
 /// A question, or with a slot its answer.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct ReadIndexMessage {
-    from: u8,
-    incarnation: u64,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::replica) struct ReadIndexMessage {
     /// The random name of the asking process, and the number of its question.
-    question: (u64, u64),
-    slot: Option<u64>,
+    pub(in crate::replica) life: u64,
+    pub(in crate::replica) number: u64,
+    pub(in crate::replica) slot: Option<u64>,
 }
 
 /// The question that a follower's read waits for.
@@ -77,7 +82,8 @@ impl Replica {
             && let Some(leader) = self.paxos.leader()
         {
             self.reads.indexes.asked = number;
-            self.send_read_index(now, leader.0, (self.greetings.life, number), None);
+            let question = ReadIndexMessage { life: self.greetings.life, number, slot: None };
+            self.send_read_index(now, leader, question);
         }
     }
 
@@ -86,25 +92,20 @@ impl Replica {
         Some(self.reads.unconfirmed.front()?.question?.give_up_at)
     }
 
-    /// Handles a question or an answer. Returns false if it is garbage.
+    /// Handles a question or an answer of the node `from`.
     pub(in crate::replica) fn handle_read_index(
         &mut self,
-        now: Instant,
-        from: SocketAddr,
-        bytes: &[u8],
-    ) -> bool {
-        let Ok(message) = unpack::<ReadIndexMessage>(&bytes[1..], "read index") else {
-            return false;
-        };
-        if message.from >= NODES_MAX
-            || !self.hears(now, from, (NodeId(message.from), message.incarnation))
-        {
-            return false;
-        }
-        let ((life, number), applied) = (message.question, self.state.applied());
-        match message.slot.map(Slot) {
+        from: NodeId,
+        message: ReadIndexMessage,
+    ) {
+        let ReadIndexMessage { life, number, slot } = message;
+        let applied = self.state.applied();
+        match slot.map(Slot) {
             None if self.reads.indexes.owed.len() < OWED_MAX => {
-                self.reads.indexes.owed.extend(self.paxos.read_point().map(|at| (message, at)));
+                if let Some((sequence, slot)) = self.paxos.read_point() {
+                    let owed = Owed { to: from, question: message, sequence, slot };
+                    self.reads.indexes.owed.push_back(owed);
+                }
             }
             Some(slot) if life == self.greetings.life => {
                 let skips = slot > applied && LaterMutant::ReadsBeforeReadPoint.breaks();
@@ -117,35 +118,23 @@ impl Replica {
             }
             None | Some(_) => {}
         }
-        true
     }
 
     /// Answers the questions for which this leader could now answer a read.
     pub(super) fn give_read_indexes(&mut self, now: Instant) {
-        while let Some((asked, (_, slot))) =
-            self.reads.indexes.owed.pop_front_if(|(_, (sequence, slot))| {
-                *slot <= self.state.applied() && *sequence <= self.paxos.confirmed_sequence()
-            })
-        {
-            self.send_read_index(now, asked.from, asked.question, Some(slot.0));
+        while let Some(owed) = self.reads.indexes.owed.pop_front_if(|owed| {
+            owed.slot <= self.state.applied() && owed.sequence <= self.paxos.confirmed_sequence()
+        }) {
+            let answer = ReadIndexMessage { slot: Some(owed.slot.0), ..owed.question };
+            self.send_read_index(now, owed.to, answer);
             self.paxos.tell_commit(now);
         }
     }
 
-    fn send_read_index(&mut self, now: Instant, to: u8, question: (u64, u64), slot: Option<u64>) {
-        let message = ReadIndexMessage {
-            from: self.config.node.0,
-            incarnation: self.incarnation,
-            question,
-            slot,
-        };
-        if let Some(address) = self.greeted_address(now, to) {
+    fn send_read_index(&mut self, now: Instant, to: NodeId, message: ReadIndexMessage) {
+        if let Some(address) = self.greeted_address(now, to.0) {
             // Reads whose message finds no room go to the leader after their time.
-            let _ = self.transport.send(
-                now,
-                address,
-                &[Bytes::from_static(&[KIND]), pack(&message).into()],
-            );
+            self.send_at(now, to.0, address, &PeerMessage::ReadIndex(message));
         }
     }
 }

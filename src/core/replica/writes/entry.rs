@@ -6,14 +6,12 @@
 use super::{Caller, Replica, command_of, outcome_of};
 use crate::kv::{Command, Execution, GIVEN_UP, Outcome, Refusal, Request};
 use crate::paxos::{DispersalId, DispersalMessage, Ending, Feature};
+use crate::replica::peers::message::PeerMessage;
 use crate::time::Instant;
 use crate::transport::MessageId;
-use crate::types::{Bytes, Content, Epoch, NODES_MAX, NodeId, NodeSet, Reader, ValueMeta, Writer};
+use crate::types::{Bytes, Content, Epoch, NodeId, NodeSet, ValueMeta};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
-
-/// The first byte of a message about a dispersal. The sender and its incarnation follow.
-pub(in crate::replica) const KIND: u8 = 8;
 
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Entry {
@@ -186,13 +184,9 @@ impl Replica {
         while let Some((to, id, message)) = self.paxos.poll_dispersal() {
             let is_able = self.paxos.features.with(Feature::Dispersal).contains(to);
             let Some(address) = self.greeted_address(now, to).filter(|_| is_able) else { continue };
-            let mut parts = Writer::new();
-            parts.u8(KIND);
-            parts.u8(self.config.node.0);
-            parts.u64(self.incarnation);
-            message.write(id, &mut parts);
-            if let Ok(sent) = self.transport.send(now, address, &parts.finish())
-                && let DispersalMessage::Disperse { .. } = message
+            let has_shards = matches!(message, DispersalMessage::Disperse { .. });
+            if let Some(sent) = self.send_at(now, to, address, &PeerMessage::Dispersal(id, message))
+                && has_shards
                 && let Some(taken) = self.entry.taken.get_mut(&id.request)
             {
                 taken.sent.push((to, address, sent));
@@ -200,32 +194,21 @@ impl Replica {
         }
     }
 
-    /// Handles a message about a dispersal. Returns false if it is garbage.
+    /// Handles a message of the node `from` about the dispersal `id`.
     pub(in crate::replica) fn handle_dispersal(
         &mut self,
         now: Instant,
-        from: SocketAddr,
-        bytes: &Bytes,
-    ) -> bool {
-        let mut reader = Reader::new(bytes.slice(1..));
-        let (Ok(node @ 0..NODES_MAX), Ok(incarnation), Ok(message)) =
-            (reader.u8("sender"), reader.u64("incarnation"), DispersalMessage::read(&mut reader))
-        else {
-            return false;
-        };
-        if reader.finish().is_err() || !self.hears(now, from, (NodeId(node), incarnation)) {
-            return false;
-        }
+        from: NodeId,
+        id: DispersalId,
+        message: DispersalMessage,
+    ) {
         // Shards that come after their request was applied would only take room.
-        let (session, sequence) = message.0.request;
-        let is_offer = matches!(
-            message.1,
-            DispersalMessage::Disperse { .. } | DispersalMessage::Holding { .. }
-        );
+        let (session, sequence) = id.request;
+        let is_offer =
+            matches!(message, DispersalMessage::Disperse { .. } | DispersalMessage::Holding { .. });
         if !is_offer || !self.state.has_passed(session, sequence) {
-            self.paxos.handle_dispersal(now, node, message);
+            self.paxos.handle_dispersal(now, from.0, (id, message));
         }
-        true
     }
 
     /// The number of puts that this node has taken as their entry node, and not answered yet.

@@ -3,14 +3,14 @@
 //! The transport is reliable while both sides live. Data in flight is late, but not lost: sending
 //! it again, or fetching it from other nodes, would make a slow link slower.
 
-use super::Replica;
 use crate::paxos::{Envelope, Links};
+use crate::replica::Replica;
 use crate::time::Instant;
 use crate::types::NodeSet;
 
 impl Replica {
     /// Informs the protocol before one of its timers is handled.
-    pub(super) fn tell_under_way(&mut self, now: Instant) {
+    pub(in crate::replica) fn tell_under_way(&mut self, now: Instant) {
         if self.paxos.poll_timeout() > now {
             return;
         }
@@ -30,7 +30,7 @@ impl Replica {
     }
 
     /// Drops the values that are queued for followers which get no more. They will fetch these.
-    pub(super) fn drop_queued_values(&mut self) {
+    pub(in crate::replica) fn drop_queued_values(&mut self) {
         for node in std::mem::take(&mut self.paxos.unserved).iter() {
             if let Some(address) = self.paxos.address(node) {
                 self.transport.cancel_large(address);
@@ -39,7 +39,7 @@ impl Replica {
     }
 
     /// Tells the protocol how long the queues are, and which long messages are moving.
-    pub(super) fn tell_links(&mut self, now: Instant) {
+    pub(in crate::replica) fn tell_links(&mut self, now: Instant) {
         let (mut senders, mut receivers, mut lags) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
         let (mut answerers, mut index_senders) = (NodeSet::EMPTY, NodeSet::EMPTY);
         let mut round_trips = Vec::new();
@@ -71,9 +71,9 @@ impl Replica {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Output;
-    use super::super::testing::first_of_three;
     use super::*;
+    use crate::replica::Output;
+    use crate::replica::testing::first_of_three;
 
     #[test]
     fn a_replica_whose_card_is_full_is_due_for_its_timers_alone() {

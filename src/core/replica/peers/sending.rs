@@ -10,11 +10,12 @@
 //! shorter than necessary. Even then, the data of one round trip is cut into at most one message
 //! for each [`PAGE_TIME`], and each message costs at most one sync.
 
-use super::Replica;
-use crate::paxos::{Envelope, Message};
+use super::message::{PeerMessage, Sender};
+use crate::paxos::Message;
+use crate::replica::Replica;
 use crate::time::{Duration, Instant};
-use crate::transport::Transmit;
-use crate::types::{Bytes, NODES_MAX};
+use crate::transport::{MessageId, Transmit};
+use crate::types::NODES_MAX;
 use std::net::SocketAddr;
 
 impl Replica {
@@ -32,7 +33,8 @@ impl Replica {
         self.transport.poll_transmit_within(now, self.room_bytes)
     }
 
-    pub(super) fn send(&mut self, now: Instant, to: u8, message: Message) {
+    /// Sends a message of Paxos, in pages if it proposes several values.
+    pub(in crate::replica) fn send(&mut self, now: Instant, to: u8, message: Message) {
         let known = self.paxos.address(to).or_else(|| self.strangers.get(&to).copied());
         let Some(address) = known.filter(|_| !self.has_lost_address(to)) else { return };
         if !self.has_greeted(now, to, address) {
@@ -42,32 +44,37 @@ impl Replica {
                 message,
                 Message::PreVote { .. } | Message::PreVoteReply { .. } | Message::Prepare { .. }
             ) {
-                self.held.truncate(HELD_MAX - 1);
-                self.held.push_front((to, message));
+                self.awaiting_greeting.truncate(AWAITING_MAX - 1);
+                self.awaiting_greeting.push_front((to, message));
             }
             return;
         }
         if !matches!(&message, Message::Accept { entries, .. } if entries.len() > 1) {
-            return self.send_whole(now, to, address, message);
+            self.send_at(now, to, address, &PeerMessage::Paxos(message));
+            return;
         }
         for page in message.paged(self.page_bytes_to(now, address)) {
-            self.send_whole(now, to, address, page);
+            self.send_at(now, to, address, &PeerMessage::Paxos(page));
         }
     }
 
     /// The entry bytes of one message to `address`.
-    pub(super) fn page_bytes_to(&self, now: Instant, address: SocketAddr) -> usize {
+    pub(in crate::replica) fn page_bytes_to(&self, now: Instant, address: SocketAddr) -> usize {
         self.transport.delivery_rate(now, address).map_or(usize::MAX, page_bytes)
     }
 
     /// The address of the member `to`, if it has the greeting that must precede other messages.
-    pub(super) fn greeted_address(&mut self, now: Instant, to: u8) -> Option<SocketAddr> {
+    pub(in crate::replica) fn greeted_address(
+        &mut self,
+        now: Instant,
+        to: u8,
+    ) -> Option<SocketAddr> {
         let address = self.paxos.address(to).filter(|_| !self.has_lost_address(to))?;
         self.has_greeted(now, to, address).then_some(address)
     }
 
     /// True if the newcomer that replaces `node` listens at that one's address.
-    pub(super) fn has_lost_address(&self, node: u8) -> bool {
+    pub(in crate::replica) fn has_lost_address(&self, node: u8) -> bool {
         let change = self.paxos.newest_configuration().change;
         let replacing = change.filter(|change| change.leaves.is_some_and(|id| id.0 == node));
         replacing.and_then(|change| change.joins).is_some_and(|seat| {
@@ -79,7 +86,7 @@ impl Replica {
 
     /// Sends the next page of a long promise as soon as the queue to the candidate has room. A full
     /// queue would drop the page, and no page is sent twice.
-    pub(super) fn resume_promise(&mut self, now: Instant) {
+    pub(in crate::replica) fn resume_promise(&mut self, now: Instant) {
         let to = self.paxos.promises_to().and_then(|to| self.paxos.address(to));
         if to.is_some_and(|to| self.transport.has_room(to)) {
             self.paxos.resume_promise(now);
@@ -87,44 +94,37 @@ impl Replica {
     }
 
     /// Sends what waited for a greeting to arrive.
-    pub(super) fn send_held(&mut self, now: Instant) {
-        for (to, message) in std::mem::take(&mut self.held).into_iter().rev() {
+    pub(in crate::replica) fn send_after_greetings(&mut self, now: Instant) {
+        for (to, message) in std::mem::take(&mut self.awaiting_greeting).into_iter().rev() {
             self.send(now, to, message);
         }
     }
 
-    pub(super) fn send_whole(
+    /// The one way out: queues `message` for the node `to` at `address`. `None` if the queue is full,
+    /// which loses the message as a network would.
+    pub(in crate::replica) fn send_at(
         &mut self,
         now: Instant,
         to: u8,
         address: SocketAddr,
-        message: Message,
-    ) {
-        self.send_behind(now, (to, address), None, message);
-    }
-
-    /// Sends `message` in its envelope, behind `head` if there is one.
-    pub(super) fn send_behind(
-        &mut self,
-        now: Instant,
-        (to, address): (u8, SocketAddr),
-        head: Option<Bytes>,
-        message: Message,
-    ) {
-        let (from, share) = (self.config.node, self.paxos.background_share(to, &message));
-        let envelope = Envelope { from, incarnation: self.incarnation, message };
-        let mut parts = envelope.encode();
-        parts.splice(..0, head);
-        match self.transport.send_with_share(now, address, &parts, share) {
-            Ok(id) => {
-                if let Message::Accept { entries, .. } = &envelope.message {
-                    let slots = entries.iter().map(|entry| entry.meta.slot());
-                    self.stages.queued(slots, address, id);
-                }
+        message: &PeerMessage,
+    ) -> Option<MessageId> {
+        let of_paxos = match message {
+            PeerMessage::Paxos(inner) | PeerMessage::Relayed { accept: inner, .. } => Some(inner),
+            PeerMessage::Greeting(_) | PeerMessage::ReadIndex(_) | PeerMessage::Dispersal(..) => {
+                None
             }
-            // A full queue loses the message as a network would. The protocol will send it again.
-            Err(error) => self.trace(|| format!("not sent to n{to}: {error}")),
+        };
+        let share = of_paxos.and_then(|inner| self.paxos.background_share(to, inner));
+        let parts =
+            message.encode(Sender { node: self.config.node, incarnation: self.incarnation });
+        let sent = self.transport.send_with_share(now, address, &parts, share);
+        let id =
+            sent.inspect_err(|error| self.trace(|| format!("not sent to n{to}: {error}"))).ok()?;
+        if let Some(Message::Accept { entries, .. }) = of_paxos {
+            self.stages.queued(entries.iter().map(|entry| entry.meta.slot()), address, id);
         }
+        Some(id)
     }
 }
 
@@ -137,7 +137,7 @@ fn page_bytes(bytes_per_s: u64) -> usize {
 /// Longest time that the entries of one message take on the path.
 const PAGE_TIME: Duration = Duration::from_millis(4);
 /// The most messages that wait for greetings: enough for an election of the largest cluster.
-const HELD_MAX: usize = 2 * NODES_MAX as usize;
+const AWAITING_MAX: usize = 2 * NODES_MAX as usize;
 /// Just below the default datagram size: smaller messages would share a datagram anyway.
 const PAGE_BYTES_MIN: usize = 8000;
 

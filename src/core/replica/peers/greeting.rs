@@ -17,22 +17,21 @@
 //!
 //! Older program versions count a greeting as garbage, and need not send one.
 
-use super::Replica;
+use super::message::{PeerMessage, Sender};
 use crate::config::{Agreed, NamedPolicy};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::{Feature, Features, LinkReport, Ticket};
+use crate::replica::Replica;
 use crate::storage::Recovered;
 use crate::time::{Duration, Instant};
 use crate::transport::MessageId;
-use crate::types::{
-    Ballot, Bytes, DecodeError, NODES_MAX, NodeId, NodeSet, Reader, Record, Slot, Writer,
-};
+use crate::types::{Ballot, Bytes, DecodeError, NodeId, NodeSet, Reader, Record, Slot, Writer};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
 /// How far a log has come.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct LogReach {
+pub(in crate::replica) struct LogReach {
     promised: Ballot,
     /// The last slot that is accepted or known to be chosen.
     last: Slot,
@@ -40,9 +39,7 @@ pub(super) struct LogReach {
 
 /// A greeting, in which a node describes itself to a peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Greeting {
-    pub(super) from: NodeId,
-    pub(super) incarnation: u64,
+pub(in crate::replica) struct Greeting {
     /// Number of starts of its directory.
     boot: u64,
     /// Random name of the process.
@@ -69,9 +66,9 @@ pub(super) struct Greeting {
 
 /// What a node knows of its peers' logs and settings, and tells them of its own.
 #[derive(Debug)]
-pub(super) struct Greetings {
+pub(in crate::replica) struct Greetings {
     /// Random name of this process.
-    pub(super) life: u64,
+    pub(in crate::replica) life: u64,
     own: Agreed,
     started: LogReach,
     durable: LogReach,
@@ -85,9 +82,9 @@ pub(super) struct Greetings {
     greeted: BTreeMap<u8, (SocketAddr, MessageId)>,
     peers: BTreeMap<u8, PeerProgress>,
     /// Nodes that differ in a setting that must be equal.
-    pub(super) different: NodeSet,
+    pub(in crate::replica) different: NodeSet,
     /// Nodes that have shown the same settings.
-    pub(super) agreeing: NodeSet,
+    pub(in crate::replica) agreeing: NodeSet,
     /// The added policies of each peer that has greeted.
     policies: BTreeMap<u8, String>,
 }
@@ -127,18 +124,11 @@ impl LogReach {
 }
 
 impl Greeting {
-    /// First byte of an encoded greeting.
-    pub(super) const KIND: u8 = 5;
-
-    fn encode(&self) -> Vec<Bytes> {
-        let mut to = Writer::new();
-        to.u8(Self::KIND);
-        to.u8(self.from.0);
-        to.u64(self.incarnation);
+    pub(super) fn write(&self, to: &mut Writer) {
         to.u64(self.boot);
         to.u64(self.life);
         to.u8(u8::from(self.is_start));
-        self.reach.promised.write(&mut to);
+        self.reach.promised.write(to);
         to.u64(self.reach.last.0);
         to.small(&self.settings);
         to.u8(u8::from(self.wants_answer));
@@ -163,31 +153,15 @@ impl Greeting {
                 to.u8(u8::from(link.is_link_full));
             }
         }
-        to.finish()
     }
 
     /// Parses a greeting. Bytes that a later program version appends are ignored.
-    pub(super) fn decode(message: Bytes) -> Result<Self, DecodeError> {
-        let mut from = Reader::new(message);
-        let invalid = |field, value: u8| DecodeError::Invalid { field, value: u64::from(value) };
-        let kind = from.u8("kind")?;
-        if kind != Self::KIND {
-            return Err(invalid("kind", kind));
-        }
-        let sender = from.u8("sender")?;
-        if sender >= NODES_MAX {
-            return Err(invalid("sender", sender));
-        }
+    pub(super) fn read(from: &mut Reader) -> Result<Self, DecodeError> {
         let mut greeting = Self {
-            from: NodeId(sender),
-            incarnation: from.u64("incarnation")?,
             boot: from.u64("boot")?,
             life: from.u64("life")?,
             is_start: from.u8("is_start")? != 0,
-            reach: LogReach {
-                promised: Ballot::read(&mut from)?,
-                last: Slot(from.counter("last")?),
-            },
+            reach: LogReach { promised: Ballot::read(from)?, last: Slot(from.counter("last")?) },
             settings: from.bytes("settings")?,
             wants_answer: from.u8("wants_answer")? != 0,
             held: from.counter("held").ok().map(Slot),
@@ -228,7 +202,12 @@ impl Greeting {
 }
 
 impl Greetings {
-    pub(super) fn new(now: Instant, own: Agreed, life: u64, recovered: &Recovered) -> Self {
+    pub(in crate::replica) fn new(
+        now: Instant,
+        own: Agreed,
+        life: u64,
+        recovered: &Recovered,
+    ) -> Self {
         let started = LogReach::of(recovered);
         // With unknown damage, reports begin at slot 0 and grow with new records. They would never
         // grow from `UNKNOWN`, which is above all slots.
@@ -252,12 +231,12 @@ impl Greetings {
     }
 
     /// True if `node` has greeted, and its program has not added the policy `name`.
-    pub(super) fn lacks_policy(&self, node: u8, name: &str) -> bool {
+    pub(in crate::replica) fn lacks_policy(&self, node: u8, name: &str) -> bool {
         self.policies.get(&node).is_some_and(|names| names.split(' ').all(|known| known != name))
     }
 
     /// Records that `records` are being written under `ticket`.
-    pub(super) fn write(&mut self, ticket: Ticket, records: &[Record]) {
+    pub(in crate::replica) fn write(&mut self, ticket: Ticket, records: &[Record]) {
         let mut reach = LogReach::default();
         for record in records {
             let (promised, last) = match record {
@@ -272,22 +251,23 @@ impl Greetings {
     }
 
     /// Records that everything up to `ticket` is durable.
-    pub(super) fn persisted(&mut self, ticket: Ticket) {
+    pub(in crate::replica) fn persisted(&mut self, ticket: Ticket) {
         while let Some((_, reach)) = self.written.pop_front_if(|(needed, _)| *needed <= ticket) {
             self.durable = self.durable.max(reach);
         }
     }
 
     /// True if this directory of `node` lacks records that it once had.
-    pub(super) fn has_gone_back(&self, node: NodeId, incarnation: u64) -> bool {
+    pub(in crate::replica) fn has_gone_back(&self, node: NodeId, incarnation: u64) -> bool {
         let progress =
             self.peers.get(&node.0).filter(|progress| progress.incarnation == incarnation);
         progress.is_some_and(|progress| !enforced(Rule::LogsNeverGoBack, !progress.has_gone_back))
     }
 
-    fn learn(&mut self, greeting: &Greeting) {
-        let Greeting { incarnation, boot, life, reach, is_start, .. } = *greeting;
-        let progress = self.peers.entry(greeting.from.0).or_default();
+    fn learn(&mut self, sender: Sender, greeting: &Greeting) {
+        let incarnation = sender.incarnation;
+        let Greeting { boot, life, reach, is_start, .. } = *greeting;
+        let progress = self.peers.entry(sender.node.0).or_default();
         if progress.incarnation != incarnation {
             *progress = PeerProgress { incarnation, ..PeerProgress::default() };
         }
@@ -312,7 +292,7 @@ impl Replica {
     }
 
     /// Greets every peer. This precedes all other messages.
-    pub(super) fn greet_all(&mut self, now: Instant) {
+    pub(in crate::replica) fn greet_all(&mut self, now: Instant) {
         for node in self.paxos.contacts().iter() {
             if let Some(address) = self.paxos.address(node) {
                 self.greet(now, node, address, true);
@@ -321,7 +301,12 @@ impl Replica {
     }
 
     /// True if `node` has this process's greeting. Otherwise greets it, unless that is under way.
-    pub(super) fn has_greeted(&mut self, now: Instant, node: u8, address: SocketAddr) -> bool {
+    pub(in crate::replica) fn has_greeted(
+        &mut self,
+        now: Instant,
+        node: u8,
+        address: SocketAddr,
+    ) -> bool {
         let greeted = self.greetings.greeted.get(&node).filter(|(to, _)| *to == address);
         match greeted.map_or(Some(false), |(to, id)| self.transport.has_arrived(*to, *id)) {
             Some(true) => true,
@@ -337,7 +322,7 @@ impl Replica {
 
     /// True if `node` has greeted this node from `address`, or never, like older program versions.
     /// Otherwise asks for a greeting.
-    pub(super) fn has_greeting_from(
+    pub(in crate::replica) fn has_greeting_from(
         &mut self,
         now: Instant,
         node: u8,
@@ -358,8 +343,6 @@ impl Replica {
         let settings = if is_start { self.greetings.own.to_text() } else { String::new() };
         let registered = NamedPolicy::all().filter(|policy| policy.is_registered());
         let greeting = Greeting {
-            from: self.config.node,
-            incarnation: self.incarnation,
             boot: self.boot,
             life: self.greetings.life,
             is_start,
@@ -373,23 +356,20 @@ impl Replica {
             policies: registered.map(NamedPolicy::name).collect::<Vec<_>>().join(" "),
             link: Some(self.link_report()),
         };
-        match self.transport.send(now, to, &greeting.encode()) {
-            Ok(id) if is_start => {
-                // A peer that restarts does not get what was on its way to its last start.
-                let known = self.greetings.greeted.get(&node).filter(|(at, _)| *at == to);
-                let is_lost = |first| self.transport.has_arrived(to, first) == Some(false);
-                if known.is_none_or(|(_, first)| is_lost(*first)) {
-                    self.greetings.greeted.insert(node, (to, id));
-                }
+        let sent = self.send_at(now, node, to, &PeerMessage::Greeting(Box::new(greeting)));
+        if let (Some(id), true) = (sent, is_start) {
+            // A peer that restarts does not get what was on its way to its last start.
+            let known = self.greetings.greeted.get(&node).filter(|(at, _)| *at == to);
+            let is_lost = |first| self.transport.has_arrived(to, first) == Some(false);
+            if known.is_none_or(|(_, first)| is_lost(*first)) {
+                self.greetings.greeted.insert(node, (to, id));
             }
-            Ok(_) => {}
-            Err(error) => self.trace(|| format!("{to} is not greeted: {error}")),
         }
     }
 
     /// Tells the peers that have greeted this node how far its log has come, if that has changed
     /// or `is_due`. The others are then greeted again.
-    pub(super) fn tell_reach(&mut self, now: Instant, is_due: bool) {
+    pub(in crate::replica) fn tell_reach(&mut self, now: Instant, is_due: bool) {
         let durable = self.greetings.durable;
         if !is_due && (now < self.greetings.tell_at || durable == self.greetings.told) {
             return;
@@ -412,28 +392,22 @@ impl Replica {
         }
     }
 
-    /// Handles a greeting. Returns false if it does not come from its sender's address or from the
-    /// directory that has the sender's id.
+    /// Notes how far the sender's log has come, before its data directory is checked.
+    pub(super) fn note_progress(&mut self, from: SocketAddr, sender: Sender, greeting: &Greeting) {
+        self.greetings.heard_from.insert(sender.node.0, from);
+        // Another directory with the same id must not overwrite what is known of the right one.
+        if self.paxos.other_directory(sender.node, sender.incarnation).is_none() {
+            self.greetings.learn(sender, greeting);
+        }
+    }
+
     pub(super) fn handle_greeting(
         &mut self,
         now: Instant,
         from: SocketAddr,
+        node: NodeId,
         greeting: &Greeting,
-    ) -> bool {
-        let node = greeting.from;
-        let sender = (node, greeting.incarnation);
-        if !self.is_at_home(now, from, sender) {
-            self.refuse_moved_copy(now, from, sender);
-            return false;
-        }
-        self.greetings.heard_from.insert(node.0, from);
-        // Another directory with the same id must not overwrite what is known of the right one.
-        if self.paxos.other_directory(node, greeting.incarnation).is_none() {
-            self.greetings.learn(greeting);
-        }
-        if !self.lets_in(now, sender, false) {
-            return false;
-        }
+    ) {
         self.compare_settings(node, &greeting.settings);
         let held = greeting.held.filter(|_| !self.greetings.different.contains(node.0));
         self.hear_held(now, node.0, held, greeting.full_after);
@@ -446,7 +420,6 @@ impl Replica {
             self.greet(now, node.0, from, true);
             self.greet(now, node.0, from, false);
         }
-        true
     }
 
     fn compare_settings(&mut self, node: NodeId, settings: &Bytes) {
@@ -484,17 +457,15 @@ const TELL_INTERVAL: Duration = Duration::from_millis(250);
 const UNKNOWN: Slot = Slot(u64::MAX >> 2);
 
 #[cfg(test)]
-mod tests {
-    use super::super::testing::{address, first_of_three};
+pub(super) mod tests {
     use super::*;
     use crate::config::Policy;
     use crate::kv::Admin;
     use crate::paxos::{Envelope, Message};
+    use crate::replica::testing::{address, first_of_three};
 
-    fn greeting_of(node: u8) -> Greeting {
+    pub(in crate::replica::peers) fn greeting() -> Greeting {
         Greeting {
-            from: NodeId(node),
-            incarnation: 9,
             boot: 1,
             life: 1,
             is_start: true,
@@ -502,7 +473,7 @@ mod tests {
             settings: Bytes::new(),
             wants_answer: true,
             held: Some(Slot(5)),
-            features: Features::OWN,
+            features: Features::up_to(Feature::Dispersal),
             is_doubting: false,
             full_after: None,
             policies: String::new(),
@@ -510,34 +481,57 @@ mod tests {
         }
     }
 
+    /// A greeting with every optional field.
+    pub(in crate::replica::peers) fn full_greeting() -> Greeting {
+        let link =
+            LinkReport { intake: 5, state_bytes: 6, is_catching_up: true, is_link_full: false };
+        Greeting {
+            reach: LogReach { promised: Ballot { round: 2, node: 1 }, last: Slot(6) },
+            settings: Bytes::from_static(b"settings"),
+            is_doubting: true,
+            full_after: Some(Slot(3)),
+            policies: "mine yours".to_owned(),
+            link: Some(link),
+            ..greeting()
+        }
+    }
+
+    fn bytes_of(greeting: &Greeting) -> Bytes {
+        let mut to = Writer::new();
+        greeting.write(&mut to);
+        to.into_bytes()
+    }
+
+    fn hear(
+        replica: &mut Replica,
+        now: Instant,
+        from: SocketAddr,
+        node: u8,
+        said: Greeting,
+    ) -> bool {
+        let sender = Sender { node: NodeId(node), incarnation: 9 };
+        replica.handle_peer_message(now, from, sender, PeerMessage::Greeting(said.into()))
+    }
+
     #[test]
     fn a_node_that_has_moved_is_heard_after_it_has_greeted_from_there() {
         let (mut now, mut replica) = (Instant::ZERO, first_of_three());
-        let greeting @ Greeting { from, incarnation, .. } = greeting_of(1);
-        assert!(replica.handle_greeting(now, address(1), &greeting));
+        assert!(hear(&mut replica, now, address(1), 1, greeting()));
         let elsewhere = SocketAddr::from(([10, 0, 1, 1], 7000));
-        assert!(!replica.handle_greeting(now, elsewhere, &greeting), "it is not silent at home");
+        assert!(!hear(&mut replica, now, elsewhere, 1, greeting()), "it is not silent at home");
         now = now + Duration::from_secs(10);
         let message = Message::Refused { incarnation: replica.incarnation };
-        let envelope = || Envelope { from, incarnation, message: message.clone() };
+        let envelope = || Envelope { from: NodeId(1), incarnation: 9, message: message.clone() };
         assert!(!replica.handle_envelope(now, elsewhere, envelope()), "it has not greeted");
-        assert!(replica.handle_greeting(now, elsewhere, &greeting));
+        assert!(hear(&mut replica, now, elsewhere, 1, greeting()));
         assert!(replica.handle_envelope(now, elsewhere, envelope()));
     }
 
     #[test]
-    fn a_greeting_survives_the_wire_and_what_later_programs_append() {
-        let (full_after, policies) = (Some(Slot(3)), "mine yours".to_owned());
-        let link = Some(LinkReport {
-            intake: 5,
-            state_bytes: 6,
-            is_catching_up: true,
-            is_link_full: false,
-        });
-        let full = Greeting { is_doubting: true, full_after, policies, link, ..greeting_of(1) };
-        for (sent, tail) in [(greeting_of(1), 0), (greeting_of(1), 9), (full, 9)] {
-            let bytes = [sent.encode().concat(), vec![7; tail]].concat();
-            assert_eq!(Greeting::decode(bytes.into()), Ok(sent));
+    fn a_greeting_survives_what_later_programs_append() {
+        for sent in [greeting(), full_greeting()] {
+            let bytes = [&bytes_of(&sent)[..], &[7; 9]].concat();
+            assert_eq!(Greeting::read(&mut Reader::new(bytes.into())), Ok(sent));
         }
     }
 
@@ -547,9 +541,9 @@ mod tests {
         let wide = Admin::Policy { policy: Policy::Hybrid, k: 3, m: 0, hybrid_bytes: None };
         // Older programs end their greetings so many bytes earlier.
         let mut greet = |node: u8, cut: usize| {
-            let bytes = Bytes::from(greeting_of(node).encode().concat());
-            let greeting = Greeting::decode(bytes.slice(..bytes.len() - cut)).unwrap();
-            assert!(replica.handle_greeting(now, address(node), &greeting));
+            let bytes = bytes_of(&greeting());
+            let older = Greeting::read(&mut Reader::new(bytes.slice(..bytes.len() - cut))).unwrap();
+            assert!(hear(&mut replica, now, address(node), node, older));
             [
                 replica.misunderstanding(&wide).is_none(),
                 replica.unknown_policy("flexraft").is_none(),
