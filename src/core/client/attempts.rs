@@ -3,7 +3,6 @@
 
 use super::ClientMachine;
 use super::backlog::SMALL_BYTES_MAX;
-use super::entry_nodes::LOOKS_PER_ELECTION;
 use super::long_waits::Prospect;
 use super::operation::{ClientOutcome, OperationState, PendingOperation, Token};
 use crate::kv::{Op, Read, Refusal, Request};
@@ -72,15 +71,13 @@ impl ClientMachine {
     }
 
     fn await_answer(&mut self, now: Instant, token: Token) {
-        let election = self.config.cluster.timing.election();
-        let parts = if self.is_new() {
-            FIRST_WAIT_PARTS
+        let silence = if self.is_new() {
+            self.timeouts.client_first_answer
         } else if self.operations.get(&token).is_some_and(|operation| operation.is_spread) {
-            LOOKS_PER_ELECTION
+            self.timeouts.client_entry_look
         } else {
-            1
+            self.timeouts.client_silence
         };
-        let silence = election / parts;
         self.set_timer(token, now + self.config.attempt_timeout.min(silence));
     }
 
@@ -146,13 +143,13 @@ impl ClientMachine {
                 self.await_answer(now, token);
             }
             OperationState::Sent { member, at, .. } if now < at + self.config.attempt_timeout => {
-                let election = self.config.cluster.timing.election();
-                let mut next = now + election / DOUBTS_PER_ELECTION;
-                if now >= at + election {
+                let silence = self.timeouts.client_silence;
+                let mut next = now + self.timeouts.client_doubt;
+                if now >= at + silence {
                     self.doubt_silent(now, member, at, next);
                 } else {
                     // The wait doubles, since the nodes may only be far away.
-                    next = (now + now.since(at)).min(at + election);
+                    next = (now + now.since(at)).min(at + silence);
                     if operation.fixed_member.is_none() {
                         self.seek_live_member(now, member, next);
                     }
@@ -373,7 +370,3 @@ impl ClientMachine {
 
 /// Number of refusals after which an operation makes the machine ask for the members.
 const REFRESH_REFUSALS: u32 = 3;
-/// A new machine waits this part of an election timeout for a sign of life from the first member.
-const FIRST_WAIT_PARTS: u32 = 16;
-/// So many times in an election timeout, the machine asks who leads in place of a silent leader.
-const DOUBTS_PER_ELECTION: u32 = 4;

@@ -54,19 +54,18 @@ impl ClientMachine {
 
     /// Sends all puts to the leader for a while, because a node could not take one.
     pub(super) fn pause_spreading(&mut self, now: Instant) {
-        self.entry_nodes.resume_at = now + self.config.cluster.timing.election() * PAUSE_ELECTIONS;
+        self.entry_nodes.resume_at = now + self.timeouts.client_entry_pause;
     }
 
     /// Sends no puts to `member` for a while, because it is behind (rule 29).
     pub(super) fn pass_over(&mut self, now: Instant, member: usize) {
-        let span = self.config.cluster.timing.election() * BEHIND_ELECTIONS;
-        self.health[member].behind_until = now + span;
+        self.health[member].behind_until = now + self.timeouts.client_entry_behind;
     }
 
     /// Looks at the `attempt` of `token`, which is not answered yet.
     pub(super) fn watch_entry_node(&mut self, now: Instant, token: Token, attempt: OperationState) {
         let OperationState::Sent { member, message, at } = attempt else { return };
-        let interval = self.config.cluster.timing.election() / LOOKS_PER_ELECTION;
+        let interval = self.timeouts.client_entry_look;
         let (health, address) = (&self.health[member], self.members[member].address);
         let is_silent = self.transport.silence(now, address) >= interval
             && !self.transport.is_in_line(address, message);
@@ -91,10 +90,3 @@ impl ClientMachine {
         self.set_timer(token, now + interval);
     }
 }
-
-/// An entry node is looked at so many times in an election timeout, and may be silent from one look to
-/// the next.
-pub(super) const LOOKS_PER_ELECTION: u32 = 4;
-const PAUSE_ELECTIONS: u32 = 2;
-/// Each new try costs the link of a node that is behind a whole value.
-const BEHIND_ELECTIONS: u32 = 10;

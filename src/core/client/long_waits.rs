@@ -57,7 +57,7 @@ impl ClientMachine {
             return Prospect::Unknown;
         };
         let (config, address) = (&self.config, self.members[member].address);
-        if now < at + config.cluster.timing.election()
+        if now < at + self.timeouts.client_silence
             || !(operation.is_write() || operation.is_read())
             || operation.fixed_member.is_some()
             || self.transport.has_arrived(address, message) != Some(true)

@@ -129,7 +129,7 @@ impl ClientMachine {
         let named = named.and_then(|node| self.place_of(NodeId(node)));
         let silence = now.since(self.health[self.guess].heard);
         if let Some(named) = named.filter(|named| *named != self.guess)
-            && silence > self.config.cluster.timing.election()
+            && silence > self.timeouts.client_silence
         {
             self.follow(now, named);
         }

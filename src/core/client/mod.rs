@@ -34,7 +34,7 @@ pub use health::NodeLoad;
 pub use operation::{ClientOutcome, Completion, Token};
 pub use stats::ClientStats;
 
-use crate::config::{ClusterConfig, InFlightLimit, Member};
+use crate::config::{ClusterConfig, InFlightLimit, Member, Settings, Timeouts};
 use crate::kv::{Op, Response};
 use crate::rng::Rng;
 use crate::time::{Duration, Instant};
@@ -126,6 +126,7 @@ pub enum SubmitError {
 #[derive(Debug)]
 pub struct ClientMachine {
     config: ClientConfig,
+    timeouts: Timeouts,
     read_from: ReadFrom,
     entry_nodes: entry_nodes::EntryNodes,
     transport: Transport,
@@ -179,12 +180,14 @@ impl ClientMachine {
         let transport = Transport::with_seal(transport, local_epoch, rng.next_u64(), seal);
         let members = config.cluster.members.clone();
         let (count, queue_bytes) = (members.len(), config.transport.max_send_bytes_per_peer);
-        let node_bytes = InFlightLimit::of_node(&config.cluster).most_bytes();
+        let Settings { timeouts, in_flight, .. } = Settings::of(&config.cluster);
+        let node_bytes = in_flight.most_bytes();
         let [large_writes, large_reads] =
             InFlightLimit::of_client(&config.cluster.limits, node_bytes, queue_bytes)
                 .map(Backlog::new);
         let guess = usize::try_from(rng.below(count as u64)).unwrap_or(0);
         Self {
+            timeouts,
             transport,
             rng,
             beginnings: Rng::new(!seed ^ local_epoch.rotate_left(32)),

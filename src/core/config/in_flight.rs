@@ -61,9 +61,8 @@ impl InFlightLimit {
     }
 
     /// The limit of the puts that all entry nodes have taken together.
-    pub(crate) fn of_entry_nodes(cluster: &ClusterConfig) -> Self {
-        let most = Self::of_node(cluster).most_bytes;
-        Self::new(most.min(cluster.limits.waiting_bytes / 2), most)
+    pub(crate) fn of_entry_nodes(&self, limits: &Limits) -> Self {
+        Self::new(self.most_bytes.min(limits.waiting_bytes / 2), self.most_bytes)
     }
 
     /// The limits of a client's large writes and large reads. The writes fit the leader's `node_bytes`

@@ -17,7 +17,9 @@ mod membership;
 #[doc(hidden)]
 pub mod policies;
 mod policy;
+mod settings;
 mod sync_thread;
+mod timeouts;
 
 pub use agreed::{Agreed, Difference};
 pub use cluster::{ClusterConfig, Member};
@@ -30,4 +32,6 @@ pub use limits::{Limits, Timing};
 pub use membership::{Change, ChangeError, Configuration, Seat};
 pub use policies::NamedPolicy;
 pub use policy::{Policy, Quorums, default_code};
+pub(crate) use settings::Settings;
 pub use sync_thread::{SLOW_SYNCS, SyncThread};
+pub(crate) use timeouts::Timeouts;

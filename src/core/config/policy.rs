@@ -31,18 +31,6 @@ pub enum Policy {
 }
 
 impl Policy {
-    /// The silence after which others are sent more shards in place of a node. An error costs those
-    /// policies more that fall back on full copies. For `is_dispersed` values it must be short all the
-    /// same, because their further shards take longer.
-    pub(crate) fn lateness(
-        self,
-        timing: &super::Timing,
-        is_dispersed: bool,
-    ) -> crate::time::Duration {
-        let part = if is_dispersed { 10 } else { 4 };
-        timing.election() / if self.is_adaptive() { 20 } else { part }
-    }
-
     /// The policy of new clusters. It waits for no slow node, and saves links and disks where
     /// values are large.
     pub const DEFAULT: Self = Self::Hybrid;

@@ -4,7 +4,7 @@
 //! This affects only timing. It never changes which value is chosen.
 
 use super::{Paxos, Role};
-use crate::config::InFlightLimit;
+use crate::config::{InFlightLimit, Timeouts};
 use crate::time::Duration;
 use crate::types::NodeSet;
 
@@ -63,21 +63,19 @@ impl Paxos {
 
     /// The time by which silence may exceed the election timeout. It is zero on fast links.
     pub(crate) fn grace(&self) -> Duration {
-        let election = self.config.timing.election();
-        (self.links.lag * LAGS_PER_ELECTION)
-            .saturating_sub(election)
-            .min(election * GRACE_ELECTIONS)
+        let Timeouts { election, grace_max, .. } = self.settings.timeouts;
+        (self.links.lag * LAGS_PER_ELECTION).saturating_sub(election).min(grace_max)
     }
 
     /// The time until the next heartbeat. At 1 Mbit/s, the usual ones would take a quarter of a shared
     /// link. Followers of older versions have no grace, and still get two in an election timeout.
     pub(super) fn heartbeat_interval(&self) -> Duration {
-        let timing = &self.config.timing;
-        let is_slow = self.links.common_lag * LAGS_PER_ELECTION > timing.election();
+        let timeouts = &self.settings.timeouts;
+        let is_slow = self.links.common_lag * LAGS_PER_ELECTION > timeouts.election;
         if is_slow {
-            self.links.common_lag.clamp(timing.election() / 2, timing.election() * 2)
+            self.links.common_lag.clamp(timeouts.slow_heartbeat_min, timeouts.slow_heartbeat_max)
         } else {
-            timing.heartbeat()
+            self.config.timing.heartbeat()
         }
     }
 
@@ -101,5 +99,4 @@ impl Paxos {
 
 /// Silence means a failure only if it is so many times as long as the queues.
 const LAGS_PER_ELECTION: u32 = 10;
-const GRACE_ELECTIONS: u32 = 10;
 const FAR: Duration = Duration::from_millis(10);

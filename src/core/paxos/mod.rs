@@ -48,9 +48,7 @@ pub(crate) use message::{DispersalId, DispersalMessage};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};
 
 use crate::coding::Backend;
-use crate::config::{
-    ClusterConfig, EpochConfig, Epochs, InFlightLimit, Limits, NamedPolicy, Quorums,
-};
+use crate::config::{ClusterConfig, EpochConfig, Epochs, Limits, NamedPolicy, Quorums, Settings};
 use crate::events::Events;
 use crate::mutant::{Mutant, breaks};
 use crate::storage::{Recovered, StoredValue};
@@ -137,6 +135,7 @@ enum ReadPurpose {
 #[derive(Debug)]
 pub struct Paxos {
     config: Arc<ClusterConfig>,
+    settings: Settings,
     node: NodeId,
     /// The id in `node`, as messages and node sets use it.
     own: u8,
@@ -220,6 +219,7 @@ impl Paxos {
             applied if applied < chosen && breaks(Mutant::CountsLost) => chosen,
             applied => applied,
         };
+        let settings = Settings::of(&config);
         let mut paxos = Self {
             node,
             own: node.0,
@@ -248,8 +248,8 @@ impl Paxos {
             elections: Elections::new(now, seed),
             granted: Granted::at_start(now, config.timing.lease()),
             promising: Promising::default(),
-            dispersals: dispersal::Dispersals::new(InFlightLimit::of_entry_nodes(&config)),
-            gathers: Gathers::new(InFlightLimit::of_node(&config)),
+            dispersals: dispersal::Dispersals::new(settings.entered.clone()),
+            gathers: Gathers::new(settings.in_flight.clone()),
             gathered: VecDeque::new(),
             repaired: VecDeque::new(),
             restoring: Restoring::new(base),
@@ -263,6 +263,7 @@ impl Paxos {
             rebuilt_count: 0,
             late_request_count: 0,
             config,
+            settings,
         };
         paxos.last_payload = paxos.last();
         paxos.reset_election(now);
@@ -463,6 +464,10 @@ impl Paxos {
             "too many requests for what is not applied"
         );
         self.gathers.check_invariants(self.limits());
+    }
+
+    pub(crate) const fn settings(&self) -> &Settings {
+        &self.settings
     }
 
     fn limits(&self) -> &Limits {

@@ -59,8 +59,7 @@ impl Replica {
                 Some(Finding::Keys(self.key_page(start, *limit, is_wanted)))
             }
             Inquiry::ForgetPaths => {
-                let is_allowed =
-                    self.config.cluster.tables.get("netem")?.get("allow_control")?.as_bool()?;
+                let is_allowed = self.paxos.settings().allows_netem_control;
                 is_allowed.then(|| self.forget_paths()).map(|()| Finding::Count(0))
             }
             Inquiry::Redundancy => self.redundancy().map(Finding::Redundancy),

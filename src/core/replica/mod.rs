@@ -36,7 +36,7 @@ pub use status::{Counter, LATE_SHARD_REQUESTS};
 pub use writes::ControlCaller;
 
 use crate::coding::{Backend, NamedBackend};
-use crate::config::{Agreed, ClusterConfig};
+use crate::config::{Agreed, ClusterConfig, Timeouts};
 use crate::events::Level;
 use crate::kv::{Command, CommandError, Execution, State};
 use crate::paxos::{self, Paxos, RoleName};
@@ -526,6 +526,10 @@ impl Replica {
             at = at.min(other);
         }
         Some(at)
+    }
+
+    const fn timeouts(&self) -> &Timeouts {
+        &self.paxos.settings().timeouts
     }
 
     fn read(&mut self, slot: Slot, reader: LogReader) -> Output {

@@ -1,10 +1,8 @@
 //! Opens a node's log with the settings of the cluster file.
 
-use super::tables::{has_direct_writes, log_options, slow_syncs};
+use super::tables::NodeTables;
 use crate::system::FileDisk;
-use distkv_core::config::ClusterConfig;
 use distkv_core::storage::{Disk as _, Durability, Log, Recovered};
-use distkv_core::types::NodeId;
 use std::path::Path;
 use thiserror::Error;
 
@@ -18,21 +16,15 @@ pub struct LogFailure {
     pub reason: String,
 }
 
-/// Opens the log of `node` in `dir`, and creates the directory if it is missing.
+/// Opens a node's log in `dir`, and creates the directory if it is missing.
 ///
 /// # Errors
 /// A message with the reason and the remedy.
-pub(super) fn open(
-    cluster: &ClusterConfig,
-    node: NodeId,
-    dir: &Path,
-) -> Result<(Log<FileDisk>, Recovered), String> {
-    let options = log_options(cluster, node).map_err(|error| error.to_string())?;
-    let slow = slow_syncs(cluster).map_err(|error| error.to_string())?;
-    let is_direct = has_direct_writes(cluster).map_err(|error| error.to_string())?;
+pub(super) fn open(tables: &NodeTables, dir: &Path) -> Result<(Log<FileDisk>, Recovered), String> {
+    let options = tables.log.clone();
+    let delays = tables.slow_syncs.of_node(options.node, options.cluster);
     let disk = FileDisk::open(dir).map_err(|error| error.to_string())?;
-    let mut disk =
-        disk.with_direct_writes(is_direct).with_delays(slow.of_node(node, cluster.cluster));
+    let mut disk = disk.with_direct_writes(tables.has_direct_writes).with_delays(delays);
     if options.durability == Durability::Os && disk.machine_boot().is_none() {
         let file = "/proc/sys/kernel/random/boot_id";
         return Err(format!("durability os must read {file}: allow that, or choose sync"));
@@ -44,6 +36,8 @@ pub(super) fn open(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use distkv_core::config::ClusterConfig;
+    use distkv_core::types::NodeId;
 
     #[test]
     fn large_writes_wait_for_their_sync_unless_the_cluster_file_rules_that_out() {
@@ -54,7 +48,9 @@ mod tests {
             let text = format!("policy = 'replicate'\ncode = '1+0'\n{setting}\n{node}");
             let (cluster, dir) =
                 (ClusterConfig::from_toml(&text).unwrap(), tempfile::tempdir().unwrap());
-            let (mut log, _) = open(&cluster, NodeId(0), dir.path()).unwrap();
+            let tables =
+                NodeTables::parse(&cluster, NodeId(0), cluster.members[0].address).unwrap();
+            let (mut log, _) = open(&tables, dir.path()).unwrap();
             log.disk_mut().create("a", 32 << 20).unwrap();
             log.disk_mut().write_at("a", 0, &[vec![7; 32 << 20].into()]).unwrap();
             assert_eq!(std::fs::read(dir.path().join("a")).unwrap()[0] == 0, is_held, "{setting}");

@@ -16,7 +16,7 @@ use super::process::{self, ProcessUsage};
 use super::report::{NodeReport, ReportError};
 use super::settings;
 use super::socket::{NodeSocket, SocketConfig, SocketError};
-use super::tables::{self, TableError};
+use super::tables::{self, NodeTables, TableError};
 use super::timer::Timer;
 use crate::system::FileDisk;
 use distkv_core::config::ClusterConfig;
@@ -198,16 +198,14 @@ impl Server {
         };
         check_own_name(cluster, node, address)?;
         tables::check_processor(cluster)?;
-        let transport = tables::transport_config(cluster)?;
-        let reserve_bytes = tables::reserve_bytes(cluster)?;
+        let tables = NodeTables::parse(cluster, node, address)?;
+        let (reserve_bytes, sync_thread) = (tables.reserve_bytes, tables.sync_thread);
         let driver = NodeDriverConfig { reserve_bytes, space_interval: SPACE_CHECK_INTERVAL };
-        let sync_thread = tables::sync_thread(cluster, address)?;
-
-        let is_allowed = tables::is_netem_control_allowed(cluster)?;
-        let control = NetemControl::new(Arc::clone(cluster), node, address, is_allowed);
+        let control =
+            NetemControl::new(Arc::clone(cluster), node, address, tables.allows_netem_control);
         // The socket is bound first: a second process for this node must not touch its data.
         let clock = Clock::new();
-        let socket = bind(cluster, node, address, clock)?;
+        let socket = bind(cluster, &tables, node, address, clock)?;
         let http = options.http.map(|address| {
             let questions = health::listen(address);
             questions.map_err(|source| NodeError::Http { node, address, source })
@@ -215,8 +213,8 @@ impl Server {
         let questions = http.transpose()?;
         settings::check(&options.data_dir, cluster)
             .map_err(|reason| data_error(&options, reason))?;
-        let (log, recovered) = log::open(cluster, node, &options.data_dir)
-            .map_err(|reason| data_error(&options, reason))?;
+        let (log, recovered) =
+            log::open(&tables, &options.data_dir).map_err(|reason| data_error(&options, reason))?;
         settings::check_met(&options.data_dir, cluster, node, &recovered)
             .map_err(|reason| data_error(&options, reason))?;
         let seal = seal_config(cluster, Some(address))
@@ -224,7 +222,7 @@ impl Server {
         let config = ReplicaConfig {
             cluster: Arc::clone(cluster),
             node,
-            transport,
+            transport: tables.transport,
             seal,
             is_traced: options.is_traced,
             is_observed: false,
@@ -523,19 +521,20 @@ impl Network for Wire<'_> {
 /// Opens the node's socket, with its part of the emulated network if there is one.
 fn bind(
     cluster: &ClusterConfig,
+    tables: &NodeTables,
     node: NodeId,
     address: SocketAddr,
     clock: Clock,
 ) -> Result<NodeSocket, NodeError> {
-    let topology = tables::topology(cluster)?;
+    let topology = &tables.topology;
     let mut ips = cluster.members.iter().map(|member| member.address.ip());
     if topology.model == LinkModel::Shared && ips.any(|ip| ip != address.ip() && !ip.is_loopback())
     {
         let problem = "model 'shared' needs all nodes on one machine: use 'duplex'".to_owned();
         return Err(TableError { table: "netem", problem }.into());
     }
-    let has_input = topology != Topology::default();
-    let netem = tables::netem_config(cluster)?.map(|(config, seed)| {
+    let has_input = *topology != Topology::default();
+    let netem = tables.netem.clone().map(|(config, seed)| {
         let netem = Netem::new(config, seed ^ (u64::from(node.0) << 32));
         netem.with_topology(topology.clone(), has_input.then_some(address))
     });

@@ -77,20 +77,48 @@ pub fn read_cluster_file(path: &Path) -> Result<ClusterConfig, ClusterFileError>
     Ok(cluster)
 }
 
+/// The tables of a cluster file as one node uses them.
+pub(crate) struct NodeTables {
+    pub(crate) transport: TransportConfig,
+    /// The emulated network with its seed.
+    pub(crate) netem: Option<(NetemConfig, u64)>,
+    pub(crate) topology: Topology,
+    pub(crate) allows_netem_control: bool,
+    pub(crate) reserve_bytes: u64,
+    pub(crate) has_direct_writes: bool,
+    pub(crate) log: LogOptions,
+    pub(crate) slow_syncs: SlowSyncs,
+    pub(crate) sync_thread: SyncThread,
+}
+
+impl NodeTables {
+    /// Parses all tables for `node`, which listens at `address` on this machine.
+    pub(crate) fn parse(
+        cluster: &ClusterConfig,
+        node: NodeId,
+        address: SocketAddr,
+    ) -> Result<Self, TableError> {
+        Ok(Self {
+            transport: transport_config(cluster)?,
+            netem: netem_config(cluster)?,
+            topology: topology(cluster)?,
+            allows_netem_control: is_netem_control_allowed(cluster)?,
+            reserve_bytes: reserve_bytes(cluster)?,
+            has_direct_writes: flag(cluster, "storage", DIRECT_WRITES)?.unwrap_or(true),
+            log: log_options(cluster, node)?,
+            slow_syncs: slow_syncs(cluster)?,
+            sync_thread: sync_thread(cluster, address)?,
+        })
+    }
+}
+
 /// Checks the tables of a cluster.
 ///
 /// # Errors
 /// [`TableError`] for the first that is wrong.
 pub fn check(cluster: &ClusterConfig) -> Result<(), TableError> {
-    transport_config(cluster)?;
-    netem_config(cluster)?;
-    topology(cluster)?;
-    is_netem_control_allowed(cluster)?;
-    reserve_bytes(cluster)?;
-    has_direct_writes(cluster)?;
-    log_options(cluster, cluster.members[0].id)?;
-    slow_syncs(cluster)?;
-    sync_thread(cluster, cluster.members[0].address)?;
+    let first = &cluster.members[0];
+    NodeTables::parse(cluster, first.id, first.address)?;
     if let Err(error) = cluster.backend.parse::<NamedBackend>() {
         return Err(TableError { table: "cluster", problem: format!("backend: {error}") });
     }
@@ -299,11 +327,6 @@ pub(crate) fn topology(cluster: &ClusterConfig) -> Result<Topology, TableError> 
 /// [`TableError`] if `allow_control` is neither true nor false.
 pub fn is_netem_control_allowed(cluster: &ClusterConfig) -> Result<bool, TableError> {
     Ok(flag(cluster, "netem", ALLOW_CONTROL)?.unwrap_or(false))
-}
-
-/// True if large writes of the log may bypass the system's cache.
-pub(crate) fn has_direct_writes(cluster: &ClusterConfig) -> Result<bool, TableError> {
-    Ok(flag(cluster, "storage", DIRECT_WRITES)?.unwrap_or(true))
 }
 
 fn flag(

@@ -77,7 +77,7 @@ impl Paxos {
     pub(super) fn reset_election(&mut self, now: Instant) {
         let elections = &mut self.elections;
         // After failed campaigns this node waits longer, and leaves time to the others.
-        let shortest = self.config.timing.election() * (1 << elections.vain_campaigns);
+        let shortest = self.settings.timeouts.election * (1 << elections.vain_campaigns);
         let spread = u64::try_from(shortest.as_nanos()).unwrap_or(u64::MAX);
         let extra = Duration::from_nanos(elections.rng.below(spread.max(1)));
         elections.at = now + shortest + extra;
@@ -185,7 +185,7 @@ impl Paxos {
             Role::Leader(_) => true,
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => {
                 self.elections.leader_heard.is_some_and(|heard| {
-                    now.since(heard) < self.config.timing.election() + self.grace()
+                    now.since(heard) < self.settings.timeouts.election + self.grace()
                 })
             }
         };

@@ -73,7 +73,7 @@ impl Paxos {
             && now.since(gather.hedge.asked_at) > self.fetch_period() * PERIODS_MAX;
         let is_queued = |peer: u8| match self.last_answers.get(&peer) {
             Some(last) if is_in_order && last.asked_at > gather.hedge.asked_at => false,
-            Some(last) if now.since(last.came_at) < self.config.timing.resend() => true,
+            Some(last) if now.since(last.came_at) < self.settings.timeouts.fetch => true,
             // Such a peer answers from a queue of its own, so its new values explain no long wait.
             Some(_) | None if is_old && self.reports.of(peer).is_some() => {
                 self.links.answerers.contains(peer)
@@ -90,7 +90,7 @@ impl Paxos {
 
     /// The least time allowed for an answer, since disks sync and processors are busy.
     pub(super) fn least_hedge_delay(&self) -> Duration {
-        self.config.timing.resend() / RESEND_PART
+        self.settings.timeouts.hedge_min
     }
 
     /// The time at which [`Self::tick_hedging`] is due.
@@ -128,8 +128,6 @@ impl Paxos {
 
 /// The time allowed for an answer, as a multiple of the slowest answer so far.
 const ANSWER_TIMES: u32 = 3;
-/// The part of a resend time that is always allowed.
-const RESEND_PART: u32 = 8;
 const OVERTAKEN_MAX: Duration = Duration::from_secs(5);
 /// By then a peer has heard that this node catches up.
 const PERIODS_MAX: u32 = 4;

@@ -141,7 +141,7 @@ impl Paxos {
 
     /// The time in which the answers to all open requests should come.
     fn fetch_period(&self) -> Duration {
-        self.config.timing.resend() + (self.links.common_lag + self.longest_round_trip()) * 2
+        self.settings.timeouts.fetch + (self.links.common_lag + self.longest_round_trip()) * 2
     }
 
     /// Takes the `commit` of a heartbeat, before which nothing is on its way here.

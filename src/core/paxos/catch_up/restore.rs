@@ -94,7 +94,7 @@ impl Paxos {
     /// True if a peer is fetching this node's snapshot. Replacing it would make the peer start
     /// again.
     pub fn is_serving_index(&self, now: Instant) -> bool {
-        let timeout = self.config.timing.resend() * TRIES_MAX;
+        let timeout = self.settings.timeouts.snapshot_serving;
         self.restoring.served_at.is_some_and(|at| now.since(at) < timeout)
     }
 
@@ -173,7 +173,7 @@ impl Paxos {
             slot,
             parts: 0,
             received: Vec::new(),
-            try_again_at: now + self.config.timing.resend(),
+            try_again_at: now + self.settings.timeouts.fetch,
             tries: 0,
         });
         self.send(from, Message::FetchIndex { slot, part: 0 });
@@ -225,7 +225,7 @@ impl Paxos {
 
     /// Asks a peer again that has not answered, and gives it up after some tries.
     pub(super) fn tick_restore(&mut self, now: Instant) {
-        let (resend, applied) = (self.config.timing.resend(), self.acceptor.applied);
+        let (resend, applied) = (self.settings.timeouts.fetch, self.acceptor.applied);
         let is_coming = |incoming: &IncomingSnapshot| {
             // An older program queues its answer behind other messages.
             self.links.index_senders.contains(incoming.from)
@@ -266,7 +266,7 @@ impl Paxos {
         bytes: Bytes,
     ) {
         let applied = self.acceptor.applied;
-        let next_try = now + self.config.timing.resend();
+        let next_try = now + self.settings.timeouts.fetch;
         let Some(incoming) =
             self.restoring.incoming.as_mut().filter(|incoming| incoming.from == from)
         else {

@@ -93,7 +93,7 @@ impl Paxos {
     }
 
     fn keep_wants(&mut self, now: Instant, to: u8, wants: &[Want]) {
-        let until = now + self.config.timing.resend() * 2;
+        let until = now + self.settings.timeouts.pending_fetch;
         for want in wants.iter().filter(|want| want.slot > self.acceptor.applied) {
             let is_full = self.servings.pending.len() >= self.pending_wants_max();
             if !is_full || self.servings.pending.contains_key(&(want.slot, to)) {

@@ -196,7 +196,7 @@ impl Paxos {
         reached: NodeSet,
         is_moving: impl Fn(DispersalId) -> bool,
     ) {
-        let overdue = self.config.timing.election() / OVERDUE_PART + self.grace();
+        let overdue = self.settings.timeouts.dispersal_overdue + self.grace();
         let (patience, followed) = (self.patience(), self.followed());
         let epoch = self.acceptor.rules().epoch;
         for id in Vec::from_iter(self.dispersals.entered.puts.keys().copied()) {
@@ -267,7 +267,3 @@ impl Paxos {
         })
     }
 }
-
-/// The leader is asked to decline a put that is not proposed this part of an election timeout after
-/// its shards have arrived.
-const OVERDUE_PART: u32 = 2;

@@ -124,13 +124,13 @@ impl Paxos {
 
     /// The time for which an entry node waits for a put whose shards are delivered.
     pub(super) fn patience(&self) -> Duration {
-        self.config.timing.election() * PATIENCE_ELECTIONS + self.grace()
+        self.settings.timeouts.dispersal + self.grace()
     }
 
     /// The time for which the shards of a chosen value may still be on their way to a member. Then the
     /// entry node drops them, and the member fetches the value (rule 29).
     pub(crate) fn lingering(&self) -> Duration {
-        self.config.timing.election() * LINGERING_ELECTIONS + self.grace() * 2
+        self.settings.timeouts.lingering + self.grace() * 2
     }
 
     /// The ballot of the leader that this node follows, unless it has promised a higher one.
@@ -165,7 +165,3 @@ fn ids_of(request: (u64, u64)) -> RangeInclusive<DispersalId> {
     let id = |entry: u8, number: u64| DispersalId { request, entry, number };
     id(0, 0)..=id(u8::MAX, u64::MAX)
 }
-
-const PATIENCE_ELECTIONS: u32 = 5;
-/// A member keeps the proposal for longer, and the leader slows the clients much earlier.
-const LINGERING_ELECTIONS: u32 = 8;

@@ -6,7 +6,7 @@
 //! Source: van Renesse and Schneider, Chain Replication (OSDI 2004), for the route alone.
 
 use super::PeerState;
-use crate::config::Timing;
+use crate::config::Timeouts;
 use crate::paxos::links::Links;
 use crate::paxos::{Message, Paxos, Role, ShardedValue};
 use crate::time::{Duration, Instant};
@@ -131,17 +131,17 @@ impl Chain {
         now: Instant,
         peers: &BTreeMap<u8, PeerState>,
         catching_up: NodeSet,
-        timing: &Timing,
+        timeouts: &Timeouts,
     ) -> NodeSet {
         for (node, (since, lasts)) in &self.bypasses {
             if peers.get(node).is_none_or(|peer| peer.heard > *since + *lasts) {
                 self.bypassed.remove(*node);
             }
         }
-        let late = self.late_followers(now, peers, catching_up, timing);
+        let late = self.late_followers(now, peers, catching_up, timeouts);
         for node in late.without(self.bypassed).iter() {
             let last = self.bypasses.get(&node).filter(|(at, lasted)| now < *at + *lasted * 8);
-            let lasts = last.map_or(timing.resend(), |(_, lasted)| BYPASS_MAX.min(*lasted * 2));
+            let lasts = last.map_or(timeouts.bypass, |(_, lasted)| BYPASS_MAX.min(*lasted * 2));
             self.bypasses.insert(node, (now, lasts));
             self.bypassed.insert(node);
         }
@@ -159,9 +159,9 @@ impl Chain {
         now: Instant,
         peers: &BTreeMap<u8, PeerState>,
         catching_up: NodeSet,
-        timing: &Timing,
+        timeouts: &Timeouts,
     ) -> NodeSet {
-        let slack = timing.election() / SLACK_PART;
+        let slack = timeouts.relay_slack;
         let confirmed = peers.values().map(|peer| peer.confirmed).max().unwrap_or(0);
         let (mut late, mut fetched) = (NodeSet::EMPTY, Vec::new());
         for (slot, value) in &mut self.passing {
@@ -185,7 +185,7 @@ impl Chain {
                     }
                     // A burst of clients on the leader's own link delays the answers of all.
                     peer.silence > slack && peer.confirmed < confirmed
-                        || now > value.due_at + timing.election()
+                        || now > value.due_at + timeouts.first_relay
                 }
             };
             if is_late {
@@ -225,9 +225,8 @@ impl Paxos {
     }
 }
 
-/// A hop may take so many times as long as the first one, and this part of an election timeout more.
+/// A hop may take so many times as long as the first one, and `relay_slack` more.
 const HOP_TIMES: u32 = 4;
-const SLACK_PART: u32 = 6;
 /// The last follower may take so much longer while it catches up. Its queue may hold seconds of values.
 const BUSY_MAX: Duration = Duration::from_secs(30);
 /// The time by which the first hop may exceed [`HOP_TIMES`] a later one.

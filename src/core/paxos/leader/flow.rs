@@ -7,6 +7,7 @@
 //! This steers what is sent, never what counts (rule 8). Invariant: clients wait only for a follower
 //! that answers and gets on, and for a slow one only briefly. `stragglers` supplies the facts.
 
+use crate::config::Timeouts;
 use crate::paxos::LinkReport;
 use crate::time::{Duration, Instant};
 
@@ -67,7 +68,6 @@ pub(super) struct Look {
     pub(super) is_sending_fully: bool,
     /// True if the other members can choose values.
     pub(super) can_be_spared: bool,
-    pub(super) election: Duration,
     /// The time that its link may need for the next value.
     pub(super) transfer: Duration,
 }
@@ -119,16 +119,19 @@ impl Flow {
         }
     }
 
-    pub(super) fn advance(&mut self, now: Instant, look: &Look) {
+    pub(super) fn advance(&mut self, now: Instant, look: &Look, timeouts: &Timeouts) {
         (self.is_catching_up, self.delay) = (look.report.is_catching_up, look.delay);
-        let passed = now.since(std::mem::replace(&mut self.looked_at, now)).min(look.election);
+        let passed =
+            now.since(std::mem::replace(&mut self.looked_at, now)).min(timeouts.straggler_stall);
         // The queue must go for good, or adaptive policies would take it for a slow link.
         let least = if self.is_awaited() { Delay::Trailing } else { Delay::Late };
         let needs_wait = look.is_too_far || look.delay >= least;
         match self.stage {
-            Stage::LeftOut { since } if !self.may_return(now.since(since), look) => return,
+            Stage::LeftOut { since } if !self.may_return(now.since(since), look, timeouts) => {
+                return;
+            }
             Stage::Awaited { moved_at, .. } if look.is_there && needs_wait => {
-                self.is_stalled = now.since(moved_at) > look.election + look.transfer;
+                self.is_stalled = now.since(moved_at) > timeouts.straggler_stall + look.transfer;
             }
             Stage::Free if look.is_there && needs_wait => {
                 (self.stage, self.is_stalled) =
@@ -138,13 +141,14 @@ impl Flow {
         }
         let is_slow = !look.is_fast && (look.is_too_far || !look.is_sending_fully);
         if is_slow && (self.is_awaited() || look.holds_up_values) {
-            self.doubt = (self.doubt + passed).min(look.election * (DOUBT_ELECTIONS + 1));
+            let most = timeouts.straggler_doubt + timeouts.straggler_stall;
+            self.doubt = (self.doubt + passed).min(most);
         } else {
             // A follower that is only a little too slow is awaited with pauses.
             let eased = if self.is_awaited() { passed } else { passed / 2 };
             self.doubt = self.doubt.saturating_sub(eased);
         }
-        if self.doubt > look.election * DOUBT_ELECTIONS && look.can_be_spared {
+        if self.doubt > timeouts.straggler_doubt && look.can_be_spared {
             (self.stage, self.doubt) = (Stage::LeftOut { since: now }, Duration::ZERO);
             self.left_count += 1;
         }
@@ -153,10 +157,10 @@ impl Flow {
     }
 
     /// True if a follower that was left out `since` so long is sent values again.
-    fn may_return(&self, since: Duration, look: &Look) -> bool {
+    fn may_return(&self, since: Duration, look: &Look, timeouts: &Timeouts) -> bool {
         // A follower whose own link has room was slow for another reason, which only a trial shows.
         let may_be_well = !look.report.is_link_full || !look.report.is_catching_up;
-        let rest = look.election * (REST_ELECTIONS << self.left_count.min(REST_DOUBLINGS_MAX));
+        let rest = timeouts.straggler_rest * (1 << self.left_count.min(REST_DOUBLINGS_MAX));
         let is_fast = look.is_fast && since >= rest / 8;
         !look.can_be_spared || is_fast || may_be_well && since >= rest
     }
@@ -169,10 +173,6 @@ const EARNED_BY_ARRIVAL: i64 = 21;
 const EARNED_BY_FETCH: i64 = 16;
 /// A snapshot covers many slots at once, and must not pay for as many.
 const CREDIT_MAX: i64 = 4096 * SPENT;
-/// A congestion window needs about so long to take up a link that others have left.
-const DOUBT_ELECTIONS: u32 = 6;
-/// A follower is left out for twice so long at first, and twice as long each further time.
-const REST_ELECTIONS: u32 = 10;
 const REST_DOUBLINGS_MAX: u32 = 5;
 
 #[cfg(test)]
@@ -183,16 +183,8 @@ mod tests {
 
     fn late(is_fast: bool) -> Look {
         let report = LinkReport { is_catching_up: true, is_link_full: true, ..Default::default() };
-        let (delay, election) = (Delay::Late, Duration::from_millis(400));
-        Look {
-            report,
-            delay,
-            election,
-            is_fast,
-            is_there: true,
-            can_be_spared: true,
-            ..Look::default()
-        }
+        let delay = Delay::Late;
+        Look { report, delay, is_fast, is_there: true, can_be_spared: true, ..Look::default() }
     }
 
     /// The values proposed in ten seconds, in each step of which the follower gets `arrivals`, and
@@ -201,7 +193,7 @@ mod tests {
         let mut count = 0;
         for _ in 0..1000 {
             let now = flow.looked_at + STEP;
-            flow.advance(now, look);
+            flow.advance(now, look, &Timeouts::of(&Default::default()));
             flow.note_arrived(now, arrivals);
             for _ in 0..10 {
                 if !flow.holds_back() {

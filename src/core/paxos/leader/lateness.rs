@@ -6,7 +6,7 @@
 //! timeout for a while.
 
 use super::{Leader, Resend};
-use crate::config::Timing;
+use crate::config::Timeouts;
 use crate::paxos::{Paxos, Role};
 use crate::time::{Duration, Instant};
 use crate::types::NodeSet;
@@ -22,8 +22,8 @@ pub(super) struct Lateness {
 
 impl Lateness {
     /// Makes sure that a look follows.
-    pub(super) fn watch(&mut self, now: Instant, timing: &Timing) {
-        self.look_at.get_or_insert(now + timing.election() / LOOKS_PER_ELECTION);
+    pub(super) fn watch(&mut self, now: Instant, timeouts: &Timeouts) {
+        self.look_at.get_or_insert(now + timeouts.lateness_look);
     }
 
     /// Notes an answer of `node`.
@@ -41,14 +41,14 @@ impl Lateness {
 
 impl Leader {
     /// The silent members for which the first open value waits, although others could stand in.
-    fn laggards(&self, now: Instant, timing: &Timing) -> NodeSet {
+    fn laggards(&self, now: Instant, timeouts: &Timeouts) -> NodeSet {
         let Some((_, first)) = self.in_flight.iter().next() else { return NodeSet::EMPTY };
         let has_it = |node: u8| !first.acks.of(node).is_empty();
         let holders = self.voters().filter(|(node, _)| has_it(*node)).count();
         if holders < self.rules().quorums().working as usize {
             return NodeSet::EMPTY;
         }
-        let least = self.rules().policy.lateness(timing, !self.offers.is_empty());
+        let least = timeouts.lateness(self.rules().policy, !self.offers.is_empty());
         let timeout = self.lateness.timeout(now, least);
         let silent = self.voters().filter(|(_, peer)| peer.is_able() && peer.silence >= timeout);
         silent.map(|(node, _)| node).filter(|node| !has_it(*node)).collect()
@@ -71,14 +71,14 @@ impl Paxos {
         if leader.lateness.look_at.take_if(|at| *at <= now).is_none() {
             return;
         }
-        let timing = &self.config.timing;
+        let timeouts = &self.settings.timeouts;
         let peers = leader.peers.keys().copied();
         let catching_up = peers.filter(|node| self.reports.is_catching_up(*node)).collect();
-        let cut_off = leader.chain.bypass_late(now, &leader.peers, catching_up, timing);
+        let cut_off = leader.chain.bypass_late(now, &leader.peers, catching_up, timeouts);
         if leader.in_flight.bytes() > 0 || leader.chain.is_busy() || leader.is_held_back() {
-            leader.lateness.watch(now, timing);
+            leader.lateness.watch(now, timeouts);
         }
-        let laggards = leader.laggards(now, timing).without(leader.lateness.late);
+        let laggards = leader.laggards(now, timeouts).without(leader.lateness.late);
         leader.lateness.late = leader.lateness.late.union(laggards);
         if !laggards.is_empty() && (leader.grow_assignments() || leader.has_relieved()) {
             self.trace(|| format!("sends more shards in place of {laggards:?}"));
@@ -91,6 +91,5 @@ impl Paxos {
     }
 }
 
-const LOOKS_PER_ELECTION: u32 = 50;
 /// The time for which one false alarm is remembered.
 const ALARM_SECONDS: u64 = 2;

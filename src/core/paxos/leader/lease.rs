@@ -84,7 +84,7 @@ impl Paxos {
     /// Starts to hand the leadership to the member `to`, or keeps it if that is this node. False if
     /// this node does not lead, or the other one is dead or far behind.
     pub fn transfer(&mut self, now: Instant, to: u8) -> bool {
-        let until = now + self.config.timing.election();
+        let until = now + self.settings.timeouts.hand_over;
         let own = self.own;
         let Role::Leader(leader) = &mut self.role else { return false };
         if to == own {

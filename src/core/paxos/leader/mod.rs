@@ -19,12 +19,12 @@ pub(super) mod room;
 mod sending;
 mod stragglers;
 
-pub(super) use sending::{Resend, TIMEOUT_RESENDS};
+pub(super) use sending::Resend;
 
 use super::acceptor::is_near;
 use super::assignment::grown;
 use super::candidate::promises::SlotDecision;
-use super::members::closing::{Closing, CommitHistory, PAST_PARTS};
+use super::members::closing::{Closing, CommitHistory};
 use super::message::{Ack, ShardedValue};
 use super::{Paxos, PeerView, Role};
 use crate::config::policies::PolicyInput;
@@ -466,8 +466,8 @@ impl Paxos {
 
     /// A leader's periodic work: heartbeat, who is alive, step-down, what must be sent again.
     pub(super) fn tick_leader(&mut self, now: Instant) {
-        let timing = self.config.timing.clone();
-        let (interval, silence) = (self.heartbeat_interval(), timing.election() + self.grace());
+        let timeouts = &self.settings.timeouts;
+        let (interval, silence) = (self.heartbeat_interval(), timeouts.election + self.grace());
         let Role::Leader(leader) = &mut self.role else { return };
         if now < leader.heartbeat_at {
             return;
@@ -487,7 +487,7 @@ impl Paxos {
         let ahead_slots = self.config.limits.accept_ahead_slots;
         let is_heard = |node: u8, peer: &PeerState| node == own || now.since(peer.heard) < silence;
         let commit = leader.commit;
-        leader.commit_history.note(now, commit, timing.election() / PAST_PARTS);
+        leader.commit_history.note(now, commit, timeouts.keeping_up);
         let can_spare = leader.can_spare_full_disks();
         for (node, peer) in &mut leader.peers {
             let was_able = peer.is_able();
@@ -511,7 +511,7 @@ impl Paxos {
             self.step_down(now, "too few nodes are heard");
             return;
         }
-        if leader.is_lacking(now, own, self.acceptor.applied, timing.election()) {
+        if leader.is_lacking(now, own, self.acceptor.applied, timeouts.lacking_slots) {
             // The node that had applied the missing slot is gone. Because of its promise, this
             // leader has not recovered what the others accepted there. A new campaign does so.
             let ballot = leader.ballot;

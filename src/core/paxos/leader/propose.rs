@@ -11,10 +11,10 @@ use super::lease::HeartbeatTimes;
 use super::offers::Offers;
 use super::proposal::{Acks, InFlight, Proposal};
 use super::recall::Dispersed;
-use super::{Leader, PeerState, TIMEOUT_RESENDS, cut, place_of};
+use super::{Leader, PeerState, cut, place_of};
 use crate::config::policies::Pick;
 use crate::config::policies::delay_model::DelayModel;
-use crate::config::{Configuration, EpochConfig, InFlightLimit, NamedPolicy, Seat};
+use crate::config::{Configuration, EpochConfig, NamedPolicy, Seat};
 use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::acceptor::effects::Effect;
@@ -76,7 +76,7 @@ impl Paxos {
             commit: applied,
             chosen_at: now,
             in_flight: InFlight::default(),
-            in_flight_limit: InFlightLimit::of_node(&self.config),
+            in_flight_limit: self.settings.in_flight.clone(),
             recovered_until: Slot(next_slot.0 - 1),
             peers,
             sequence: 0,
@@ -261,7 +261,7 @@ impl Paxos {
         dispersed: Option<Dispersed>,
     ) {
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
-        let timeout = self.config.timing.resend() * TIMEOUT_RESENDS;
+        let timeout = self.settings.timeouts.accept_resend;
         let message_bytes = self.limits().message_bytes();
         let is_relayed = meta.code.k() == 1 && meta.payload_bytes > 0 && self.policy().is_relayed();
         let Role::Leader(leader) = &mut self.role else { return };
@@ -344,7 +344,7 @@ impl Paxos {
         };
         leader.in_flight.insert(proposal);
         if is_watched {
-            leader.lateness.watch(now, &self.config.timing);
+            leader.lateness.watch(now, &self.settings.timeouts);
         }
         bare.into_iter().for_each(|(to, id, message)| self.tell(to, id, message));
         self.accept_own(ballot, ShardedValue { meta, shards: own });

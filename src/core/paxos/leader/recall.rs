@@ -63,11 +63,12 @@ impl Paxos {
     }
 
     fn ask_back(&mut self, now: Instant, value: ValueId, is_all: bool) {
-        let wait = self.config.timing.election() / if is_all { 1 } else { FIRST_WAIT_PART };
+        let timeouts = &self.settings.timeouts;
+        let wait = if is_all { timeouts.recall_from_entry } else { timeouts.recall_from_members };
         let until = now + wait + self.grace();
         let Role::Leader(leader) = &mut self.role else { return };
         let peers: NodeSet = leader.peers.keys().copied().filter(|to| *to != self.own).collect();
-        leader.lateness.watch(now, &self.config.timing);
+        leader.lateness.watch(now, timeouts);
         let Some((dispersed, _)) = leader.dispersed(value) else { return };
         let id = dispersed.id;
         let awaited = if is_all { NodeSet::one(id.entry) } else { peers };
@@ -120,7 +121,7 @@ impl Paxos {
     /// Recalls the values that depend on a silent holder, and goes on with recalls that are stuck.
     pub(super) fn tick_recalls(&mut self, now: Instant) {
         let Role::Leader(leader) = &self.role else { return };
-        let least = leader.rules().policy.lateness(&self.config.timing, true);
+        let least = self.settings.timeouts.lateness(leader.rules().policy, true);
         let timeout = leader.lateness.timeout(now, least);
         let silent_for = |span: Duration| -> NodeSet {
             let peers = leader.peers.iter();
@@ -176,6 +177,3 @@ impl Paxos {
         self.send_again(now, Resend::Only(slot));
     }
 }
-
-/// The members have this part of an election timeout to answer, and the entry node a whole one.
-const FIRST_WAIT_PART: u32 = 4;

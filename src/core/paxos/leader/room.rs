@@ -73,7 +73,7 @@ impl Paxos {
     /// Campaigns again without its open puts, if the first of them has lacked room for an election
     /// timeout. A value of an earlier ballot may have been answered, and must stay (rule 27).
     pub(super) fn withdraw_without_room(&mut self, now: Instant) {
-        let timeout = self.config.timing.election() + self.grace();
+        let timeout = self.settings.timeouts.withdrawal + self.grace();
         let lacks_room = self.room() == Room::Lacking;
         let Role::Leader(leader) = &mut self.role else { return };
         let (ballot, commit) = (leader.ballot, leader.commit);

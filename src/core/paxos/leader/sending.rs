@@ -1,6 +1,7 @@
 //! What a leader sends its followers: values in flight, perhaps again, commits and heartbeats.
 
 use super::{Leader, PeerState, cut, place_of};
+use crate::config::Timeouts;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::acceptor::is_near;
 use crate::paxos::assignment::due;
@@ -51,8 +52,7 @@ impl Paxos {
         if what == Resend::Back(NodeSet::EMPTY) {
             return;
         }
-        let resend = self.config.timing.resend();
-        let timeout = resend * TIMEOUT_RESENDS;
+        let Timeouts { handed_over, accept_resend: timeout, .. } = self.settings.timeouts;
         let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
 
         let Role::Leader(leader) = &mut self.role else { return };
@@ -72,7 +72,7 @@ impl Paxos {
                 Resend::Overdue if now < proposal.send_again_at => continue,
                 Resend::Overdue => {
                     // The transport had the value soon after it was proposed, if not at once.
-                    without_under_way(peers, proposal.sent_at + resend)
+                    without_under_way(peers, proposal.sent_at + handed_over)
                         .without(chain.awaiting(proposal.meta.slot()))
                 }
                 Resend::Only(slot) if proposal.meta.slot() != slot => continue,
@@ -208,7 +208,4 @@ fn without_under_way(peers: &BTreeMap<u8, PeerState>, given_at: Instant) -> Node
     peers.iter().filter(|(_, peer)| has_all(peer)).map(|(node, _)| *node).collect()
 }
 
-/// The number of resend times after which an unacknowledged proposal is sent again. The wait then
-/// doubles each time.
-pub(in crate::paxos) const TIMEOUT_RESENDS: u32 = 8;
 const TIMEOUT_DOUBLINGS_MAX: u32 = 5;

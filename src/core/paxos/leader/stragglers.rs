@@ -4,6 +4,7 @@
 use super::deliveries::Delivery;
 use super::flow::{Delay, Flow, Look};
 use super::{Leader, PeerState, Resend};
+use crate::config::Timeouts;
 use crate::paxos::assignment::relieved;
 use crate::paxos::{LinkReport, Paxos, Role, is_near_rate};
 use crate::time::{Duration, Instant};
@@ -118,13 +119,13 @@ impl Paxos {
     pub(in crate::paxos) fn tick_stragglers(&mut self, now: Instant) {
         // Only when a timer is due has the driver told what is under way.
         let is_told = self.leader_timeout().is_some_and(|due| due <= now);
-        let election = self.config.timing.election();
+        let Timeouts { straggler_look, held_up_value, .. } = self.settings.timeouts;
         let Role::Leader(leader) = &mut self.role else { return };
         if !is_told || now < leader.stragglers_at {
             return;
         }
-        leader.stragglers_at = now + election / LOOKS_PER_ELECTION;
-        let awaited = leader.last_to_answer(now, election);
+        leader.stragglers_at = now + straggler_look;
+        let awaited = leader.last_to_answer(now, held_up_value);
         let (mut left, mut back) = (NodeSet::EMPTY, NodeSet::EMPTY);
         for node in leader.peers.keys().copied().collect::<NodeSet>().iter() {
             let report = self.reports.of(node);
@@ -133,7 +134,7 @@ impl Paxos {
             let Some(peer) = leader.peers.get_mut(&node) else { continue };
             let was_left_out = peer.flow.is_left_out();
             match look {
-                Some(look) => peer.flow.advance(now, &look),
+                Some(look) => peer.flow.advance(now, &look, &self.settings.timeouts),
                 None => peer.flow = Flow::default(),
             }
             left.set(node, peer.flow.is_left_out() && !was_left_out);
@@ -142,7 +143,7 @@ impl Paxos {
                 peer.deliveries.clear();
             }
             if peer.flow.is_awaited() {
-                leader.lateness.watch(now, &self.config.timing);
+                leader.lateness.watch(now, &self.settings.timeouts);
             }
         }
         if left.union(back).is_empty() {
@@ -166,13 +167,13 @@ impl Paxos {
         report: LinkReport,
         awaited: NodeSet,
     ) -> Option<Look> {
-        let (election, lingering) = (self.config.timing.election(), self.lingering());
+        let (timeouts, lingering) = (&self.settings.timeouts, self.lingering());
         let round_trip = self.links.farthest(NodeSet::one(node)).unwrap_or_default().0;
-        let patience = election + self.grace() + round_trip * 4;
+        let of_path = self.grace() + round_trip * 4;
+        let patience = timeouts.overtaken_shards + of_path;
         let is_relayed = self.policy().is_relayed();
         let Role::Leader(leader) = &mut self.role else { return None };
-        let (handed_over, rate) =
-            (self.config.timing.resend(), report.intake / leader.peers.len() as u64);
+        let (handed_over, rate) = (timeouts.handed_over, report.intake / leader.peers.len() as u64);
         let allowed = Allowance { handed_over, patience, lingering, rate };
         leader.end_deliveries(now, node, allowed);
         let peer = leader.peers.get(&node).filter(|peer| peer.is_alive)?;
@@ -183,7 +184,7 @@ impl Paxos {
         // A chain passes a late follower over. Slowed for it, the others would never seem faster.
         let is_chain = is_relayed && peer.deliveries.is_from_leader();
         let most = if is_chain { Delay::Trailing } else { Delay::VeryLate };
-        let delay = leader.delay_of(peer, patience + election).min(most);
+        let delay = leader.delay_of(peer, timeouts.straggler_slack + of_path).min(most);
         let holds_up_values = awaited.contains(node) && peer.is_able() && report.is_link_full;
         // Nearly always there is nothing to judge, and the comparison takes all reports.
         let is_plain = delay == Delay::Usual && !holds_up_values && !peer.is_too_far;
@@ -193,13 +194,12 @@ impl Paxos {
             report,
             delay,
             // Among older programs, nothing would show that it is slow.
-            is_there: usual.is_some() && !peer.is_low && peer.silence < election / SILENT_PART,
+            is_there: usual.is_some() && !peer.is_low && peer.silence < timeouts.straggler_silence,
             is_too_far: peer.is_too_far,
             holds_up_values,
             is_fast: is_near_rate(report.intake, usual.unwrap_or(0)),
             is_sending_fully: self.is_sending_fully,
             can_be_spared: others_count >= leader.rules().quorums().working as usize,
-            election,
             transfer: allowed.transfer(peer.deliveries.first_bytes()),
         })
     }
@@ -210,6 +210,3 @@ impl Paxos {
 const SLACK_WINDOWS: usize = 4;
 /// So many of the waiting puts show for whom they wait.
 const OFFERS_SEEN: usize = 16;
-/// Nobody waits for a follower that has been silent for this part of an election timeout.
-const SILENT_PART: u32 = 4;
-const LOOKS_PER_ELECTION: u32 = 100;

@@ -12,7 +12,7 @@
 //! while clients wait half of the time.
 
 use super::roll_call::{Absentees, RollCall};
-use crate::config::{Change, Configuration};
+use crate::config::{Change, Configuration, Timeouts};
 use crate::mutant::{Rule, enforced};
 use crate::paxos::leader::Leader;
 use crate::paxos::{Feature, Paxos, Role};
@@ -69,8 +69,8 @@ impl CommitHistory {
 impl Paxos {
     /// Closes the change under way when everything is ready for it.
     pub(in crate::paxos) fn advance_change(&mut self, now: Instant) {
-        let election = self.config.timing.election();
-        let quiet = election + self.grace();
+        let Timeouts { quiet_phase, newcomer_near, .. } = self.settings.timeouts;
+        let quiet = quiet_phase + self.grace();
         let Role::Leader(leader) = &self.role else { return };
         let Some(change) = leader.configuration.change else { return };
         let is_busy = leader.barrier.is_some() || !leader.recovered.is_empty();
@@ -82,7 +82,7 @@ impl Paxos {
         match leader.closing {
             Closing::NotBefore(at) if now < at => {}
             Closing::NotBefore(_) => {
-                let must_keep_up = now.since(leader.entered_at) < election * CATCH_UP_ELECTIONS
+                let must_keep_up = now.since(leader.entered_at) < newcomer_near
                     || change.joins.is_some_and(|seat| self.reports.is_catching_up(seat.id.0));
                 let near = Slot(leader.commit.0.saturating_sub(self.near_slots()));
                 let enough = if must_keep_up { leader.commit_history.older } else { near };
@@ -113,7 +113,7 @@ impl Paxos {
                 } else if commit.next() < leader.next_slot {
                     leader.closing = Closing::Quiet { until: now + quiet, call };
                 } else if now >= until {
-                    leader.closing = Closing::NotBefore(now + election);
+                    leader.closing = Closing::NotBefore(now + quiet_phase);
                 }
             }
         }
@@ -147,7 +147,7 @@ impl Paxos {
         let suffice = |excused| self.suffice(leader, &after, level, excused);
         let is_full =
             leaves.is_some_and(|id| joins.is_some() && self.full_members().contains(id.0));
-        if suffice(self.excused(now, leader, self.lost_after())) {
+        if suffice(self.excused(now, leader, self.settings.timeouts.lost_member)) {
             None
         } else if suffice(self.excused(now, leader, Duration::ZERO)) {
             Some(Obstacle::Delay(outside(level)))
@@ -165,7 +165,12 @@ impl Paxos {
         let level = self.level(leader, slot);
         let newcomer = leader.configuration.newcomer();
         let is_ready = newcomer.is_none_or(|seat| level.contains(seat.id.0))
-            && self.suffice(leader, after, level, self.excused(now, leader, self.lost_after()));
+            && self.suffice(
+                leader,
+                after,
+                level,
+                self.excused(now, leader, self.settings.timeouts.lost_member),
+            );
         enforced(Rule::ClosesWhenReady, is_ready)
     }
 
@@ -204,10 +209,6 @@ impl Paxos {
         // A member with a full disk may lack its shards for as long as a lost one.
         if excused.is_empty() { excused } else { excused.union(self.full_members()) }
     }
-
-    fn lost_after(&self) -> Duration {
-        LOST_AFTER.max(self.config.timing.election() * CATCH_UP_ELECTIONS)
-    }
 }
 
 /// The `lost` members for which the change under way does not wait (rule M4). If a lost member
@@ -218,12 +219,5 @@ pub(in crate::paxos) fn excused(configuration: &Configuration, lost: NodeSet) ->
     if leaves.is_some_and(|id| lost.contains(id.0)) { lost } else { NodeSet::EMPTY }
 }
 
-/// A member counts as lost after so long a silence, which a restart rarely takes.
-const LOST_AFTER: Duration = Duration::from_secs(10);
-/// The number of election timeouts after which it is enough to be near.
-const CATCH_UP_ELECTIONS: u32 = 16;
 /// The least distance that counts as near.
 const NEAR_SLOTS_MIN: u64 = 64;
-/// The number of parts in an election timeout. A node keeps up if it has what was chosen one to two
-/// parts ago.
-pub(in crate::paxos) const PAST_PARTS: u32 = 2;

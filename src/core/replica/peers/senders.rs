@@ -74,7 +74,7 @@ impl Replica {
     /// True if nothing has come from the address of `node` for so long that it may have moved.
     fn is_silent(&self, now: Instant, node: NodeId) -> bool {
         let heard = self.heard_at.get(&node.0).copied().unwrap_or(self.started_at);
-        now.since(heard) >= self.config.cluster.timing.election()
+        now.since(heard) >= self.timeouts().moved_node
     }
 
     /// Refuses a known old copy that speaks from another address than its node's. Its move is never

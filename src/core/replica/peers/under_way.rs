@@ -46,7 +46,7 @@ impl Replica {
         for node in self.paxos.contacts().iter() {
             let Some(address) = self.paxos.address(node) else { continue };
             let lag = self.transport.lag(now, address);
-            let lately = self.config.cluster.timing.resend() + lag.max(self.paxos.links.lag) * 4;
+            let lately = self.timeouts().fetch + lag.max(self.paxos.links.lag) * 4;
             if self.transport.is_receiving(now, address, lately) {
                 senders.insert(node);
                 let is_sending = |wanted| self.transport.has_partial_with(address, wanted);

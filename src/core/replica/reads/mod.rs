@@ -19,7 +19,7 @@ mod tests;
 use super::Replica;
 use super::cache::Cache;
 use super::writes::Caller;
-use crate::config::Limits;
+use crate::config::{Limits, Timeouts};
 use crate::kv::{Entry, Op, Outcome, Refusal, Request, Row};
 use crate::mutant::{Rule, enforced};
 use crate::time::Instant;
@@ -181,7 +181,7 @@ impl Replica {
     }
 
     fn read_give_up_at(&self, now: Instant) -> Instant {
-        now + self.config.cluster.timing.resend() * GIVE_UP_RESENDS
+        now + self.timeouts().read
     }
 
     /// Begins to gather the value that an unconfirmed read would return now, and returns the id of
@@ -293,7 +293,7 @@ impl Replica {
         rows: Vec<OpenRow>,
     ) {
         let served_at = Some(self.state.applied());
-        let retry_at = now + self.config.cluster.timing.resend();
+        let retry_at = now + self.timeouts().fetch;
         let missing = rows.iter().filter(|row| row.value.is_none()).count();
         let open = OpenRead { caller, op, served_at, rows, missing, retry_at, give_up_at };
         if missing == 0 {
@@ -372,16 +372,16 @@ impl Replica {
         if self.reads.tick_at.is_none_or(|at| at > now) {
             return;
         }
+        let Timeouts { fetch, read_extension, .. } = *self.timeouts();
         let due = self.reads.open.iter().filter(|(_, open)| open.retry_at <= now);
         let due: Vec<u64> = due.map(|(id, _)| *id).collect();
         for id in due {
             let Some(open) = self.reads.open.get_mut(&id) else { continue };
             if open.rows.iter().any(|row| self.paxos.are_shards_coming(now, row.version)) {
-                open.give_up_at =
-                    open.give_up_at.max(now + self.config.cluster.timing.resend() * 2);
+                open.give_up_at = open.give_up_at.max(now + read_extension);
             }
             let is_over = open.give_up_at <= now;
-            open.retry_at = (now + self.config.cluster.timing.resend()).min(open.give_up_at);
+            open.retry_at = (now + fetch).min(open.give_up_at);
             let state = &self.state;
             let is_superseded = open.rows.iter().any(|row| {
                 let current = state.entry(&row.key).map(|entry| entry.version);
@@ -488,5 +488,3 @@ const fn row_bytes(key: &[u8], entry: Entry) -> usize {
 
 /// Size of a row beside its key and value, in a message and while it waits.
 const ROW_BYTES: usize = 64;
-/// Number of resend intervals that a read waits for its values.
-const GIVE_UP_RESENDS: u32 = 8;

@@ -60,7 +60,7 @@ impl Replica {
     /// Lets a read wait for the answer to the next question.
     pub(super) fn await_read_index(&mut self, now: Instant, caller: Caller, op: Op) {
         // The question takes a round trip, and the leader's confirmation another.
-        let patience = self.config.cluster.timing.election() + self.paxos.grace();
+        let patience = self.timeouts().read_index + self.paxos.grace();
         let give_up_at = now + patience + self.paxos.longest_round_trip() * 2;
         let question = Some(Awaited { number: self.reads.indexes.asked + 1, give_up_at });
         let (early, slot) = (self.open_early(now, caller, &op), Slot(u64::MAX));

@@ -341,7 +341,7 @@ impl Replica {
             && self.paxos.repair_sized(now, (slot, bytes), stored.clone(), is_unknown)
         {
             self.trace(|| format!("{slot}: shards are recorded anew"));
-            let give_up_at = now + self.config.cluster.timing.resend() * GIVE_UP_RESENDS;
+            let give_up_at = now + self.timeouts().repair;
             ScrubStep::Repairing { give_up_at }
         } else {
             ScrubStep::Waiting(stored)
@@ -447,8 +447,6 @@ const STEP_INTERVAL: Duration = Duration::from_millis(10);
 const PASS_PAUSE: Duration = Duration::from_secs(2);
 /// Pause before values that could not be rebuilt are tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
-/// Number of resend intervals after which a repair is given up.
-const GIVE_UP_RESENDS: u32 = 16;
 /// Number of keys that are reported as not repaired.
 const NAMED_MAX: usize = 8;
 /// Most values that are read in one step, or wait for room. Gathers have their own bounds.

@@ -45,7 +45,7 @@ impl Replica {
             Some(asked) if asked.caller == caller => {}
             Some(_) => self.refuse(now, caller, Refusal::Busy),
             None => {
-                let refuse_at = now + self.config.cluster.timing.election() + self.paxos.grace();
+                let refuse_at = now + self.timeouts().roll_call + self.paxos.grace();
                 let call = self.paxos.call_roll();
                 self.writes.change =
                     call.map(|call| Asked { caller, admin, policy_name, call, refuse_at });

@@ -75,7 +75,7 @@ impl Replica {
         }));
         silences.sort_unstable();
         let usual = silences.get(silences.len().saturating_sub(1) / 2).map(|(silence, _)| *silence);
-        let timeout = self.paxos.epoch().policy.lateness(&self.config.cluster.timing, true);
+        let timeout = self.timeouts().lateness(self.paxos.epoch().policy, true);
         silences.retain(|(silence, node)| {
             *silence < usual.unwrap_or_default() + timeout
                 || self.paxos.leader() == Some(NodeId(*node))
@@ -137,8 +137,7 @@ impl Replica {
         if self.entry.look_at.is_none()
             && (self.paxos.has_dispersals() || !self.entry.lingering.is_empty())
         {
-            let interval = self.config.cluster.timing.election() / LOOKS_PER_ELECTION;
-            self.entry.look_at = Some(now + interval);
+            self.entry.look_at = Some(now + self.timeouts().dispersal_look);
         }
     }
 
@@ -168,7 +167,7 @@ impl Replica {
             if self.transport.is_waiting(address, message) {
                 if now.since(since) < most {
                     // The paths of one link do not get quite equal shares, and this one lags.
-                    if now.since(since) >= self.config.cluster.timing.election() / 2 {
+                    if now.since(since) >= self.timeouts().lingering_widened {
                         self.transport.widen(now, address);
                     }
                     return;
@@ -218,5 +217,3 @@ impl Replica {
         self.paxos.entered_count()
     }
 }
-
-const LOOKS_PER_ELECTION: u32 = 50;

@@ -72,7 +72,7 @@ impl Paxos {
             (gather.asked, gather.answered) = (NodeSet::EMPTY, NodeSet::EMPTY);
             missing = usize::MAX;
         }
-        let wait = if gather.wants_payload { self.config.timing.resend() } else { period };
+        let wait = if gather.wants_payload { self.settings.timeouts.fetch } else { period };
         gather.try_again_at = now + wait * (1 << gather.tries);
         // The leader comes first, because it has applied most; then the ids after the own one,
         // which spreads load. Silent peers come last, or each value would wait for them again.

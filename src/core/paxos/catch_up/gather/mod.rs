@@ -202,7 +202,7 @@ impl Paxos {
         if self.catching_up.is_new && !is_behind && has_place && is_idle {
             return;
         }
-        self.catching_up.at = now + self.config.timing.resend();
+        self.catching_up.at = now + self.settings.timeouts.fetch;
         let is_stuck = self.catching_up.is_new || applied == self.catching_up.applied_at_tick;
         if is_behind && is_stuck {
             self.catching_up.begin(self.missed_until());
