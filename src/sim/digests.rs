@@ -3,6 +3,7 @@
 //! The digest of a run covers every delivered datagram and every write to a log, each with its time.
 
 use crate::Plant;
+use distkv_core::time::Instant;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,7 +14,7 @@ thread_local! {
 }
 
 /// Adds to the digest of the run on this thread.
-pub(crate) fn note(now: distkv_core::time::Instant, bytes: &[u8]) {
+pub(crate) fn note(now: Instant, bytes: &[u8]) {
     DIGEST.set(xxh3_64_with_seed(bytes, DIGEST.get() ^ now.as_nanos()));
 }
 
@@ -27,7 +28,12 @@ fn digests_are_those_of_the_file() {
     let seeds = std::env::var("SIM_SEEDS").map_or(1000, |count| count.parse().unwrap());
     let mut runs = crate::timed::tests::rivals::runs();
     for seed in 0..seeds {
-        let run = move || drop(crate::run(seed, Plant::None, None).unwrap());
+        let run = move || {
+            // Other tests demand that seeds pass. Here a failure only has to be the same one.
+            if let Err(failure) = crate::run(seed, Plant::None, None) {
+                note(Instant::ZERO, failure.what.as_bytes());
+            }
+        };
         runs.push((format!("seed {seed}"), Box::new(run)));
     }
     let next = AtomicUsize::new(0);

@@ -46,7 +46,8 @@ struct State {
     has_tripped: bool,
     is_unreadable: bool,
     bytes_read: u64,
-    written_digest: u64,
+    /// `None` until somebody has asked for it.
+    written_digest: Option<u64>,
     #[cfg(test)]
     accesses: Vec<Access>,
     #[cfg(test)]
@@ -257,11 +258,11 @@ impl SimDisk {
         self.0.borrow().stats
     }
 
-    /// A digest of all writes since its creation; 0 in a release build.
+    /// A digest of all writes since the first call.
     #[doc(hidden)]
     #[must_use]
     pub fn written_digest(&self) -> u64 {
-        self.0.borrow().written_digest
+        *self.0.borrow_mut().written_digest.get_or_insert(0)
     }
 
     /// Size of the files' contents in memory.
@@ -405,9 +406,9 @@ impl Disk for SimDisk {
         state.reserve(name, grown)?;
         state.stats.bytes_written += total as u64;
         state.stats.writes += 1;
-        if cfg!(debug_assertions) {
+        if let Some(digest) = &mut state.written_digest {
             for part in parts {
-                state.written_digest = xxh3_64_with_seed(part, state.written_digest);
+                *digest = xxh3_64_with_seed(part, *digest);
             }
         }
         let file = state.file(name)?;
