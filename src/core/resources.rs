@@ -108,7 +108,8 @@ impl NodeResources {
             // A process that has restarted counts from its start.
             if let Some(before) = before.filter(|before| before.turns <= used.turns) {
                 used.cpu_seconds = (used.cpu_seconds - before.cpu_seconds).max(0.0);
-                for (name, count) in used.counters() {
+                // The surplus is a level, and no sum.
+                for (name, count) in used.counters().filter(|(name, _)| *name != SURPLUS_VALUES) {
                     *count = count.saturating_sub(before.count(name).unwrap_or(0));
                 }
             }
@@ -127,8 +128,7 @@ impl NodeResources {
             ("bytes_written", &mut self.bytes_written),
             ("syncs", &mut self.syncs),
         ];
-        let named = self.counts.iter_mut().map(|(name, count)| (name.as_str(), count));
-        named.filter(|(name, _)| *name != SURPLUS_VALUES).chain(fields)
+        self.counts.iter_mut().map(|(name, count)| (name.as_str(), count)).chain(fields)
     }
 }
 

@@ -102,7 +102,11 @@ pub(crate) fn in_failures<'a>(
         let all = own.for_figures();
         let has =
             |(key, value): &(String, _)| all.get(key).is_some_and(|own| is_wanted(own, value));
-        if !rival.parameters.iter().all(has) {
+        let is_shown = spec
+            .only
+            .iter()
+            .all(|(key, value)| all.get(key).is_some_and(|own| is_wanted(own, value)));
+        if !is_shown || !rival.parameters.iter().all(has) {
             continue;
         }
         let candidates = points.iter().map(|(point, values)| (point, values));

@@ -67,27 +67,28 @@ impl PlainTrial<'_> {
     /// Returns the best number of clients, and whether more might have been better still.
     fn search(&mut self, mut best: Tried) -> Result<(Tried, bool), TrialError> {
         let most = self.trial.peak_clients_max();
-        let mut is_steep = true;
+        let (first, mut tried, mut has_failed) = (best.clients, best.clients, false);
         loop {
             let rate = best.ops_per_s;
             let reached = self.share_of_bound(rate);
             if reached >= NEAR_BOUND || rate <= 0.0 {
                 return Ok((best, false));
             }
-            if best.clients >= most {
-                return Ok((best, reached < NEARING && is_steep));
+            if tried >= most {
+                let has_grown = best.clients > first;
+                return Ok((best, best.clients >= most && (has_grown || reached < NEARING)));
             }
             // Long rounds make a trial long, so the steps are smaller where they would follow.
-            let (is_near, round) = (reached >= NEARING, f64::from(best.clients) / rate);
+            let (is_near, round) = (reached >= NEARING, f64::from(tried) / rate);
             let step = match PROBE.as_secs_f64() / round {
                 16.0.. => 8,
                 ..1.0 if is_near => 2,
                 _ => 4,
             };
-            let clients = best.clients.saturating_mul(step).min(most);
-            // The growths below are those of a step by four, and a shorter step gains less.
-            let part = (f64::from(clients) / f64::from(best.clients)).log(4.0).min(1.0);
-            let wanted = GROWTH.powf(part);
+            let clients = tried.saturating_mul(step).min(most);
+            // `GROWTH` is that of a step by four, and a shorter step gains less.
+            let wanted = GROWTH.powf((f64::from(clients) / f64::from(tried)).log(4.0).min(1.0));
+            tried = clients;
             let span = best.round(clients) * 3 / 2;
             let mut ops_per_s = self.probe(clients, span)?;
             // One stall of a shared machine must not end the search. It spoils only a short probe.
@@ -96,12 +97,15 @@ impl PlainTrial<'_> {
                 ops_per_s = ops_per_s.max(self.probe(clients, span)?);
             }
             let growth = ops_per_s / rate;
-            is_steep = growth >= STEEP.powf(part);
             if growth >= LEAST_GAIN {
                 best = Tried { clients, ops_per_s };
             }
             if growth < wanted.max(LEAST_GAIN) {
-                return Ok((best, false));
+                // Clients that choose among several links fill them slowly, by less than a probe's noise.
+                let may_go_on = reached >= LINKS_MATTER && best.round(clients) < PROBE;
+                if !may_go_on || std::mem::replace(&mut has_failed, true) {
+                    return Ok((best, false));
+                }
             }
         }
     }
@@ -140,8 +144,8 @@ const FULL_LINK: f64 = 0.92;
 const NEARING: f64 = 0.7;
 /// The search goes on while a step multiplies the throughput by at least this.
 const GROWTH: f64 = 1.1;
-/// After a last step with this growth, more clients than may be tried would gain much more.
-const STEEP: f64 = 1.5;
+/// From this share on, the links are the likely limit, and one step without growth is forgiven.
+const LINKS_MATTER: f64 = 0.5;
 /// A smaller gain is not worth the longer rounds of more clients.
 const LEAST_GAIN: f64 = 1.02;
 /// The shortest probe of real processes, and of virtual ones, which have no stalls to average over.

@@ -56,7 +56,10 @@ impl Parameters {
     fn peak_time(&self) -> Duration {
         let (clients, puts) = (f64::from(self.clients), self.put_share());
         let busy = self.link_seconds(clients * puts, clients * (1.0 - puts));
-        let is_saturated = busy >= SATURATED_SECONDS + 2.0 * self.round_trip_seconds(puts);
+        // Clients that choose among the nodes leave some links idle, until they are many.
+        let has_choice = self.has_entry_nodes() || puts < 1.0 && !self.reads_at_leader();
+        let is_saturated = (!has_choice || self.clients >= CLIENTS_FOR_ALL_LINKS)
+            && busy >= SATURATED_SECONDS + 2.0 * self.round_trip_seconds(puts);
         if !self.has_peak() || is_saturated {
             return Duration::ZERO;
         }
@@ -183,6 +186,7 @@ const SMALL_PUTS_PER_S: f64 = 6000.0;
 const PROBE_TIME: Duration = Duration::from_millis(300);
 /// Real time that a simulated trial takes. The true time depends on the events in it.
 const SIMULATED_TIME: Duration = Duration::from_secs(1);
+const CLIENTS_FOR_ALL_LINKS: u32 = 32;
 /// Three short probes for a peak.
 const SEARCH_TIME: Duration = Duration::from_millis(900);
 /// A peak has several times the operations of its run.
