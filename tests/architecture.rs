@@ -49,7 +49,6 @@ const MODULE_DOC_LINES_MAX: usize = 24;
 const WIDE_FILES: &[(&str, &str)] = &[
     ("src/bench/workload/choices.rs", "a macro's arm that rustfmt cannot break"),
     ("src/bench/workload/mod.rs", "a message in a string"),
-    ("src/cli/cluster.rs", "help text"),
     ("src/store/client/blocking.rs", "messages in strings"),
     ("src/report/figure.rs", "a line of LaTeX"),
     ("src/core/storage/disk.rs", "a message in a string"),
@@ -447,4 +446,17 @@ fn every_rule_that_is_cited_stands_in_the_protocol() {
         }
     }
     report(&problems);
+}
+
+/// The compiler keeps these parts from changing consensus, as long as they get only a view of it.
+#[test]
+fn the_parts_that_steer_get_no_hold_of_consensus() {
+    let parts = ["src/core/paxos/health", "src/core/paxos/spreading", "src/core/paxos/catch_up"];
+    let holds = ["Paxos", "Effects", "Record", "mut Acceptor", "mut Leader", "mut Role", "Cell<"];
+    for source in sources(&parts).iter().filter(|source| !source.is_test()) {
+        let code = production(&source.text).replace("RecordAgain", "");
+        for hold in holds {
+            assert!(!code.contains(hold), "{} names `{hold}` (rule 8)", source.path);
+        }
+    }
 }

@@ -122,7 +122,7 @@ impl Paxos {
         stored: Option<StoredValue>,
         is_unknown: bool,
     ) -> bool {
-        self.repair_sized(now, (slot, 0), stored, is_unknown)
+        self.repair_sized(now, slot, 0, stored, is_unknown)
     }
 
     /// Returns the next slot whose shards were recorded anew.

@@ -1,8 +1,11 @@
 //! The coders of a node, one for each code, and the time that they have taken.
 
-use super::Paxos;
+use super::{Paxos, ShardedValue};
 use crate::coding::{Coder, NamedBackend};
-use crate::types::{Bytes, Code, DigestKind, Shard, ShardSet, ValueMeta};
+use crate::config::ClusterConfig;
+use crate::types::{
+    Bytes, Code, DigestKind, Epoch, Protection, Shard, ShardSet, ValueId, ValueMeta,
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -30,10 +33,67 @@ pub(super) struct Coders {
     pub(super) times: CodingTimes,
 }
 
+/// A value whose payload matches its digest. Only [`Coders::rebuild`] makes one.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Rebuilt {
+    meta: ValueMeta,
+    payload: Bytes,
+}
+
+impl Rebuilt {
+    pub(super) const fn meta(&self) -> &ValueMeta {
+        &self.meta
+    }
+
+    pub(super) const fn payload(&self) -> &Bytes {
+        &self.payload
+    }
+
+    pub(super) fn into_parts(self) -> (ValueMeta, Bytes) {
+        (self.meta, self.payload)
+    }
+}
+
 impl Coders {
     pub(super) const fn new(backend: NamedBackend) -> Self {
         let times = CodingTimes { encodes: 0, encode_nanos: 0, decodes: 0, decode_nanos: 0 };
         Self { backend, by_code: BTreeMap::new(), stopwatch: None, times }
+    }
+
+    /// A new value of `epoch`, with all its shards.
+    pub(super) fn new_value(
+        &mut self,
+        config: &ClusterConfig,
+        epoch: Epoch,
+        id: ValueId,
+        code: Code,
+        header: Bytes,
+        payload: &Bytes,
+    ) -> ShardedValue {
+        let kind = config.digest;
+        let shards = self.encode(code, kind, payload);
+        let has_list = config.cross_checksum && code.k() > 1;
+        let listed = has_list.then(|| shards.iter().map(|shard| shard.digest).collect());
+        let meta = ValueMeta {
+            id,
+            epoch,
+            code,
+            payload_bytes: u32::try_from(payload.len()).expect("values are at most 16 MiB"),
+            digest: kind.payload(payload),
+            protection: Protection { kind, shards: listed },
+            header,
+        };
+        ShardedValue { meta, shards }
+    }
+
+    /// As [`Self::decode`], for a value that may have no payload and so no shards.
+    pub(super) fn rebuild(&mut self, meta: ValueMeta, shards: &[Shard]) -> Option<Rebuilt> {
+        let payload = if meta.payload_bytes == 0 {
+            Some(Bytes::new()).filter(|payload| meta.is_payload(payload))
+        } else {
+            self.decode(&meta, shards)
+        };
+        Some(Rebuilt { payload: payload?, meta })
     }
 
     /// All shards of `payload` in `code`, with digests by `kind`.

@@ -9,7 +9,7 @@ mod parts;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use dispersal::{Advice, DispersalId, DispersalMessage};
+pub(crate) use dispersal::{Advice, DispersalId, DispersalMessage, RequestId};
 
 use crate::config::Configuration;
 use crate::types::{

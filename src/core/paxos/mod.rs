@@ -1,42 +1,46 @@
 //! Multi-Paxos over erasure-coded values, as a pure machine: acceptor, candidate, leader, learner.
 //!
 //! A value is opaque: a header, which every node stores, and a payload cut into shards. Nodes are
-//! named by id; the machine knows no sockets and no clients. The list of members is itself a chosen
-//! log entry.
+//! named by id, and the machine opens no socket. The list of members is itself a chosen log entry.
+//!
+//! What counts is in `acceptor`, `candidate`, `leader`, `learner`, `members` and `choice`. The parts
+//! `health`, `spreading` and `catch_up` only steer: they read the rest through a `view`, and return
+//! `actions` (rule 8). Safety can be checked without them.
 //!
 //! Invariants: state is durable before a message speaks of it (`effects`, rule 9); one function
 //! decides what is chosen (`choice`); applied slots are contiguous.
 //! Source: Lamport, Paxos Made Simple; RS-Paxos (HPDC 2014); CRaft (FAST 2020); docs/protocol.md.
 
 mod acceptor;
+mod actions;
 mod assignment;
 mod candidate;
 mod catch_up;
 mod choice;
 mod coders;
-mod dispersal;
 mod features;
+mod forwarding;
+mod health;
 mod leader;
-mod links;
+mod learner;
 mod members;
 mod message;
-
 mod slot_window;
+mod spreading;
 #[cfg(test)]
 mod tests;
+mod view;
 
 pub use crate::old_names::paxos::*;
 pub use acceptor::effects::Ticket;
+pub(crate) use actions::Spread;
 pub use candidate::Reach;
 pub use catch_up::gather::Gathered;
-pub(crate) use catch_up::reports::{LinkReport, is_near_rate};
 pub use choice::is_chosen;
-pub(crate) use dispersal::Ending;
 pub(crate) use features::{Feature, Features};
-pub(crate) use leader::chain::{Hop, Route};
-pub(crate) use leader::offers::Offered;
+pub(crate) use forwarding::PeerReport;
+pub(crate) use health::{LinkReport, Links, is_near_rate};
 pub(crate) use leader::room::Room;
-pub(crate) use links::Links;
 pub(crate) use members::closing::Obstacle;
 pub(crate) use members::roll_call::{Absentees, RollCall};
 pub(crate) use members::surplus::held_by_all;
@@ -44,32 +48,37 @@ pub use members::{ChangeAnswer, MemberStanding, OLD_COPY};
 #[cfg(test)]
 pub(crate) use message::Advice;
 pub use message::{Ack, Envelope, Message, Promise, PromiseEntry, ShardedValue, Want};
-pub(crate) use message::{DispersalId, DispersalMessage};
+pub(crate) use message::{DispersalId, DispersalMessage, RequestId};
 pub(crate) use slot_window::{SlotWindow, capacity_kept};
+pub(crate) use spreading::{Ended, Ending, Hop, Offered, Put, Route};
 
 use crate::coding::Backend;
 use crate::config::{ClusterConfig, EpochConfig, Epochs, Limits, NamedPolicy, Quorums, Settings};
-use crate::events::Events;
+use crate::events::{Event, Events, Level};
 use crate::mutant::{Mutant, breaks};
 use crate::storage::{Recovered, StoredValue};
 use crate::time::Instant;
-use crate::types::{Ballot, NodeId, NodeSet, Record, Shape, Slot, ValueMeta};
+use crate::types::{Ballot, NodeId, NodeSet, Record, Slot, ValueMeta};
 use acceptor::Acceptor;
 use acceptor::effects::Effects;
+use acceptor::last_room::LastRoom;
 use acceptor::promising::Promising;
 use candidate::Elections;
 use candidate::promises::Candidacy;
-use catch_up::CatchingUp;
-use catch_up::gather::Gathers;
-use catch_up::hedging::LastAnswer;
-use catch_up::restore::Restoring;
-use catch_up::serving::Servings;
+use catch_up::CatchUp;
+use catch_up::gather::Answer;
+use catch_up::restore::IndexPart;
 use coders::Coders;
 pub use coders::{CodingTimes, Stopwatch};
+use features::PeerFeatures;
+use health::Health;
 use leader::Leader;
+use leader::leading::Reply;
 use leader::lease::Granted;
 use members::KnownNodes;
-use std::collections::{BTreeMap, VecDeque};
+use members::redundancy::Census;
+use spreading::Spreading;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// A request of the machine to its driver.
@@ -93,7 +102,7 @@ pub enum Output {
 #[derive(Debug)]
 enum Role {
     Follower,
-    PreCandidate { ballot: Ballot, granted: crate::types::NodeSet },
+    PreCandidate { ballot: Ballot, granted: NodeSet },
     Candidate(Candidacy),
     Leader(Box<Leader>),
 }
@@ -145,26 +154,16 @@ pub struct Paxos {
     coders: Coders,
     is_traced: bool,
     /// For the operator. The replica adds its own, so that all are in one order.
-    pub(crate) events: Events,
+    events: Events,
     is_low: bool,
-    pub(crate) last_room: acceptor::last_room::LastRoom,
+    last_room: LastRoom,
     /// No later slot has shards that a leader has sent to this node.
     last_payload: Slot,
-    pub(crate) census: members::redundancy::Census,
-    pub(crate) features: features::PeerFeatures,
-    /// The peers that have said that their promises do not count in some slots (rule 13).
-    pub(crate) doubting: NodeSet,
-    /// The peers whose last greeting told of a full disk. A new leader knows no more than that.
-    pub(crate) told_full: NodeSet,
-    pub(crate) links: Links,
-    pub(crate) reports: catch_up::reports::LinkReports,
-    /// True if this node sends the members about as much as it has lately sent at most.
-    pub(crate) is_sending_fully: bool,
-    /// The followers that this node has just left out or lost. The replica drops their queued values.
-    pub(crate) unserved: NodeSet,
-    /// The highest slot up to which each peer has reported its shards as held.
-    once_held: BTreeMap<u8, Slot>,
+    census: Census,
+    features: PeerFeatures,
     repairing: members::Repairing,
+    /// The slot of this node's latest durable index snapshot.
+    stored_index: Slot,
 
     acceptor: Acceptor,
     effects: Effects,
@@ -174,25 +173,14 @@ pub struct Paxos {
     elections: Elections,
     granted: Granted,
     promising: Promising,
-    dispersals: dispersal::Dispersals,
 
-    gathers: Gathers,
-    gathered: VecDeque<Gathered>,
-    repaired: VecDeque<(Slot, Shape)>,
-    restoring: Restoring,
-    servings: Servings,
-    /// Peers that left a request for shards unanswered. An answer takes a peer off this list.
-    silent: NodeSet,
-    last_answers: BTreeMap<u8, LastAnswer>,
-    /// Slots to fetch, by id of the peer that is asked.
-    wants: BTreeMap<u8, Vec<Want>>,
-    catching_up: CatchingUp,
+    health: Health,
+    spreading: Spreading,
+    catch_up: CatchUp,
 
     /// Log reads that the driver has not answered yet, in order.
     reads: VecDeque<(Slot, ReadPurpose)>,
     outputs: VecDeque<Output>,
-    rebuilt_count: u64,
-    late_request_count: u64,
 }
 
 impl Paxos {
@@ -233,13 +221,7 @@ impl Paxos {
             last_payload: Slot::ZERO,
             census: Default::default(),
             features: Default::default(),
-            doubting: NodeSet::EMPTY,
-            told_full: NodeSet::EMPTY,
-            links: Links::default(),
-            reports: Default::default(),
-            is_sending_fully: false,
-            unserved: NodeSet::EMPTY,
-            once_held: BTreeMap::new(),
+            stored_index: base,
             repairing: members::Repairing::No,
             acceptor,
             effects: Effects::new(marked),
@@ -248,20 +230,11 @@ impl Paxos {
             elections: Elections::new(now, seed),
             granted: Granted::at_start(now, config.timing.lease()),
             promising: Promising::default(),
-            dispersals: dispersal::Dispersals::new(settings.entered.clone()),
-            gathers: Gathers::new(settings.in_flight.clone()),
-            gathered: VecDeque::new(),
-            repaired: VecDeque::new(),
-            restoring: Restoring::new(base),
-            servings: Servings::default(),
-            silent: NodeSet::EMPTY,
-            last_answers: BTreeMap::new(),
-            wants: BTreeMap::new(),
-            catching_up: CatchingUp::new(now),
+            health: Health::default(),
+            spreading: Spreading::new(now, &settings),
+            catch_up: CatchUp::new(now, &settings),
             reads: VecDeque::new(),
             outputs: VecDeque::new(),
-            rebuilt_count: 0,
-            late_request_count: 0,
             config,
             settings,
         };
@@ -306,7 +279,7 @@ impl Paxos {
                 self.handle_heartbeat(now, from, ballot, sequence, commit);
             }
             Message::HeartbeatReply { ballot, sequence, applied, durable, is_low } => {
-                let said = (applied, durable, is_low);
+                let said = Reply { applied, durable, is_low };
                 self.handle_heartbeat_reply(now, from, ballot, sequence, said);
             }
             Message::Probe { epoch, applied } => self.handle_probe(from, epoch, applied),
@@ -315,13 +288,27 @@ impl Paxos {
             }
             // The replica handles this message: it knows which data directory is meant.
             Message::Refused { .. } => {}
-            Message::Fetch { wants } => self.handle_fetch(now, from, wants),
-            Message::Shards { applied, floor, missing, entries } => {
-                self.handle_shards(now, from, (applied, floor), &missing, entries);
+            Message::Fetch { wants } => {
+                self.run_catch_up(now, |part, context| {
+                    part.handle_fetch(now, context, from, wants)
+                });
             }
-            Message::FetchIndex { slot, part } => self.handle_fetch_index(now, from, slot, part),
+            Message::Shards { applied, floor, missing, entries } => {
+                // The peer may have applied more than this node knew to be chosen.
+                self.acceptor.hear_chosen(applied);
+                let answer = Answer { from, applied, floor, missing };
+                self.run_catch_up(now, |part, context| {
+                    part.handle_shards(now, context, answer, entries)
+                });
+            }
+            Message::FetchIndex { slot, part } => self.run_catch_up(now, |catch_up, context| {
+                catch_up.handle_fetch_index(now, context.view, from, slot, part);
+            }),
             Message::IndexPart { slot, part, parts, bytes } => {
-                self.handle_index_part(now, from, (slot, part, parts), bytes);
+                let sent = IndexPart { slot, part, parts, bytes };
+                self.run_catch_up(now, |part, context| {
+                    part.handle_index_part(now, context, from, sent)
+                });
             }
         }
     }
@@ -339,8 +326,12 @@ impl Paxos {
         let stored = stored.filter(|stored| stored.meta.slot() == slot);
         match purpose {
             ReadPurpose::Promise { job } => self.continue_promise(now, job, slot, stored),
-            ReadPurpose::Gather => self.continue_gather(now, slot, stored),
-            ReadPurpose::Serve => self.continue_serving(slot, stored),
+            ReadPurpose::Gather => {
+                self.run_catch_up(now, |part, _| part.continue_gather(slot, stored))
+            }
+            ReadPurpose::Serve => {
+                self.run_catch_up(now, |part, context| part.continue_serving(context, slot, stored))
+            }
         }
     }
 
@@ -350,19 +341,14 @@ impl Paxos {
         self.tick_leader(now);
         self.tick_lateness(now);
         self.tick_election(now);
-        self.tick_hedging(now);
-        self.tick_gather(now);
+        self.run_catch_up(now, |catch_up, _| catch_up.tick_hedging(now));
+        self.run_catch_up(now, |catch_up, context| catch_up.tick(now, context));
     }
 
     /// When to call [`Self::handle_timeout`].
     pub fn poll_timeout(&self) -> Instant {
         let role = self.leader_timeout().unwrap_or_else(|| self.election_timeout());
-        let is_gathering = !self.gathers.is_empty()
-            || self.acceptor.commit > self.acceptor.applied
-            || self.is_restoring();
-        let gathers = is_gathering.then_some(self.catching_up.at);
-        let others = [gathers, self.hedging_timeout()];
-        others.into_iter().flatten().fold(role, Instant::min)
+        self.catch_up.poll_timeout(self.view()).map_or(role, |at| at.min(role))
     }
 
     /// Returns the next output. Messages precede records: followers work while this node syncs.
@@ -375,7 +361,7 @@ impl Paxos {
         self.advance_change(now);
         // Effects that wait for no record are released at once.
         self.release_durable(now);
-        self.serve_pending_wants(now);
+        self.run_catch_up(now, |catch_up, context| catch_up.serve_pending(now, context));
         if let Some((to, message)) = self.poll_message(now) {
             return Some(Output::Send { to, message });
         }
@@ -389,7 +375,9 @@ impl Paxos {
     /// Returns the next message with its receiver, even if other outputs wait before it.
     pub(crate) fn poll_message(&mut self, now: Instant) -> Option<(u8, Message)> {
         self.flush_leader(now);
-        self.flush_gathers();
+        while let Some((to, wants)) = self.catch_up.poll_fetch() {
+            self.send(to, Message::Fetch { wants });
+        }
         self.effects.ready.pop_front()
     }
 
@@ -419,7 +407,7 @@ impl Paxos {
     /// are known.
     pub(crate) fn next_reads(&self) -> impl Iterator<Item = Slot> {
         let asked = self.reads.iter().skip(1).map(|(slot, _)| *slot);
-        asked.chain(self.servings.next_slots())
+        asked.chain(self.catch_up.servings.next_slots())
     }
 
     /// The number of records that the driver has not taken yet.
@@ -437,6 +425,30 @@ impl Paxos {
         self.is_low = is_low;
     }
 
+    /// Notes the free space of the disk, if that is known, of whose reserve the last part is kept.
+    pub(crate) fn handle_free_bytes(&mut self, free_bytes: Option<u64>, reserve_bytes: u64) {
+        self.last_room.note_free(free_bytes, reserve_bytes);
+    }
+
+    /// Adds an event of the replica to those of this machine.
+    pub(crate) fn report(&mut self, level: Level, text: String) {
+        self.events.push(level, text);
+    }
+
+    /// As [`Self::report`], for a warning that may be due very often.
+    pub(crate) fn warn_sparingly(
+        &mut self,
+        what: &'static str,
+        peer: Option<u8>,
+        details: impl FnOnce() -> String,
+    ) {
+        self.events.warn_sparingly(what, peer, details);
+    }
+
+    pub(crate) fn poll_event(&mut self) -> Option<Event> {
+        self.events.pop()
+    }
+
     /// If the disk is below its reserve, the last slot that may have shards from a leader.
     pub(crate) fn full_after(&self) -> Option<Slot> {
         self.is_low.then_some(self.last_payload)
@@ -446,10 +458,13 @@ impl Paxos {
     pub fn check_invariants(&self) {
         self.acceptor.check_invariants();
         self.effects.check_invariants();
-        self.check_dispersals();
+        self.spreading.check_invariants(self.view());
+        self.catch_up.check_invariants(self.limits());
         match &self.role {
             Role::Leader(leader) => {
                 leader.check_invariants();
+                let followers = self.health.followers.select(|_| true);
+                assert_eq!(followers, leader.seats(), "other followers than seats");
                 assert_eq!(leader.ballot, self.acceptor.promised, "leads below its promise");
             }
             Role::Candidate(candidacy) => {
@@ -457,13 +472,6 @@ impl Paxos {
             }
             Role::Follower | Role::PreCandidate { .. } => {}
         }
-        let requests = self.servings.request_count();
-        assert!(requests <= 2 * self.limits().gathers, "too many requests for shards");
-        assert!(
-            self.servings.pending_count() <= self.pending_wants_max(),
-            "too many requests for what is not applied"
-        );
-        self.gathers.check_invariants(self.limits());
     }
 
     pub(crate) const fn settings(&self) -> &Settings {
@@ -508,22 +516,22 @@ impl Paxos {
 
     /// True if this node has heard from the leader of `ballot` itself, and still follows it.
     pub(crate) fn follows(&self, ballot: Ballot) -> bool {
-        self.leader == Some(ballot)
+        self.view().follows(ballot)
+    }
+
+    /// What the programs of the peers can do.
+    pub(crate) const fn features(&self) -> &PeerFeatures {
+        &self.features
     }
 
     /// The epoch in force: on a leader for new proposals, else after the last applied slot.
     pub fn epoch(&self) -> EpochConfig {
-        match &self.role {
-            Role::Leader(leader) => *leader.rules(),
-            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => {
-                *self.acceptor.rules()
-            }
-        }
+        *self.view().epoch()
     }
 
     /// The policy in force. A leader that has not applied its epoch yet may miss its name.
     pub(crate) fn policy(&self) -> NamedPolicy {
-        NamedPolicy::of(self.epoch().policy, self.acceptor.epochs.policy_name.as_deref())
+        self.view().policy()
     }
 
     /// The epoch in force after the last applied slot, and the earlier ones.
@@ -557,16 +565,5 @@ impl Paxos {
     pub fn last(&self) -> Slot {
         let last = self.acceptor.entries().iter().next_back().map(|(slot, _)| slot);
         last.unwrap_or(self.acceptor.applied)
-    }
-
-    /// The number of values rebuilt from shards of peers since the start.
-    pub fn rebuilt_count(&self) -> u64 {
-        self.rebuilt_count
-    }
-
-    /// The number of requests for a value's shards that were made because a peer was late. If that
-    /// peer answers after all, each costs at most the value's bytes once more.
-    pub fn late_request_count(&self) -> u64 {
-        self.late_request_count
     }
 }

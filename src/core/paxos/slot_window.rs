@@ -51,11 +51,6 @@ impl<T> SlotWindow<T> {
         self.0.iter().map(|(slot, value)| (*slot, value))
     }
 
-    /// All values, ascending.
-    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut T> {
-        self.0.iter_mut().map(|(_, value)| value)
-    }
-
     /// The values up to `last`, ascending.
     pub(crate) fn up_to(&mut self, last: Slot) -> impl Iterator<Item = &mut T> {
         self.within(Slot::ZERO, last)

@@ -23,7 +23,7 @@ impl Replica {
         let (counted, survived) = self.paxos.failures_survived()?;
         let tolerated = self.paxos.epoch().quorums().tolerated;
         let mut counts = BTreeMap::new();
-        for (shape, count) in self.paxos.census.live.counts() {
+        for (shape, count) in self.paxos.live().counts() {
             let survive = self.paxos.survived_among(shape, NodeSet::ALL).min(tolerated);
             *counts.entry((survive, shape.1)).or_default() += count;
         }

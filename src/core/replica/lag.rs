@@ -88,7 +88,7 @@ impl Replica {
         });
         while self.looks.0.pop_front_if(|look| now.since(look.at) > MEMORY).is_some() {}
         let most = self.looks.0.iter().map(|look| look.output).max().unwrap_or(0);
-        self.paxos.is_sending_fully = is_near_rate(output, most);
+        self.paxos.handle_sending_fully(is_near_rate(output, most));
         if is_missing {
             self.paxos.restore_if_shorter(now);
         }
@@ -105,7 +105,7 @@ impl Replica {
             intake: look.intake,
             state_bytes: self.state.live_bytes() + self.index_bytes(),
             is_catching_up: look.is_behind || look.lacking_values > 0,
-            is_link_full: self.paxos.is_link_full(),
+            is_link_full: self.paxos.health().links.is_full(),
         }
     }
 
@@ -114,12 +114,13 @@ impl Replica {
     #[must_use]
     pub fn lag(&self) -> Option<Lag> {
         let look = Some(self.looks.latest()).filter(|look| look.is_behind)?;
-        let (own, reports, gain) = (self.config.node.0, &self.paxos.reports, self.looks.gain());
+        let (own, reports, gain) =
+            (self.config.node.0, &self.paxos.health().reports, self.looks.gain());
         // One weak second says nothing about a link, and a member that gains seldom needs a better one.
         let intake = self.looks.0.iter().map(|look| look.intake).max().unwrap_or(0);
         let is_slow = |usual: &u64| {
             let loses = gain == Some(0) && !is_near_rate(intake, *usual);
-            self.paxos.is_link_full() && (loses || intake < usual / 2)
+            self.paxos.health().links.is_full() && (loses || intake < usual / 2)
         };
         Some(Lag {
             values: look.lacking_values,

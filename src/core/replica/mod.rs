@@ -39,7 +39,7 @@ use crate::coding::{Backend, NamedBackend};
 use crate::config::{Agreed, ClusterConfig, Timeouts};
 use crate::events::Level;
 use crate::kv::{Command, CommandError, Execution, State};
-use crate::paxos::{self, Paxos, RoleName};
+use crate::paxos::{self, Paxos, RoleName, Spread};
 use crate::storage::{REPLACE, Recovered, StoredValue};
 use crate::time::{Duration, Instant};
 use crate::transport::seal::SealConfig;
@@ -333,7 +333,7 @@ impl Replica {
             controls: VecDeque::new(),
         };
         if let Some(text) = damage {
-            replica.paxos.events.push(Level::Warning, text);
+            replica.paxos.report(Level::Warning, text);
         }
         replica.greet_all(now);
         replica.advance(now);
@@ -410,9 +410,9 @@ impl Replica {
         match (std::mem::replace(&mut self.is_low, is_low), is_low) {
             (false, true) => {
                 let text = "has a nearly full disk, and takes no puts: delete keys or add space";
-                self.paxos.events.push(Level::Warning, text.to_owned());
+                self.paxos.report(Level::Warning, text.to_owned());
             }
-            (true, false) => self.paxos.events.push(Level::Info, "has disk space again".to_owned()),
+            (true, false) => self.paxos.report(Level::Info, "has disk space again".to_owned()),
             (false, false) | (true, true) => {}
         }
         self.paxos.handle_space(is_low);
@@ -428,7 +428,7 @@ impl Replica {
     /// cleaning.
     pub(crate) fn handle_free_bytes(&mut self, free_bytes: Option<u64>, reserve_bytes: u64) {
         self.free_bytes = free_bytes;
-        self.paxos.last_room.note_free(free_bytes, reserve_bytes);
+        self.paxos.handle_free_bytes(free_bytes, reserve_bytes);
     }
 
     /// Handles every timer that is due.
@@ -483,9 +483,11 @@ impl Replica {
             // They may have chosen a value.
             self.advance(now);
         }
-        self.send_dispersals(now);
-        while let Some((route, accept)) = self.paxos.poll_relayed() {
-            self.relay(now, &route, accept);
+        while let Some(spread) = self.paxos.poll_spread() {
+            match spread {
+                Spread::Dispersal { to, id, message } => self.send_dispersal(now, to, id, message),
+                Spread::Relayed { route, accept } => self.relay(now, &route, accept),
+            }
         }
         if let Some(transmit) = self.poll_transmit(now) {
             return Some(Output::Transmit(transmit));
@@ -565,7 +567,7 @@ impl Replica {
         self.propose_waiting(now);
         // On a local network, gathers and entry nodes are full only when something else is slow.
         let waits = self.writes.has_waiting()
-            || self.paxos.has_far_member()
+            || self.paxos.health().links.has_far_member()
                 && (self.transport.lacks_room_for_grant()
                     || self.reads.lacks_room(&self.config.cluster.limits));
         if let Some(since) = std::mem::replace(&mut self.waits_since, waits.then_some(now)) {

@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 impl Replica {
     /// The next event for the operator's log, with the notices among them.
     pub fn poll_event(&mut self) -> Option<Event> {
-        self.paxos.events.pop().or_else(|| {
+        self.paxos.poll_event().or_else(|| {
             let text = self.poll_notice()?;
             let is_usual = [IS_MEMBER, LEARNS, WAITS].iter().any(|start| text.starts_with(start));
             Some(Event { level: if is_usual { Level::Info } else { Level::Warning }, text })
@@ -63,7 +63,7 @@ impl Replica {
         let is_repairing = self.snapshots.is_repair_outstanding();
         if std::mem::replace(&mut self.was_repairing, is_repairing) != is_repairing {
             let text = if is_repairing { "begins a repair" } else { "has repaired all its shards" };
-            self.paxos.events.push(Level::Info, text.to_owned());
+            self.paxos.report(Level::Info, text.to_owned());
         }
     }
 

@@ -133,7 +133,7 @@ impl Replica {
     fn unfit(&self, feature: Feature, is_used: bool, members: NodeSet) -> Option<u8> {
         let unfit = match is_used {
             true => members.intersection(self.paxos.answering_without(feature)),
-            false => members.without(self.paxos.features.with(feature)),
+            false => members.without(self.paxos.features().with(feature)),
         };
         unfit.iter().find(|node| *node != self.config.node.0)
     }

@@ -33,16 +33,15 @@ impl Replica {
         for slot in self.state.versions().filter(|slot| !self.snapshots.lost.contains(slot)) {
             // What was applied since the start may have replaced another value in its slot.
             if let Some((shape, _)) = found.name_of(slot)
-                && self.paxos.census.live.name_of(slot).is_none()
+                && self.paxos.live().name_of(slot).is_none()
             {
-                self.paxos.census.live.insert(slot, shape);
+                self.paxos.note_live(slot, shape);
             }
         }
         let is_short = |(shape, held): (Shape, ShardSet)| {
             self.paxos.share(shape).is_some_and(|share| !held.contains_all(share))
         };
-        let owed =
-            found.slots(is_short).filter(|slot| self.paxos.census.live.name_of(*slot).is_some());
+        let owed = found.slots(is_short).filter(|slot| self.paxos.live().name_of(*slot).is_some());
         self.owe(now, owed.collect());
         self.advance_shares(now);
     }
@@ -50,30 +49,25 @@ impl Replica {
     /// Counts the applied value `meta` in place of the one that it supersedes.
     pub(super) fn count_applied(&mut self, meta: &ValueMeta, execution: Execution) {
         if execution.is_current {
-            self.paxos.census.live.insert(meta.slot(), meta.shape());
+            self.paxos.note_live(meta.slot(), meta.shape());
         }
         if let Some(superseded) = execution.superseded {
-            self.paxos.census.live.remove(superseded.version);
+            self.paxos.note_superseded(superseded.version);
         }
     }
 
     /// Takes the values out of the census that a peer's index snapshot has superseded.
     pub(super) fn count_anew(&mut self) {
-        let before = std::mem::take(&mut self.paxos.census.live);
-        for slot in self.state.versions() {
-            if let Some(shape) = before.name_of(slot) {
-                self.paxos.census.live.insert(slot, shape);
-            }
-        }
+        self.paxos.note_only_live(self.state.versions());
     }
 
     /// Notices when the census is complete, and when this node learns what it inherits.
     pub(super) fn advance_shares(&mut self, now: Instant) {
-        self.paxos.census.is_complete = self.counted_values() == self.state.key_count();
+        self.paxos.note_live_count(self.state.key_count());
         let is_unnamed = self.paxos.standing() == MemberStanding::Unknown;
         if std::mem::replace(&mut self.shares.was_unnamed, is_unnamed) && !is_unnamed {
             let inherits = |shape| self.paxos.share(shape).is_some_and(|share| share.count() > 1);
-            self.owe(now, self.paxos.census.live.slots(inherits).collect());
+            self.owe(now, self.paxos.live().slots(inherits).collect());
         }
     }
 
@@ -91,7 +85,7 @@ impl Replica {
         shares.stopped_at = stopped_at.unwrap_or_default();
         if let Some((after, until)) = self.unchecked_values() {
             self.shares.checked_until = until;
-            let coded = self.paxos.census.live.slots(|(_, code)| code.k() > 1);
+            let coded = self.paxos.live().slots(|(_, code)| code.k() > 1);
             let is_owed =
                 |slot: &Slot| *slot > after && *slot <= until && self.paxos.may_stand_in(*slot);
             self.owe(now, coded.filter(is_owed).collect());
@@ -108,7 +102,7 @@ impl Replica {
     }
 
     pub(super) fn counted_values(&self) -> u64 {
-        self.paxos.census.live.counts().map(|(_, count)| count).sum()
+        self.paxos.live().counts().map(|(_, count)| count).sum()
     }
 
     fn owe(&mut self, now: Instant, slots: Vec<Slot>) {

@@ -54,7 +54,7 @@ fn first_of(policy: Policy, k: u8, nodes: u8) -> Replica {
 }
 
 /// The file of a cluster whose nodes have the ids from 0 on.
-pub(super) fn cluster_of(policy: Policy, k: u8, nodes: u8) -> ClusterConfig {
+pub(crate) fn cluster_of(policy: Policy, k: u8, nodes: u8) -> ClusterConfig {
     let members = (0..nodes).map(|id| Member { id: NodeId(id), address: address(id) }).collect();
     let code = Code::new(k, nodes - k).expect("a code");
     ClusterConfig::new(1, policy, code, members).expect("a cluster")

@@ -46,7 +46,7 @@ pub struct Definition {
     name: &'static str,
     family: Policy,
     pick: fn(&PolicyInput<'_>, usize) -> Pick,
-    /// Its values take the route of `paxos/leader/chain.rs`.
+    /// Its values take the route of `paxos/spreading/chain.rs`.
     is_relayed: bool,
 }
 

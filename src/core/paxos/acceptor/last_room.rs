@@ -8,7 +8,7 @@
 use crate::types::{Ballot, Slot, ValueId};
 
 #[derive(Debug, Default)]
-pub(crate) struct LastRoom {
+pub(in crate::paxos) struct LastRoom {
     /// The bytes that recovered values may still take; `None` while the disk has more than its last
     /// room.
     left_bytes: Option<u64>,
@@ -18,7 +18,7 @@ pub(crate) struct LastRoom {
 
 impl LastRoom {
     /// Notes the free space of the disk, if that is known.
-    pub(crate) fn note_free(&mut self, free_bytes: Option<u64>, reserve_bytes: u64) {
+    pub(in crate::paxos) fn note_free(&mut self, free_bytes: Option<u64>, reserve_bytes: u64) {
         let free_bytes = free_bytes.filter(|free| *free < (reserve_bytes / 4).min(LAST_ROOM_BYTES));
         self.left_bytes = free_bytes.map(|free| free.saturating_sub(DELETES_BYTES));
     }

@@ -5,6 +5,7 @@
 //! `applied`.
 
 pub(super) mod barred;
+mod dispersed;
 pub(super) mod doubts;
 pub(super) mod effects;
 pub(super) mod last_room;
@@ -18,7 +19,7 @@ use crate::events::Level;
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::storage::{DoubtBounds, Recovered, RecoveredEntry};
 use crate::time::Instant;
-use crate::types::{Ballot, Content, Epoch, Record, Shard, ShardSet, Slot, ValueMeta};
+use crate::types::{Ballot, Content, Record, Shard, ShardSet, Slot, ValueMeta};
 use doubts::Doubts;
 use effects::Effect;
 use std::collections::VecDeque;
@@ -280,15 +281,15 @@ impl Paxos {
         }
         let mut is_stale = false;
         // A node without a place may have the address of a lost member, and get that one's shards.
-        let has_place = self.home(Epoch(0)).is_some();
+        let has_place = self.view().has_place();
         for value in values.into_iter().filter(|_| has_place) {
             if !enforced(Rule::AcceptsOpenSlots, value.meta.slot() > self.acceptor.applied) {
                 is_stale = true;
                 continue;
             }
-            self.catching_up.note_usual(value.meta.payload_bytes);
+            self.catch_up.missed.note_usual(value.meta.payload_bytes);
             if let Some(ack) = self.accept(ballot, value) {
-                self.catching_up.note_accepted(now, ack.slot());
+                self.catch_up.missed.note_accepted(now, ack.slot());
                 self.effects.hold(Effect::Ack { to: from, ballot, ack });
             }
         }
@@ -424,7 +425,7 @@ impl Paxos {
                 Effect::Repaired => self.finish_repair(),
                 Effect::Indexed { slot } => {
                     self.effects.handle_indexed(slot);
-                    self.restoring.stored = self.restoring.stored.max(slot);
+                    self.stored_index = self.stored_index.max(slot);
                 }
             }
         }

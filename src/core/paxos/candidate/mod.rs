@@ -9,6 +9,7 @@ pub(super) mod promises;
 use super::acceptor::barred::FOR_ADMISSION;
 use super::acceptor::effects::Effect;
 use super::message::Message;
+use super::spreading::{Replicator, Resend};
 use super::{Paxos, Role};
 use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
@@ -121,8 +122,23 @@ impl Paxos {
             self.leader = None;
         }
         self.note_vain_campaign();
-        self.role = Role::Follower;
+        if let Role::Leader(_) = std::mem::replace(&mut self.role, Role::Follower) {
+            self.health.followers = Default::default();
+            self.spreading.replicator = Replicator::new(now, &self.settings);
+        }
         self.reset_election(now);
+    }
+
+    /// True while a long promise may be under way to or from this node. Another campaign would only
+    /// have it sent again.
+    fn is_electing(&self) -> bool {
+        match self.role {
+            Role::Candidate(_) => self.health.is_receiving_from(NodeSet::ALL),
+            Role::Follower if self.leader.is_none() => {
+                self.health.links.receivers.contains(self.promised().owner().0)
+            }
+            Role::Follower | Role::PreCandidate { .. } | Role::Leader(_) => false,
+        }
     }
 
     /// Counts a campaign that ends without a leadership. Following or leading resets the count.
@@ -147,10 +163,10 @@ impl Paxos {
         if self.is_barred {
             return self.ask_for_admission();
         }
-        if !self.has_vote() {
+        if !self.view().has_vote() {
             return self.step_down(now, "is no member");
         }
-        if self.acceptor.is_stateless() || self.restoring.is_under_way() {
+        if self.acceptor.is_stateless() || self.catch_up.restoring.is_under_way() {
             return;
         }
         let ballot = self.next_ballot();
@@ -198,7 +214,10 @@ impl Paxos {
             // Perhaps no node can lead without this vote, so this node restores its state at once.
             // If it hears a leader, the asker may just be cut off, and this node catches up as
             // usual.
-            self.start_restore(now, from, self.acceptor.applied.next());
+            let next = self.acceptor.applied.next();
+            self.run_catch_up(now, |catch_up, context| {
+                catch_up.start_restore(now, context, from, next)
+            });
         }
     }
 
@@ -292,7 +311,7 @@ impl Paxos {
         }
         self.grant_lease(now, ballot);
         self.acceptor.learn_commit(ballot, commit);
-        self.hear_missed(now, ballot, commit);
+        self.run_catch_up(now, |catch_up, context| catch_up.hear_missed(context, ballot, commit));
         self.mark_durable();
         let (applied, is_low) = (self.acceptor.applied, self.is_low);
         let durable = self.durable();
@@ -307,9 +326,9 @@ impl Paxos {
                 // Its disk may have lost what it held.
                 if let Some(peer) = leader.peers.get_mut(&node) {
                     peer.durable = Slot::ZERO;
-                    peer.deliveries.clear();
                 }
-                return self.send_again_to(now, node);
+                self.health.followers.note_restarted(node);
+                return self.send_again(now, Resend::To(NodeSet::one(node)));
             }
             Role::PreCandidate { ballot, .. } => {
                 Message::PreVote { ballot: *ballot, number: self.elections.pre_votes }
@@ -351,7 +370,8 @@ impl Paxos {
                 let peer = leader.peers.get(&node);
                 let is_new = leader.ballot > reach.ballot;
                 let mut later = leader.in_flight.iter().filter(|(slot, _)| *slot > reach.slot);
-                peer.is_some_and(|p| p.confirmed > reach.sequence || is_new && p.has_spoken)
+                peer.is_some_and(|peer| peer.confirmed > reach.sequence)
+                    || is_new && self.health.followers.have_spoken().contains(node)
                     || later.any(|(_, proposal)| !proposal.acks.of(node).is_empty())
             }
         }

@@ -6,6 +6,7 @@
 use crate::config::Configuration;
 use crate::mutant::{LaterMutant, Mutant, Rule, breaks, enforced};
 use crate::paxos::acceptor::{configuration, is_sound};
+use crate::paxos::leader::Elected;
 use crate::paxos::message::{Promise, PromiseEntry, ShardedValue};
 use crate::paxos::{Paxos, Role};
 use crate::time::Instant;
@@ -362,7 +363,8 @@ impl Paxos {
                 let applied_by =
                     candidacy.promises.iter().map(|(node, promise)| (*node, promise.applied));
                 let applied_by = applied_by.collect();
-                self.lead(now, ballot, (applied, *configuration), proposals, &applied_by);
+                let configuration = *configuration;
+                self.lead(now, Elected { ballot, applied, configuration, proposals, applied_by });
             }
         }
     }

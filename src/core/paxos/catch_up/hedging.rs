@@ -10,8 +10,8 @@
 //! requests would slow down a slow link further. For the same reason, no request is repeated while
 //! its peers are still answering earlier ones.
 
-use super::gather::Gather;
-use crate::paxos::{Paxos, RoleName};
+use super::gather::{Gather, Request};
+use super::{CatchUp, Context, Step};
 use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
 
@@ -28,7 +28,7 @@ pub(super) struct HedgeTimer {
 
 /// The times of the last shards from a peer, and of the request for them.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::paxos) struct LastAnswer {
+pub(super) struct LastAnswer {
     came_at: Instant,
     asked_at: Instant,
 }
@@ -58,70 +58,95 @@ impl HedgeTimer {
     }
 }
 
-impl Paxos {
+impl CatchUp {
+    /// True while a large answer of `peer` may be coming in. A leader's other messages count as
+    /// proposals if one has come since `asked_at`.
+    pub(super) fn is_receiving_answer(
+        &self,
+        context: Context<'_>,
+        peer: u8,
+        asked_at: Instant,
+    ) -> bool {
+        let is_proposing =
+            context.view.leader_id() == Some(peer) && self.missed.accepted_at >= asked_at;
+        context.health.links.answerers.contains(peer)
+            || context.health.senders.contains(peer) && !is_proposing
+    }
+
     /// True if all peers that owe `gather` an answer are sending answers to requests that are no
     /// later. Peers answer in order, so the answer to a later one shows that the request was lost.
-    pub(super) fn is_queued_at_peers(&self, now: Instant, gather: &Gather) -> bool {
-        !gather.unanswered().is_empty() && self.queued_at(now, gather) == gather.unanswered()
+    pub(super) fn is_queued_at_peers(
+        &self,
+        now: Instant,
+        context: Context<'_>,
+        gather: &Gather,
+    ) -> bool {
+        !gather.unanswered().is_empty()
+            && self.queued_at(now, context, gather) == gather.unanswered()
     }
 
     /// Those of the peers that owe `gather` an answer which are sending such answers.
-    pub(super) fn queued_at(&self, now: Instant, gather: &Gather) -> NodeSet {
+    pub(super) fn queued_at(&self, now: Instant, context: Context<'_>, gather: &Gather) -> NodeSet {
+        let (health, asked_at) = (context.health, gather.hedge.asked_at);
         // On a full link, a short answer overtakes a long one.
-        let is_in_order = !self.is_link_full() || now.since(gather.hedge.asked_at) > OVERTAKEN_MAX;
-        let is_old = !gather.wants_payload
-            && now.since(gather.hedge.asked_at) > self.fetch_period() * PERIODS_MAX;
+        let is_in_order = !health.links.is_full() || now.since(asked_at) > OVERTAKEN_MAX;
+        let is_old =
+            !gather.wants_payload && now.since(asked_at) > context.fetch_period() * PERIODS_MAX;
         let is_queued = |peer: u8| match self.last_answers.get(&peer) {
-            Some(last) if is_in_order && last.asked_at > gather.hedge.asked_at => false,
-            Some(last) if now.since(last.came_at) < self.settings.timeouts.fetch => true,
+            Some(last) if is_in_order && last.asked_at > asked_at => false,
+            Some(last) if now.since(last.came_at) < context.view.timeouts.fetch => true,
             // Such a peer answers from a queue of its own, so its new values explain no long wait.
-            Some(_) | None if is_old && self.reports.of(peer).is_some() => {
-                self.links.answerers.contains(peer)
+            Some(_) | None if is_old && health.reports.of(peer).is_some() => {
+                health.links.answerers.contains(peer)
             }
-            Some(_) | None => self.is_receiving_answer(peer, gather.hedge.asked_at),
+            Some(_) | None => self.is_receiving_answer(context, peer, asked_at),
         };
         gather.unanswered().iter().filter(|peer| is_queued(*peer)).collect()
     }
 
     /// True while the shards of `slot` are on their way, however slowly.
-    pub(crate) fn are_shards_coming(&self, now: Instant, slot: Slot) -> bool {
-        self.gathers.get(slot).is_some_and(|gather| self.is_queued_at_peers(now, gather))
-    }
-
-    /// The least time allowed for an answer, since disks sync and processors are busy.
-    pub(super) fn least_hedge_delay(&self) -> Duration {
-        self.settings.timeouts.hedge_min
+    pub(in crate::paxos) fn are_shards_coming(
+        &self,
+        now: Instant,
+        context: Context<'_>,
+        slot: Slot,
+    ) -> bool {
+        self.gathers.get(slot).is_some_and(|gather| self.is_queued_at_peers(now, context, gather))
     }
 
     /// The time at which [`Self::tick_hedging`] is due.
-    pub(in crate::paxos) fn hedging_timeout(&self) -> Option<Instant> {
+    pub(super) fn hedging_timeout(&self) -> Option<Instant> {
         self.gathers.iter().filter_map(|(_, gather)| gather.gives_up_at()).min()
     }
 
-    /// Gives up peers whose time has passed, and asks others in their place.
+    /// Finds the gathers whose peers have had their time.
     ///
-    /// Invariant: afterwards no hedge timer ends at or before `now`, or the timer would stay due.
+    /// Invariant: after their steps no hedge timer ends at or before `now`, or the timer would stay due.
     pub(in crate::paxos) fn tick_hedging(&mut self, now: Instant) {
-        let applied = self.acceptor.applied;
-        let is_late = |gather: &Gather| gather.gives_up_at().is_some_and(|at| at <= now);
-        let late = self.gathers.iter().filter(|(_, gather)| is_late(gather));
-        let late: Vec<(Slot, NodeSet)> =
-            late.map(|(slot, gather)| (slot, gather.unanswered())).collect();
-        for (slot, unanswered) in late {
-            // If this node's own link is full, other peers would answer no sooner.
-            let is_queued = self.is_link_full() && self.are_shards_coming(now, slot);
-            let is_busy = self.is_leader_busy() && self.role() != RoleName::Leader;
-            let Some(gather) = self.gathers.get_mut(slot) else { continue };
-            gather.hedge.until = None;
-            // No client waits for these answers, and beside new values they differ by their queues.
-            if is_queued || is_busy && !gather.wants_payload {
-                continue;
+        for (slot, gather) in self.gathers.iter() {
+            if gather.gives_up_at().is_some_and(|at| at <= now) {
+                self.steps.push_back(Step::Hedge(slot));
             }
-            // A slot that was applied in the usual way meanwhile needs no request.
-            if slot > applied || gather.is_for_applied() {
-                self.silent = self.silent.union(unanswered);
-                self.late_request_count += self.ask(now, slot, false);
-            }
+        }
+    }
+
+    /// Gives up the peers that owe shards of `slot`, and asks others in their place.
+    pub(super) fn hedge(&mut self, now: Instant, context: Context<'_>, slot: Slot) {
+        let view = context.view;
+        // If this node's own link is full, other peers would answer no sooner.
+        let is_queued =
+            context.health.links.is_full() && self.are_shards_coming(now, context, slot);
+        let is_busy = self.is_leader_busy(view) && view.leading().is_none();
+        let Some(gather) = self.gathers.get_mut(slot) else { return };
+        gather.hedge.until = None;
+        // No client waits for these answers, and beside new values they differ by their queues.
+        if is_queued || is_busy && !gather.wants_payload {
+            return;
+        }
+        // A slot that was applied in the usual way meanwhile needs no request.
+        if slot > view.acceptor.applied || gather.is_for_applied() {
+            self.silent = self.silent.union(gather.unanswered());
+            self.ask(now, context, slot, Request { is_late: true, ..Request::PLAIN });
         }
     }
 }

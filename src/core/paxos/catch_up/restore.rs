@@ -8,26 +8,22 @@
 //! replaces its snapshot meanwhile, the transfer starts again. A leader that needs a snapshot steps
 //! down.
 
-use crate::config::Epochs;
-use crate::events::Level;
-use crate::mutant::{Mutant, breaks, is_any};
-use crate::paxos::acceptor::effects::Effect;
+use super::{Action, CatchUp, Context};
+use crate::config::Timeouts;
 use crate::paxos::message::Message;
-use crate::paxos::{Output, Paxos};
+use crate::paxos::view::View;
 use crate::storage::IndexSnapshot;
 use crate::time::{Duration, Instant};
-use crate::types::{Bytes, Epoch, NodeSet, Record, Slot};
+use crate::types::{Bytes, NodeSet, Slot};
 use std::collections::VecDeque;
 
 /// Snapshots on their way in and out.
 #[derive(Debug, Default)]
 pub(in crate::paxos) struct Restoring {
-    /// The slot of this node's latest durable snapshot.
-    pub(in crate::paxos) stored: Slot,
     incoming: Option<IncomingSnapshot>,
     ready: Option<IndexSnapshot>,
     /// The peers that wait for a part, in the order of the reads.
-    asked: VecDeque<(u8, Slot, u32)>,
+    asked: VecDeque<AskedPart>,
     served_at: Option<Instant>,
     /// The highest applied slot that a peer asked to have covered by a snapshot.
     wanted: Slot,
@@ -35,6 +31,28 @@ pub(in crate::paxos) struct Restoring {
     last_asked: u8,
     /// A node that has a full disk or is too slow asks for no further snapshot before this time.
     rests_until: Instant,
+}
+
+/// A part of a snapshot, as in [`Message::IndexPart`].
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::paxos) struct IndexPart {
+    pub(in crate::paxos) slot: Slot,
+    pub(in crate::paxos) part: u32,
+    pub(in crate::paxos) parts: u32,
+    pub(in crate::paxos) bytes: Bytes,
+}
+
+impl From<IndexPart> for Message {
+    fn from(sent: IndexPart) -> Self {
+        Self::IndexPart { slot: sent.slot, part: sent.part, parts: sent.parts, bytes: sent.bytes }
+    }
+}
+
+#[derive(Debug)]
+struct AskedPart {
+    by: u8,
+    slot: Slot,
+    part: u32,
 }
 
 #[derive(Debug)]
@@ -50,11 +68,6 @@ struct IncomingSnapshot {
 }
 
 impl Restoring {
-    /// Starts with a durable snapshot of `stored`; zero for none.
-    pub(in crate::paxos) fn new(stored: Slot) -> Self {
-        Self { stored, ..Self::default() }
-    }
-
     /// True if a snapshot is being taken in.
     pub(in crate::paxos) const fn is_under_way(&self) -> bool {
         self.incoming.is_some() || self.ready.is_some()
@@ -64,223 +77,176 @@ impl Restoring {
     pub(super) fn has_begun(&self) -> bool {
         self.ready.is_some() || self.incoming.as_ref().is_some_and(|incoming| incoming.parts > 0)
     }
-}
 
-impl Paxos {
-    /// Adds the records of an index snapshot of the applied state up to `slot`, or some of them in
-    /// order. The snapshot counts as stored when the last of them are durable.
-    pub fn persist_index(&mut self, slot: Slot, mut records: Vec<Record>, is_last: bool) {
-        // No older snapshot may count after one that was installed: the log may hold values between
-        // the two that were never chosen. Peers must not be told of these after a restart either.
-        let base = self.effects.unstored_base().filter(|base| is_last && *base <= slot);
-        if let Some(base) = base.filter(|_| !breaks(Mutant::ForgetsFloor))
-            && let Some(Record::Index { floor, .. }) = records.last_mut()
-        {
-            *floor = base;
-        }
-        for record in records {
-            self.effects.persist(record);
-        }
-        if is_last {
-            self.effects.hold(Effect::Indexed { slot });
-        }
+    /// True while a peer is asked for parts.
+    pub(super) const fn is_asking(&self) -> bool {
+        self.incoming.is_some()
     }
 
-    /// The slot of this node's latest durable index snapshot; zero if there is none.
-    pub fn stored_index(&self) -> Slot {
-        self.restoring.stored
+    /// True in the pause after a snapshot, in which this node takes none by choice.
+    pub(super) fn is_resting(&self, now: Instant) -> bool {
+        now < self.rests_until
     }
 
-    /// True if a peer is fetching this node's snapshot. Replacing it would make the peer start
-    /// again.
-    pub fn is_serving_index(&self, now: Instant) -> bool {
-        let timeout = self.settings.timeouts.snapshot_serving;
-        self.restoring.served_at.is_some_and(|at| now.since(at) < timeout)
+    /// True if a peer has lately asked for a part of this node's snapshot.
+    pub(in crate::paxos) fn is_serving(&self, now: Instant, timeouts: &Timeouts) -> bool {
+        self.served_at.is_some_and(|at| now.since(at) < timeouts.snapshot_serving)
     }
 
-    /// The slot that the next snapshot must cover for a peer that no log can help any more; zero if
-    /// no peer has asked.
-    pub fn wanted_index(&self) -> Slot {
-        self.restoring.wanted
+    pub(in crate::paxos) const fn wanted(&self) -> Slot {
+        self.wanted
     }
 
-    /// The number of parts received of an index snapshot, and of all parts; `None` if none is
-    /// coming.
-    pub fn restore_progress(&self) -> Option<(u32, u32)> {
-        let incoming = self.restoring.incoming.as_ref()?;
-        Some((u32::try_from(incoming.received.len()).unwrap_or(u32::MAX), incoming.parts))
+    /// The number of parts received, and of all parts.
+    pub(in crate::paxos) fn progress(&self) -> Option<(u32, u32)> {
+        self.incoming.as_ref().map(|incoming| (incoming.received_count(), incoming.parts))
     }
 
-    /// Returns an index snapshot that has come whole. The caller takes it in with
-    /// [`Self::install`], or drops it.
-    pub fn poll_restored(&mut self) -> Option<IndexSnapshot> {
-        self.restoring.ready.take()
+    pub(in crate::paxos) const fn take_ready(&mut self) -> Option<IndexSnapshot> {
+        self.ready.take()
     }
 
-    /// Takes every slot up to `slot` as applied by an index snapshot, with the last of `epochs` in
-    /// force after it. The caller must store the snapshot as this node's own
-    /// ([`Self::persist_index`]). False if the snapshot is not newer than the applied state.
-    pub fn install(&mut self, now: Instant, slot: Slot, epochs: Epochs) -> bool {
-        if slot <= self.acceptor.applied {
-            return false;
-        }
-        self.step_down(now, "catches up by an index snapshot");
-        self.promising.cancel();
-        self.acceptor.install(slot, epochs.under_file(&self.config));
-        self.effects.rebase(slot);
-        self.gathers.end_missed(slot);
-        self.trace(|| format!("applied up to {slot} by an index snapshot"));
-        self.events.push(Level::Info, format!("has caught up to {slot} by an index snapshot"));
-        self.catching_up.begin(self.acceptor.commit);
-        true
-    }
-
-    /// Notes that the log may forget the slots up to `floor`.
-    pub fn raise_floor(&mut self, floor: Slot) {
-        assert!(floor <= self.acceptor.applied, "{floor} is not applied");
-        // With a mutant active, the checkers outside must find the fault.
-        let is_covered = floor <= self.restoring.stored || is_any();
-        assert!(is_covered, "{floor} is above the durable snapshot {}", self.restoring.stored);
-        self.acceptor.raise_floor(floor);
-    }
-
-    /// The last slot up to which all slots are settled, and may be missing or stale in the log.
-    pub fn floor(&self) -> Slot {
-        self.acceptor.floor
-    }
-
-    /// True if no accepted slot of this node is in doubt.
-    pub fn is_sound(&self) -> bool {
-        self.acceptor.doubts().is_empty()
-    }
-
-    /// The number of open slots in which this node has lost what it may have answered for; `None`
-    /// if that can be any open slot. Its promises do not count there.
-    pub fn doubted_slots(&self) -> Option<u64> {
-        let doubts = self.acceptor.doubts();
-        (!doubts.is_blind()).then_some(doubts.named().len() as u64)
-    }
-
-    /// Asks `from` for an index snapshot of `slot` or later, until that slot has come otherwise.
-    pub(in crate::paxos) fn start_restore(&mut self, now: Instant, from: u8, slot: Slot) {
-        if self.restoring.is_under_way() {
-            return;
-        }
-        self.trace(|| format!("asks n{from} for an index snapshot"));
-        self.restoring.last_asked = from;
-        self.restoring.incoming = Some(IncomingSnapshot {
-            from,
-            slot,
-            parts: 0,
-            received: Vec::new(),
-            try_again_at: now + self.settings.timeouts.fetch,
-            tries: 0,
-        });
-        self.send(from, Message::FetchIndex { slot, part: 0 });
-    }
-
-    /// Asks a peer that `answered` for an index snapshot, if `slot` is the next one to apply. The
-    /// slot was gathered in vain for long: records may be damaged while another peer is gone.
-    pub(super) fn restore_in_place_of(&mut self, now: Instant, slot: Slot, answered: NodeSet) {
-        let is_next = slot == self.acceptor.applied.next();
-        if let Some(peer) = self.next_to_ask(answered).filter(|_| is_next) {
-            self.start_restore(now, peer, slot);
-        }
-    }
-
-    /// Catches up by index snapshots, because the disk has no room for shards (rule 22). They tell
-    /// this node which of its values were superseded, so that it can free their space.
-    pub(super) fn restore_without_room(&mut self, now: Instant) {
-        if now >= self.restoring.rests_until {
-            let asked = self.leader().map_or(self.contacts(), |leader| NodeSet::one(leader.0));
-            self.restore_in_place_of(
-                now,
-                self.acceptor.applied.next(),
-                asked.intersection(self.contacts()),
-            );
-        }
-    }
-
-    /// Asks for a snapshot if that and the live values are less than the missed slots (rule 29).
-    pub(crate) fn restore_if_shorter(&mut self, now: Instant) {
-        let (count, bytes) = self.missed(self.missed_until());
-        let is_shorter = self.reports.state_bytes().is_some_and(|state| state < bytes);
-        let is_due = now >= self.restoring.rests_until && self.followed().is_some();
-        if !is_shorter || !is_due || self.home(Epoch(0)).is_none() {
-            return;
-        }
-        let is_level = |id: &u8| self.reports.of(*id).is_some_and(|own| !own.is_catching_up);
-        let peers: NodeSet = self.contacts().without(self.silent).iter().filter(is_level).collect();
-        if let Some(peer) = self.next_to_ask(peers) {
-            // A follower may not have applied the last of these slots yet.
-            let slot = Slot(self.acceptor.applied.0 + count - count / 8);
-            self.start_restore(now, peer, slot);
-        }
+    /// Takes what the log has read for the first peer that waits, and returns that peer with its part.
+    pub(in crate::paxos) fn handle_read(
+        &mut self,
+        read: Option<(u32, Bytes)>,
+    ) -> Option<(u8, IndexPart)> {
+        let AskedPart { by, slot, part } = self.asked.pop_front()?;
+        let (parts, bytes) = read.unwrap_or_default();
+        Some((by, IndexPart { slot, part, parts, bytes }))
     }
 
     /// The one of `peers` whose turn it is to give a snapshot.
     fn next_to_ask(&self, peers: NodeSet) -> Option<u8> {
-        peers.iter().find(|id| *id > self.restoring.last_asked).or_else(|| peers.iter().next())
+        peers.iter().find(|id| *id > self.last_asked).or_else(|| peers.iter().next())
+    }
+
+    /// Joins the parts of the incoming snapshot, all of which have come.
+    fn complete(&mut self, now: Instant) {
+        let Some(IncomingSnapshot { slot, received, .. }) = self.incoming.take() else { return };
+        let total = received.iter().map(Bytes::len).sum();
+        let mut whole = Vec::with_capacity(total);
+        // Each part is freed once it is copied.
+        for part in received {
+            whole.extend_from_slice(&part);
+        }
+        self.rests_until = now + PAUSE + Duration::from_micros(total as u64);
+        self.ready = Some(IndexSnapshot { slot, bytes: whole.into() });
+    }
+}
+
+impl IncomingSnapshot {
+    fn received_count(&self) -> u32 {
+        u32::try_from(self.received.len()).unwrap_or(u32::MAX)
+    }
+
+    fn fetch_next(&self) -> Action {
+        Action::FetchIndex { from: self.from, slot: self.slot, part: self.received_count() }
+    }
+}
+
+impl CatchUp {
+    /// Asks `from` for an index snapshot of `slot` or later, until that slot has come otherwise.
+    pub(in crate::paxos) fn start_restore(
+        &mut self,
+        now: Instant,
+        context: Context<'_>,
+        from: u8,
+        slot: Slot,
+    ) {
+        if self.restoring.is_under_way() {
+            return;
+        }
+        if context.view.is_traced {
+            self.actions.push_back(Action::Trace(format!("asks n{from} for an index snapshot")));
+        }
+        let try_again_at = now + context.view.timeouts.fetch;
+        let incoming =
+            IncomingSnapshot { from, slot, parts: 0, received: Vec::new(), try_again_at, tries: 0 };
+        self.actions.push_back(incoming.fetch_next());
+        self.restoring.last_asked = from;
+        self.restoring.incoming = Some(incoming);
+    }
+
+    /// Asks a peer that `answered` for an index snapshot, if `slot` is the next one to apply. The
+    /// slot was gathered in vain for long: records may be damaged while another peer is gone.
+    pub(super) fn restore_in_place_of(
+        &mut self,
+        now: Instant,
+        context: Context<'_>,
+        slot: Slot,
+        answered: NodeSet,
+    ) {
+        if slot == context.view.acceptor.applied.next()
+            && let Some(peer) = self.restoring.next_to_ask(answered)
+        {
+            self.start_restore(now, context, peer, slot);
+        }
+    }
+
+    /// Asks for a snapshot if that and the live values are less than the missed slots (rule 29).
+    pub(in crate::paxos) fn restore_if_shorter(&mut self, now: Instant, context: Context<'_>) {
+        let (view, reports) = (context.view, &context.health.reports);
+        let (count, bytes) = self.missed(view, self.missed_until(context));
+        let is_shorter = reports.state_bytes().is_some_and(|state| state < bytes);
+        let is_due = !self.restoring.is_resting(now) && view.followed().is_some();
+        if !is_shorter || !is_due || !view.has_place() {
+            return;
+        }
+        let is_level = |id: &u8| reports.of(*id).is_some_and(|own| !own.is_catching_up);
+        let peers: NodeSet = view.contacts().without(self.silent).iter().filter(is_level).collect();
+        if let Some(peer) = self.restoring.next_to_ask(peers) {
+            // A follower may not have applied the last of these slots yet.
+            let slot = Slot(view.acceptor.applied.0 + count - count / 8);
+            self.start_restore(now, context, peer, slot);
+        }
     }
 
     /// Asks a peer again that has not answered, and gives it up after some tries.
-    pub(super) fn tick_restore(&mut self, now: Instant) {
-        let (resend, applied) = (self.settings.timeouts.fetch, self.acceptor.applied);
-        let is_coming = |incoming: &IncomingSnapshot| {
-            // An older program queues its answer behind other messages.
-            self.links.index_senders.contains(incoming.from)
-                || self.reports.of(incoming.from).is_none()
-                    && self.is_receiving_answer(incoming.from, incoming.try_again_at)
-        };
-        let is_coming = self.restoring.incoming.as_ref().is_some_and(is_coming);
-        let incoming = self.restoring.incoming.as_mut().filter(|incoming| incoming.slot > applied);
-        let Some(incoming) = incoming else {
+    pub(super) fn tick_restore(&mut self, now: Instant, context: Context<'_>) {
+        let (view, health) = (context.view, context.health);
+        let Some(mut incoming) = self.restoring.incoming.take() else { return };
+        if incoming.slot <= view.acceptor.applied {
             // The slots came otherwise.
-            self.restoring.incoming = None;
-            return;
-        };
-        if incoming.try_again_at > now || is_coming {
             return;
         }
-        incoming.tries += 1;
-        incoming.try_again_at = now + resend * (incoming.tries + 1);
-        let (from, slot) = (incoming.from, incoming.slot);
-        let part = u32::try_from(incoming.received.len()).unwrap_or(u32::MAX);
-        if incoming.tries > TRIES_MAX {
-            self.restoring.incoming = None;
-            return;
+        // An older program queues its answer behind other messages.
+        let is_coming = health.links.index_senders.contains(incoming.from)
+            || health.reports.of(incoming.from).is_none()
+                && self.is_receiving_answer(context, incoming.from, incoming.try_again_at);
+        if incoming.try_again_at <= now && !is_coming {
+            incoming.tries += 1;
+            if incoming.tries > TRIES_MAX {
+                return;
+            }
+            incoming.try_again_at = now + view.timeouts.fetch * (incoming.tries + 1);
+            self.actions.push_back(incoming.fetch_next());
         }
-        self.send(from, Message::FetchIndex { slot, part });
-    }
-
-    /// True if [`Self::tick_restore`] has something to do.
-    pub(in crate::paxos) fn is_restoring(&self) -> bool {
-        self.restoring.incoming.is_some()
+        self.restoring.incoming = Some(incoming);
     }
 
     pub(in crate::paxos) fn handle_index_part(
         &mut self,
         now: Instant,
+        context: Context<'_>,
         from: u8,
-        (slot, part, parts): (Slot, u32, u32),
-        bytes: Bytes,
+        sent: IndexPart,
     ) {
-        let applied = self.acceptor.applied;
-        let next_try = now + self.settings.timeouts.fetch;
+        let IndexPart { slot, part, parts, bytes } = sent;
         let Some(incoming) =
             self.restoring.incoming.as_mut().filter(|incoming| incoming.from == from)
         else {
             return;
         };
-        let is_first = part == 0 && (incoming.parts == 0 || incoming.slot != slot);
-        let is_next = incoming.slot == slot && incoming.parts == parts;
-        let is_next = is_next && part as usize == incoming.received.len();
-        if parts == 0 || slot <= applied {
+        if parts == 0 || slot <= context.view.acceptor.applied {
             // The peer has no snapshot, or none that helps. The next peer that is asked for slots
             // will say what it has.
             self.restoring.incoming = None;
             return;
         }
+        let is_first = part == 0 && (incoming.parts == 0 || incoming.slot != slot);
+        let is_next =
+            incoming.slot == slot && incoming.parts == parts && part == incoming.received_count();
         if is_first {
             (incoming.slot, incoming.parts) = (slot, parts);
             incoming.received.clear();
@@ -288,56 +254,44 @@ impl Paxos {
             return;
         }
         incoming.received.push(bytes);
-        (incoming.tries, incoming.try_again_at) = (0, next_try);
-        let count = u32::try_from(incoming.received.len()).unwrap_or(u32::MAX);
-        if count < parts {
-            self.send(from, Message::FetchIndex { slot, part: count });
-        } else if let Some(incoming) = self.restoring.incoming.take() {
-            let total = incoming.received.iter().map(Bytes::len).sum();
-            let mut whole = Vec::with_capacity(total);
-            self.restoring.rests_until = now + PAUSE + Duration::from_micros(total as u64);
-            // Each part is freed once it is copied.
-            incoming.received.into_iter().for_each(|part| whole.extend_from_slice(&part));
-            self.restoring.ready = Some(IndexSnapshot { slot, bytes: whole.into() });
+        (incoming.tries, incoming.try_again_at) = (0, now + context.view.timeouts.fetch);
+        if incoming.received_count() < parts {
+            self.actions.push_back(incoming.fetch_next());
+        } else {
+            self.restoring.complete(now);
         }
         if is_first {
-            self.step_down(now, "is too far behind to lead");
+            self.actions.push_back(Action::StepDown("is too far behind to lead"));
         }
     }
 
     pub(in crate::paxos) fn handle_fetch_index(
         &mut self,
         now: Instant,
+        view: View<'_>,
         from: u8,
         slot: Slot,
         part: u32,
     ) {
-        let stored = self.restoring.stored;
+        let (stored, restoring) = (view.stored_index, &mut self.restoring);
         if stored == Slot::ZERO || stored < slot {
-            if slot > Slot::ZERO && slot <= self.acceptor.applied {
+            if slot > Slot::ZERO && slot <= view.acceptor.applied {
                 // The peer repeats its request, and finds the snapshot that this node takes now.
-                self.restoring.wanted = self.restoring.wanted.max(slot);
-                return;
+                restoring.wanted = restoring.wanted.max(slot);
+            } else {
+                let part = IndexPart { slot: stored, part: 0, parts: 0, bytes: Bytes::new() };
+                self.actions.push_back(Action::SendIndexPart { to: from, part });
             }
-            let (part, parts, bytes) = (0, 0, Bytes::new());
-            return self.send(from, Message::IndexPart { slot: stored, part, parts, bytes });
-        }
-        // Each peer has one read at a time.
-        if self.restoring.asked.iter().any(|(node, _, _)| *node == from) {
             return;
         }
-        self.restoring.served_at = Some(now);
+        // Each peer has one read at a time.
+        if restoring.asked.iter().any(|asked| asked.by == from) {
+            return;
+        }
+        restoring.served_at = Some(now);
         let part = if slot == stored { part } else { 0 };
-        self.restoring.asked.push_back((from, stored, part));
-        self.outputs.push_back(Output::ReadIndex { slot: stored, part });
-    }
-
-    /// Handles the answer to the oldest unanswered [`Output::ReadIndex`]: the number of parts, and
-    /// the part that was asked for.
-    pub fn handle_index_read(&mut self, part_read: Option<(u32, Bytes)>) {
-        let Some((to, slot, part)) = self.restoring.asked.pop_front() else { return };
-        let (parts, bytes) = part_read.unwrap_or((0, Bytes::new()));
-        self.send(to, Message::IndexPart { slot, part, parts, bytes });
+        restoring.asked.push_back(AskedPart { by: from, slot: stored, part });
+        self.actions.push_back(Action::ReadIndex { slot: stored, part });
     }
 }
 

@@ -6,8 +6,10 @@
 //! other's timers in every slot.
 
 use super::gather::GatherLoad;
-use crate::paxos::message::{Message, ShardedValue, Want};
-use crate::paxos::{Paxos, ReadPurpose};
+use super::{Action, CatchUp, Context};
+use crate::config::Limits;
+use crate::paxos::message::{ShardedValue, Want};
+use crate::paxos::view::View;
 use crate::storage::StoredValue;
 use crate::time::Instant;
 use crate::types::Slot;
@@ -36,6 +38,7 @@ pub(in crate::paxos) struct Servings {
 
 impl Servings {
     /// The number of requests that are being served.
+    #[cfg(test)]
     pub(in crate::paxos) fn request_count(&self) -> usize {
         self.requests.len()
     }
@@ -46,6 +49,7 @@ impl Servings {
     }
 
     /// The number of requested slots that are not applied here yet.
+    #[cfg(test)]
     pub(in crate::paxos) fn pending_count(&self) -> usize {
         self.pending.len()
     }
@@ -66,142 +70,165 @@ impl Servings {
         self.pending.retain(|_, (until, _)| now <= *until);
         due
     }
+
+    pub(super) fn check_invariants(&self, limits: &Limits) {
+        assert!(self.requests.len() <= requests_max(limits), "too many requests for shards");
+        assert!(
+            self.pending.len() <= pending_max(limits),
+            "too many requests for what is not applied"
+        );
+    }
 }
 
-impl Paxos {
-    pub(in crate::paxos) fn handle_fetch(&mut self, now: Instant, from: u8, mut wants: Vec<Want>) {
+impl CatchUp {
+    pub(in crate::paxos) fn handle_fetch(
+        &mut self,
+        now: Instant,
+        context: Context<'_>,
+        from: u8,
+        mut wants: Vec<Want>,
+    ) {
+        let (view, servings) = (context.view, &mut self.servings);
         // A larger request would occupy memory here. The peer asks for the rest again.
         wants.truncate(WANTS_MAX);
-        if self.servings.requests.len() >= self.limits().gathers * 2 {
+        if servings.requests.len() >= requests_max(view.limits()) {
             // This node is busy. It names no floor, or the peer would ask for a snapshot.
-            let (applied, floor) = (self.acceptor.applied, Slot::ZERO);
-            let missing = wants.iter().map(|want| want.slot).collect();
-            self.send(from, Message::Shards { applied, floor, missing, entries: Vec::new() });
+            let (floor, missing) = (Slot::ZERO, wants.iter().map(|want| want.slot).collect());
+            self.actions.push_back(Action::SendShards {
+                to: from,
+                floor,
+                missing,
+                entries: Vec::new(),
+            });
             return;
         }
-        self.keep_wants(now, from, &wants);
-        self.begin_serving(from, wants.into());
+        let until = now + view.timeouts.pending_fetch;
+        for want in wants.iter().filter(|want| want.slot > view.acceptor.applied) {
+            let is_full = servings.pending.len() >= pending_max(view.limits());
+            if !is_full || servings.pending.contains_key(&(want.slot, from)) {
+                servings.pending.insert((want.slot, from), (until, *want));
+            }
+        }
+        self.begin_serving(context, from, wants.into());
     }
 
-    fn begin_serving(&mut self, to: u8, wants: VecDeque<Want>) {
+    fn begin_serving(&mut self, context: Context<'_>, to: u8, wants: VecDeque<Want>) {
         let (missing, entries) = (Vec::new(), Vec::new());
         let requests = &mut self.servings.requests;
         requests.push_back(Serving { to, wants, missing, entries, entries_bytes: 0 });
         if requests.len() == 1 {
-            self.advance_serving();
+            self.advance_serving(context);
         }
-    }
-
-    fn keep_wants(&mut self, now: Instant, to: u8, wants: &[Want]) {
-        let until = now + self.settings.timeouts.pending_fetch;
-        for want in wants.iter().filter(|want| want.slot > self.acceptor.applied) {
-            let is_full = self.servings.pending.len() >= self.pending_wants_max();
-            if !is_full || self.servings.pending.contains_key(&(want.slot, to)) {
-                self.servings.pending.insert((want.slot, to), (until, *want));
-            }
-        }
-    }
-
-    /// The most requests, from all peers together, that wait for slots to be applied.
-    pub(in crate::paxos) fn pending_wants_max(&self) -> usize {
-        self.config.limits.gathers * 4
     }
 
     /// Serves requested slots that have been applied since the request.
-    pub(in crate::paxos) fn serve_pending_wants(&mut self, now: Instant) {
-        for (to, wants) in self.servings.take_applied(now, self.acceptor.applied) {
-            if self.servings.requests.len() < self.limits().gathers * 2 {
-                self.begin_serving(to, wants);
+    pub(in crate::paxos) fn serve_pending(&mut self, now: Instant, context: Context<'_>) {
+        for (to, wants) in self.servings.take_applied(now, context.view.acceptor.applied) {
+            if self.servings.requests.len() < requests_max(context.view.limits()) {
+                self.begin_serving(context, to, wants);
             }
         }
     }
 
     /// Reads the next slot of the first request, and sends each page when it is full or complete.
-    fn advance_serving(&mut self) {
-        let most_bytes = self.gathers.read_limit.most_bytes().min(self.limits().reading_bytes);
+    fn advance_serving(&mut self, context: Context<'_>) {
+        let (acceptor, limits) = (context.view.acceptor, context.view.limits());
+        let most_bytes = self.gathers.read_limit.most_bytes().min(limits.reading_bytes);
         while let Some(serving) = self.servings.requests.front_mut() {
             // On a long path, the reads of a peer have more room.
             let least_bytes =
-                if self.links.is_far(serving.to) { most_bytes / FAR_PARTS } else { 0 };
-            let served = self.servings.served.get(&serving.to).filter(|to| to.1 >= least_bytes);
-            if served.is_some_and(|(served, _)| served.fills_both_rooms(&self.config.limits)) {
+                if context.health.links.is_far(serving.to) { most_bytes / FAR_PARTS } else { 0 };
+            if let Some((load, shard_bytes)) = self.servings.served.get(&serving.to)
+                && *shard_bytes >= least_bytes
+                && load.fills_both_rooms(limits)
+            {
                 // The peer has taken large values for small ones, and will ask for fewer. To read
                 // them all would stop this node, and overflow the queue to the peer.
                 serving.wants.clear();
             }
-            let (applied, floor) = (self.acceptor.applied, self.acceptor.floor);
-            let page_bytes = self.config.limits.page_bytes;
-            while serving.wants.front().is_some_and(|want| want.slot > applied) {
-                serving.missing.extend(serving.wants.pop_front().map(|want| want.slot));
+            while let Some(want) = serving.wants.pop_front_if(|want| want.slot > acceptor.applied) {
+                serving.missing.push(want.slot);
             }
-            let is_done = serving.wants.is_empty();
-            if is_done || serving.entries_bytes >= page_bytes {
-                let (to, page) = serving.take_page(applied, floor);
-                self.send(to, page);
-                if is_done {
+            match serving.wants.front() {
+                Some(want) if serving.entries_bytes < limits.page_bytes => {
+                    return self.actions.push_back(Action::ReadForPeer(want.slot));
+                }
+                Some(_) => self.actions.push_back(serving.take_page(acceptor.floor)),
+                None => {
+                    self.actions.push_back(serving.take_page(acceptor.floor));
                     self.servings.requests.pop_front();
                 }
-                continue;
             }
-            let slot = serving.wants[0].slot;
-            self.read(slot, ReadPurpose::Serve);
-            return;
         }
         self.servings.served.clear();
     }
 
     /// Handles the log's answer for a slot that a peer wants.
-    pub(in crate::paxos) fn continue_serving(&mut self, slot: Slot, stored: Option<StoredValue>) {
-        let (applied, floor) = (self.acceptor.applied, self.acceptor.floor);
-        let page_bytes = self.config.limits.page_bytes;
-        let mut page = None;
+    pub(in crate::paxos) fn continue_serving(
+        &mut self,
+        context: Context<'_>,
+        slot: Slot,
+        stored: Option<StoredValue>,
+    ) {
+        let view = context.view;
         if let Some(serving) = self.servings.requests.front_mut()
             && let Some(want) = serving.wants.pop_front()
         {
             assert_eq!(want.slot, slot, "reads are answered in order");
-            match stored {
-                Some(StoredValue { meta, mut shards, .. }) => {
-                    let (served, shard_bytes) = self.servings.served.entry(serving.to).or_default();
-                    served.add(meta.payload_bytes as usize);
-                    *shard_bytes += shards.iter().map(|shard| shard.bytes.len()).sum::<usize>();
-                    if want.held == Some(meta.id) {
-                        shards.clear();
-                    } else if !want.is_all && shards.len() > 1 {
-                        let share = self.acceptor.epochs.share(meta.shape(), self.own);
-                        if shards.iter().any(|shard| share.contains(shard.index)) {
-                            shards.retain(|shard| share.contains(shard.index));
-                        }
-                    }
-                    // Any k shards rebuild the value, and more might not fit a message (rule 15).
-                    shards.truncate(meta.code.k().into());
-                    let value = ShardedValue { meta, shards };
-                    let value_bytes = value.wire_bytes();
-                    // A long value has a message to itself: with others it may not fit (rule 15).
-                    let is_over = serving.entries_bytes + value_bytes > page_bytes;
-                    if is_over && !serving.entries.is_empty() {
-                        page = Some(serving.take_page(applied, floor));
-                    }
-                    serving.entries_bytes += value_bytes;
-                    serving.entries.push(value);
+            if let Some(stored) = stored {
+                let (load, shard_bytes) = self.servings.served.entry(serving.to).or_default();
+                load.add(stored.meta.payload_bytes as usize);
+                *shard_bytes += stored.shards.iter().map(|shard| shard.bytes.len()).sum::<usize>();
+                let value = wanted_of(view, stored, want);
+                // A long value has a message to itself: with others it may not fit (rule 15).
+                let is_over = serving.entries_bytes + value.wire_bytes() > view.limits().page_bytes;
+                if is_over && !serving.entries.is_empty() {
+                    self.actions.push_back(serving.take_page(view.acceptor.floor));
                 }
-                None => serving.missing.push(slot),
+                serving.entries_bytes += value.wire_bytes();
+                serving.entries.push(value);
+            } else {
+                serving.missing.push(slot);
             }
         }
-        if let Some((to, page)) = page {
-            self.send(to, page);
-        }
-        self.advance_serving();
+        self.advance_serving(context);
     }
 }
 
 impl Serving {
-    /// Takes the collected page as a message to the peer that asked.
-    fn take_page(&mut self, applied: Slot, floor: Slot) -> (u8, Message) {
+    /// Takes the collected page, to be sent to the peer that asked.
+    fn take_page(&mut self, floor: Slot) -> Action {
         self.entries_bytes = 0;
         let missing = std::mem::take(&mut self.missing);
         let entries = std::mem::take(&mut self.entries);
-        (self.to, Message::Shards { applied, floor, missing, entries })
+        Action::SendShards { to: self.to, floor, missing, entries }
     }
+}
+
+/// The shards of `stored` that `want` asks for.
+fn wanted_of(view: View<'_>, stored: StoredValue, want: Want) -> ShardedValue {
+    let StoredValue { meta, mut shards, .. } = stored;
+    if want.held == Some(meta.id) {
+        shards.clear();
+    } else if !want.is_all && shards.len() > 1 {
+        let share = view.acceptor.epochs.share(meta.shape(), view.own);
+        if shards.iter().any(|shard| share.contains(shard.index)) {
+            shards.retain(|shard| share.contains(shard.index));
+        }
+    }
+    // Any k shards rebuild the value, and more might not fit a message (rule 15).
+    shards.truncate(meta.code.k().into());
+    ShardedValue { meta, shards }
+}
+
+/// The most requests that are served at once.
+const fn requests_max(limits: &Limits) -> usize {
+    limits.gathers * 2
+}
+
+/// The most requests, from all peers together, that wait for slots to be applied.
+pub(in crate::paxos) const fn pending_max(limits: &Limits) -> usize {
+    limits.gathers * 4
 }
 
 /// The most slots that a node asks for in one message. So many fit the shortest limit on messages

@@ -8,6 +8,8 @@
 //! grant is not stored: after a restart a node refuses every Prepare for one whole lease, because
 //! it cannot name the leader that it granted to.
 
+use super::Leader;
+use crate::config::Timing;
 use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::message::Message;
 use crate::paxos::{Paxos, Role};
@@ -34,6 +36,13 @@ impl Granted {
         let is_granted = now < self.until && self.ballot != released;
         is_silent || !enforced(Rule::PromisesWithoutGrant, !is_granted)
     }
+}
+
+/// A hand-over of the leadership, and the time at which it is given up.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::paxos) struct Transfer {
+    to: u8,
+    until: Instant,
 }
 
 /// The sending times of a leader's recent heartbeats.
@@ -68,17 +77,8 @@ impl Paxos {
 
     /// True if this node may answer a read from its applied state alone.
     pub fn holds_lease(&self, now: Instant) -> bool {
-        let Role::Leader(leader) = &self.role else { return false };
-        let (usable, lease) = (self.config.timing.usable_lease(), self.config.timing.lease());
-        // Followers may have applied, and answered from, everything up to the commit.
-        let is_current = self.acceptor.applied >= leader.recovered_until.max(leader.commit);
-        enforced(Rule::ReadsAfterRecovery, is_current)
-            && leader.transfer.is_none()
-            && leader.heartbeats.at(self.confirmed_sequence()).is_some_and(|sent| {
-                let age = now.since(sent);
-                let is_valid = age < lease && enforced(Rule::LeaseAllowsForDrift, age < usable);
-                enforced(Rule::LeaseEnds, is_valid)
-            })
+        let (applied, timing) = (self.acceptor.applied, &self.config.timing);
+        self.view().leading().is_some_and(|leader| leader.holds_lease(now, applied, timing))
     }
 
     /// Starts to hand the leadership to the member `to`, or keeps it if that is this node. False if
@@ -91,11 +91,11 @@ impl Paxos {
             leader.transfer = None;
             return true;
         }
-        if !leader.voters().any(|(node, peer)| node == to && peer.is_able()) {
+        if !leader.configuration.is_member(to) || !self.health.followers.able().contains(to) {
             return false;
         }
         // Nothing new is proposed until the other has applied everything, or time is up.
-        leader.transfer = Some((to, until));
+        leader.transfer = Some(Transfer { to, until });
         leader.is_heartbeat_due = true;
         true
     }
@@ -108,7 +108,8 @@ impl Paxos {
         if leader.transfer.is_some() || applied >= leader.recovered_until {
             return;
         }
-        let others = leader.voters().filter(|(_, peer)| peer.is_able() && !peer.is_low);
+        let fit = self.health.followers.able().without(self.health.followers.low());
+        let others = leader.voters().filter(|(node, _)| fit.contains(*node));
         let most = others.map(|(_, peer)| peer.applied.0).max().unwrap_or(0);
         if most.saturating_sub(applied.0) > self.limits().gathers.min(BEHIND_SLOTS_MAX) as u64 {
             self.hand_over(now);
@@ -118,7 +119,7 @@ impl Paxos {
     /// Completes a hand-over when the other node has everything, or gives it up when time is up.
     pub(in crate::paxos) fn advance_transfer(&mut self, now: Instant) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some((to, until)) = leader.transfer else { return };
+        let Some(Transfer { to, until }) = leader.transfer else { return };
         if now >= until {
             leader.transfer = None;
             return;
@@ -137,8 +138,8 @@ impl Paxos {
 
     /// Campaigns, because the leader of `ballot` hands over and has released its lease.
     pub(in crate::paxos) fn handle_take_over(&mut self, now: Instant, from: u8, ballot: Ballot) {
-        let is_own = ballot.owner().0 == from && self.has_vote();
-        let is_behind = self.acceptor.is_stateless() || self.restoring.is_under_way();
+        let is_own = ballot.owner().0 == from && self.view().has_vote();
+        let is_behind = self.acceptor.is_stateless() || self.catch_up.restoring.is_under_way();
         if !is_own || ballot != self.acceptor.promised || is_behind {
             return;
         }
@@ -150,7 +151,21 @@ impl Paxos {
     }
 }
 
-impl super::Leader {
+impl Leader {
+    /// True if enough nodes are bound to this leader, whose node has `applied` so much.
+    fn holds_lease(&self, now: Instant, applied: Slot, timing: &Timing) -> bool {
+        let (usable, lease) = (timing.usable_lease(), timing.lease());
+        // Followers may have applied, and answered from, everything up to the commit.
+        let is_current = applied >= self.recovered_until.max(self.commit);
+        enforced(Rule::ReadsAfterRecovery, is_current)
+            && self.transfer.is_none()
+            && self.heartbeats.at(self.confirmed(applied)).is_some_and(|sent| {
+                let age = now.since(sent);
+                let is_valid = age < lease && enforced(Rule::LeaseAllowsForDrift, age < usable);
+                enforced(Rule::LeaseEnds, is_valid)
+            })
+    }
+
     /// True if everything that was proposed is chosen, and applied by the node `to`.
     fn has_all(&self, to: u8) -> bool {
         let applied = self.peers.get(&to).map_or(Slot::ZERO, |peer| peer.applied);

@@ -1,14 +1,12 @@
 //! Tracks each proposed value: which shards each node has acknowledged, and whether it is chosen.
 
-use super::PeerState;
-use super::recall::Dispersed;
-use crate::config::{Configuration, InFlightLimit, Limits, Seat};
+use crate::config::{Configuration, Seat};
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::choice::is_chosen;
+use crate::paxos::coders::{Coders, Rebuilt};
+use crate::paxos::message::ShardedValue;
 use crate::paxos::slot_window::SlotWindow;
-use crate::time::Instant;
-use crate::types::{NODES_MAX, Shard, ShardSet, Slot, ValueMeta};
-use std::collections::BTreeMap;
+use crate::types::{Bytes, NODES_MAX, NodeSet, Shard, ShardSet, Slot, ValueMeta};
 use std::sync::Arc;
 
 /// The proposed slots above the leader's commit.
@@ -23,49 +21,39 @@ pub(in crate::paxos) struct InFlight {
 #[derive(Debug)]
 pub(in crate::paxos) struct Proposal {
     pub(in crate::paxos) meta: ValueMeta,
-    /// All shards in their order, or only some while the value is `dispersed`.
+    /// All shards in their order. Of a dispersed value, only the leader's own until it is recalled.
     pub(in crate::paxos) shards: Vec<Shard>,
-    pub(in crate::paxos) dispersed: Option<Box<Dispersed>>,
-    pub(in crate::paxos) acks: Acks,
-    /// The members that a configuration starts, and their Q1, if the list of members changes. The
-    /// entry must be chosen among the old members and among these (rule M5).
-    pub(in crate::paxos) also: Option<(Arc<[Seat]>, u32)>,
-    /// The number of shards that each node is sent. It only grows.
-    pub(in crate::paxos) c: u8,
-    pub(in crate::paxos) proposed_at: Instant,
-    /// The time of its last acknowledgement.
-    pub(in crate::paxos) acked_at: Instant,
-    /// The time at which the value was last sent.
-    pub(in crate::paxos) sent_at: Instant,
-    /// The time at which it is sent again to nodes that have not acknowledged it.
-    pub(in crate::paxos) send_again_at: Instant,
-    /// The number of times that it was sent again.
-    pub(in crate::paxos) tries: u32,
+    /// The durable shards of each node.
+    pub(in crate::paxos) acks: ShardsByNode,
+    next_quorum: Option<NextQuorum>,
     pub(in crate::paxos) is_chosen: bool,
 }
 
-/// Durable shards of one value, indexed by node id. The list is only as long as the highest id
-/// needs, because there is one list for each slot in flight.
+/// The members that a configuration starts, and their Q1, if the list of members changes. The entry must
+/// be chosen among the old members and among these (rule M5).
+#[derive(Debug)]
+pub(in crate::paxos) struct NextQuorum {
+    pub(in crate::paxos) members: Arc<[Seat]>,
+    pub(in crate::paxos) prepare: u32,
+}
+
+/// Some shards of a proposal. Only a proposal makes one, so no other value can get into an Accept.
+#[derive(Debug)]
+pub(in crate::paxos) struct Proposed(ShardedValue);
+
+/// Shards of one value, indexed by node id. The list is only as long as the highest id needs, because
+/// there is one list for each slot in flight.
 #[derive(Debug, Default)]
-pub(in crate::paxos) struct Acks(Vec<ShardSet>);
+pub(in crate::paxos) struct ShardsByNode(Vec<ShardSet>);
 
 impl InFlight {
-    /// The sum of the payloads.
-    pub(super) fn bytes(&self) -> usize {
-        self.bytes
+    pub(in crate::paxos) fn count(&self) -> usize {
+        self.proposals.len()
     }
 
-    /// True if there is no room for `payload_bytes` more. One value alone may exceed the bound.
-    pub(super) fn is_full(
-        &self,
-        limits: &Limits,
-        limit: &InFlightLimit,
-        payload_bytes: usize,
-    ) -> bool {
-        let (count, slots) = (self.proposals.len(), limits.in_flight_slots);
-        let has_no_slot = count >= slots
-            && (count / slots >= limit.growth() || count as u64 >= limits.accept_ahead_slots / 4);
-        has_no_slot || (count > 0 && self.bytes + payload_bytes > limit.bytes())
+    /// The sum of the payloads.
+    pub(in crate::paxos) fn bytes(&self) -> usize {
+        self.bytes
     }
 
     pub(in crate::paxos) fn get(&self, slot: Slot) -> Option<&Proposal> {
@@ -82,8 +70,8 @@ impl InFlight {
     }
 
     /// The proposals that are not chosen yet, ascending.
-    pub(super) fn open_mut(&mut self) -> impl Iterator<Item = &mut Proposal> {
-        self.proposals.values_mut().filter(|proposal| !proposal.is_chosen)
+    pub(in crate::paxos) fn open(&self) -> impl Iterator<Item = &Proposal> {
+        self.iter().map(|(_, proposal)| proposal).filter(|proposal| !proposal.is_chosen)
     }
 
     pub(super) fn insert(&mut self, proposal: Proposal) {
@@ -96,16 +84,39 @@ impl InFlight {
         self.proposals.up_to(last).for_each(|proposal| proposal.is_chosen = true);
     }
 
-    /// Takes the first proposal out if it is chosen, and returns its slot and the time of its proposal.
-    pub(super) fn pop_chosen(&mut self) -> Option<(Slot, Instant)> {
+    /// Takes the first proposal out if it is chosen, and returns its slot.
+    pub(super) fn pop_chosen(&mut self) -> Option<Slot> {
         let (slot, proposal) = self.proposals.pop_first_if(|_, proposal| proposal.is_chosen)?;
         self.bytes -= proposal.meta.payload_bytes as usize;
-        Some((slot, proposal.proposed_at))
+        Some(slot)
+    }
+
+    /// Gives the proposal of a dispersed value all its shards.
+    pub(in crate::paxos) fn complete(&mut self, value: Rebuilt, coders: &mut Coders) {
+        let (meta, payload) = value.into_parts();
+        let Some(proposal) = self.proposals.get_mut(meta.slot()) else { return };
+        assert_eq!(proposal.meta, meta, "another value was recalled");
+        proposal.shards = coders.encode(meta.code, meta.protection.kind, &payload);
+    }
+
+    /// What only a mutant does: it proposes a second value in a slot.
+    pub(in crate::paxos) fn replace_by_no_op(&mut self, slot: Slot, coders: &mut Coders) {
+        assert!(crate::mutant::is_any(), "{slot} is proposed twice");
+        let Some(Proposal { meta, shards, .. }) = self.proposals.get_mut(slot) else { return };
+        let nothing = Bytes::from(vec![0; meta.payload_bytes as usize]);
+        (meta.header, meta.digest) = (Bytes::new(), meta.protection.kind.payload(&nothing));
+        *shards = coders.encode(meta.code, meta.protection.kind, &nothing);
     }
 
     pub(super) fn check_invariants(&self) {
         let bytes: usize = self.iter().map(|(_, p)| p.meta.payload_bytes as usize).sum();
         assert_eq!(bytes, self.bytes, "bytes in flight");
+    }
+
+    /// Notes an acknowledgement, for a test of a part that only reads them.
+    #[cfg(test)]
+    pub(in crate::paxos) fn acknowledge(&mut self, slot: Slot, node: u8, shards: ShardSet) {
+        self.proposals.get_mut(slot).expect("a proposal").acks.add(node, shards);
     }
 
     /// Breaks the invariant, so that a test sees whether it is checked.
@@ -116,51 +127,80 @@ impl InFlight {
 }
 
 impl Proposal {
+    /// A proposal that nobody has acknowledged, among nodes with ids up to `highest`.
+    pub(in crate::paxos) fn new(
+        value: ShardedValue,
+        next_quorum: Option<NextQuorum>,
+        highest: u8,
+    ) -> Self {
+        let acks = ShardsByNode(Vec::with_capacity(usize::from(highest) + 1));
+        Self { meta: value.meta, shards: value.shards, acks, next_quorum, is_chosen: false }
+    }
+
+    /// The value with those of the `wanted` shards that the leader has.
+    pub(in crate::paxos) fn with_shards(&self, wanted: ShardSet) -> Proposed {
+        Proposed(ShardedValue::cut(&self.meta, &self.shards, wanted))
+    }
+
     /// True if the value is chosen among the members in force and among those that it starts.
     pub(in crate::paxos) fn is_chosen_in(&self, configuration: &Configuration) -> bool {
         let k = u32::from(self.meta.code.k());
         let is_chosen_among = |members: &[Seat], prepare: u32| {
             let mut acks = [ShardSet::EMPTY; NODES_MAX as usize];
             for (ack, seat) in acks.iter_mut().zip(members) {
-                *ack = self.acks.of(seat.id.0);
                 // Rule 7: only what a node acknowledged counts, whatever it was sent since.
-                let is_part = !ack.is_empty() && ack.count() < k;
-                let is_sent_copy = self.c >= self.meta.code.k();
-                if is_part && is_sent_copy && breaks(Mutant::CountsSinglesAsCopies) {
-                    *ack = ShardSet::first(k);
-                }
+                *ack = self.acks.of(seat.id.0);
             }
             is_chosen(&acks[..members.len()], prepare, k)
         };
         let of_old = is_chosen_among(&configuration.members, configuration.rules.quorums().prepare);
-        let Some((members, q1)) = &self.also else { return of_old };
-        match (of_old, is_chosen_among(members, *q1)) {
+        let Some(next) = &self.next_quorum else { return of_old };
+        match (of_old, is_chosen_among(&next.members, next.prepare)) {
             (true, true) => true,
             (true, false) => breaks(Mutant::ClosesByOldAlone),
             (false, true) => breaks(Mutant::ClosesByNewAlone),
             (false, false) => false,
         }
     }
+
+    /// What only a mutant does, once the leader sends full copies.
+    pub(super) fn count_singles_as_copies(&mut self) {
+        let k = u32::from(self.meta.code.k());
+        for ack in &mut self.acks.0 {
+            if !ack.is_empty() && ack.count() < k && breaks(Mutant::CountsSinglesAsCopies) {
+                *ack = ShardSet::first(k);
+            }
+        }
+    }
 }
 
-impl Acks {
-    /// An empty list with room for `peers`.
-    pub(in crate::paxos) fn new(peers: &BTreeMap<u8, PeerState>) -> Self {
-        let highest = peers.last_key_value().map_or(0, |(node, _)| usize::from(*node));
-        Self(Vec::with_capacity(highest + 1))
+impl Proposed {
+    pub(in crate::paxos) const fn meta(&self) -> &ValueMeta {
+        &self.0.meta
     }
 
-    /// The shards that `node` has acknowledged.
+    pub(in crate::paxos) fn into_value(self) -> ShardedValue {
+        self.0
+    }
+}
+
+impl ShardsByNode {
+    /// The nodes that have any shard.
+    pub(in crate::paxos) fn nodes(&self) -> NodeSet {
+        (0..).zip(&self.0).filter(|(_, shards)| !shards.is_empty()).map(|(node, _)| node).collect()
+    }
+
+    /// The shards of `node`.
     pub(in crate::paxos) fn of(&self, node: u8) -> ShardSet {
         self.0.get(usize::from(node)).copied().unwrap_or_default()
     }
 
-    /// Adds to the shards that `node` has acknowledged.
-    pub(in crate::paxos) fn add(&mut self, node: u8, held: ShardSet) {
+    /// Adds to the shards of `node`.
+    pub(in crate::paxos) fn add(&mut self, node: u8, shards: ShardSet) {
         let at = usize::from(node);
         if self.0.len() <= at {
             self.0.resize(at + 1, ShardSet::EMPTY);
         }
-        self.0[at] = self.0[at].union(held);
+        self.0[at] = self.0[at].union(shards);
     }
 }

@@ -1,105 +1,33 @@
-//! Proposes the values that phase 1 recovered, new values, and configurations.
+//! Proposes the values that phase 1 recovered, new values, dispersed ones, and configurations.
 //!
 //! Slots are proposed in order, each once per ballot (rule 6). After a configuration, the leader
 //! proposes nothing until that configuration is applied (rule 11).
 
-use super::chain::Chain;
-use super::confirmers::Confirmers;
-use super::deliveries::Delivery;
-use super::lateness::Lateness;
-use super::lease::HeartbeatTimes;
-use super::offers::Offers;
-use super::proposal::{Acks, InFlight, Proposal};
-use super::recall::Dispersed;
-use super::{Leader, PeerState, cut, place_of};
+use super::{Elected, Leader};
 use crate::config::policies::Pick;
-use crate::config::policies::delay_model::DelayModel;
-use crate::config::{Configuration, EpochConfig, NamedPolicy, Seat};
+use crate::config::{EpochConfig, NamedPolicy};
 use crate::events::Level;
 use crate::mutant::{Mutant, breaks};
 use crate::paxos::acceptor::effects::Effect;
-use crate::paxos::acceptor::{configuration, is_near};
-use crate::paxos::assignment::{due, grown, leader_copy};
+use crate::paxos::assignment::grown;
 use crate::paxos::candidate::promises::SlotDecision;
-use crate::paxos::members::closing::{Closing, CommitHistory};
-use crate::paxos::message::{DispersalMessage, ShardedValue};
-use crate::paxos::{Feature, Paxos, Role};
+use crate::paxos::message::{DispersalId, ShardedValue};
+use crate::paxos::spreading::{Plan, Replicator};
+use crate::paxos::{Paxos, Role};
 use crate::time::Instant;
-use crate::types::{
-    Ballot, Bytes, Code, NODES_MAX, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
-};
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-impl Leader {
-    /// Lets no later slot be proposed if `meta` begins an epoch. Returns that epoch's members if they
-    /// are others, with the number of them that must also accept it.
-    fn raise_barrier(&mut self, meta: &ValueMeta) -> Option<(Arc<[Seat]>, u32)> {
-        let next = configuration(meta).filter(|next| next.rules.epoch > self.rules().epoch)?;
-        self.barrier = Some(meta.slot());
-        let also = (next.members != self.configuration.members)
-            .then(|| (next.members.clone(), next.rules.quorums().prepare));
-        if breaks(Mutant::EpochBeforeApplied) {
-            (self.barrier, self.configuration) = (None, next);
-        }
-        also
-    }
-}
+use crate::types::{Bytes, NodeSet, Shard, ShardSet, Slot, ValueId, ValueMeta};
 
 impl Paxos {
     /// Leads after phase 1, and proposes what may have been chosen again under the same value ids.
-    pub(in crate::paxos) fn lead(
-        &mut self,
-        now: Instant,
-        ballot: Ballot,
-        (applied, configuration): (Slot, Configuration),
-        proposals: Vec<SlotDecision>,
-        applied_by: &BTreeMap<u8, Slot>,
-    ) {
-        let own = self.own;
-        let count = proposals.len();
-        let peers = configuration.seats().map(|seat| {
-            let applied = applied_by.get(&seat.id.0).copied().unwrap_or_default();
-            let has_spoken = seat.id.0 == own || applied_by.contains_key(&seat.id.0);
-            let is_low = self.told_full.contains(seat.id.0);
-            (seat.id.0, PeerState { is_low, ..PeerState::new(now, applied, has_spoken) })
-        });
-        let peers = peers.collect();
-        let next_slot = Slot(applied.0 + 1 + count as u64);
+    pub(in crate::paxos) fn lead(&mut self, now: Instant, elected: Elected) {
+        let (ballot, applied, count) = (elected.ballot, elected.applied, elected.proposals.len());
+        let promised: NodeSet = elected.applied_by.keys().copied().chain([self.own]).collect();
+        let leader = Leader::new(now, elected);
+        self.health.begin_leading(now, leader.seats(), promised);
+        self.spreading.replicator = Replicator::new(now, &self.settings);
         self.acceptor.hear_chosen(applied);
         self.leader = Some(ballot);
-        // A large message from the previous leader says nothing about what this leader lacks.
-        self.handle_receiving(NodeSet::EMPTY);
-        self.role = Role::Leader(Box::new(Leader {
-            ballot,
-            next_slot: applied.next(),
-            commit: applied,
-            chosen_at: now,
-            in_flight: InFlight::default(),
-            in_flight_limit: self.settings.in_flight.clone(),
-            recovered_until: Slot(next_slot.0 - 1),
-            peers,
-            sequence: 0,
-            is_heartbeat_due: true,
-            heartbeat_at: now,
-            confirmers: Confirmers::default(),
-            tell_at: None,
-            configuration,
-            barrier: None,
-            recovered: proposals.into(),
-            delays: DelayModel::new(NODES_MAX.into()),
-            transfer: None,
-            closing: Closing::NotBefore(now),
-            commit_history: CommitHistory::new(now, applied),
-            entered_at: now,
-            heartbeats: HeartbeatTimes::default(),
-            lacking_since: None,
-            stuck_since: None,
-            chain: Chain::default(),
-            offers: Offers::default(),
-            lateness: Lateness::default(),
-            stragglers_at: now,
-        }));
+        self.role = Role::Leader(Box::new(leader));
         self.elections.note_won();
         self.trace(|| format!("leads at {ballot}: applied {applied}, {count} recovered"));
         let text = format!("leads at {ballot}, with {count} values recovered");
@@ -112,16 +40,9 @@ impl Paxos {
     fn propose_recovered(&mut self, now: Instant) {
         let applied = self.acceptor.applied;
         while let Role::Leader(leader) = &mut self.role
-            && leader.barrier.is_none()
-            && let Some(proposal) = leader.recovered.pop_front()
+            && let Some(decision) = leader.pop_recovered(applied)
         {
-            if leader.next_slot <= applied {
-                // The slot was gathered meanwhile: it is chosen, and nothing is proposed (rule 5).
-                leader.commit = leader.commit.max(leader.next_slot);
-                leader.next_slot = leader.next_slot.next();
-                continue;
-            }
-            match proposal {
+            match decision {
                 SlotDecision::Value { meta, shards } => self.re_propose(now, meta, &shards),
                 SlotDecision::NoOp => self.propose_next(now, Bytes::new(), &Bytes::new()),
             }
@@ -159,11 +80,8 @@ impl Paxos {
         wanted: EpochConfig,
         policy: NamedPolicy,
     ) -> Option<ValueId> {
-        let Role::Leader(leader) = &self.role else { return None };
-        if !leader.is_open() {
-            return None;
-        }
-        if leader.configuration.change.is_some() {
+        let leader = self.view().leading()?;
+        if !leader.is_open() || leader.configuration.change.is_some() {
             return None;
         }
         let next = leader.configuration.with_rules(wanted);
@@ -172,59 +90,30 @@ impl Paxos {
 
     /// True if a value of `payload_bytes` may be proposed now.
     pub fn can_propose(&self, payload_bytes: usize) -> bool {
-        match &self.role {
-            Role::Leader(leader) => {
-                let limit = &leader.in_flight_limit;
-                leader.is_open()
-                    && !leader.in_flight.is_full(self.limits(), limit, payload_bytes)
-                    && !leader.is_held_back()
-            }
-            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => false,
-        }
+        self.view().leading().is_some_and(|leader| {
+            leader.is_open()
+                && self.spreading.replicator.has_room(leader, self.limits(), payload_bytes)
+                && !self.health.followers.holds_back()
+        })
     }
 
     /// Proposes a value for the next slot. `None` if this node does not lead, or if a configuration
     /// is in flight ([`Self::can_propose`]).
     pub fn propose(&mut self, now: Instant, header: Bytes, payload: &Bytes) -> Option<ValueId> {
-        let Role::Leader(leader) = &self.role else { return None };
-        if !leader.is_open() {
-            return None;
-        }
-        let (slot, origin) = (leader.next_slot, leader.ballot);
+        let leader = self.view().leading().filter(|leader| leader.is_open())?;
+        let id = ValueId { origin: leader.ballot, slot: leader.next_slot };
         self.propose_next(now, header, payload);
-        Some(ValueId { origin, slot })
+        Some(id)
     }
 
     pub(in crate::paxos) fn propose_next(&mut self, now: Instant, header: Bytes, payload: &Bytes) {
         let Role::Leader(leader) = &self.role else { return };
-        let Pick { code, c } = self.policy().pick(&leader.policy_input(), payload.len());
+        let input = self.spreading.replicator.policy_input(leader, &self.health.followers);
+        let Pick { code, c } = self.policy().pick(&input, payload.len());
         let id = ValueId { origin: leader.ballot, slot: leader.next_slot };
-        let ShardedValue { meta, shards } = self.code_value(id, code, header, payload);
-        self.start(now, meta, shards, c, None);
-    }
-
-    /// A new value of the epoch in force, with all its shards.
-    pub(in crate::paxos) fn code_value(
-        &mut self,
-        id: ValueId,
-        code: Code,
-        header: Bytes,
-        payload: &Bytes,
-    ) -> ShardedValue {
-        let kind = self.config.digest;
-        let shards = self.coders.encode(code, kind, payload);
-        let has_list = self.config.cross_checksum && code.k() > 1;
-        let listed = has_list.then(|| shards.iter().map(|shard| shard.digest).collect());
-        let meta = ValueMeta {
-            id,
-            epoch: self.epoch().epoch,
-            code,
-            payload_bytes: u32::try_from(payload.len()).expect("values are at most 16 MiB"),
-            digest: kind.payload(payload),
-            protection: Protection { kind, shards: listed },
-            header,
-        };
-        ShardedValue { meta, shards }
+        let value =
+            self.coders.new_value(&self.config, leader.rules().epoch, id, code, header, payload);
+        self.start(now, value, Plan { c, dispersed: None });
     }
 
     /// Proposes a recovered value again. It keeps its value id and its code (rule 3).
@@ -246,115 +135,47 @@ impl Paxos {
             meta.code = leader.rules().copies();
         }
         let shards = self.coders.encode(meta.code, meta.protection.kind, &payload);
-        let Role::Leader(leader) = &self.role else { return };
-        let c = grown(&leader.policy_input(), meta.code, 1);
-        self.start(now, meta, shards, c, None);
+        let input = self.spreading.replicator.policy_input(leader, &self.health.followers);
+        let plan = Plan { c: grown(&input, meta.code, 1), dispersed: None };
+        self.start(now, ShardedValue { meta, shards }, plan);
     }
 
-    /// Sends a value to the followers. Of a `dispersed` one, `shards` are only the leader's own.
-    pub(super) fn start(
-        &mut self,
-        now: Instant,
-        meta: ValueMeta,
-        shards: Vec<Shard>,
-        c: u8,
-        dispersed: Option<Dispersed>,
-    ) {
-        let (own, ahead_slots) = (self.own, self.limits().accept_ahead_slots);
-        let timeout = self.settings.timeouts.accept_resend;
-        let message_bytes = self.limits().message_bytes();
-        let is_relayed = meta.code.k() == 1 && meta.payload_bytes > 0 && self.policy().is_relayed();
+    /// Proposes a dispersed put in the next slot, if [`Self::can_propose`] (rule 28).
+    pub(crate) fn propose_offer(&mut self, now: Instant, id: DispersalId) -> Option<ValueId> {
+        let Role::Leader(leader) = &self.role else { return None };
+        let plan = self.spreading.plan_for_offer(leader, id)?;
+        // The entry node has coded the put for one ballot and one epoch (rules 9 and 11).
+        let own = self.spreading.buffer.value(id).filter(|own| {
+            own.meta.id.origin == leader.ballot && own.meta.epoch == leader.rules().epoch
+        });
+        let Some(mut value) = own.cloned() else {
+            self.spreading.decline(id);
+            return None;
+        };
+        value.meta.id.slot = leader.next_slot;
+        let value_id = value.meta.id;
+        self.start(now, value, plan);
+        Some(value_id)
+    }
+
+    /// Proposes `value`, which has all its shards, or only the leader's own if it is dispersed.
+    fn start(&mut self, now: Instant, value: ShardedValue, plan: Plan) {
         let Role::Leader(leader) = &mut self.role else { return };
-        // Followers that disperse values of their own have no room on their links to relay others.
-        let is_relayed = is_relayed && leader.offers.is_empty();
-        let slot = meta.slot();
-        assert_eq!(slot, leader.next_slot, "slots are proposed in order");
-        leader.next_slot = slot.next();
-        let also = leader.raise_barrier(&meta);
-        let relieved = leader.relieved(NodeSet::EMPTY, meta.code, c);
-        let Leader { configuration, peers, ballot, delays, chain, in_flight, .. } = &mut **leader;
-        let ballot = *ballot;
-        let epochs = &self.acceptor.epochs;
-        let home = |node: u8| place_of(configuration, epochs, meta.epoch, node);
-        let due_to = |node: u8| {
-            let c = if relieved.contains(node) { 1 } else { c };
-            due(meta.code, home(node), c, ShardSet::EMPTY)
-        };
-        let is_able =
-            |peer: &PeerState| peer.is_able() && is_near(peer.applied, meta.slot(), ahead_slots);
-        let mut served = NodeSet::one(own);
-        let mut bare = Vec::new();
-        if let Some(Dispersed { id, holders, .. }) = dispersed {
-            served = NodeSet::ALL;
-            for (to, _) in peers.iter().filter(|(to, peer)| **to != own && is_able(peer)) {
-                let is_counted = holders.contains(*to);
-                bare.push((
-                    *to,
-                    id,
-                    DispersalMessage::AcceptHeld { meta: meta.clone(), is_counted },
-                ));
-            }
-        } else if is_relayed {
-            // A node that has answered a heartbeat follows this ballot.
-            let able = peers.iter().filter(|(_, peer)| is_able(peer) && peer.confirmed > 0);
-            let able: NodeSet = able.map(|(node, _)| *node).collect();
-            let able = able.intersection(self.features.with(Feature::RelayedValues));
-            let value = ShardedValue { meta: meta.clone(), shards: shards[..1].to_vec() };
-            served = served.union(chain.send(now, value, able, home, &self.links));
-        }
-        for (to, peer) in
-            peers.iter_mut().filter(|(to, peer)| !served.contains(**to) && is_able(peer))
-        {
-            let shards = cut(&shards, due_to(*to));
-            peer.outgoing.push(ShardedValue { meta: meta.clone(), shards });
-        }
-        let entry = dispersed.as_ref().map(|dispersed| dispersed.id.entry);
-        let payload_bytes = meta.payload_bytes as usize;
-        for (_, peer) in peers.iter_mut().filter(|(to, _)| self.reports.of(**to).is_some()) {
-            peer.flow.note_proposed();
-            if is_able(peer) {
-                peer.deliveries.push(Delivery { slot, proposed_at: now, entry, payload_bytes });
-            }
-        }
-        if configuration.rules.policy.is_adaptive() {
-            let shard_bytes = shards.first().map_or(0, |shard| shard.bytes.len());
-            delays.handle_load(in_flight.bytes());
-            delays.handle_proposed(now, slot, shard_bytes * usize::from(c));
-        }
-        // More shards on the leader do no harm: the choice rule counts what each node acknowledged.
-        let copy = self.config.leader_copy.then(|| leader_copy(&meta, home(own), message_bytes));
-        let is_watched = dispersed.is_some() || is_relayed || meta.code.k() > 1;
-        let own = match dispersed {
-            Some(_) => shards.clone(),
-            None => cut(&shards, copy.unwrap_or_else(|| due_to(own))),
-        };
-        let proposal = Proposal {
-            meta: meta.clone(),
-            shards,
-            dispersed: dispersed.map(Box::new),
-            acks: Acks::new(peers),
-            also,
-            c,
-            proposed_at: now,
-            acked_at: now,
-            sent_at: now,
-            send_again_at: now + timeout,
-            tries: 0,
-            is_chosen: false,
-        };
-        leader.in_flight.insert(proposal);
-        if is_watched {
-            leader.lateness.watch(now, &self.settings.timeouts);
-        }
-        bare.into_iter().for_each(|(to, id, message)| self.tell(to, id, message));
-        self.accept_own(ballot, ShardedValue { meta, shards: own });
+        let slot = value.meta.slot();
+        leader.propose(value);
+        let own = self.spread(now, slot, plan);
+        self.accept_own(slot, own);
         self.advance_commit();
     }
 
-    pub(super) fn accept_own(&mut self, ballot: Ballot, value: ShardedValue) {
-        if value.meta.slot() <= self.acceptor.applied {
+    /// Lets the leader's own acceptor record `shards` of the proposal in `slot`.
+    pub(in crate::paxos) fn accept_own(&mut self, slot: Slot, shards: ShardSet) {
+        let Role::Leader(leader) = &self.role else { return };
+        let Some(proposal) = leader.in_flight.get(slot) else { return };
+        if slot <= self.acceptor.applied {
             return;
         }
+        let (ballot, value) = (leader.ballot, proposal.with_shards(shards).into_value());
         if let Some(ack) = self.accept(ballot, value) {
             self.effects.hold(Effect::Ack { to: self.own, ballot, ack });
         }

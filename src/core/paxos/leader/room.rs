@@ -4,7 +4,7 @@
 //! A put that was admitted may still come to depend on a full disk, because another member fails.
 //! The leader then withdraws it, so that the deletes behind it can be chosen.
 
-use super::{Leader, PeerState};
+use super::Stall;
 use crate::paxos::candidate::promises::Withdrawal;
 use crate::paxos::{Paxos, Role};
 use crate::time::Instant;
@@ -19,15 +19,6 @@ pub(crate) enum Room {
     Lacking,
 }
 
-impl Leader {
-    /// True if the members with disk space can choose what is proposed. A configuration may need the
-    /// quorum of other members too.
-    pub(super) fn can_spare_full_disks(&self) -> bool {
-        let with_room = self.voters().filter(|(_, peer)| peer.is_able() && !peer.is_low);
-        self.barrier.is_none() && with_room.count() >= self.rules().quorums().working as usize
-    }
-}
-
 impl Paxos {
     /// Whether enough nodes have disk space for new values, as far as this node knows.
     pub(crate) fn room(&self) -> Room {
@@ -36,14 +27,11 @@ impl Paxos {
             return Room::Enough;
         }
         let Role::Leader(leader) = &self.role else { return Room::Lacking };
-        let suffice = |counts: fn(&PeerState) -> bool| {
-            let with_room =
-                leader.voters().filter(|(id, peer)| !full.contains(*id) && counts(peer));
-            with_room.count() >= leader.rules().quorums().working as usize
-        };
-        if !self.is_low && suffice(|peer| peer.is_alive) {
+        let followers = &self.health.followers;
+        let with_room = followers.alive().without(full);
+        if !self.is_low && leader.can_work_with(with_room) {
             Room::Enough
-        } else if suffice(|peer| peer.is_alive || peer.is_awaited) {
+        } else if leader.can_work_with(with_room.union(followers.expected().without(full))) {
             Room::Soon
         } else {
             Room::Lacking
@@ -54,18 +42,15 @@ impl Paxos {
     pub(in crate::paxos) fn full_members(&self) -> NodeSet {
         let own = if self.is_low { NodeSet::one(self.own) } else { NodeSet::EMPTY };
         let Role::Leader(leader) = &self.role else { return own };
-        own.union(leader.voters().filter(|(_, peer)| peer.is_low).map(|(node, _)| node).collect())
+        own.union(self.health.followers.low().intersection(leader.configuration.ids()))
     }
 
     /// Hands over if this disk is full and enough other nodes have space.
     pub(crate) fn leave_full_disk(&mut self, now: Instant) {
         let Role::Leader(leader) = &self.role else { return };
-        let own = self.own;
-        let has_room =
-            |(node, peer): &(u8, &PeerState)| *node != own && peer.is_able() && !peer.is_low;
-        let others = leader.voters().filter(has_room).count();
-        let is_enough = others >= leader.rules().quorums().working as usize;
-        if self.is_low && is_enough && leader.transfer.is_none() {
+        let followers = &self.health.followers;
+        let others = followers.able().without(followers.low()).without(NodeSet::one(self.own));
+        if self.is_low && leader.can_work_with(others) && leader.transfer.is_none() {
             self.hand_over(now);
         }
     }
@@ -80,15 +65,11 @@ impl Paxos {
         let withdrawal = Withdrawal { ballot, commit };
         let first = leader.in_flight.get(commit.next());
         if !lacks_room || !first.is_some_and(|first| withdrawal.covers(&first.meta)) {
-            leader.stuck_since = None;
+            leader.stuck = Stall::default();
             return;
         }
-        let (_, since) =
-            leader.stuck_since.filter(|(at, _)| *at == commit).unwrap_or((commit, now));
-        leader.stuck_since = Some((commit, since));
-        if now.since(since) >= timeout {
-            self.step_down(now, "withdraws puts for which too few disks have room");
-            self.campaign(self.next_ballot(), ballot);
+        if leader.stuck.at(now, commit).is_some_and(|waited| waited >= timeout) {
+            self.campaign_again(now, "withdraws puts for which too few disks have room");
             if let Role::Candidate(candidacy) = &mut self.role {
                 candidacy.withdrawal = Some(withdrawal);
             }

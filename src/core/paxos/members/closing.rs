@@ -83,7 +83,9 @@ impl Paxos {
             Closing::NotBefore(at) if now < at => {}
             Closing::NotBefore(_) => {
                 let must_keep_up = now.since(leader.entered_at) < newcomer_near
-                    || change.joins.is_some_and(|seat| self.reports.is_catching_up(seat.id.0));
+                    || change
+                        .joins
+                        .is_some_and(|seat| self.health.reports.is_catching_up(seat.id.0));
                 let near = Slot(leader.commit.0.saturating_sub(self.near_slots()));
                 let enough = if must_keep_up { leader.commit_history.older } else { near };
                 let is_ready = self.is_ready(now, leader, &after, enough)
@@ -189,16 +191,12 @@ impl Paxos {
 
     /// The silent and the full members, if the one that leaves has taken no shards for `span`.
     fn excused(&self, now: Instant, leader: &Leader, span: Duration) -> NodeSet {
-        let lost =
-            leader.voters().filter(|(_, peer)| !peer.is_alive && now.since(peer.heard) >= span);
-        let mut lost: NodeSet = lost.map(|(node, _)| node).collect();
+        let followers = &self.health.followers;
+        let mut lost = followers.absent_for(now, span).intersection(leader.configuration.ids());
         // A newcomer restores the surplus of a full member as it does that of a lost one.
         if let Some(Change { joins: Some(joins), leaves: Some(leaves), .. }) =
             leader.configuration.change
-            && leader
-                .peers
-                .get(&leaves.0)
-                .is_some_and(|peer| peer.is_low && now.since(peer.had_room_at) >= span)
+            && followers.low_for(now, span).contains(leaves.0)
             && [joins.id, leaves]
                 .iter()
                 .all(|id| self.features.with(Feature::FullDiskReports).contains(id.0))

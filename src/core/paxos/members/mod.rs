@@ -13,11 +13,12 @@
 pub(super) mod closing;
 pub(super) mod redundancy;
 pub(super) mod roll_call;
+mod standing;
 pub(super) mod surplus;
 
 use super::acceptor::effects::Effect;
 
-use super::leader::{Leader, PeerState};
+use super::leader::Leader;
 use super::message::Message;
 use super::{Paxos, Role};
 use crate::config::{Change, ChangeError, Configuration};
@@ -77,79 +78,41 @@ pub(super) struct KnownNodes {
     moved: BTreeMap<u8, SocketAddr>,
     /// The data directory with which each node was first met (rule 12).
     incarnations: BTreeMap<NodeId, u64>,
+    /// The highest slot up to which each peer has reported its shards as held.
+    once_held: BTreeMap<u8, Slot>,
 }
 
 impl KnownNodes {
     pub(super) fn new(incarnations: BTreeMap<NodeId, u64>) -> Self {
-        Self { heard: None, told_place: None, moved: BTreeMap::new(), incarnations }
+        Self {
+            heard: None,
+            told_place: None,
+            moved: BTreeMap::new(),
+            incarnations,
+            once_held: BTreeMap::new(),
+        }
     }
 }
 
 impl Paxos {
     /// The relation of this node to the cluster.
     pub fn standing(&self) -> MemberStanding {
-        let current = &self.acceptor.epochs.current;
-        // Another node has applied the configuration that it reports, so a node that was removed
-        // need not fetch it to know.
-        let heard = self.known.heard.as_ref();
-        let is_told_off = || heard.is_some_and(|told| told.is_retired(self.own));
-        if current.is_member(self.own) {
-            MemberStanding::Member
-        } else if current.is_retired(self.own) || is_told_off() {
-            MemberStanding::Removed
-        } else if current.newcomer().is_some_and(|seat| seat.id == self.node) {
-            MemberStanding::Newcomer
-        } else {
-            MemberStanding::Unknown
-        }
+        self.view().standing()
     }
 
-    /// This node's place for values of `epoch`; `None` while it is unknown. Until the node has
-    /// applied the entry that names it, this is the first place that it ever had, as told by peers:
-    /// earlier member lists do not contain the node. With a guessed place, it would store another
-    /// node's shards.
-    pub(super) fn home(&self, epoch: Epoch) -> Option<u8> {
-        match self.standing() {
-            MemberStanding::Member | MemberStanding::Newcomer | MemberStanding::Removed => {
-                Some(self.acceptor.epochs.home(epoch, self.own))
-            }
-            MemberStanding::Unknown => {
-                self.known.told_place.or_else(|| breaks(Mutant::GuessesHome).then_some(self.own))
-            }
-        }
-    }
-
-    /// The shards that this node keeps for good of values of `shape`; `None` while its place is
-    /// unknown. It learns of inherited shards when it applies the entry that names it.
+    /// The shards that this node keeps for good of values of `shape`; `None` while its place is unknown.
     pub(crate) fn share(&self, shape: Shape) -> Option<ShardSet> {
-        match self.standing() {
-            MemberStanding::Member | MemberStanding::Newcomer => {
-                Some(self.acceptor.epochs.share(shape, self.own))
-            }
-            MemberStanding::Unknown | MemberStanding::Removed => {
-                Some(ShardSet::one(self.home(shape.0)? % shape.1.n()))
-            }
-        }
+        self.view().share(shape)
     }
 
     /// The newest configuration that this node has applied or heard of.
     pub(crate) fn newest_configuration(&self) -> &Configuration {
-        let current = &self.acceptor.epochs.current;
-        self.known
-            .heard
-            .as_ref()
-            .filter(|heard| heard.rules.epoch > current.rules.epoch)
-            .unwrap_or(current)
+        self.view().newest_configuration()
     }
 
     /// The configuration in force, with members and the change under way.
     pub fn configuration(&self) -> &Configuration {
-        match &self.role {
-            Role::Leader(leader) => &leader.configuration,
-            Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => {
-                &self.acceptor.epochs.current
-            }
-        }
+        self.view().configuration()
     }
 
     /// The address of a node: where it was heard since it moved, else what the cluster file says,
@@ -293,11 +256,10 @@ impl Paxos {
 
     /// The nodes that durably hold their shards of everything up to `slot`.
     pub(super) fn level(&self, leader: &Leader, slot: Slot) -> NodeSet {
-        let others = leader
-            .peers
-            .iter()
-            .filter(|(node, peer)| **node != self.own && peer.durable >= slot && peer.is_alive);
-        let mut level: NodeSet = others.map(|(node, _)| *node).collect();
+        let others =
+            leader.peers.iter().filter(|(node, peer)| **node != self.own && peer.durable >= slot);
+        let others: NodeSet = others.map(|(node, _)| *node).collect();
+        let mut level = others.intersection(self.health.followers.alive());
         if self.durable() >= slot {
             level.insert(self.own);
         }
@@ -309,10 +271,10 @@ impl Paxos {
     pub(super) fn hand_over(&mut self, now: Instant) {
         let own = self.own;
         let Role::Leader(leader) = &self.role else { return };
-        let others = leader.voters().filter(|(node, peer)| *node != own && peer.is_alive);
-        let best = others.max_by_key(|(_, peer)| (!peer.is_low, peer.applied));
-        let best = best.map(|(node, _)| node);
-        if let Some(best) = best {
+        let (alive, low) = (self.health.followers.alive(), self.health.followers.low());
+        let others = leader.voters().filter(|(node, _)| *node != own && alive.contains(*node));
+        let best = others.max_by_key(|(node, peer)| (!low.contains(*node), peer.applied));
+        if let Some((best, _)) = best {
             self.transfer(now, best);
         }
     }
@@ -321,27 +283,20 @@ impl Paxos {
     pub(super) fn enter_configuration(&mut self, now: Instant, next: Configuration) -> bool {
         let is_member = next.is_member(self.own);
         let Role::Leader(leader) = &mut self.role else { return false };
-        let (ballot, commit, sequence) = (leader.ballot, leader.commit, leader.sequence);
         let prepare = |configuration: &Configuration| configuration.rules.quorums().prepare;
         let is_for_others = next.members != leader.configuration.members
             || prepare(&next) > prepare(&leader.configuration);
-        let seats: NodeSet = next.seats().map(|seat| seat.id.0).collect();
-        let gone: NodeSet =
-            leader.peers.keys().copied().filter(|node| !seats.contains(*node)).collect();
-        leader.peers.retain(|node, _| seats.contains(*node));
-        for node in seats.iter() {
-            leader.peers.entry(node).or_insert_with(|| PeerState::new(now, Slot::ZERO, true));
-        }
-        leader.configuration = next;
-        leader.entered_at = now;
-        leader.is_heartbeat_due = true;
+        let gone = leader.enter(now, next);
+        let (seats, heartbeat) = (leader.seats(), leader.heartbeat(leader.commit));
+        self.health.followers.enter(now, seats);
+        self.spreading.replicator.forget_nodes(gone);
         let is_over = !is_member || !enforced(Rule::PromisesOfThisEpoch, !is_for_others);
         // This heartbeat tells removed nodes that the entry is chosen. If the leadership ends here,
         // the others need it, too, because they accepted the entry at this ballot.
         let own = self.own;
         let told = if is_over { gone.union(seats) } else { gone };
         for node in told.iter().filter(|node| *node != own) {
-            self.send(node, Message::Heartbeat { ballot, sequence, commit });
+            self.send(node, heartbeat.clone());
         }
         if !is_member {
             self.step_down(now, "is no member any more");
@@ -350,16 +305,10 @@ impl Paxos {
         if is_over {
             // The promises at hand do not suffice behind this entry: a lower ballot that knows of
             // the entry may have a value chosen there. The present members must be asked.
-            self.step_down(now, "others decide what follows");
-            self.campaign(self.next_ballot(), ballot);
+            self.campaign_again(now, "others decide what follows");
             return false;
         }
         true
-    }
-
-    /// True if this node has a vote, as far as it knows.
-    pub(super) fn has_vote(&self) -> bool {
-        self.acceptor.epochs.current.is_member(self.own)
     }
 
     /// The nodes that a candidate asks: the other members and the newcomer.
@@ -370,19 +319,12 @@ impl Paxos {
 
     /// All nodes that may know more than this one.
     pub fn contacts(&self) -> NodeSet {
-        let current = &self.acceptor.epochs.current;
-        let heard = self.known.heard.iter().flat_map(Configuration::seats);
-        let seats = current.seats().chain(heard).chain(self.configuration().seats());
-        let mut contacts: NodeSet = seats.map(|seat| seat.id.0).collect();
-        contacts.remove(self.own);
-        contacts.without(current.retired)
+        self.view().contacts()
     }
 
     /// The nodes that may admit this one: the other members, as far as it knows them.
     pub fn judges(&self) -> NodeSet {
-        let mut judges = self.newest_configuration().ids();
-        judges.remove(self.own);
-        judges
+        self.view().judges()
     }
 
     /// True if this node knows the sender. A stranger may have joined while this node was away, so
@@ -469,7 +411,7 @@ impl Paxos {
         told: Configuration,
         first_place: Option<u8>,
     ) {
-        let had_place = self.home(Epoch(0)).is_some();
+        let had_place = self.view().has_place();
         let known = self.known.heard.as_ref().map_or(Epoch(0), |heard| heard.rules.epoch);
         if told.rules.epoch > known.max(self.acceptor.rules().epoch) {
             self.known.heard = Some(told);
@@ -480,9 +422,8 @@ impl Paxos {
         self.known.told_place = self.known.told_place.or(first_place);
         self.acceptor.hear_chosen(applied);
         // A node with a place is known to the others, so they answer its requests from now on.
-        if !had_place && self.home(Epoch(0)).is_some() {
-            self.catching_up.begin(self.acceptor.commit);
-            self.catch_up(now);
+        if !had_place && self.view().has_place() {
+            self.run_catch_up(now, |catch_up, context| catch_up.begin_with_place(context));
         }
     }
 
@@ -509,7 +450,10 @@ impl Paxos {
     /// The last slot up to which this node durably holds its shards and knows that it does.
     pub fn durable(&self) -> Slot {
         let has_lost_chosen = self.acceptor.applied < self.acceptor.commit && !self.is_sound();
-        if self.repairing != Repairing::No || self.restoring.is_under_way() || has_lost_chosen {
+        if self.repairing != Repairing::No
+            || self.catch_up.restoring.is_under_way()
+            || has_lost_chosen
+        {
             return Slot::ZERO;
         }
         self.effects.durable_mark()
@@ -520,7 +464,7 @@ impl Paxos {
         let epochs = &self.acceptor.epochs;
         let is_pressing = epochs.current.change.is_some()
             || epochs.since > self.effects.durable_mark()
-            || !self.has_vote();
+            || !self.view().has_vote();
         if is_pressing {
             self.mark_applied();
         }

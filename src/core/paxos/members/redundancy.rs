@@ -11,15 +11,44 @@ use crate::paxos::leader::Leader;
 use crate::paxos::{Feature, Paxos, Role};
 use crate::types::{Code, NodeSet, Shape, ShardSet, Slot, SlotGroups};
 
-/// The live values by their shapes. The replica keeps it, because it knows which values live.
+/// The live values by their shapes. The replica reports them, because it knows which values live.
 #[derive(Debug, Default)]
-pub(crate) struct Census {
-    pub(crate) live: SlotGroups<Shape>,
+pub(in crate::paxos) struct Census {
+    pub(in crate::paxos) live: SlotGroups<Shape>,
     /// False while this node lacks the records of some live values, which may have any shape.
-    pub(crate) is_complete: bool,
+    is_complete: bool,
 }
 
 impl Paxos {
+    /// The live values whose shapes this node knows.
+    pub(crate) const fn live(&self) -> &SlotGroups<Shape> {
+        &self.census.live
+    }
+
+    pub(crate) fn note_live(&mut self, slot: Slot, shape: Shape) {
+        self.census.live.insert(slot, shape);
+    }
+
+    pub(crate) fn note_superseded(&mut self, slot: Slot) {
+        self.census.live.remove(slot);
+    }
+
+    /// Notes that all values are superseded but those in `slots`.
+    pub(crate) fn note_only_live(&mut self, slots: impl Iterator<Item = Slot>) {
+        let before = std::mem::take(&mut self.census.live);
+        for slot in slots {
+            if let Some(shape) = before.name_of(slot) {
+                self.census.live.insert(slot, shape);
+            }
+        }
+    }
+
+    /// Notes the number of all live values, whether their shapes are known or not.
+    pub(crate) fn note_live_count(&mut self, count: u64) {
+        self.census.is_complete =
+            self.census.live.counts().map(|(_, count)| count).sum::<u64>() == count;
+    }
+
     /// The members that count as holding their shards, and the number of failures among them that
     /// every live value survives. `None` unless this node leads and knows all chosen values.
     pub(crate) fn failures_survived(&self) -> Option<(NodeSet, u32)> {
@@ -80,7 +109,10 @@ impl Paxos {
     pub(crate) fn old_value_test(&self) -> Option<impl Fn(Slot, usize) -> bool> {
         let leader = self.informed_leader()?;
         let members = leader.configuration.ids();
-        let input = PolicyInput { alive: members, ..leader.policy_input() };
+        let input = PolicyInput {
+            alive: members,
+            ..self.spreading.replicator.policy_input(leader, &self.health.followers)
+        };
         let mut even = self.shapes();
         even.retain(|shape| {
             let shares = || members.iter().map(|id| self.acceptor.epochs.share(*shape, id));
@@ -99,8 +131,9 @@ impl Paxos {
     /// The members that answer this leader, and whose programs lack `feature`.
     pub(crate) fn answering_without(&self, feature: Feature) -> NodeSet {
         let Role::Leader(leader) = &self.role else { return NodeSet::EMPTY };
-        let heard = leader.peers.iter().filter(|(_, peer)| peer.is_alive && peer.confirmed > 0);
-        heard.map(|(id, _)| *id).collect::<NodeSet>().without(self.features.with(feature))
+        let answering = leader.peers.iter().filter(|(_, peer)| peer.confirmed > 0);
+        let answering: NodeSet = answering.map(|(id, _)| *id).collect();
+        answering.intersection(self.health.followers.alive()).without(self.features.with(feature))
     }
 
     fn informed_leader(&self) -> Option<&Leader> {

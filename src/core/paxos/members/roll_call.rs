@@ -44,7 +44,7 @@ impl Paxos {
     pub(crate) fn shortfall(&self, after: &Configuration, present: NodeSet) -> Option<Absentees> {
         let (silent, present) = (after.ids().without(present), after.ids().intersection(present));
         let own = if self.is_sound() { NodeSet::EMPTY } else { NodeSet::one(self.own) };
-        let damaged = present.intersection(self.doubting.union(own));
+        let damaged = present.intersection(self.health.doubting.union(own));
         let full = if self.room() == Room::Lacking { NodeSet::EMPTY } else { self.full_members() };
         let full = present.without(damaged).intersection(full);
         let is_short = present.without(damaged.union(full)).count() < after.rules.quorums().working;

@@ -11,7 +11,7 @@ use crate::mutant::LaterMutant;
 use crate::paxos::Paxos;
 use crate::paxos::assignment::wanted;
 use crate::storage::StoredValue;
-use crate::types::{NodeSet, ShardSet, Slot};
+use crate::types::{ShardSet, Slot};
 
 /// The last slot up to which all members and the newcomer durably hold their home shards, given
 /// what each has `reported`.
@@ -28,28 +28,24 @@ impl Paxos {
     pub(crate) fn kept_shards(&self, stored: &StoredValue) -> Option<ShardSet> {
         let code = stored.meta.code;
         let is_copy = self.config.leader_copy && stored.ballot.owner() == self.node;
-        let sent = wanted(code, self.home(stored.meta.epoch)?, if is_copy { code.k() } else { 1 });
+        let sent =
+            wanted(code, self.view().home(stored.meta.epoch)?, if is_copy { code.k() } else { 1 });
         Some(sent.union(self.share(stored.meta.shape())?))
     }
 
     /// The member that this node is about to replace.
     pub(crate) fn replaced(&self) -> Option<u8> {
-        let change = self.newest_configuration().change?;
-        change.joins.filter(|seat| seat.id == self.node).and(change.leaves).map(|node| node.0)
+        self.view().replaced()
     }
 
     /// True if this node replaces one whose shards of `slot` may have stood in for another member's.
     pub(crate) fn may_stand_in(&self, slot: Slot) -> bool {
-        self.replaced().is_some_and(|leaves| {
-            let staying = self.judges().without(NodeSet::one(leaves));
-            staying.iter().any(|id| self.once_held.get(&id).is_none_or(|held| *held < slot))
-                && !LaterMutant::StandsInForNobody.breaks()
-        })
+        self.view().may_stand_in(slot)
     }
 
     /// Notes that `node` has reported its shards as held up to `slot`.
     pub(crate) fn hear_held(&mut self, node: u8, slot: Slot) {
-        let held = self.once_held.entry(node).or_default();
+        let held = self.known.once_held.entry(node).or_default();
         *held = slot.max(*held);
     }
 }

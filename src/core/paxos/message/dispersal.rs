@@ -8,11 +8,17 @@ use crate::types::{
 };
 use std::net::SocketAddr;
 
+/// Names a client's request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct RequestId {
+    pub(crate) session: u64,
+    pub(crate) sequence: u64,
+}
+
 /// Names one coding of one request. A request that is sent again may be coded anew, by any node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct DispersalId {
-    /// The session and the sequence of the request.
-    pub(crate) request: (u64, u64),
+    pub(crate) request: RequestId,
     /// The entry node, and a number that it gives only once.
     pub(crate) entry: u8,
     pub(crate) number: u64,
@@ -33,18 +39,18 @@ pub(crate) enum DispersalMessage {
     /// first message to a member names the client. It has the home shard, and offers the put.
     Disperse { value: ShardedValue, advice: Advice, client: Option<SocketAddr> },
     /// Tells the leader of `ballot` which shards the sender has in its memory.
-    Holding { ballot: Ballot, held: ShardSet },
+    Buffered { ballot: Ballot, shards: ShardSet },
     /// Corrects the entry node's picture of the cluster.
     Advise { ballot: Ballot, advice: Advice },
-    /// Asks the leader to decline the put, unless enough members hold it by now.
+    /// Asks the leader to decline the put, unless enough members have buffered it by now.
     Overdue,
     /// Tells the entry node that the leader will never propose this dispersal.
     Declined,
-    /// An Accept without shards. `is_counted` if the leader relies on the receiver to hold its own.
-    AcceptHeld { meta: ValueMeta, is_counted: bool },
+    /// An Accept without shards. `is_counted` if the leader relies on the receiver to have its own.
+    AcceptBuffered { meta: ValueMeta, is_counted: bool },
     /// Answers such an Accept, if the leader has relied on the sender in vain.
     Lacking { value: ValueId },
-    /// Asks for the shards that the receiver holds, or with `is_all` for as many as rebuild the value.
+    /// Asks for the shards that the receiver has buffered, or with `is_all` for as many as rebuild the value.
     Recall { value: ValueId, is_all: bool },
     /// Answers a `Recall`; without shards if the sender has none.
     Recalled { value: ValueId, shards: Option<ShardedValue> },
@@ -52,7 +58,9 @@ pub(crate) enum DispersalMessage {
 
 impl DispersalMessage {
     pub(crate) fn write(&self, id: DispersalId, to: &mut Writer) {
-        [id.request.0, id.request.1, id.number].into_iter().for_each(|number| to.u64(number));
+        to.u64(id.request.session);
+        to.u64(id.request.sequence);
+        to.u64(id.number);
         to.u8(id.entry);
         match self {
             Self::Disperse { value, advice, client } => {
@@ -61,10 +69,10 @@ impl DispersalMessage {
                 to.small(&pack(client));
                 value.write(to);
             }
-            Self::Holding { ballot, held } => {
+            Self::Buffered { ballot, shards } => {
                 to.u8(1);
                 ballot.write(to);
-                to.u64(held.0);
+                to.u64(shards.0);
             }
             Self::Advise { ballot, advice } => {
                 to.u8(2);
@@ -73,7 +81,7 @@ impl DispersalMessage {
             }
             Self::Overdue => to.u8(3),
             Self::Declined => to.u8(4),
-            Self::AcceptHeld { meta, is_counted } => {
+            Self::AcceptBuffered { meta, is_counted } => {
                 to.u8(5);
                 meta.write(to);
                 to.u8(u8::from(*is_counted));
@@ -98,7 +106,7 @@ impl DispersalMessage {
 
     pub(crate) fn read(from: &mut Reader) -> Result<(DispersalId, Self), DecodeError> {
         let id = DispersalId {
-            request: (from.u64("session")?, from.u64("sequence")?),
+            request: RequestId { session: from.u64("session")?, sequence: from.u64("sequence")? },
             number: from.u64("number")?,
             entry: from.u8("entry")?,
         };
@@ -111,11 +119,14 @@ impl DispersalMessage {
                 client: unpack(&from.bytes("client")?, "client")?,
                 value: ShardedValue::read(from)?,
             },
-            1 => Self::Holding { ballot: Ballot::read(from)?, held: ShardSet(from.u64("held")?) },
+            1 => Self::Buffered {
+                ballot: Ballot::read(from)?,
+                shards: ShardSet(from.u64("shards")?),
+            },
             2 => Self::Advise { ballot: Ballot::read(from)?, advice: Advice::read(from)? },
             3 => Self::Overdue,
             4 => Self::Declined,
-            5 => Self::AcceptHeld {
+            5 => Self::AcceptBuffered {
                 meta: ValueMeta::read(from)?,
                 is_counted: read_flag(from, "is_counted")?,
             },

@@ -64,6 +64,13 @@ impl Want {
 }
 
 impl ShardedValue {
+    /// The value `meta` with those of `shards` that are `wanted`.
+    pub(in crate::paxos) fn cut(meta: &ValueMeta, shards: &[Shard], wanted: ShardSet) -> Self {
+        let mut kept = Vec::with_capacity(shards.len().min(wanted.count() as usize));
+        kept.extend(shards.iter().filter(|shard| wanted.contains(shard.index)).cloned());
+        Self { meta: meta.clone(), shards: kept }
+    }
+
     pub(super) fn write(&self, to: &mut Writer) {
         self.meta.write(to);
         let kind = self.meta.protection.kind;

@@ -46,7 +46,7 @@ fn requests_for_shards_beyond_the_bound_are_answered_without_them() {
         paxos.handle_message(now, asker, Message::Fetch { wants: vec![want; 8] });
         paxos.check_invariants();
     }
-    assert_eq!(paxos.servings.request_count(), most);
+    assert_eq!(paxos.catch_up.servings.request_count(), most);
     let (mut reads, mut refused) = (0, 0);
     while let Some(output) = paxos.poll_output(now) {
         match output {
@@ -76,7 +76,10 @@ fn requests_for_what_is_not_applied_wait_in_bounded_number() {
         paxos.handle_message(now, asker, Message::Fetch { wants: vec![want] });
         paxos.check_invariants();
     }
-    assert_eq!(paxos.servings.pending_count(), paxos.pending_wants_max());
+    assert_eq!(
+        paxos.catch_up.servings.pending_count(),
+        crate::paxos::catch_up::serving::pending_max(paxos.limits())
+    );
     // Slots that are applied soon are served without another request.
     cluster.drain(leader);
     cluster.flights.clear();
@@ -98,7 +101,7 @@ fn an_index_snapshot_above_the_size_that_nodes_warn_of_is_taken_in() {
     let leader = cluster.elect();
     let (now, from) = (cluster.now, (leader + 1) % 3);
     let paxos = cluster.paxos_mut(leader);
-    paxos.start_restore(now, from, Slot(1));
+    paxos.run_catch_up(now, |part, context| part.start_restore(now, context, from, Slot(1)));
     for part in 0..3 {
         let bytes = Bytes::from(vec![7; 3_000]);
         let message = Message::IndexPart { slot: Slot(90), part, parts: 3, bytes };

@@ -3,7 +3,7 @@
 use super::cluster::{Cluster, Flight};
 use crate::config::Policy;
 use crate::paxos::Message;
-use crate::paxos::leader::confirmers::{QUICK, QUICK_RUN};
+use crate::paxos::spreading::confirmers::{QUICK, QUICK_RUN};
 use crate::rng::Rng;
 use crate::time::Duration;
 use crate::types::NodeSet;

@@ -93,7 +93,7 @@ impl Delayed {
     }
 
     fn late_count(&self) -> u64 {
-        self.cluster.paxos(self.leader).late_request_count
+        self.cluster.paxos(self.leader).late_request_count()
     }
 }
 

@@ -8,6 +8,7 @@ mod confirmers;
 mod copies;
 mod decision;
 mod digests;
+mod dispersed;
 mod elections;
 mod findings;
 mod full_disks;

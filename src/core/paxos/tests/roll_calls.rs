@@ -43,9 +43,9 @@ fn only_nodes_count_that_have_answered_since_and_can_vote_and_store() {
     assert_eq!(shortfall(&mut cluster, 5, true), None);
     assert_eq!(shortfall(&mut cluster, 5, false), Some(Absentees { silent: a, ..none }));
     assert_eq!(shortfall(&mut cluster, 4, false), None);
-    cluster.paxos_mut(leader).doubting = b;
+    cluster.paxos_mut(leader).health.doubting = b;
     assert_eq!(shortfall(&mut cluster, 5, true), Some(Absentees { damaged: b, ..none }));
-    cluster.paxos_mut(leader).doubting = NodeSet::EMPTY;
+    cluster.paxos_mut(leader).health.doubting = NodeSet::EMPTY;
     cluster.paxos_mut((leader + 2) % 5).handle_space(true);
     assert_eq!(shortfall(&mut cluster, 5, true), Some(Absentees { full: b, ..none }));
     (3..5).for_each(|step| cluster.paxos_mut((leader + step) % 5).handle_space(true));

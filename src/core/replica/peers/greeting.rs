@@ -20,7 +20,7 @@
 use super::message::{PeerMessage, Sender};
 use crate::config::{Agreed, NamedPolicy};
 use crate::mutant::{Mutant, Rule, breaks, enforced};
-use crate::paxos::{Feature, Features, LinkReport, Ticket};
+use crate::paxos::{Feature, Features, LinkReport, PeerReport, Ticket};
 use crate::replica::Replica;
 use crate::storage::Recovered;
 use crate::time::{Duration, Instant};
@@ -411,11 +411,14 @@ impl Replica {
         self.compare_settings(node, &greeting.settings);
         let held = greeting.held.filter(|_| !self.greetings.different.contains(node.0));
         self.hear_held(now, node.0, held, greeting.full_after);
-        self.paxos.reports.note(now, node.0, held.and(greeting.link));
-        self.paxos.features.note(node.0, greeting.features);
+        let report = PeerReport {
+            features: greeting.features,
+            is_doubting: greeting.is_doubting,
+            is_full: greeting.full_after.is_some(),
+            link: held.and(greeting.link),
+        };
+        self.paxos.handle_peer_report(now, node.0, &report);
         self.greetings.policies.insert(node.0, greeting.policies.clone());
-        self.paxos.doubting.set(node.0, greeting.is_doubting);
-        self.paxos.told_full.set(node.0, greeting.full_after.is_some());
         if greeting.wants_answer {
             self.greet(now, node.0, from, true);
             self.greet(now, node.0, from, false);
@@ -547,7 +550,7 @@ pub(super) mod tests {
             [
                 replica.misunderstanding(&wide).is_none(),
                 replica.unknown_policy("flexraft").is_none(),
-                replica.paxos.features.with(Feature::FullDiskReports).contains(node),
+                replica.paxos.features().with(Feature::FullDiskReports).contains(node),
             ]
         };
         assert_eq!(greet(1, 0), [false, false, true]);

@@ -85,7 +85,7 @@ impl Replica {
         if self.paxos.other_directory(node, sender.incarnation) == Some(OLD_COPY) {
             self.trace(|| format!("refuse {node} at {from}: its data directory is an old copy"));
             let why = || format!("{node} at {from} has an old copy of its data directory");
-            self.paxos.events.warn_sparingly(REFUSES_PEER, Some(node.0), why);
+            self.paxos.warn_sparingly(REFUSES_PEER, Some(node.0), why);
             let refusal = PeerMessage::Paxos(Message::Refused { incarnation: OLD_COPY });
             self.send_at(now, node.0, from, &refusal);
         }
@@ -105,7 +105,7 @@ impl Replica {
         {
             self.trace(|| format!("refuse {node}: its data directory is another one now"));
             let why = || format!("{node} has lost its data directory, or has an old copy");
-            self.paxos.events.warn_sparingly(REFUSES_PEER, Some(node.0), why);
+            self.paxos.warn_sparingly(REFUSES_PEER, Some(node.0), why);
             return Err(known);
         }
         self.paxos.meet(node, incarnation);

@@ -2,7 +2,7 @@
 
 use super::greeting::tests::{full_greeting, greeting};
 use super::message::{PeerMessage, Sender, Tag};
-use crate::paxos::{Advice, DispersalId, DispersalMessage, Hop, Message, ShardedValue};
+use crate::paxos::{Advice, DispersalId, DispersalMessage, Hop, Message, RequestId, ShardedValue};
 use crate::replica::Output;
 use crate::replica::reads::read_index::ReadIndexMessage;
 use crate::replica::testing::{address, first_of_three, value_of};
@@ -31,7 +31,7 @@ fn samples() -> Vec<(&'static str, PeerMessage)> {
     let code = Code::new(2, 1).unwrap();
     let (unordered, meta) = (value(0, code, 0), value(1, code, 0).meta);
     let (ballot, value, advice) = (BALLOT, meta.id, Advice { able: NodeSet(5), c: 2 });
-    let id = DispersalId { request: (1, 2), entry: 1, number: 4 };
+    let id = DispersalId { request: RequestId { session: 1, sequence: 2 }, entry: 1, number: 4 };
     let dispersal = |message| PeerMessage::Dispersal(id, message);
     let read_index = |slot| PeerMessage::ReadIndex(ReadIndexMessage { life: 9, number: 700, slot });
     let client = Some(address(9));
@@ -46,11 +46,17 @@ fn samples() -> Vec<(&'static str, PeerMessage)> {
             "dispersal-disperse",
             dispersal(DispersalMessage::Disperse { value: unordered.clone(), advice, client }),
         ),
-        ("dispersal-buffered", dispersal(DispersalMessage::Holding { ballot, held: ShardSet(6) })),
+        (
+            "dispersal-buffered",
+            dispersal(DispersalMessage::Buffered { ballot, shards: ShardSet(6) }),
+        ),
         ("dispersal-advise", dispersal(DispersalMessage::Advise { ballot, advice })),
         ("dispersal-overdue", dispersal(DispersalMessage::Overdue)),
         ("dispersal-declined", dispersal(DispersalMessage::Declined)),
-        ("dispersal-accept", dispersal(DispersalMessage::AcceptHeld { meta, is_counted: true })),
+        (
+            "dispersal-accept",
+            dispersal(DispersalMessage::AcceptBuffered { meta, is_counted: true }),
+        ),
         ("dispersal-lacking", dispersal(DispersalMessage::Lacking { value })),
         ("dispersal-recall", dispersal(DispersalMessage::Recall { value, is_all: true })),
         (

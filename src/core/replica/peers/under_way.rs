@@ -21,7 +21,9 @@ impl Replica {
                 self.paxos.handle_under_way(peer.node, since);
                 let silence = address.map(|address| self.transport.silence(now, address));
                 self.paxos.handle_silence(peer.node, silence.unwrap_or_default());
-                if let Some(address) = address.filter(|_| self.paxos.needs_wide_path(peer.node)) {
+                if let Some(address) =
+                    address.filter(|_| self.paxos.health().needs_wide_path(peer.node))
+                {
                     self.transport.widen(now, address);
                 }
             }
@@ -31,7 +33,7 @@ impl Replica {
 
     /// Drops the values that are queued for followers which get no more. They will fetch these.
     pub(in crate::replica) fn drop_queued_values(&mut self) {
-        for node in std::mem::take(&mut self.paxos.unserved).iter() {
+        for node in self.paxos.take_unserved().iter() {
             if let Some(address) = self.paxos.address(node) {
                 self.transport.cancel_large(address);
             }
@@ -46,7 +48,7 @@ impl Replica {
         for node in self.paxos.contacts().iter() {
             let Some(address) = self.paxos.address(node) else { continue };
             let lag = self.transport.lag(now, address);
-            let lately = self.timeouts().fetch + lag.max(self.paxos.links.lag) * 4;
+            let lately = self.timeouts().fetch + lag.max(self.paxos.health().links.lag) * 4;
             if self.transport.is_receiving(now, address, lately) {
                 senders.insert(node);
                 let is_sending = |wanted| self.transport.has_partial_with(address, wanted);
@@ -63,8 +65,14 @@ impl Replica {
         round_trips.sort_unstable();
         let [lag, common_lag] =
             [lags.last(), lags.get(lags.len() / 2)].map(|lag| lag.copied().unwrap_or_default());
-        self.paxos.links =
-            Links { lag, common_lag, receivers, answerers, index_senders, round_trips };
+        self.paxos.handle_links(Links {
+            lag,
+            common_lag,
+            receivers,
+            answerers,
+            index_senders,
+            round_trips,
+        });
         self.paxos.handle_receiving(senders);
     }
 }

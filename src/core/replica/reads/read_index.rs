@@ -52,7 +52,7 @@ pub(super) struct Awaited {
 impl Replica {
     /// True if this follower can get read indexes, and has a state to serve them from.
     pub(super) fn can_ask_leader(&self) -> bool {
-        let able = self.paxos.features.with(crate::paxos::Feature::ReadIndex);
+        let able = self.paxos.features().with(crate::paxos::Feature::ReadIndex);
         self.paxos.leader().is_some_and(|leader| able.contains(leader.0))
             && self.state.applied() >= self.paxos.floor()
     }
@@ -61,7 +61,7 @@ impl Replica {
     pub(super) fn await_read_index(&mut self, now: Instant, caller: Caller, op: Op) {
         // The question takes a round trip, and the leader's confirmation another.
         let patience = self.timeouts().read_index + self.paxos.grace();
-        let give_up_at = now + patience + self.paxos.longest_round_trip() * 2;
+        let give_up_at = now + patience + self.paxos.health().links.longest_round_trip() * 2;
         let question = Some(Awaited { number: self.reads.indexes.asked + 1, give_up_at });
         let (early, slot) = (self.open_early(now, caller, &op), Slot(u64::MAX));
         self.reads.unconfirmed.push_back(Unconfirmed {

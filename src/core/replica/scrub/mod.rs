@@ -271,12 +271,12 @@ impl Replica {
             self.snapshots.skipped = None;
             // The remaining slots were superseded.
             self.snapshots.lost.clear();
-            self.snapshots.owed.retain(|slot| self.paxos.census.live.name_of(*slot).is_some());
+            self.snapshots.owed.retain(|slot| self.paxos.live().name_of(*slot).is_some());
             return;
         }
         let details =
             || format!("{} of them; 'distkv status' has their keys", scrub.unrebuilt.count);
-        self.paxos.events.warn_sparingly("cannot rebuild some values yet", None, details);
+        self.paxos.warn_sparingly("cannot rebuild some values yet", None, details);
         if self.snapshots.skipped.is_none() {
             // Values that cannot be rebuilt are tried again, but not continuously.
             scrub.due = now + RETRY_PAUSE;
@@ -297,7 +297,7 @@ impl Replica {
         let is_whole = stored.as_ref().is_some_and(|stored| self.paxos.is_whole(stored));
         let is_wanted = self.is_wanted(slot);
         if let Some(stored) = stored.as_ref().filter(|_| is_wanted) {
-            self.paxos.census.live.insert(slot, stored.meta.shape());
+            self.paxos.note_live(slot, stored.meta.shape());
         }
         if is_whole && !self.snapshots.owed.contains(&slot) || !is_wanted {
             self.snapshots.lost.remove(&slot);
@@ -334,11 +334,11 @@ impl Replica {
         let is_unknown = stored.is_none() && is_loss;
         if is_loss && self.snapshots.lost.insert(slot) {
             let what = "has a damaged or missing shard, and repairs it from its peers";
-            self.paxos.events.warn_sparingly(what, None, || slot.to_string());
+            self.paxos.warn_sparingly(what, None, || slot.to_string());
         }
         let bytes = self.scrub.open.get(&slot).map_or(0, |task| task.payload_bytes as usize);
         let step = if !self.is_low
-            && self.paxos.repair_sized(now, (slot, bytes), stored.clone(), is_unknown)
+            && self.paxos.repair_sized(now, slot, bytes, stored.clone(), is_unknown)
         {
             self.trace(|| format!("{slot}: shards are recorded anew"));
             let give_up_at = now + self.timeouts().repair;
@@ -423,7 +423,7 @@ impl Replica {
         let count = self.scrub.repaired_count;
         while let Some((slot, shape)) = self.paxos.poll_repaired_shape() {
             if self.is_wanted(slot) {
-                self.paxos.census.live.insert(slot, shape);
+                self.paxos.note_live(slot, shape);
             }
             self.snapshots.owed.remove(&slot);
             self.scrub.repaired_count += 1;

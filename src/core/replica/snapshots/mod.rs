@@ -301,11 +301,7 @@ impl Replica {
         let Some(index) = self.paxos.poll_restored() else { return };
         if self.free_bytes.is_some_and(|free| free < 2 * index.bytes.len() as u64) {
             let details = || format!("it has {} bytes; add disk space", index.bytes.len());
-            return self.paxos.events.warn_sparingly(
-                "has no room for an index snapshot",
-                None,
-                details,
-            );
+            return self.paxos.warn_sparingly("has no room for an index snapshot", None, details);
         }
         let contents = match decode(&index) {
             Ok(contents) => contents,

@@ -5,7 +5,7 @@
 
 use super::{Caller, Replica, command_of, outcome_of};
 use crate::kv::{Command, Execution, GIVEN_UP, Outcome, Refusal, Request};
-use crate::paxos::{DispersalId, DispersalMessage, Ending, Feature};
+use crate::paxos::{DispersalId, DispersalMessage, Ended, Ending, Feature, Put, RequestId};
 use crate::replica::peers::message::PeerMessage;
 use crate::time::Instant;
 use crate::transport::MessageId;
@@ -15,8 +15,8 @@ use std::net::SocketAddr;
 
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Entry {
-    /// The puts that this node has taken, by session and sequence.
-    taken: BTreeMap<(u64, u64), Taken>,
+    /// The puts that this node has taken.
+    taken: BTreeMap<RequestId, Taken>,
     /// The shards of applied puts that were not sent yet, with the time of that, the oldest first.
     lingering: VecDeque<(Instant, SocketAddr, MessageId)>,
     /// The number of puts taken since the start, and of those that ended without being applied.
@@ -38,7 +38,7 @@ struct Taken {
 impl Replica {
     /// Takes a put as its entry node, or refers the client to the leader.
     pub(super) fn enter(&mut self, now: Instant, caller: Caller, request: Request) {
-        let name = (caller.session, caller.sequence);
+        let name = RequestId { session: caller.session, sequence: caller.sequence };
         if let Some(taken) = self.entry.taken.get_mut(&name) {
             taken.caller = caller;
             return;
@@ -49,7 +49,7 @@ impl Replica {
         let reached = self.reached(now);
         let Some((command, payload)) = command_of(request, self.session_bounds())
             .filter(|(_, payload)| !payload.is_empty() && self.paxos.can_disperse(reached))
-            .filter(|_| !self.state.has_passed(name.0, name.1))
+            .filter(|_| !self.state.has_passed(name.session, name.sequence))
         else {
             return self.refer_to_leader(now, caller);
         };
@@ -62,13 +62,15 @@ impl Replica {
         let epoch = self.paxos.epoch().epoch;
         self.entry.taken.insert(name, Taken { caller, epoch, sent: Vec::new() });
         self.writes.proposed_bytes += payload.len();
-        self.paxos.disperse(now, (id, caller.address), (command.encode(), &payload), reached);
+        let put = Put { id, client: caller.address, header: command.encode(), payload };
+        self.paxos.disperse(now, put, reached);
     }
 
     /// This node, its leader, and the others that take shards from it and are not silent. Silence
     /// counts only beyond that of most nodes, because a queue on the own link delays them all.
     fn reached(&mut self, now: Instant) -> NodeSet {
-        let able = self.paxos.contacts().intersection(self.paxos.features.with(Feature::Dispersal));
+        let able =
+            self.paxos.contacts().intersection(self.paxos.features().with(Feature::Dispersal));
         let mut silences = Vec::from_iter(able.iter().filter_map(|node| {
             let address = self.greeted_address(now, node)?;
             Some((self.transport.silence(now, address), node))
@@ -90,7 +92,7 @@ impl Replica {
         meta: &ValueMeta,
         execution: Option<Execution>,
     ) {
-        if !self.paxos.has_dispersals() || meta.payload_bytes == 0 {
+        if !self.paxos.spreading().has_dispersals() || meta.payload_bytes == 0 {
             return;
         }
         let (Content::Command, Ok(command), Some(execution)) =
@@ -98,7 +100,7 @@ impl Replica {
         else {
             return;
         };
-        let name = (command.session, command.sequence);
+        let name = RequestId { session: command.session, sequence: command.sequence };
         self.paxos.forget_dispersals(now, name);
         if let Some(taken) = self.entry.taken.remove(&name) {
             for (_, address, message) in taken.sent {
@@ -112,7 +114,7 @@ impl Replica {
 
     /// Answers the clients whose puts have ended otherwise, and makes sure that a look follows.
     pub(in crate::replica) fn advance_entry(&mut self, now: Instant) {
-        while let Some((id, ending)) = self.paxos.poll_ended() {
+        while let Some(Ended { id, ending }) = self.paxos.poll_ended() {
             let Some(Taken { caller, epoch, sent }) = self.entry.taken.remove(&id.request) else {
                 continue;
             };
@@ -135,7 +137,7 @@ impl Replica {
             }
         }
         if self.entry.look_at.is_none()
-            && (self.paxos.has_dispersals() || !self.entry.lingering.is_empty())
+            && (self.paxos.spreading().has_dispersals() || !self.entry.lingering.is_empty())
         {
             self.entry.look_at = Some(now + self.timeouts().dispersal_look);
         }
@@ -178,18 +180,24 @@ impl Replica {
         }
     }
 
-    /// Sends the waiting messages about dispersals. A put whose message is lost ends by its time.
-    pub(in crate::replica) fn send_dispersals(&mut self, now: Instant) {
-        while let Some((to, id, message)) = self.paxos.poll_dispersal() {
-            let is_able = self.paxos.features.with(Feature::Dispersal).contains(to);
-            let Some(address) = self.greeted_address(now, to).filter(|_| is_able) else { continue };
-            let has_shards = matches!(message, DispersalMessage::Disperse { .. });
-            if let Some(sent) = self.send_at(now, to, address, &PeerMessage::Dispersal(id, message))
-                && has_shards
-                && let Some(taken) = self.entry.taken.get_mut(&id.request)
-            {
-                taken.sent.push((to, address, sent));
-            }
+    /// Sends a message about a dispersal. A put whose message is lost ends by its time.
+    pub(in crate::replica) fn send_dispersal(
+        &mut self,
+        now: Instant,
+        to: u8,
+        id: DispersalId,
+        message: DispersalMessage,
+    ) {
+        let Some(address) = self.greeted_address(now, to) else { return };
+        if !self.paxos.features().with(Feature::Dispersal).contains(to) {
+            return;
+        }
+        let has_shards = matches!(message, DispersalMessage::Disperse { .. });
+        if let Some(sent) = self.send_at(now, to, address, &PeerMessage::Dispersal(id, message))
+            && has_shards
+            && let Some(taken) = self.entry.taken.get_mut(&id.request)
+        {
+            taken.sent.push((to, address, sent));
         }
     }
 
@@ -202,11 +210,13 @@ impl Replica {
         message: DispersalMessage,
     ) {
         // Shards that come after their request was applied would only take room.
-        let (session, sequence) = id.request;
-        let is_offer =
-            matches!(message, DispersalMessage::Disperse { .. } | DispersalMessage::Holding { .. });
+        let RequestId { session, sequence } = id.request;
+        let is_offer = matches!(
+            message,
+            DispersalMessage::Disperse { .. } | DispersalMessage::Buffered { .. }
+        );
         if !is_offer || !self.state.has_passed(session, sequence) {
-            self.paxos.handle_dispersal(now, from.0, (id, message));
+            self.paxos.handle_dispersal(now, from.0, id, message);
         }
     }
 
@@ -214,6 +224,6 @@ impl Replica {
     #[doc(hidden)]
     #[must_use]
     pub fn entered_puts(&self) -> usize {
-        self.paxos.entered_count()
+        self.paxos.spreading().entered_count()
     }
 }

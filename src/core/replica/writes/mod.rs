@@ -11,7 +11,7 @@ use crate::kv::{
     Admin, Applied, Bounds, Command, Execution, Inquiry, Op, Operation, Outcome, Refusal, Request,
     Response,
 };
-use crate::paxos::{Offered, RoleName, Room, SlotWindow};
+use crate::paxos::{Offered, RequestId, RoleName, Room, SlotWindow};
 use crate::time::{Duration, Instant};
 use crate::transport::HEAD_BYTES;
 use crate::types::{Bytes, ReadFrom, Slot, ValueId, ValueMeta, pack};
@@ -235,7 +235,7 @@ impl Replica {
     /// Lets the dispersed puts that enough members hold wait behind the other writes.
     fn queue_offered(&mut self, now: Instant) {
         while let Some(offered) = self.paxos.poll_offered() {
-            let (session, sequence) = offered.id.request;
+            let RequestId { session, sequence } = offered.id.request;
             let caller = Caller { address: offered.client, session, sequence };
             if self.writes.waiting.len() >= self.config.cluster.limits.waiting_requests
                 || self.state.is_anothers(session, sequence)
@@ -309,7 +309,7 @@ impl Replica {
         }
         // The other half is for short values, the last grant, and what comes without a grant.
         let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
-        let room = match self.paxos.entered_count() {
+        let room = match self.paxos.spreading().entered_count() {
             0 => half.saturating_sub(self.writes.long_bytes),
             _ => self.paxos.room_to_disperse(),
         };

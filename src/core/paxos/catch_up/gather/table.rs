@@ -109,6 +109,11 @@ impl Gathers {
         self.repairs.count
     }
 
+    /// The repairs whose requests were repeated.
+    pub(in crate::paxos) fn stuck_repairs(&self) -> usize {
+        self.all.values().filter(|gather| gather.repair.is_some() && gather.tries > 0).count()
+    }
+
     pub(in crate::paxos) fn missed_count(&self) -> usize {
         self.all.len() - self.for_applied.count
     }

@@ -7,8 +7,7 @@ use super::setup::{Broken, Setup, stranger};
 use super::state::{Accepted, CLOSING, Kept, NEW, NODES};
 use crate::config::{Configuration, Seat};
 use crate::paxos::candidate::promises::{Collected, Decision, SlotDecision, decide};
-use crate::paxos::leader::proposal::{Acks, Proposal};
-use crate::time::Instant;
+use crate::paxos::leader::proposal::{NextQuorum, Proposal};
 use crate::types::{
     Ballot, Bytes, Digest, NodeSet, Protection, Shard, ShardSet, Slot, ValueId, ValueMeta,
 };
@@ -235,30 +234,20 @@ fn with_strangers(setup: &Setup, configuration: &Configuration) -> Configuration
 }
 
 /// For each set of acknowledgements, whether the real rule takes a value proposed under
-/// `configuration` for chosen. `also` is what `Paxos::start` notes of an entry that starts other
+/// `configuration` for chosen. `also` is what `Leader::propose` notes of an entry that starts other
 /// members.
 fn table(configuration: &Configuration, also: Option<&Configuration>) -> Vec<bool> {
-    let also =
-        also.map(|next| (std::sync::Arc::clone(&next.members), next.rules.quorums().prepare));
     let chosen = |set: usize| {
-        let mut acks = Acks::new(&std::collections::BTreeMap::new());
+        let next_quorum = also.map(|next| NextQuorum {
+            members: next.members.clone(),
+            prepare: next.rules.quorums().prepare,
+        });
+        let value =
+            ShardedValue { meta: meta(NEXT, 1, configuration, configuration), shards: Vec::new() };
+        let mut proposal = Proposal::new(value, next_quorum, 0);
         for node in (0_u8..).take(NODES).filter(|node| set & 1 << node != 0) {
-            acks.add(node, ShardSet::one(0));
+            proposal.acks.add(node, ShardSet::one(0));
         }
-        let proposal = Proposal {
-            meta: meta(NEXT, 1, configuration, configuration),
-            shards: Vec::new(),
-            dispersed: None,
-            acks,
-            also: also.clone(),
-            c: 1,
-            proposed_at: Instant::ZERO,
-            acked_at: Instant::ZERO,
-            sent_at: Instant::ZERO,
-            send_again_at: Instant::ZERO,
-            tries: 0,
-            is_chosen: false,
-        };
         proposal.is_chosen_in(configuration)
     };
     (0..1 << NODES).map(chosen).collect()

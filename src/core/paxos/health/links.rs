@@ -3,8 +3,7 @@
 //!
 //! This affects only timing. It never changes which value is chosen.
 
-use super::{Paxos, Role};
-use crate::config::{InFlightLimit, Timeouts};
+use crate::config::{InFlightLimit, Timeouts, Timing};
 use crate::time::Duration;
 use crate::types::NodeSet;
 
@@ -25,17 +24,17 @@ pub(crate) struct Links {
 
 impl Links {
     /// True if the path to `node` is long.
-    pub(super) fn is_far(&self, node: u8) -> bool {
+    pub(in crate::paxos) fn is_far(&self, node: u8) -> bool {
         self.farthest(NodeSet::one(node)).is_some_and(|(time, _)| time >= InFlightLimit::LONG_PATH)
     }
 
     /// The farthest of `nodes`, with its round trip.
-    pub(super) fn farthest(&self, nodes: NodeSet) -> Option<(Duration, u8)> {
+    pub(in crate::paxos) fn farthest(&self, nodes: NodeSet) -> Option<(Duration, u8)> {
         self.round_trips.iter().rfind(|(_, node)| nodes.contains(*node)).copied()
     }
 
     /// How much longer the round trip to `node` is than the shortest; zero if that is little.
-    pub(super) fn distance(&self, node: u8) -> Duration {
+    pub(in crate::paxos) fn distance(&self, node: u8) -> Duration {
         let own = self.round_trips.iter().find(|own| own.1 == node);
         let more = own.map(|own| own.0 - self.round_trips[0].0);
         more.filter(|more| *more >= FAR).unwrap_or_default()
@@ -43,17 +42,20 @@ impl Links {
 
     /// The number of large gaps between the round trips up to that of `node`. It is equal for the nodes
     /// of one site, so that jitter does not change their order.
-    pub(super) fn distance_class(&self, node: u8) -> usize {
+    pub(in crate::paxos) fn distance_class(&self, node: u8) -> usize {
         let place = self.round_trips.iter().position(|own| own.1 == node);
         let nearer = &self.round_trips[..place.map_or(self.round_trips.len(), |place| place + 1)];
         nearer.windows(2).filter(|pair| pair[1].0 - pair[0].0 >= FAR).count()
     }
-}
 
-impl Paxos {
     /// The round trip to the farthest member.
     pub(crate) fn longest_round_trip(&self) -> Duration {
-        self.links.round_trips.last().map(|(time, _)| *time).unwrap_or_default()
+        self.round_trips.last().map(|(time, _)| *time).unwrap_or_default()
+    }
+
+    /// The round trip to the nearest member.
+    pub(in crate::paxos) fn shortest_round_trip(&self) -> Duration {
+        self.round_trips.first().map(|(time, _)| *time).unwrap_or_default()
     }
 
     /// True if the path to some member is long.
@@ -61,38 +63,33 @@ impl Paxos {
         self.longest_round_trip() >= InFlightLimit::LONG_PATH
     }
 
+    /// True if queues stand on most paths, and so probably on this node's own link.
+    pub(crate) fn is_full(&self) -> bool {
+        self.common_lag >= Duration::from_millis(10)
+    }
+
     /// The time by which silence may exceed the election timeout. It is zero on fast links.
-    pub(crate) fn grace(&self) -> Duration {
-        let Timeouts { election, grace_max, .. } = self.settings.timeouts;
-        (self.links.lag * LAGS_PER_ELECTION).saturating_sub(election).min(grace_max)
+    pub(in crate::paxos) fn grace(&self, timeouts: &Timeouts) -> Duration {
+        (self.lag * LAGS_PER_ELECTION).saturating_sub(timeouts.election).min(timeouts.grace_max)
+    }
+
+    /// The time for which the shards of a chosen value may still be on their way to a member. Then the
+    /// entry node drops them, and the member fetches the value (rule 29).
+    pub(in crate::paxos) fn lingering(&self, timeouts: &Timeouts) -> Duration {
+        timeouts.lingering + self.grace(timeouts) * 2
     }
 
     /// The time until the next heartbeat. At 1 Mbit/s, the usual ones would take a quarter of a shared
     /// link. Followers of older versions have no grace, and still get two in an election timeout.
-    pub(super) fn heartbeat_interval(&self) -> Duration {
-        let timeouts = &self.settings.timeouts;
-        let is_slow = self.links.common_lag * LAGS_PER_ELECTION > timeouts.election;
-        if is_slow {
-            self.links.common_lag.clamp(timeouts.slow_heartbeat_min, timeouts.slow_heartbeat_max)
+    pub(in crate::paxos) fn heartbeat_interval(
+        &self,
+        timing: &Timing,
+        timeouts: &Timeouts,
+    ) -> Duration {
+        if self.common_lag * LAGS_PER_ELECTION > timeouts.election {
+            self.common_lag.clamp(timeouts.slow_heartbeat_min, timeouts.slow_heartbeat_max)
         } else {
-            self.config.timing.heartbeat()
-        }
-    }
-
-    /// True if queues stand on most paths, and so probably on this node's own link.
-    pub(crate) fn is_link_full(&self) -> bool {
-        self.links.common_lag >= Duration::from_millis(10)
-    }
-
-    /// True while a long promise may be under way to or from this node. Another campaign would only
-    /// have it sent again.
-    pub(super) fn is_electing(&self) -> bool {
-        match self.role {
-            Role::Candidate(_) => self.is_receiving(),
-            Role::Follower if self.leader.is_none() => {
-                self.links.receivers.contains(self.promised().owner().0)
-            }
-            Role::Follower | Role::PreCandidate { .. } | Role::Leader(_) => false,
+            timing.heartbeat()
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::time::{Duration, Instant};
 use crate::types::NodeSet;
 
 #[derive(Debug, Default)]
-pub(in crate::paxos) struct Confirmers {
+pub(super) struct Confirmers {
     /// True if a read waits for a heartbeat that was not sent yet.
     pub(super) is_wanted: bool,
     /// The heartbeat that is being timed, and the time from which it is late.

@@ -5,10 +5,11 @@
 //! Nothing here decides what is chosen (rule 24).
 //! Source: van Renesse and Schneider, Chain Replication (OSDI 2004), for the route alone.
 
-use super::PeerState;
 use crate::config::Timeouts;
-use crate::paxos::links::Links;
-use crate::paxos::{Message, Paxos, Role, ShardedValue};
+use crate::paxos::health::Links;
+use crate::paxos::health::followers::Follower;
+use crate::paxos::leader::Answers;
+use crate::paxos::leader::proposal::Proposed;
 use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
 use std::collections::{BTreeMap, VecDeque};
@@ -27,7 +28,7 @@ pub(crate) struct Hop {
 pub(super) struct Chain {
     /// The route of the last value.
     order: Vec<u8>,
-    outgoing: VecDeque<(Route, Vec<ShardedValue>)>,
+    outgoing: VecDeque<(Route, Vec<Proposed>)>,
     passing: BTreeMap<Slot, Passing>,
     /// The followers that are left out.
     bypassed: NodeSet,
@@ -40,6 +41,13 @@ pub(super) struct Chain {
     later_hop: Duration,
     /// The values in a row whose first hop took longer than those hops explain.
     slow_count: u32,
+}
+
+/// What the leader knows of a follower that may pass values on.
+pub(super) struct Relay<'a> {
+    pub(super) follower: &'a Follower,
+    pub(super) answers: &'a Answers,
+    pub(super) is_catching_up: bool,
 }
 
 /// A value on its way.
@@ -62,12 +70,12 @@ impl Chain {
     pub(super) fn send(
         &mut self,
         now: Instant,
-        value: ShardedValue,
+        value: Proposed,
         able: NodeSet,
         home: impl Fn(u8) -> u8,
         links: &Links,
     ) -> NodeSet {
-        let (nodes, slot) = (able.without(self.bypassed), value.meta.slot());
+        let (nodes, slot) = (able.without(self.bypassed), value.meta().slot());
         if nodes.count() < 2 {
             return NodeSet::EMPTY;
         }
@@ -76,7 +84,7 @@ impl Chain {
         // A majority must not wait for a detour over a far site. Near followers keep their order.
         self.order.sort_by_key(|node| links.distance_class(*node));
         let ahead = self.order.clone();
-        let hop = |to: &u8| Hop { node: *to, home: home(*to) % value.meta.code.n() };
+        let hop = |to: &u8| Hop { node: *to, home: home(*to) % value.meta().code.n() };
         let route = Route::from_iter(ahead.iter().map(hop));
         match self.outgoing.back_mut() {
             Some((last, values)) if *last == route => values.push(value),
@@ -102,7 +110,7 @@ impl Chain {
         value.due_at = before.max(now + first_hop * HOP_TIMES);
         if !self.order.iter().take(2).any(|early| *early == value.ahead[0]) {
             let sample = hop / u32::try_from(place + 1).unwrap_or(u32::MAX);
-            self.later_hop = sample.max(self.later_hop * 15 / 16);
+            self.later_hop = sample.max(self.later_hop * (HOP_MEMORY - 1) / HOP_MEMORY);
         }
         // Even on equal links, a value waits for earlier ones, and its acknowledgement for later ones.
         let others = u32::try_from(value.earlier_count.max(passing_count - 1)).unwrap_or(u32::MAX);
@@ -120,7 +128,7 @@ impl Chain {
         let is_due = self.slow_count >= SLOW_VALUES && now >= self.rotate_at;
         if is_due && is_slow(hop) && self.order.first() == Some(&head) {
             self.order.rotate_left(1);
-            (self.rotate_at, self.slow_count) = (now + first_hop * 32, 0);
+            (self.rotate_at, self.slow_count) = (now + first_hop * ROTATION_HOPS, 0);
         }
     }
 
@@ -129,18 +137,18 @@ impl Chain {
     pub(super) fn bypass_late(
         &mut self,
         now: Instant,
-        peers: &BTreeMap<u8, PeerState>,
-        catching_up: NodeSet,
+        peers: &BTreeMap<u8, Relay<'_>>,
         timeouts: &Timeouts,
     ) -> NodeSet {
         for (node, (since, lasts)) in &self.bypasses {
-            if peers.get(node).is_none_or(|peer| peer.heard > *since + *lasts) {
+            if peers.get(node).is_none_or(|peer| peer.follower.heard > *since + *lasts) {
                 self.bypassed.remove(*node);
             }
         }
-        let late = self.late_followers(now, peers, catching_up, timeouts);
+        let late = self.late_followers(now, peers, timeouts);
         for node in late.without(self.bypassed).iter() {
-            let last = self.bypasses.get(&node).filter(|(at, lasted)| now < *at + *lasted * 8);
+            let last =
+                self.bypasses.get(&node).filter(|(at, lasted)| now < *at + *lasted * BYPASS_MEMORY);
             let lasts = last.map_or(timeouts.bypass, |(_, lasted)| BYPASS_MAX.min(*lasted * 2));
             self.bypasses.insert(node, (now, lasts));
             self.bypassed.insert(node);
@@ -157,34 +165,34 @@ impl Chain {
     fn late_followers(
         &mut self,
         now: Instant,
-        peers: &BTreeMap<u8, PeerState>,
-        catching_up: NodeSet,
+        peers: &BTreeMap<u8, Relay<'_>>,
         timeouts: &Timeouts,
     ) -> NodeSet {
         let slack = timeouts.relay_slack;
-        let confirmed = peers.values().map(|peer| peer.confirmed).max().unwrap_or(0);
+        let confirmed = peers.values().map(|peer| peer.answers.confirmed).max().unwrap_or(0);
         let (mut late, mut fetched) = (NodeSet::EMPTY, Vec::new());
         for (slot, value) in &mut self.passing {
             let next = value.ahead[0];
-            let is_late = match peers.get(&next).filter(|peer| peer.is_able()) {
+            let is_late = match peers.get(&next).filter(|peer| peer.follower.is_able()) {
                 None => true,
-                Some(peer) if peer.applied >= *slot => {
+                Some(peer) if peer.answers.applied >= *slot => {
                     fetched.push((*slot, next));
                     false
                 }
                 // Its link is busy, and a bypass would only fill the leader's too. But it may be
                 // catching up because this very value is lost.
-                Some(_) if value.ahead.len() == 1 && catching_up.contains(next) => {
+                Some(peer) if value.ahead.len() == 1 && peer.is_catching_up => {
                     now > value.due_at + BUSY_MAX
                 }
                 Some(_) if value.first_hop.is_some() => now > value.due_at + slack,
                 // No time is known for the first hop, but the own transport sees all of it.
                 Some(peer) => {
-                    if peer.under_way_since.is_some_and(|at| at <= value.moved_at + slack) {
+                    if peer.follower.under_way_since.is_some_and(|at| at <= value.moved_at + slack)
+                    {
                         value.due_at = now;
                     }
                     // A burst of clients on the leader's own link delays the answers of all.
-                    peer.silence > slack && peer.confirmed < confirmed
+                    peer.follower.silence > slack && peer.answers.confirmed < confirmed
                         || now > value.due_at + timeouts.first_relay
                 }
             };
@@ -192,7 +200,9 @@ impl Chain {
                 late.insert(next);
             }
         }
-        fetched.into_iter().for_each(|(slot, node)| self.note_arrived(now, slot, node));
+        for (slot, node) in fetched {
+            self.note_arrived(now, slot, node);
+        }
         late
     }
 
@@ -211,17 +221,10 @@ impl Chain {
     pub(super) fn awaiting(&self, slot: Slot) -> NodeSet {
         self.passing.get(&slot).iter().flat_map(|value| value.ahead.iter().copied()).collect()
     }
-}
 
-impl Paxos {
-    /// Returns the next Accept that followers are to pass on, of any length.
-    pub(crate) fn poll_relayed(&mut self) -> Option<(Route, Message)> {
-        let Role::Leader(leader) = &mut self.role else { return None };
-        let (route, entries) = leader.chain.outgoing.pop_front()?;
-        let older = route.iter().filter(|hop| self.reports.of(hop.node).is_none());
-        let commit = older
-            .fold(leader.commit, |commit, hop| leader.chain.commit_for_older(hop.node, commit));
-        Some((route, Message::Accept { ballot: leader.ballot, commit, entries }))
+    /// Takes the next values to be sent, with their route.
+    pub(super) fn pop_outgoing(&mut self) -> Option<(Route, Vec<Proposed>)> {
+        self.outgoing.pop_front()
     }
 }
 
@@ -237,3 +240,9 @@ const QUEUE_TIMES: u32 = 2;
 /// The first values of a burst are slow on any route.
 const SLOW_VALUES: u32 = 6;
 const BYPASS_MAX: Duration = Duration::from_secs(30);
+/// The longest later hop fades by this part with each hop.
+const HOP_MEMORY: u32 = 16;
+/// A new order stays for so many first hops, in which time it shows whether it is better.
+const ROTATION_HOPS: u32 = 32;
+/// A bypass doubles if the last one began within so many of its lengths.
+const BYPASS_MEMORY: u32 = 8;

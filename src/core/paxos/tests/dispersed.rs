@@ -1,13 +1,13 @@
-//! What a member holds and accepts of dispersed values.
+//! What a member buffers and accepts of dispersed values.
 
-use super::*;
 use crate::coding::Backend;
 use crate::config::{ClusterConfig, Member, Policy};
 use crate::paxos::message::Advice;
-use crate::paxos::{Output, ShardedValue};
+use crate::paxos::{DispersalId, DispersalMessage, Output, Paxos, RequestId, ShardedValue, Spread};
 use crate::replica::testing::address;
 use crate::storage::Recovered;
-use crate::types::{Bytes, Code, NodeId, Record, ShardSet, Slot, ValueId, ValueMeta};
+use crate::time::{Duration, Instant};
+use crate::types::{Ballot, Bytes, Code, NodeId, Record, ShardSet, Slot, ValueId, ValueMeta};
 use std::sync::Arc;
 
 const NOW: Instant = Instant::ZERO;
@@ -29,26 +29,39 @@ impl Holder {
     /// Gives it the shard `index` of a value of `byte`s. Returns the value, and what it reports.
     fn give(&mut self, number: u64, byte: u8, index: usize) -> (ValueMeta, Option<ShardSet>) {
         let (id, code) = (ValueId { origin: BALLOT, slot: Slot::ZERO }, self.0.epoch().code);
-        let mut value =
-            self.0.code_value(id, code, Bytes::from_static(b"\x01"), &vec![byte; 300].into());
+        let mut value = self.0.coders.new_value(
+            &self.0.config,
+            crate::types::Epoch(0),
+            id,
+            code,
+            Bytes::from_static(b"\x01"),
+            &vec![byte; 300].into(),
+        );
         value.shards = vec![value.shards[index].clone()];
         let (meta, client) = (value.meta.clone(), (index == 3).then(|| address(9)));
         let message = DispersalMessage::Disperse { value, advice: Advice::NONE, client };
-        self.0.handle_dispersal(NOW, 1, (name(number), message));
+        self.0.handle_dispersal(NOW, 1, name(number), message);
         self.0.check_invariants();
-        let held = self.0.poll_dispersal().map(|(_, _, message)| {
-            let DispersalMessage::Holding { held, .. } = message else { panic!("{message:?}") };
-            held
+        let buffered = self.said().map(|(_, message)| {
+            let DispersalMessage::Buffered { shards, .. } = message else { panic!("{message:?}") };
+            shards
         });
-        (meta, held)
+        (meta, buffered)
+    }
+
+    fn said(&mut self) -> Option<(u8, DispersalMessage)> {
+        let Spread::Dispersal { to, message, .. } = self.0.poll_spread()? else {
+            panic!("it relays")
+        };
+        Some((to, message))
     }
 
     /// Proposes `meta` under the name `number`. Returns true if the holder says that it lacks it.
     fn propose(&mut self, number: u64, mut meta: ValueMeta) -> bool {
         meta.id.slot = Slot(1);
-        let message = DispersalMessage::AcceptHeld { meta, is_counted: true };
-        self.0.handle_dispersal(NOW, 0, (name(number), message));
-        matches!(self.0.poll_dispersal(), Some((0, _, DispersalMessage::Lacking { .. })))
+        let message = DispersalMessage::AcceptBuffered { meta, is_counted: true };
+        self.0.handle_dispersal(NOW, 0, name(number), message);
+        matches!(self.said(), Some((0, DispersalMessage::Lacking { .. })))
     }
 
     /// The indexes of the shards that it has recorded since the last call.
@@ -67,7 +80,7 @@ impl Holder {
 }
 
 const fn name(number: u64) -> DispersalId {
-    DispersalId { request: (1, 1), entry: 1, number }
+    DispersalId { request: RequestId { session: 1, sequence: 1 }, entry: 1, number }
 }
 
 #[test]
@@ -92,14 +105,14 @@ fn shards_of_another_attempt_or_another_payload_are_not_accepted() {
 }
 
 #[test]
-fn shards_are_held_within_their_bytes_and_their_time() {
+fn shards_are_buffered_within_their_bytes_and_their_time() {
     let mut holder = Holder::new();
-    let mut is_held = |number| holder.give(number, 7, 3).1.is_some();
-    assert_eq!([1, 2, 3, 4].map(&mut is_held), [true, true, true, false]);
+    let mut is_buffered = |number| holder.give(number, 7, 3).1.is_some();
+    assert_eq!([1, 2, 3, 4].map(&mut is_buffered), [true, true, true, false]);
     holder.0.tick_dispersals(NOW + Duration::from_millis(3999));
-    assert!(holder.0.has_dispersals());
+    assert!(holder.0.spreading.has_dispersals());
     holder.0.tick_dispersals(NOW + Duration::from_secs(4));
-    assert!(!holder.0.has_dispersals());
+    assert!(!holder.0.spreading.has_dispersals());
 }
 
 #[test]

@@ -15,12 +15,12 @@ pub(in crate::paxos) struct Deliveries {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Delivery {
-    pub(super) slot: Slot,
-    pub(super) proposed_at: Instant,
+pub(in crate::paxos) struct Delivery {
+    pub(in crate::paxos) slot: Slot,
+    pub(in crate::paxos) proposed_at: Instant,
     /// The node that sends its shards, if that is not the leader.
-    pub(super) entry: Option<u8>,
-    pub(super) payload_bytes: usize,
+    pub(in crate::paxos) entry: Option<u8>,
+    pub(in crate::paxos) payload_bytes: usize,
 }
 
 impl Deliveries {
@@ -81,12 +81,12 @@ impl Deliveries {
         count
     }
 
-    pub(in crate::paxos) fn clear(&mut self) {
+    pub(super) fn clear(&mut self) {
         *self = Self::default();
     }
 
     /// The part of `commit` that lies before all values on their way.
-    pub(super) fn before(&self, commit: Slot) -> Slot {
+    pub(in crate::paxos) fn before(&self, commit: Slot) -> Slot {
         self.open.front().map_or(commit, |first| commit.min(Slot(first.slot.0 - 1)))
     }
 }

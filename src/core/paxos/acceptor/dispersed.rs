@@ -1,0 +1,62 @@
+//! Accepts a value whose shards have come from its entry node, and its proposal from the leader (rule 28).
+//!
+//! Invariant: a member accepts only shards that were made of the proposed value. It is then in the state
+//! in which the leader's own Accept would have left it. Buffered shards count for nothing.
+
+use crate::mutant::LaterMutant;
+use crate::paxos::Paxos;
+use crate::paxos::message::{DispersalId, ShardedValue};
+use crate::time::Instant;
+use crate::types::{Slot, ValueId, ValueMeta};
+
+impl Paxos {
+    /// Handles the proposal `meta` of the dispersal `id`, whose shards may be yet to come. If
+    /// `is_counted`, the leader relies on this node to have them.
+    pub(in crate::paxos) fn handle_accept_buffered(
+        &mut self,
+        now: Instant,
+        from: u8,
+        id: DispersalId,
+        meta: ValueMeta,
+        is_counted: bool,
+    ) {
+        let value = meta.id;
+        if !self.follow(now, from, value.origin) {
+            return;
+        }
+        if value.slot <= self.acceptor.applied {
+            // Only the answer that the slot is applied remains to be given (rule 10).
+            let stale = vec![ShardedValue { meta, shards: Vec::new() }];
+            return self.handle_accept(now, from, value.origin, Slot::ZERO, stale);
+        }
+        let (spreading, context, _) = self.spreading_mut();
+        spreading.note_proposed(now, context, id, &meta);
+        if !self.accept_buffered(now, id, meta) && is_counted {
+            self.spreading.report_lacking(from, id, value);
+        }
+    }
+
+    /// Accepts the proposal `meta`. False if this node has no shards that were dispersed as `id` and made
+    /// of that value.
+    pub(in crate::paxos) fn accept_buffered(
+        &mut self,
+        now: Instant,
+        id: DispersalId,
+        meta: ValueMeta,
+    ) -> bool {
+        let (ballot, buffer) = (meta.id.origin, &self.spreading.buffer);
+        // The entry node could not know the slot. All else must be equal, the digests too.
+        let unordered = ValueMeta { id: ValueId { slot: Slot::ZERO, ..meta.id }, ..meta.clone() };
+        let mut found = buffer.value(id).filter(|buffered| buffered.meta == unordered);
+        if let Some(other) = buffer.first_value()
+            && other.meta != unordered
+            && LaterMutant::AcceptsOtherShards.breaks()
+        {
+            found = Some(other);
+        }
+        let Some(buffered) = found else { return false };
+        let value = ShardedValue { meta, shards: buffered.shards.clone() };
+        self.handle_accept(now, ballot.owner().0, ballot, Slot::ZERO, vec![value]);
+        true
+    }
+}

@@ -1,0 +1,170 @@
+//! The leader's regular look at followers that lag: what is on its way to each, and how late that is
+//! (rule 29). `flow` decides for each follower.
+
+use super::deliveries::Delivery;
+use super::flow::{Delay, Flow, Look};
+use super::followers::{Follower, Followers, Progress};
+use super::{ChangeOfFollowers, Health, is_near_rate};
+use crate::paxos::leader::Leader;
+use crate::paxos::spreading::Replicator;
+use crate::paxos::view::View;
+use crate::time::{Duration, Instant};
+use crate::types::NodeSet;
+
+/// The times that a value may take to one follower.
+#[derive(Clone, Copy)]
+struct Allowance {
+    /// The leader's transport has a value this long after its proposal at the latest.
+    handed_over: Duration,
+    /// Dispersed shards may come this late if there is a sign that they will not, and else this late.
+    patience: Duration,
+    lingering: Duration,
+    /// The bytes a second that one sender can count on, if all others send too.
+    rate: u64,
+}
+
+impl Allowance {
+    fn transfer(&self, bytes: usize) -> Duration {
+        Duration::from_millis(bytes as u64 * 1000 / self.rate.max(1)).min(self.lingering)
+    }
+}
+
+impl Health {
+    /// Decides for which followers clients wait, and which are left out. `None` if no look is due.
+    pub(in crate::paxos) fn look_at_stragglers(
+        &mut self,
+        now: Instant,
+        view: View<'_>,
+        replicator: &Replicator,
+    ) -> Option<ChangeOfFollowers> {
+        let leader = view.leading()?;
+        if now < self.followers.look_at {
+            return None;
+        }
+        self.followers.look_at = now + view.timeouts.straggler_look;
+        let awaited = replicator.last_to_answer(now, leader, view.timeouts.held_up_value);
+        let mut change = ChangeOfFollowers::default();
+        for node in leader.seats().iter() {
+            let look = self.look_at(now, view, replicator, node, awaited.contains(node));
+            let Some(follower) = self.followers.all.get_mut(&node) else { continue };
+            let was_left_out = follower.flow.is_left_out();
+            match look {
+                Some(look) => follower.flow.advance(now, &look, view.timeouts),
+                None => follower.flow = Flow::default(),
+            }
+            change.lost.set(node, follower.flow.is_left_out() && !was_left_out);
+            change.back.set(node, !follower.flow.is_left_out() && was_left_out);
+            if look.is_none() || change.lost.contains(node) {
+                follower.deliveries.clear();
+            }
+        }
+        Some(change)
+    }
+
+    /// Brings the deliveries to `node` up to date, and returns the facts about it, unless it is dead or
+    /// sends no reports. `is_awaited` if a value waits for it alone.
+    fn look_at(
+        &mut self,
+        now: Instant,
+        view: View<'_>,
+        replicator: &Replicator,
+        node: u8,
+        is_awaited: bool,
+    ) -> Option<Look> {
+        let (leader, report, timeouts) = (view.leading()?, self.reports.of(node)?, view.timeouts);
+        let round_trip = self.links.farthest(NodeSet::one(node)).unwrap_or_default().0;
+        let of_path = self.links.grace(timeouts) + round_trip * 4;
+        let allowed = Allowance {
+            handed_over: timeouts.handed_over,
+            patience: timeouts.overtaken_shards + of_path,
+            lingering: self.links.lingering(timeouts),
+            rate: report.intake / leader.peers.len() as u64,
+        };
+        self.followers.end_deliveries(now, leader, replicator, node, allowed);
+        let follower = self.followers.get(node).filter(|follower| follower.is_alive())?;
+        let mut delay = delay_of(follower, leader, replicator, timeouts.straggler_slack + of_path);
+        if view.policy().is_relayed() && follower.deliveries.is_from_leader() {
+            // A chain passes a late follower over. Slowed for it, the others would never seem faster.
+            delay = delay.min(Delay::Trailing);
+        }
+        let holds_up_values = is_awaited && follower.is_able() && report.is_link_full;
+        let is_too_far = follower.progress == Progress::TooFar;
+        let change = leader.configuration.change;
+        let is_needed = change.is_some_and(|change| change.leaves.is_none_or(|id| id.0 != node));
+        // Nearly always there is nothing to judge, and the comparison takes all reports.
+        let is_plain =
+            delay == Delay::Usual && !holds_up_values && !is_too_far && follower.flow.is_plain();
+        let usual = if is_needed || is_plain { Some(0) } else { self.reports.usual_intake(node) };
+        let with_room = self.followers.able().without(self.followers.low());
+        Some(Look {
+            report,
+            delay,
+            // Among older programs, nothing would show that it is slow.
+            is_there: usual.is_some()
+                && !follower.is_low
+                && follower.silence < timeouts.straggler_silence,
+            is_too_far,
+            holds_up_values,
+            is_fast: is_near_rate(report.intake, usual.unwrap_or(0)),
+            is_sending_fully: self.is_sending_fully,
+            can_be_spared: leader.can_work_with(with_room.without(NodeSet::one(node))),
+            transfer: allowed.transfer(follower.deliveries.first_bytes()),
+        })
+    }
+}
+
+impl Followers {
+    /// Forgets the values that are no longer on their way to `node`.
+    fn end_deliveries(
+        &mut self,
+        now: Instant,
+        leader: &Leader,
+        replicator: &Replicator,
+        node: u8,
+        allowed: Allowance,
+    ) {
+        // It is not the receiver's fault if the shards of such an entry node are late.
+        let slow = self.select(|follower| !follower.is_able() || follower.flow.is_doubted());
+        let (Some(follower), Some(answers)) = (self.all.get_mut(&node), leader.peers.get(&node))
+        else {
+            return;
+        };
+        let is_coming = |value: &Delivery, is_overtaken: bool| {
+            let Some(entry) = value.entry else {
+                let handed_over_at = value.proposed_at + allowed.handed_over;
+                return now < handed_over_at
+                    || follower.under_way_since.is_some_and(|since| since <= handed_over_at)
+                    || replicator.awaiting_relay(value.slot).contains(node);
+            };
+            let is_unlikely = is_overtaken || slow.contains(entry);
+            let wait = if is_unlikely { allowed.patience } else { allowed.lingering };
+            now.since(value.proposed_at) < wait + allowed.transfer(value.payload_bytes)
+        };
+        let count = follower.deliveries.expire(answers.applied, is_coming);
+        follower.flow.note_arrived(now, count);
+    }
+}
+
+/// How late new values reach `follower`, which may take `slack` longer than the quorum.
+fn delay_of(
+    follower: &Follower,
+    leader: &Leader,
+    replicator: &Replicator,
+    slack: Duration,
+) -> Delay {
+    let (time, bytes) = follower.deliveries.behind(leader.commit, replicator.chosen_at());
+    let windows = bytes.saturating_sub(leader.in_flight.bytes()) / replicator.window_bytes();
+    if time > slack * 2 {
+        Delay::VeryLate
+    } else if time > slack || windows >= SLACK_WINDOWS {
+        Delay::Late
+    } else if time > slack / 4 || windows >= SLACK_WINDOWS / 4 {
+        Delay::Trailing
+    } else {
+        Delay::Usual
+    }
+}
+
+/// Beside those in flight, a follower may lack so many times as many bytes. By default, that is half of
+/// what the transport queues for a peer.
+const SLACK_WINDOWS: usize = 4;
