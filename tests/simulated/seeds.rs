@@ -144,6 +144,12 @@ fn the_last_follower_of_a_chain_fetches_a_value_that_was_lost_on_its_way() {
     pass_scenario(include_str!("scenarios/value_lost_at_the_end_of_a_chain.toml"));
 }
 
+#[test]
+fn the_disk_of_a_node_that_stays_down_for_its_file_still_counts() {
+    // It fails if the checker reads that disk by the durability mode of the wrong file.
+    pass_scenario(include_str!("scenarios/down_with_another_durability.toml"));
+}
+
 fn pass_scenario(text: &str) {
     let file = ScenarioFile::from_toml(text).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run_scenario(file.scenario, file.seed, Plant::None, None);

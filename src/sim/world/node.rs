@@ -57,6 +57,8 @@ pub(crate) struct SimNode {
     config: NodeConfig,
     /// The settings of its log that do not follow from `config`.
     pub(crate) log_settings: LogOptions,
+    /// The mode in which its log was written. A node that stays down may have a file with another one.
+    durability: Durability,
     pub(crate) clock: Clock,
     pub(crate) disk: SimDisk,
     running: Option<Running>,
@@ -129,6 +131,7 @@ impl SimNode {
             id: config.id,
             address: config.address,
             clock: Clock::new(config.clock),
+            durability: config.cluster.durability_mode(),
             config,
             log_settings: LogOptions::default(),
             disk: SimDisk::new(),
@@ -189,7 +192,7 @@ impl SimNode {
         LogOptions {
             cluster: cluster.cluster,
             node: self.id,
-            durability: cluster.durability_mode(),
+            durability: self.durability,
             segment_bytes: self.config.segment_bytes,
             scan_bytes: 64 << 10,
             ..self.log_settings
@@ -203,6 +206,7 @@ impl SimNode {
         if let Some(armed) = self.armed_at_start.take() {
             self.arm(armed);
         }
+        self.durability = self.config.cluster.durability_mode();
         let incarnation = self.rng.next_u64() | 1;
         let opened = Log::open_brief(self.disk.clone(), self.log_options(), incarnation);
         let (log, recovered) = match opened {
