@@ -1,4 +1,5 @@
-//! The settings of the core that a cluster file keeps in its untyped tables, or that follow from others.
+//! The settings of the core that a cluster file keeps in its untyped tables, or that follow from
+//! others.
 
 use super::{ClusterConfig, InFlightLimit, Timeouts};
 

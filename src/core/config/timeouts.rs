@@ -8,7 +8,10 @@ use crate::time::Duration;
 
 /// Declares [`Timeouts`], with one field for each line.
 macro_rules! timeouts {
-    (|$election:ident, $resend:ident| $($(#[doc = $reason:literal])+ $name:ident = $time:expr,)+) => {
+    (
+        |$election:ident, $resend:ident|
+        $($(#[doc = $reason:literal])+ $name:ident = $time:expr,)+
+    ) => {
         /// The derived times of nodes and clients.
         #[derive(Clone, Debug)]
         pub(crate) struct Timeouts {
@@ -54,7 +57,8 @@ timeouts! { |election, resend|
     withdrawal = election,
     /// A node may speak from a new address when its old one has been silent for so long.
     moved_node = election,
-    /// A follower refers a read to the leader if no read index has come in this time and two round trips.
+    /// A follower refers a read to the leader if no read index has come in this time and two round
+    /// trips.
     read_index = election,
 
     /// A change is refused if too few members answer its roll call in this time.
@@ -65,13 +69,14 @@ timeouts! { |election, resend|
     keeping_up = election / 2,
     /// After this time it is enough that a newcomer lacks few slots, since its reports may be slow.
     newcomer_near = election * 16,
-    /// A change does not wait for a member that has been silent for so long, which a restart rarely takes.
+    /// A change does not wait for a member that has been silent for so long, which a restart rarely
+    /// takes.
     lost_member = (election * 16).max(Duration::from_secs(10)),
 
     /// The leader looks so often for followers that hold up a value.
     lateness_look = election / 50,
-    /// Under an adaptive policy, others get more shards in place of a follower that is silent for so long.
-    /// An error costs only a few shards.
+    /// Under an adaptive policy, others get more shards in place of a follower that is silent for so
+    /// long. An error costs only a few shards.
     late_adaptive = election / 20,
     /// The same under other policies for dispersed values, whose further shards take longer.
     late_dispersed = election / 10,
@@ -103,8 +108,8 @@ timeouts! { |election, resend|
     /// Clients are slowed for a follower that gets values this much later than the quorum, beside four
     /// round trips.
     straggler_slack = election * 2,
-    /// A follower is left out after it has seemed slow for so long. A congestion window needs about that
-    /// time to take up a link.
+    /// A follower is left out after it has seemed slow for so long. A congestion window needs about
+    /// that time to take up a link.
     straggler_doubt = election * 6,
     /// It is then sent no values for twice this time, and twice as long each further time.
     straggler_rest = election * 10,
@@ -126,13 +131,16 @@ timeouts! { |election, resend|
     /// The entry node then has this time to send the whole value, before the leader campaigns.
     recall_from_entry = election,
 
-    /// An unanswered request for shards or for a snapshot is repeated after this time, and later less often.
+    /// An unanswered request for shards or for a snapshot is repeated after this time, and later less
+    /// often.
     fetch = resend,
     /// No further peer is asked for shards before this time, since disks sync and processors are busy.
     hedge_min = resend / 8,
-    /// A request for a slot that is not applied yet is kept for so long. Then its sender has asked again.
+    /// A request for a slot that is not applied yet is kept for so long. Then its sender has asked
+    /// again.
     pending_fetch = resend * 2,
-    /// A node keeps its snapshot for so long after a peer has asked for a part, which covers its repeats.
+    /// A node keeps its snapshot for so long after a peer has asked for a part, which covers its
+    /// repeats.
     snapshot_serving = resend * 6,
     /// A read waits so long for its values, in which time all peers are asked.
     read = resend * 8,
@@ -147,7 +155,8 @@ timeouts! { |election, resend|
     client_silence = election,
     /// It repeats that question so often, because the election may not be over.
     client_doubt = election / 4,
-    /// It leaves an entry node that is silent for so long. The entry node replaces silent members sooner.
+    /// It leaves an entry node that is silent for so long. The entry node replaces silent members
+    /// sooner.
     client_entry_look = election / 4,
     /// It sends all puts to the leader for so long after a node could not take one.
     client_entry_pause = election * 2,
@@ -202,7 +211,7 @@ mod tests {
                     &[t.recall_from_members + t.recall_from_entry, t.dispersal],
                 ),
                 (
-                    "clients are slowed before shards are dropped, and those while they are awaited",
+                    "clients are slowed before shards are dropped, and those while still awaited",
                     &[t.lingering_widened, t.straggler_slack * 2, t.lingering, t.dispersal * 2],
                 ),
                 (

@@ -1,8 +1,8 @@
 //! Runs the parts that steer, and carries out the actions that they return.
 //!
 //! These actions are all that `health`, `spreading` and `catch_up` can do to consensus. None of them
-//! promises, acknowledges or counts anything. An Accept has only values that the leader has proposed, and
-//! a gathered value is stored only after its digest was checked (rule 8).
+//! promises, acknowledges or counts anything. An Accept has only values that the leader has proposed,
+//! and a gathered value is stored only after its digest was checked (rule 8).
 
 use super::catch_up::{self, CatchUp};
 use super::coders::Coders;

@@ -269,8 +269,8 @@ impl Paxos {
         self.catch_up.restoring.take_ready()
     }
 
-    /// Handles the answer to the oldest unanswered [`super::Output::ReadIndex`]: the number of parts, and
-    /// the part that was asked for.
+    /// Handles the answer to the oldest unanswered [`super::Output::ReadIndex`]: the number of parts,
+    /// and the part that was asked for.
     pub fn handle_index_read(&mut self, part_read: Option<(u32, Bytes)>) {
         if let Some((to, part)) = self.catch_up.restoring.handle_read(part_read) {
             self.send(to, part.into());

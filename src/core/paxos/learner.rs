@@ -67,8 +67,8 @@ impl Paxos {
         self.read(slot, purpose);
     }
 
-    /// Ends a leadership that the chosen value `id` contradicts. The slot is applied soon, and what this
-    /// leader proposed there would then count as chosen (rule 10).
+    /// Ends a leadership that the chosen value `id` contradicts. The slot is applied soon, and what
+    /// this leader proposed there would then count as chosen (rule 10).
     pub(super) fn yield_to_chosen(&mut self, now: Instant, id: ValueId) {
         if self.view().is_overtaken(id) {
             self.step_down(now, "another ballot has chosen");

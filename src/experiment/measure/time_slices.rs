@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn a_second_series_of_slices_is_for_those_that_stay_and_all_work_between_is_alone() {
         let busy = Mutex::new(());
-        let alone = || drop(busy.try_lock().map(|_held| thread::yield_now()).unwrap());
+        let alone = || busy.try_lock().map(|_held| thread::yield_now()).unwrap();
         let counts = side_by_side(3, 1, 2, |index, seat| {
             seat.wait_for_warm_up();
             let series = |most| {

@@ -46,9 +46,10 @@ pub struct TrialResult {
     pub trial: Trial,
     /// Program, machine and time of the measurement.
     pub provenance: Provenance,
-    /// The phases: `load`, `run`, and then `peak` if the trial has that. Trials of kind `failover`, `rejoin` and `replace`, and those
-    /// of the store `command`, have only `run`. Trials of kind `codec` have at most `library`, with the
-    /// speeds of the library alone. Those that ended with an error have none.
+    /// The phases: `load`, `run`, and then `peak` if the trial has that. Trials of kind `failover`,
+    /// `rejoin` and `replace`, and those of the store `command`, have only `run`. Trials of kind
+    /// `codec` have at most `library`, with the speeds of the library alone. Those that ended with an
+    /// error have none.
     pub phases: Vec<PhaseResult>,
     /// Codec speeds, for a codec trial.
     pub codec: Option<CodecResult>,

@@ -1,4 +1,5 @@
-//! The probability that a code loses data, if disks fail independently and take a fixed time to replace.
+//! The probability that a code loses data, if disks fail independently and take a fixed time to
+//! replace.
 
 use distkv_core::types::Code;
 use distkv_experiment::spec::catalogue::DiskFailures;

@@ -472,7 +472,8 @@ const fn disk_note(is_steady: bool) -> &'static str {
         "In a steady state and for other stores, disk is the allocated space per user \
          byte at the end."
     } else {
-        "Disk is the log's records that stay after the load, per user byte; overwrites need more room."
+        "Disk is the log's records that stay after the load, per user byte; overwrites need more \
+         room."
     }
 }
 
@@ -485,7 +486,8 @@ fn notes(
         ("absent_nodes", "A cluster goes on serving while that many nodes are absent."),
         (
             "lost_disks",
-            "Its data outlasts that many lost disks, if need be by 'distkv salvage' and without the last puts.",
+            "Its data outlasts that many lost disks, if need be by 'distkv salvage' and without \
+             the last puts.",
         ),
         ("disk_per_user_byte", disk),
         ("throughput_within_percent", "'within' is the reach of the 95 % interval of op/s."),

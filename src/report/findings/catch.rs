@@ -102,10 +102,9 @@ pub(crate) fn in_failures<'a>(
         let all = own.for_figures();
         let has =
             |(key, value): &(String, _)| all.get(key).is_some_and(|own| is_wanted(own, value));
-        let is_shown = spec
-            .only
-            .iter()
-            .all(|(key, value)| all.get(key).is_some_and(|own| is_wanted(own, value)));
+        let is_shown = spec.only.iter().all(|(key, wanted)| {
+            has(&(key.clone(), serde_json::to_value(wanted).unwrap_or_default()))
+        });
         if !is_shown || !rival.parameters.iter().all(has) {
             continue;
         }

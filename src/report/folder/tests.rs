@@ -154,7 +154,8 @@ fn trials_from_before_the_peaks_are_read_with_the_copy_of_their_file() {
     let file = |fixed: &str, duration_ms: u32| {
         format!(
             "id = 'X'\nfixed = {{ {fixed} }}\n\
-             cases = [{{ policy = 'craft', duration_ms = {duration_ms} }}, {{ policy = 'replicate' }}]"
+             cases = [{{ policy = 'craft', duration_ms = {duration_ms} }}, \
+             {{ policy = 'replicate' }}]"
         )
     };
     let run = run_of(&[]);

@@ -261,7 +261,8 @@ fn catch_sentence(duel: &Duel<'_>, catch: &Catch<'_>) -> String {
             let form = match other.contest.places.len() {
                 1 => "Below the peak it loses in {panel}, with {worst} times that of {over}.",
                 _ => {
-                    "Below the peak and at {worst_at} it loses in {panel}, with {worst} times that of {over}."
+                    "Below the peak and at {worst_at} it loses in {panel}, with {worst} times \
+                     that of {over}."
                 }
             };
             filled(form, other)

@@ -104,7 +104,7 @@ impl NodeTables {
             topology: topology(cluster)?,
             allows_netem_control: is_netem_control_allowed(cluster)?,
             reserve_bytes: reserve_bytes(cluster)?,
-            has_direct_writes: flag(cluster, "storage", DIRECT_WRITES)?.unwrap_or(true),
+            has_direct_writes: has_direct_writes(cluster)?,
             log: log_options(cluster, node)?,
             slow_syncs: slow_syncs(cluster)?,
             sync_thread: sync_thread(cluster, address)?,
@@ -327,6 +327,11 @@ pub(crate) fn topology(cluster: &ClusterConfig) -> Result<Topology, TableError> 
 /// [`TableError`] if `allow_control` is neither true nor false.
 pub fn is_netem_control_allowed(cluster: &ClusterConfig) -> Result<bool, TableError> {
     Ok(flag(cluster, "netem", ALLOW_CONTROL)?.unwrap_or(false))
+}
+
+/// True if large writes of the log may bypass the system's cache.
+fn has_direct_writes(cluster: &ClusterConfig) -> Result<bool, TableError> {
+    Ok(flag(cluster, "storage", DIRECT_WRITES)?.unwrap_or(true))
 }
 
 fn flag(

@@ -1,7 +1,8 @@
-//! Accepts a value whose shards have come from its entry node, and its proposal from the leader (rule 28).
+//! Accepts a value whose shards have come from its entry node, and its proposal from the leader (rule
+//! 28).
 //!
-//! Invariant: a member accepts only shards that were made of the proposed value. It is then in the state
-//! in which the leader's own Accept would have left it. Buffered shards count for nothing.
+//! Invariant: a member accepts only shards that were made of the proposed value. It is then in the
+//! state in which the leader's own Accept would have left it. Buffered shards count for nothing.
 
 use crate::mutant::LaterMutant;
 use crate::paxos::Paxos;
@@ -36,8 +37,8 @@ impl Paxos {
         }
     }
 
-    /// Accepts the proposal `meta`. False if this node has no shards that were dispersed as `id` and made
-    /// of that value.
+    /// Accepts the proposal `meta`. False if this node has no shards that were dispersed as `id` and
+    /// made of that value.
     pub(in crate::paxos) fn accept_buffered(
         &mut self,
         now: Instant,

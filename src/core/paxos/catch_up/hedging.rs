@@ -121,7 +121,8 @@ impl CatchUp {
 
     /// Finds the gathers whose peers have had their time.
     ///
-    /// Invariant: after their steps no hedge timer ends at or before `now`, or the timer would stay due.
+    /// Invariant: after their steps no hedge timer ends at or before `now`, or the timer would stay
+    /// due.
     pub(in crate::paxos) fn tick_hedging(&mut self, now: Instant) {
         for (slot, gather) in self.gathers.iter() {
             if gather.gives_up_at().is_some_and(|at| at <= now) {

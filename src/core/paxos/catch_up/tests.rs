@@ -14,7 +14,8 @@ struct Part {
 }
 
 impl Part {
-    /// The node `id`, which has heard that slot 1 is chosen, and has asked for it. Returns the value too.
+    /// The node `id`, which has heard that slot 1 is chosen, and has asked for it. Returns the value
+    /// too.
     fn missing_a_slot(id: u8) -> (Self, ShardedValue) {
         let (mut paxos, now) = (node(Policy::Craft, id), Instant::ZERO);
         let value = value(&mut paxos, 1);

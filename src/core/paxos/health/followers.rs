@@ -11,7 +11,8 @@ use crate::time::{Duration, Instant};
 use crate::types::{NodeSet, Slot};
 use std::collections::BTreeMap;
 
-/// The members and the newcomer, with the same ids as [`Leader::peers`]. The leader itself is among them.
+/// The members and the newcomer, with the same ids as [`Leader::peers`]. The leader itself is among
+/// them.
 #[derive(Debug, Default)]
 pub(in crate::paxos) struct Followers {
     pub(super) all: BTreeMap<u8, Follower>,
@@ -39,7 +40,8 @@ pub(in crate::paxos) struct Follower {
     pub(in crate::paxos) silence: Duration,
 }
 
-/// Whether a node answers. Its first answer makes it `Alive` at once; all else changes with a heartbeat.
+/// Whether a node answers. Its first answer makes it `Alive` at once; all else changes with a
+/// heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Presence {
     /// It has not spoken, and has one election timeout to do so. It may be the leader that died.

@@ -34,8 +34,8 @@ impl Lateness {
 }
 
 impl Followers {
-    /// Marks the silent members as late for which the first open value waits, although others could stand
-    /// in. Returns those that were not late before.
+    /// Marks the silent members as late for which the first open value waits, although others could
+    /// stand in. Returns those that were not late before.
     pub(in crate::paxos) fn find_late(
         &mut self,
         now: Instant,

@@ -1,8 +1,9 @@
 //! The proposer while it leads: slots in flight, who holds what of them, commits, confirmations.
 //!
 //! [`Leader`] has all that counts. Who is sent which shards, and when, is left to `spreading`, and who
-//! counts as alive to `health` (rule 8). [`super::is_chosen`] alone decides, with the Q1 of the epoch in
-//! which the leader proposes. Nothing is proposed behind a configuration before it is applied (rule 11).
+//! counts as alive to `health` (rule 8). [`super::is_chosen`] alone decides, with the Q1 of the epoch
+//! in which the leader proposes. Nothing is proposed behind a configuration before it is applied
+//! (rule 11).
 
 pub(super) mod leading;
 pub(super) mod lease;
@@ -301,8 +302,9 @@ impl Leader {
         quorums.nodes - quorums.prepare
     }
 
-    /// The newest heartbeat that more than N - Q1 nodes, itself included, have answered. It is 0 while a
-    /// configuration is `applied` but not yet in force: other members may have decided later slots.
+    /// The newest heartbeat that more than N - Q1 nodes, itself included, have answered. It is 0
+    /// while a configuration is `applied` but not yet in force: other members may have decided later
+    /// slots.
     fn confirmed(&self, applied: Slot) -> u64 {
         let is_over = self.barrier.is_some_and(|barrier| barrier <= applied);
         if !enforced(Rule::PresentMembersConfirm, !is_over) {

@@ -29,8 +29,8 @@ pub(in crate::paxos) struct Proposal {
     pub(in crate::paxos) is_chosen: bool,
 }
 
-/// The members that a configuration starts, and their Q1, if the list of members changes. The entry must
-/// be chosen among the old members and among these (rule M5).
+/// The members that a configuration starts, and their Q1, if the list of members changes. The entry
+/// must be chosen among the old members and among these (rule M5).
 #[derive(Debug)]
 pub(in crate::paxos) struct NextQuorum {
     pub(in crate::paxos) members: Arc<[Seat]>,

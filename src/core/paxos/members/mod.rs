@@ -100,7 +100,8 @@ impl Paxos {
         self.view().standing()
     }
 
-    /// The shards that this node keeps for good of values of `shape`; `None` while its place is unknown.
+    /// The shards that this node keeps for good of values of `shape`; `None` while its place is
+    /// unknown.
     pub(crate) fn share(&self, shape: Shape) -> Option<ShardSet> {
         self.view().share(shape)
     }

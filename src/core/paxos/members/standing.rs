@@ -1,4 +1,5 @@
-//! What a node knows of its own seat and of the other nodes, from its log and from what peers have told.
+//! What a node knows of its own seat and of the other nodes, from its log and from what peers have
+//! told.
 
 use super::MemberStanding;
 use crate::config::Configuration;

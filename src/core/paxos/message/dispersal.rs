@@ -50,7 +50,8 @@ pub(crate) enum DispersalMessage {
     AcceptBuffered { meta: ValueMeta, is_counted: bool },
     /// Answers such an Accept, if the leader has relied on the sender in vain.
     Lacking { value: ValueId },
-    /// Asks for the shards that the receiver has buffered, or with `is_all` for as many as rebuild the value.
+    /// Asks for the shards that the receiver has buffered, or with `is_all` for as many as rebuild
+    /// the value.
     Recall { value: ValueId, is_all: bool },
     /// Answers a `Recall`; without shards if the sender has none.
     Recalled { value: ValueId, shards: Option<ShardedValue> },

@@ -97,8 +97,8 @@ impl Buffer {
         }
     }
 
-    /// Drops the shards that have waited too long, whose leader is deposed, or whose value is chosen and
-    /// accepted here. A node that is behind applies such values much later.
+    /// Drops the shards that have waited too long, whose leader is deposed, or whose value is chosen
+    /// and accepted here. A node that is behind applies such values much later.
     pub(super) fn expire(&mut self, now: Instant, acceptor: &Acceptor) {
         let is_chosen = |meta: &ValueMeta| {
             let entry = acceptor.entries().get(meta.slot());

@@ -81,7 +81,8 @@ impl Offers {
         self.known.is_empty()
     }
 
-    /// For each put that is not ready yet, the nodes that have shards of it, and the time of the last report.
+    /// For each put that is not ready yet, the nodes that have shards of it, and the time of the last
+    /// report.
     pub(super) fn open(&self) -> impl Iterator<Item = (NodeSet, Instant)> {
         let open = self.known.values().filter(|offer| offer.is_open());
         open.map(|offer| (offer.buffered.nodes(), offer.reported_at))

@@ -60,7 +60,8 @@ impl Replicator {
         self.open.get_mut(value.slot)?.dispersed.as_deref_mut()
     }
 
-    /// Rebuilds the value of `proposal`, which then is an ordinary one. `None` if too few shards are here.
+    /// Rebuilds the value of `proposal`, which then is an ordinary one. `None` if too few shards are
+    /// here.
     fn finish_recall(&mut self, coders: &mut Coders, proposal: &Proposal) -> Option<Action> {
         let sending = self.open.get_mut(proposal.meta.slot())?;
         let shards = &sending.dispersed.as_ref()?.shards;

@@ -301,7 +301,8 @@ impl Replicator {
     }
 
     /// Takes the values that wait for each follower. A follower also gets a batch without values if it
-    /// has waited long enough for the commit, and is not among those `asked` by a heartbeat that has it.
+    /// has waited long enough for the commit, and is not among those `asked` by a heartbeat that has
+    /// it.
     pub(in crate::paxos) fn take_batches(
         &mut self,
         now: Instant,
@@ -352,8 +353,8 @@ impl Replicator {
         Some(RelayedBatch { route, commit, entries })
     }
 
-    /// The part of `commit` that `to` is told. An older program, which sends no reports, fetches all that
-    /// any commit covers, and must not hear of values that a chain still brings.
+    /// The part of `commit` that `to` is told. An older program, which sends no reports, fetches all
+    /// that any commit covers, and must not hear of values that a chain still brings.
     fn commit_for(&self, health: &Health, to: u8, commit: Slot) -> Slot {
         match health.reports.of(to) {
             Some(_) => commit,

@@ -49,7 +49,8 @@ pub(in crate::paxos) enum Resend {
 }
 
 impl Resend {
-    /// What `node` needs now that it has applied more than `before`: the values that were too far ahead.
+    /// What `node` needs now that it has applied more than `before`: the values that were too far
+    /// ahead.
     pub(in crate::paxos) fn after_progress(
         leader: &Leader,
         limits: &Limits,
@@ -247,7 +248,8 @@ impl Replicator {
         }
     }
 
-    /// Sends each node the shards of `proposal` that it lacks. False if the value must be recalled for that.
+    /// Sends each node the shards of `proposal` that it lacks. False if the value must be recalled
+    /// for that.
     fn send_one_again(
         &mut self,
         now: Instant,

@@ -101,7 +101,8 @@ impl PlainTrial<'_> {
                 best = Tried { clients, ops_per_s };
             }
             if growth < wanted.max(LEAST_GAIN) {
-                // Clients that choose among several links fill them slowly, by less than a probe's noise.
+                // Clients that choose among several links fill them slowly, by less than a probe's
+                // noise.
                 let may_go_on = reached >= LINKS_MATTER && best.round(clients) < PROBE;
                 if !may_go_on || std::mem::replace(&mut has_failed, true) {
                     return Ok((best, false));

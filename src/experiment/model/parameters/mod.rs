@@ -145,7 +145,8 @@ impl<'a> Parameter<'a> {
         }
     }
 
-    /// A value on an axis whose label names the unit. Sizes and times keep theirs, as they have several.
+    /// A value on an axis whose label names the unit. Sizes and times keep theirs, as they have
+    /// several.
     pub fn tick_text(&self, value: &Value) -> String {
         match self.text {
             Text::Pattern(_) if value.is_number() => Self { text: Text::Pattern("{}"), ..*self },

@@ -270,8 +270,8 @@ impl Parameters {
         missing * self.gathered_share()
     }
 
-    /// The least share of the reads that find their value neither in a node's cache nor on its way there.
-    /// With popular keys, a small cache may serve nearly all.
+    /// The least share of the reads that find their value neither in a node's cache nor on its way
+    /// there. With popular keys, a small cache may serve nearly all.
     fn gathered_share(&self) -> f64 {
         if self.cache_bytes == 0 {
             return 1.0;

@@ -156,10 +156,7 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
         let Plot::Points(points) = drawn(id).plot else { panic!("{id}") };
         (points.categories.unwrap(), points.bounds)
     };
-    assert_eq!(
-        places("e18-throughput").0,
-        ["as it is", "+3 ms on one", "+10 ms on one", "1 % long"]
-    );
+    assert_eq!(places("e18-throughput").0, ["as it is", "+10 ms on one", "1 % long"]);
     assert_eq!(
         places("e3-disk").0,
         ["3 copies", "2+1", "5 copies", "3+2", "4+2", "7 copies", "6+3", "9 copies", "10+4"]

@@ -115,7 +115,8 @@ impl CatchUp {
             let count = data_holders.count();
             let rotation = usize::try_from(slot.0 % u64::from(count.max(1))).unwrap_or(0);
             order[..count as usize].rotate_left(rotation);
-            // Near nodes come first, even for parity: decoding is faster than a round trip to a far one.
+            // Near nodes come first, even for parity: decoding is faster than a round trip to a far
+            // one.
             order.sort_by_key(|id| health.links.distance(*id));
         }
         // A repair asks the leader last, because clients depend on the leader. So does catching up
@@ -174,8 +175,9 @@ impl CatchUp {
         } else {
             let left = contacts.without(gather.asked.union(dead).union(candidates.silent)).count()
                 as usize;
-            // If too few followers are level, the value was probably chosen while several were away, and
-            // each holds more shards. Otherwise the leader would have to send some of every value.
+            // If too few followers are level, the value was probably chosen while several were away,
+            // and each holds more shards. Otherwise the leader would have to send some of every
+            // value.
             let is_missed = candidates.can_wait && !gather.is_for_applied();
             if is_missed
                 && gather.asked.is_empty()

@@ -245,7 +245,8 @@ impl CatchUp {
             .push_front(Step::Finish { slot, otherwise: is_in_vain.then_some(Request::PLAIN) });
     }
 
-    /// Asks for a snapshot if the peer has dropped the next slot, and asks others for all that it lacks.
+    /// Asks for a snapshot if the peer has dropped the next slot, and asks others for all that it
+    /// lacks.
     pub(super) fn handle_missing(&mut self, now: Instant, context: Context<'_>, answer: &Answer) {
         let next = context.view.acceptor.applied.next();
         if answer.floor >= next && answer.missing.contains(&next) {
