@@ -98,6 +98,46 @@ struct Row<'a> {
     peak: Option<Estimate>,
 }
 
+/// The notes on how the trials of `rows` were measured, each with the name of its column.
+fn notes_on_trials(rows: &[Row<'_>]) -> Vec<(&'static str, String)> {
+    let mut notes = Vec::new();
+    let simulated = rows.iter().filter(|row| row.trials[0].provenance.simulated).count();
+    match rows.len() {
+        all if simulated == all => {
+            notes.push(("configuration", "These trials were simulated.".to_owned()))
+        }
+        all => notes.extend(
+            (simulated > 0)
+                .then(|| ("configuration", format!("{simulated} of {all} rows were simulated."))),
+        ),
+    }
+    notes.extend(
+        (simulated > 0).then(|| ("p99_ms", "A simulated p99 is no prediction.".to_owned())),
+    );
+    let points = Vec::from_iter(rows.iter().map(|row| row.trials[0].trial.parameters()));
+    notes.extend(sites::notes(&points));
+    if rows.iter().any(|row| row.peak.is_some()) {
+        let clients = BTreeSet::from_iter(points.iter().map(|point| point.clients));
+        let clients = Vec::from_iter(clients.iter().map(u32::to_string)).join(" or ");
+        let note =
+            format!("All columns but those of the peak are measured with {clients} clients.");
+        notes.push(("peak_ops_per_s", note));
+    }
+    if rows.iter().any(|row| passing_overhead(&row.trials).is_some()) {
+        let note = "'disk at first' includes the surplus shards, which nodes drop after seconds.";
+        notes.push(("passing_disk_per_user_byte", note.to_owned()));
+    }
+    let marks = BTreeSet::from_iter(rows.iter().flat_map(|row| notes_of(&row.trials)));
+    let marks = Vec::from_iter(
+        marks.into_iter().filter(|mark| limit_words(mark).is_none() && *mark != NOT_JUDGED),
+    );
+    notes.extend(
+        (!marks.is_empty())
+            .then(|| ("configuration", format!("Trials have these notes: {}.", marks.join("; ")))),
+    );
+    notes
+}
+
 impl Choices {
     /// The table of `experiment`, if its file asks for one and it has trials under load.
     pub fn of(
@@ -142,49 +182,15 @@ impl Choices {
                 config.parsed_code().ok().map(|code| code.k()),
             )
         });
+        if rows.is_empty() {
+            return None;
+        }
         let is_steady =
             BTreeSet::from_iter(rows.iter().map(|row| is_disk_allocated(row.trials[0])));
         let mut notes =
             notes(prices, disks, &Vec::from_iter(is_steady.into_iter().map(disk_note)).join(" "));
-        let simulated = rows.iter().filter(|row| row.trials[0].provenance.simulated).count();
-        match rows.len() {
-            0 => return None,
-            all if simulated == all => {
-                notes.push(("configuration", "These trials were simulated.".to_owned()))
-            }
-            all => {
-                notes.extend((simulated > 0).then(|| {
-                    ("configuration", format!("{simulated} of {all} rows were simulated."))
-                }))
-            }
-        }
-        notes.extend(
-            (simulated > 0).then(|| ("p99_ms", "A simulated p99 is no prediction.".to_owned())),
-        );
-        let points = Vec::from_iter(rows.iter().map(|row| row.trials[0].trial.parameters()));
-        let has_sites = points.iter().any(|point| !point.sites.is_empty());
-        notes.extend(sites::notes(&points));
-        if rows.iter().any(|row| row.peak.is_some()) {
-            let clients = BTreeSet::from_iter(points.iter().map(|point| point.clients));
-            let clients = Vec::from_iter(clients.iter().map(u32::to_string)).join(" or ");
-            let note =
-                format!("All columns but those of the peak are measured with {clients} clients.");
-            notes.push(("peak_ops_per_s", note));
-        }
-        if rows.iter().any(|row| passing_overhead(&row.trials).is_some()) {
-            let note =
-                "'disk at first' includes the surplus shards, which nodes drop after seconds.";
-            notes.push(("passing_disk_per_user_byte", note.to_owned()));
-        }
-        let marks = BTreeSet::from_iter(rows.iter().flat_map(|row| notes_of(&row.trials)));
-        let marks = Vec::from_iter(
-            marks.into_iter().filter(|mark| limit_words(mark).is_none() && *mark != NOT_JUDGED),
-        );
-        notes.extend(
-            (!marks.is_empty()).then(|| {
-                ("configuration", format!("Trials have these notes: {}.", marks.join("; ")))
-            }),
-        );
+        notes.extend(notes_on_trials(&rows));
+        let has_sites = rows.iter().any(|row| !row.trials[0].trial.parameters().sites.is_empty());
         let has_own_prices = Prices::built_in().is_ok_and(|built_in| built_in != *prices);
         let asked = [
             has_own_prices.then_some("cost_of_gb_month"),
