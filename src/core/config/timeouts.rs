@@ -63,14 +63,15 @@ timeouts! { |election, resend|
 
     /// A change is refused if too few members answer its roll call in this time.
     roll_call = election,
-    /// Clients wait at most this long for a change of members to close, and are then served as long.
+    /// Once no value is in flight, clients wait at most this long for a change of members to close.
+    /// They are then served for as long.
     quiet_phase = election,
     /// A node keeps up with a change if it has what was chosen one to two of these ago.
     keeping_up = election / 2,
     /// After this time it is enough that a newcomer lacks few slots, since its reports may be slow.
     newcomer_near = election * 16,
-    /// A change does not wait for a member that has been silent for so long, which a restart rarely
-    /// takes.
+    /// A member is lost after so long a silence, which a restart rarely takes. A change that removes
+    /// such a member waits for no lost one.
     lost_member = (election * 16).max(Duration::from_secs(10)),
 
     /// The leader looks so often for followers that hold up a value.

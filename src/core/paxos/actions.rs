@@ -1,8 +1,8 @@
 //! Runs the parts that steer, and carries out the actions that they return.
 //!
-//! These actions are all that `health`, `spreading` and `catch_up` can do to consensus. None of them
-//! promises, acknowledges or counts anything. An Accept has only values that the leader has proposed,
-//! and a gathered value is stored only after its digest was checked (rule 8).
+//! These actions are all that `health`, `spreading` and `catch_up` can do to consensus (rule 8). Those
+//! that reach the acceptor need a proof which the parts cannot make: a slot that the leader has
+//! proposed, a proposal that a leader has `Announced`, or a value that is `Chosen` and `Rebuilt`.
 
 use super::catch_up::{self, CatchUp};
 use super::coders::Coders;
@@ -67,7 +67,7 @@ impl Paxos {
             Action::Probe => self.probe(),
             Action::StepDown(why) => self.step_down(now, why),
             Action::YieldTo(id) => self.yield_to_chosen(now, id),
-            Action::Learn(id) => self.learn_accepted(now, id),
+            Action::Learn(value) => self.learn_accepted(now, &value),
             Action::Keep { value, stands_in } => self.keep(now, value, stands_in),
             Action::RecordAgain { value, repair, stands_in } => {
                 self.record_again(value, repair, stands_in);
@@ -98,8 +98,8 @@ impl Paxos {
         for action in input(spreading, context, coders) {
             match action {
                 Action::AcceptOwn { slot, shards } => self.accept_own(slot, shards),
-                Action::AcceptBuffered { id, meta } => {
-                    self.accept_buffered(now, id, meta);
+                Action::AcceptBuffered { id, proposal } => {
+                    self.accept_buffered(now, id, proposal);
                 }
                 Action::Recalled(value) => {
                     let Role::Leader(leader) = &mut self.role else { continue };

@@ -7,6 +7,7 @@ use crate::types::{
     Bytes, Code, DigestKind, Epoch, Protection, Shard, ShardSet, ValueId, ValueMeta,
 };
 use serde::{Deserialize, Serialize};
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
 /// Reads a clock, in nanoseconds from any origin. It serves measurements, never decisions.
@@ -35,21 +36,21 @@ pub(super) struct Coders {
 
 /// A value whose payload matches its digest. Only [`Coders::rebuild`] makes one.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Rebuilt {
-    meta: ValueMeta,
+pub(super) struct Rebuilt<Meta = ValueMeta> {
+    meta: Meta,
     payload: Bytes,
 }
 
-impl Rebuilt {
-    pub(super) const fn meta(&self) -> &ValueMeta {
-        &self.meta
+impl<Meta: Borrow<ValueMeta>> Rebuilt<Meta> {
+    pub(super) fn meta(&self) -> &ValueMeta {
+        self.meta.borrow()
     }
 
     pub(super) const fn payload(&self) -> &Bytes {
         &self.payload
     }
 
-    pub(super) fn into_parts(self) -> (ValueMeta, Bytes) {
+    pub(super) fn into_parts(self) -> (Meta, Bytes) {
         (self.meta, self.payload)
     }
 }
@@ -87,11 +88,15 @@ impl Coders {
     }
 
     /// As [`Self::decode`], for a value that may have no payload and so no shards.
-    pub(super) fn rebuild(&mut self, meta: ValueMeta, shards: &[Shard]) -> Option<Rebuilt> {
-        let payload = if meta.payload_bytes == 0 {
-            Some(Bytes::new()).filter(|payload| meta.is_payload(payload))
+    pub(super) fn rebuild<Meta: Borrow<ValueMeta>>(
+        &mut self,
+        meta: Meta,
+        shards: &[Shard],
+    ) -> Option<Rebuilt<Meta>> {
+        let payload = if meta.borrow().payload_bytes == 0 {
+            Some(Bytes::new()).filter(|payload| meta.borrow().is_payload(payload))
         } else {
-            self.decode(&meta, shards)
+            self.decode(meta.borrow(), shards)
         };
         Some(Rebuilt { payload: payload?, meta })
     }

@@ -6,7 +6,7 @@ use super::message::{DispersalId, Message, RequestId};
 use super::spreading::{Ended, Offered, Put, Spreading};
 use super::{Features, Paxos};
 use crate::config::InFlightLimit;
-use crate::storage::{IndexSnapshot, StoredValue};
+use crate::storage::IndexSnapshot;
 use crate::time::{Duration, Instant};
 use crate::types::{Bytes, NodeSet, Shape, Slot};
 
@@ -191,23 +191,6 @@ impl Paxos {
     /// The bytes that may be gathered for reads at once.
     pub(crate) const fn read_limit(&self) -> &InFlightLimit {
         self.catch_up.read_limit()
-    }
-
-    /// Gathers an applied value anew and records the shards that this node lacks, given what its
-    /// log holds. `is_unknown` means that a lost record may have answered for k shards.
-    /// [`Self::poll_repaired_shape`] reports the end. False if too many gathers are under way, or
-    /// this node does not know its place yet.
-    pub(crate) fn repair_sized(
-        &mut self,
-        now: Instant,
-        slot: Slot,
-        payload_bytes: usize,
-        stored: Option<StoredValue>,
-        is_unknown: bool,
-    ) -> bool {
-        self.run_catch_up(now, |catch_up, context| {
-            catch_up.gather_for_repair(now, context, slot, payload_bytes, stored, is_unknown)
-        })
     }
 
     /// Ends the repair of `slot`, whose value is superseded.

@@ -6,7 +6,9 @@
 use super::acceptor::AcceptedSlot;
 use super::acceptor::effects::Effect;
 use super::assignment::{due, wanted};
+use super::catch_up::gather::Answer;
 use super::coders::Rebuilt;
+use super::message::ShardedValue;
 use super::view::View;
 use super::{Paxos, ReadPurpose};
 use crate::config::Epochs;
@@ -14,7 +16,42 @@ use crate::events::Level;
 use crate::mutant::{Mutant, Rule, breaks, enforced, is_any};
 use crate::storage::StoredValue;
 use crate::time::Instant;
-use crate::types::{Record, ShardSet, Slot, ValueId, ValueMeta};
+use crate::types::{Record, Shard, ShardSet, Slot, ValueId, ValueMeta};
+use std::borrow::Borrow;
+use std::ops::Deref;
+
+/// A value that this node or a peer has applied. Only this file makes one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Chosen(ValueMeta);
+
+/// Some shards of a chosen value.
+#[derive(Debug)]
+pub(super) struct ChosenShards {
+    pub(super) meta: Chosen,
+    pub(super) shards: Vec<Shard>,
+}
+
+impl Deref for Chosen {
+    type Target = ValueMeta;
+
+    fn deref(&self) -> &ValueMeta {
+        &self.0
+    }
+}
+
+impl Borrow<ValueMeta> for Chosen {
+    fn borrow(&self) -> &ValueMeta {
+        &self.0
+    }
+}
+
+impl ChosenShards {
+    /// For a test of `catch_up` by itself.
+    #[cfg(test)]
+    pub(super) fn assumed(value: ShardedValue) -> Self {
+        Self { meta: Chosen(value.meta), shards: value.shards }
+    }
+}
 
 /// The shards of an applied value that are recorded anew, beside this node's share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,6 +104,61 @@ impl Paxos {
         self.read(slot, purpose);
     }
 
+    /// What the own log has of an applied slot. The replica lets no record through that was never
+    /// chosen.
+    fn of_own_log(&self, stored: StoredValue) -> ChosenShards {
+        assert!(stored.meta.slot() <= self.acceptor.applied, "{} is not applied", stored.meta.id);
+        ChosenShards { meta: Chosen(stored.meta), shards: stored.shards }
+    }
+
+    /// Handles the log's answer for a slot that is gathered.
+    pub(super) fn handle_gather_read(
+        &mut self,
+        now: Instant,
+        slot: Slot,
+        stored: Option<StoredValue>,
+    ) {
+        let own = stored.map(|stored| self.of_own_log(stored));
+        self.run_catch_up(now, |catch_up, _| catch_up.continue_gather(slot, own));
+    }
+
+    /// Gathers an applied value anew and records the shards that this node lacks, given what its
+    /// log holds. `is_unknown` means that a lost record may have answered for k shards.
+    /// [`Self::poll_repaired_shape`] reports the end. False if too many gathers are under way, or
+    /// this node does not know its place yet.
+    pub(crate) fn repair_sized(
+        &mut self,
+        now: Instant,
+        slot: Slot,
+        payload_bytes: usize,
+        stored: Option<StoredValue>,
+        is_unknown: bool,
+    ) -> bool {
+        let damaged = stored.as_ref().map_or(ShardSet::EMPTY, |stored| stored.damaged);
+        let (own, repair) =
+            (stored.map(|stored| self.of_own_log(stored)), Repair { damaged, is_unknown });
+        self.run_catch_up(now, |catch_up, context| {
+            catch_up.gather_for_repair(now, context, slot, payload_bytes, own, repair)
+        })
+    }
+
+    /// Handles a peer's answer to a fetch, whose `entries` that peer has applied.
+    pub(super) fn handle_shards(
+        &mut self,
+        now: Instant,
+        answer: Answer,
+        entries: Vec<ShardedValue>,
+    ) {
+        // The peer may have applied more than this node knew to be chosen.
+        self.acceptor.hear_chosen(answer.applied);
+        let chosen =
+            |value: ShardedValue| ChosenShards { meta: Chosen(value.meta), shards: value.shards };
+        let entries = entries.into_iter().map(chosen);
+        self.run_catch_up(now, |catch_up, context| {
+            catch_up.handle_shards(now, context, answer, entries)
+        });
+    }
+
     /// Ends a leadership that the chosen value `id` contradicts. The slot is applied soon, and what
     /// this leader proposed there would then count as chosen (rule 10).
     pub(super) fn yield_to_chosen(&mut self, now: Instant, id: ValueId) {
@@ -75,8 +167,9 @@ impl Paxos {
         }
     }
 
-    /// Learns that the value `id`, which this node has accepted, is the chosen one.
-    pub(super) fn learn_accepted(&mut self, now: Instant, id: ValueId) {
+    /// Learns that a value which this node has accepted is the chosen one.
+    pub(super) fn learn_accepted(&mut self, now: Instant, value: &Chosen) {
+        let id = value.id;
         assert!(self.view().has_accepted(id), "{id} is not the accepted value");
         self.yield_to_chosen(now, id);
         self.acceptor.learn_chosen(id.slot);
@@ -86,8 +179,8 @@ impl Paxos {
     /// Stores the own shard of a chosen value that was missed. After damage it stores k shards: the
     /// damaged record may have answered for as many, and a promise must not say less (rule 13).
     /// So does a newcomer that `stands_in` for other members (rule M4).
-    pub(super) fn keep(&mut self, now: Instant, value: Rebuilt, stands_in: bool) {
-        let (meta, payload) = value.into_parts();
+    pub(super) fn keep(&mut self, now: Instant, value: Rebuilt<Chosen>, stands_in: bool) {
+        let (Chosen(meta), payload) = value.into_parts();
         self.yield_to_chosen(now, meta.id);
         let is_faulty = self.acceptor.doubts().is_faulty(meta.slot());
         let is_doubted = !enforced(Rule::HomeShardNeedsSoundSlot, !is_faulty);
@@ -103,8 +196,8 @@ impl Paxos {
 
     /// Records shards of an applied value that this node should hold. No promise speaks of the slot
     /// any more, and the promised ballot lets this record replace any other one in the log.
-    pub(super) fn record_again(&mut self, value: Rebuilt, repair: Repair, stands_in: bool) {
-        let (meta, payload) = value.into_parts();
+    pub(super) fn record_again(&mut self, value: Rebuilt<Chosen>, repair: Repair, stands_in: bool) {
+        let (Chosen(meta), payload) = value.into_parts();
         assert!(meta.slot() <= self.acceptor.applied, "{} is not applied", meta.slot());
         let c = if repair.is_unknown || stands_in { meta.code.k() } else { 1 };
         let Some(home) = self.view().known_home(&meta) else { return };

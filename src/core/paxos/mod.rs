@@ -294,12 +294,7 @@ impl Paxos {
                 });
             }
             Message::Shards { applied, floor, missing, entries } => {
-                // The peer may have applied more than this node knew to be chosen.
-                self.acceptor.hear_chosen(applied);
-                let answer = Answer { from, applied, floor, missing };
-                self.run_catch_up(now, |part, context| {
-                    part.handle_shards(now, context, answer, entries)
-                });
+                self.handle_shards(now, Answer { from, applied, floor, missing }, entries);
             }
             Message::FetchIndex { slot, part } => self.run_catch_up(now, |catch_up, context| {
                 catch_up.handle_fetch_index(now, context.view, from, slot, part);
@@ -326,9 +321,7 @@ impl Paxos {
         let stored = stored.filter(|stored| stored.meta.slot() == slot);
         match purpose {
             ReadPurpose::Promise { job } => self.continue_promise(now, job, slot, stored),
-            ReadPurpose::Gather => {
-                self.run_catch_up(now, |part, _| part.continue_gather(slot, stored))
-            }
+            ReadPurpose::Gather => self.handle_gather_read(now, slot, stored),
             ReadPurpose::Serve => {
                 self.run_catch_up(now, |part, context| part.continue_serving(context, slot, stored))
             }

@@ -10,6 +10,43 @@ use crate::paxos::message::{DispersalId, ShardedValue};
 use crate::time::Instant;
 use crate::types::{Slot, ValueId, ValueMeta};
 
+/// The proposal of a dispersed value, as its leader has sent it. Only this file makes one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::paxos) struct Announced(ValueMeta);
+
+/// Shards of one coding of one value. Those of another one cannot be added.
+#[derive(Debug)]
+pub(in crate::paxos) struct Coding(ShardedValue);
+
+impl Announced {
+    pub(in crate::paxos) const fn meta(&self) -> &ValueMeta {
+        &self.0
+    }
+}
+
+impl Coding {
+    pub(in crate::paxos) const fn new(meta: ValueMeta) -> Self {
+        Self(ShardedValue { meta, shards: Vec::new() })
+    }
+
+    pub(in crate::paxos) const fn value(&self) -> &ShardedValue {
+        &self.0
+    }
+
+    /// Adds the shards of `value` that are new. False if it is another value.
+    pub(in crate::paxos) fn add(&mut self, value: ShardedValue) -> bool {
+        if value.meta != self.0.meta {
+            return false;
+        }
+        for shard in value.shards {
+            if self.0.shards.iter().all(|old| old.index != shard.index) {
+                self.0.shards.push(shard);
+            }
+        }
+        true
+    }
+}
+
 impl Paxos {
     /// Handles the proposal `meta` of the dispersal `id`, whose shards may be yet to come. If
     /// `is_counted`, the leader relies on this node to have them.
@@ -30,21 +67,23 @@ impl Paxos {
             let stale = vec![ShardedValue { meta, shards: Vec::new() }];
             return self.handle_accept(now, from, value.origin, Slot::ZERO, stale);
         }
+        let proposal = Announced(meta);
         let (spreading, context, _) = self.spreading_mut();
-        spreading.note_proposed(now, context, id, &meta);
-        if !self.accept_buffered(now, id, meta) && is_counted {
+        spreading.note_proposed(now, context, id, proposal.clone());
+        if !self.accept_buffered(now, id, proposal) && is_counted {
             self.spreading.report_lacking(from, id, value);
         }
     }
 
-    /// Accepts the proposal `meta`. False if this node has no shards that were dispersed as `id` and
+    /// Accepts `proposal`. False if this node has no shards that were dispersed as `id` and
     /// made of that value.
     pub(in crate::paxos) fn accept_buffered(
         &mut self,
         now: Instant,
         id: DispersalId,
-        meta: ValueMeta,
+        proposal: Announced,
     ) -> bool {
+        let Announced(meta) = proposal;
         let (ballot, buffer) = (meta.id.origin, &self.spreading.buffer);
         // The entry node could not know the slot. All else must be equal, the digests too.
         let unordered = ValueMeta { id: ValueId { slot: Slot::ZERO, ..meta.id }, ..meta.clone() };

@@ -5,7 +5,7 @@
 //! `applied`.
 
 pub(super) mod barred;
-mod dispersed;
+pub(super) mod dispersed;
 pub(super) mod doubts;
 pub(super) mod effects;
 pub(super) mod last_room;

@@ -18,7 +18,7 @@ mod window;
 
 use super::coders::{Coders, Rebuilt};
 use super::health::Health;
-use super::learner::Repair;
+use super::learner::{Chosen, ChosenShards, Repair};
 use super::message::{Message, ShardedValue, Want};
 use super::spreading::Buffer;
 use super::view::View;
@@ -94,15 +94,15 @@ pub(super) enum Action {
     /// A peer has applied this value, which contradicts this node's leadership.
     YieldTo(ValueId),
     /// A peer has applied this value, which this node has accepted.
-    Learn(ValueId),
+    Learn(Chosen),
     /// Store a chosen value that was missed. `stands_in` asks for k shards of it (rule M4).
     Keep {
-        value: Rebuilt,
+        value: Rebuilt<Chosen>,
         stands_in: bool,
     },
     /// Store shards of an applied value anew.
     RecordAgain {
-        value: Rebuilt,
+        value: Rebuilt<Chosen>,
         repair: Repair,
         stands_in: bool,
     },
@@ -120,7 +120,7 @@ enum Step {
     /// Add the shards that a peer has sent.
     Take {
         from: u8,
-        value: ShardedValue,
+        value: ChosenShards,
     },
     /// Find others for the slots that a peer lacks.
     HandleMissing(Answer),

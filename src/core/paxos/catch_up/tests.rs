@@ -43,6 +43,7 @@ impl Part {
     /// The peer `from` answers with its home shard of `whole`.
     fn answer(&mut self, from: u8, whole: &ShardedValue) -> Vec<Action> {
         let value = ShardedValue::cut(&whole.meta, &whole.shards, ShardSet::one(from));
+        let value = ChosenShards::assumed(value);
         let answer = Answer { from, applied: Slot(1), floor: Slot::ZERO, missing: Vec::new() };
         self.run(|part, now, context| part.handle_shards(now, context, answer, vec![value]))
     }

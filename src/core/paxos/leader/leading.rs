@@ -1,6 +1,6 @@
 //! A leader's inputs: acknowledgements, answers to heartbeats, and its timer.
 
-use crate::mutant::{Mutant, Rule, breaks, enforced, is_any};
+use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::message::Ack;
 use crate::paxos::spreading::Resend;
 use crate::paxos::{Paxos, PeerView, Role};
@@ -46,13 +46,7 @@ impl Paxos {
                 replicator.note_arrived(now, ack.slot(), from);
                 followers.note_arrived(now, ack.slot(), from);
             }
-            if is_any()
-                && let Some(proposal) = leader.in_flight.get_mut(ack.slot())
-                && replicator.sends_copies(proposal)
-            {
-                proposal.count_singles_as_copies();
-            }
-            if let Some(proposal) = leader.count(from, ack) {
+            if let Some(proposal) = leader.count(from, ack, |open| replicator.sends_copies(open)) {
                 replicator.note_counted(now, proposal);
                 if proposal.meta.payload_bytes > 0 {
                     followers.note_room(now, from);

@@ -16,7 +16,7 @@ use super::candidate::promises::SlotDecision;
 use super::members::closing::{Closing, CommitHistory};
 use super::message::{Ack, Message, ShardedValue};
 use crate::config::{Configuration, EpochConfig};
-use crate::mutant::{Mutant, Rule, breaks, enforced};
+use crate::mutant::{Mutant, Rule, breaks, enforced, is_any};
 use crate::time::{Duration, Instant};
 use crate::types::{Ballot, NodeSet, Slot, ValueId, ValueMeta};
 use lease::{HeartbeatTimes, Transfer};
@@ -215,14 +215,22 @@ impl Leader {
     }
 
     /// Counts the durable shards in an acknowledgement of `from` at this ballot. Returns the proposal,
-    /// unless it is of another value or was chosen before.
-    fn count(&mut self, from: u8, ack: &Ack) -> Option<&Proposal> {
+    /// unless it is of another value or was chosen before. Only a mutant asks `sends_copies`.
+    fn count(
+        &mut self,
+        from: u8,
+        ack: &Ack,
+        sends_copies: impl Fn(&Proposal) -> bool,
+    ) -> Option<&Proposal> {
         let proposal = self.in_flight.get_mut(ack.slot())?;
         if proposal.meta.id != ack.id || proposal.is_chosen {
             return None;
         }
         proposal.acks.add(from, ack.held);
         proposal.is_chosen = proposal.is_chosen_in(&self.configuration);
+        if is_any() && sends_copies(proposal) {
+            proposal.count_singles_as_copies(&self.configuration);
+        }
         Some(proposal)
     }
 

@@ -128,13 +128,15 @@ impl InFlight {
 
 impl Proposal {
     /// A proposal that nobody has acknowledged, among nodes with ids up to `highest`.
-    pub(in crate::paxos) fn new(
-        value: ShardedValue,
-        next_quorum: Option<NextQuorum>,
-        highest: u8,
-    ) -> Self {
+    pub(super) fn new(value: ShardedValue, next_quorum: Option<NextQuorum>, highest: u8) -> Self {
         let acks = ShardsByNode(Vec::with_capacity(usize::from(highest) + 1));
         Self { meta: value.meta, shards: value.shards, acks, next_quorum, is_chosen: false }
+    }
+
+    /// The same, for the models.
+    #[cfg(test)]
+    pub(in crate::paxos) fn modelled(value: ShardedValue, next_quorum: Option<NextQuorum>) -> Self {
+        Self::new(value, next_quorum, 0)
     }
 
     /// The value with those of the `wanted` shards that the leader has.
@@ -164,13 +166,15 @@ impl Proposal {
     }
 
     /// What only a mutant does, once the leader sends full copies.
-    pub(super) fn count_singles_as_copies(&mut self) {
-        let k = u32::from(self.meta.code.k());
+    pub(super) fn count_singles_as_copies(&mut self, configuration: &Configuration) {
+        let (k, true_acks) = (u32::from(self.meta.code.k()), self.acks.0.clone());
         for ack in &mut self.acks.0 {
             if !ack.is_empty() && ack.count() < k && breaks(Mutant::CountsSinglesAsCopies) {
                 *ack = ShardSet::first(k);
             }
         }
+        self.is_chosen = self.is_chosen_in(configuration);
+        self.acks.0 = true_acks;
     }
 }
 

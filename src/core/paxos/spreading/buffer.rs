@@ -6,9 +6,10 @@
 use super::{Action, Bounds, Context, Spreading, take_request};
 use crate::paxos::ShardedValue;
 use crate::paxos::acceptor::Acceptor;
+use crate::paxos::acceptor::dispersed::{Announced, Coding};
 use crate::paxos::message::{DispersalId, DispersalMessage, RequestId};
 use crate::time::Instant;
-use crate::types::{Ballot, NodeSet, Shard, ShardSet, Slot, ValueMeta};
+use crate::types::{Ballot, NodeSet, Shard, ShardSet, Slot};
 use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
@@ -23,15 +24,19 @@ struct Place {
     /// The ballot of the leader for which the value was dispersed.
     ballot: Ballot,
     until: Instant,
-    value: Option<ShardedValue>,
+    coding: Option<Coding>,
     /// True once the first message has come. Later ones may overtake it, and lack the home shard.
     has_home: bool,
-    proposed: Option<ValueMeta>,
+    proposed: Option<Announced>,
 }
 
 impl Place {
+    fn value(&self) -> Option<&ShardedValue> {
+        self.coding.as_ref().map(Coding::value)
+    }
+
     fn bytes(&self) -> usize {
-        self.value.as_ref().map_or(0, |value| bytes_of(&value.shards))
+        self.value().map_or(0, |value| bytes_of(&value.shards))
     }
 }
 
@@ -42,19 +47,19 @@ impl Buffer {
 
     /// The buffered shards of `id`, if the home shard is among them.
     pub(in crate::paxos) fn value(&self, id: DispersalId) -> Option<&ShardedValue> {
-        self.places.get(&id).filter(|place| place.has_home)?.value.as_ref()
+        self.places.get(&id).filter(|place| place.has_home)?.value()
     }
 
     /// The shards of any dispersal, for a mutant.
     pub(in crate::paxos) fn first_value(&self) -> Option<&ShardedValue> {
-        self.places.values().find_map(|place| place.value.as_ref())
+        self.places.values().find_map(Place::value)
     }
 
     /// The first proposed slot whose shards are still to come from one of `senders`.
     pub(in crate::paxos) fn first_awaited(&self, senders: NodeSet) -> Option<Slot> {
         let places = self.places.iter();
         let awaited = places.filter(|(id, place)| !place.has_home && senders.contains(id.entry));
-        awaited.filter_map(|(_, place)| Some(place.proposed.as_ref()?.slot())).min()
+        awaited.filter_map(|(_, place)| Some(place.proposed.as_ref()?.meta().slot())).min()
     }
 
     /// The place of `id`, if it has room for `bytes` more.
@@ -73,7 +78,7 @@ impl Buffer {
         if !has_place || !fits {
             return None;
         }
-        let place = Place { ballot, until, value: None, has_home: false, proposed: None };
+        let place = Place { ballot, until, coding: None, has_home: false, proposed: None };
         let place = self.places.entry(id).or_insert(place);
         place.until = until;
         Some(place)
@@ -82,12 +87,12 @@ impl Buffer {
     pub(super) fn note_proposed(
         &mut self,
         id: DispersalId,
-        meta: &ValueMeta,
+        proposal: Announced,
         until: Instant,
         bounds: Bounds,
     ) {
-        if let Some(place) = self.place(id, meta.id.origin, 0, until, bounds) {
-            place.proposed = Some(meta.clone());
+        if let Some(place) = self.place(id, proposal.meta().id.origin, 0, until, bounds) {
+            place.proposed = Some(proposal);
         }
     }
 
@@ -100,7 +105,8 @@ impl Buffer {
     /// Drops the shards that have waited too long, whose leader is deposed, or whose value is chosen
     /// and accepted here. A node that is behind applies such values much later.
     pub(super) fn expire(&mut self, now: Instant, acceptor: &Acceptor) {
-        let is_chosen = |meta: &ValueMeta| {
+        let is_chosen = |proposal: &Announced| {
+            let meta = proposal.meta();
             let entry = acceptor.entries().get(meta.slot());
             entry.is_some_and(|entry| entry.is_chosen && entry.meta.id == meta.id)
         };
@@ -135,24 +141,25 @@ impl Spreading {
         is_first: bool,
         actions: &mut Vec<Action>,
     ) -> Option<ShardSet> {
-        let ShardedValue { meta, mut shards } = value;
-        let ballot = meta.id.origin;
+        let ballot = value.meta.id.origin;
         if ballot < context.view.acceptor.promised {
             return None;
         }
         let bounds = self.bounds(context.view, context.health.links.has_far_member());
-        let place =
-            self.buffer.place(id, ballot, bytes_of(&shards), context.kept_until(now), bounds)?;
-        let kept = place.value.get_or_insert(ShardedValue { meta, shards: Vec::new() });
-        shards.retain(|new| kept.shards.iter().all(|old| old.index != new.index));
-        let added = bytes_of(&shards);
-        kept.shards.append(&mut shards);
-        let indexes = kept.shards.iter().map(|shard| shard.index).collect();
+        let until = context.kept_until(now);
+        let place = self.buffer.place(id, ballot, bytes_of(&value.shards), until, bounds)?;
+        let before = place.bytes();
+        let coding = place.coding.get_or_insert_with(|| Coding::new(value.meta.clone()));
+        if !coding.add(value) {
+            return None;
+        }
+        let indexes = coding.value().shards.iter().map(|shard| shard.index).collect();
+        let added = place.bytes() - before;
         place.has_home |= is_first;
-        if let Some(meta) = &place.proposed
+        if let Some(proposal) = &place.proposed
             && context.view.follows(ballot)
         {
-            actions.push(Action::AcceptBuffered { id, meta: meta.clone() });
+            actions.push(Action::AcceptBuffered { id, proposal: proposal.clone() });
         }
         let has_home = place.has_home;
         self.buffer.bytes += added;

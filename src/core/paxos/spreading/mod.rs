@@ -31,6 +31,7 @@ pub(crate) use offers::Offered;
 pub(super) use replicator::Replicator;
 pub(super) use sending::{Plan, Resend};
 
+use super::acceptor::dispersed::Announced;
 use super::coders::{Coders, Rebuilt};
 use super::health::Health;
 use super::leader::proposal::Proposed;
@@ -38,7 +39,7 @@ use super::message::{DispersalId, DispersalMessage, RequestId};
 use super::view::View;
 use crate::config::{InFlightLimit, Settings};
 use crate::time::{Duration, Instant};
-use crate::types::{ShardSet, Slot, ValueId, ValueMeta};
+use crate::types::{ShardSet, Slot, ValueId};
 use std::collections::{BTreeMap, VecDeque};
 
 /// This node's part in the spreading of all values.
@@ -70,10 +71,10 @@ pub(super) enum Action {
         slot: Slot,
         shards: ShardSet,
     },
-    /// Shards of a dispersal have come after its proposal `meta`.
+    /// Shards of a dispersal have come after its proposal.
     AcceptBuffered {
         id: DispersalId,
-        meta: ValueMeta,
+        proposal: Announced,
     },
     /// A dispersed proposal is whole again.
     Recalled(Rebuilt),
@@ -182,17 +183,17 @@ impl Spreading {
         actions
     }
 
-    /// Notes that the leader has proposed the dispersal `id` as `meta`.
+    /// Notes that the leader has proposed the dispersal `id`.
     pub(super) fn note_proposed(
         &mut self,
         now: Instant,
         context: Context<'_>,
         id: DispersalId,
-        meta: &ValueMeta,
+        proposal: Announced,
     ) {
         self.entered.note_proposed(id);
         let bounds = self.bounds(context.view, context.health.links.has_far_member());
-        self.buffer.note_proposed(id, meta, context.kept_until(now), bounds);
+        self.buffer.note_proposed(id, proposal, context.kept_until(now), bounds);
     }
 
     /// Tells the leader `to` that this node lacks the shards of `value`, on which it has relied.

@@ -116,6 +116,7 @@ fn an_offer_is_ready_when_its_shards_would_choose_it_and_a_declined_one_never_is
             part.hear(1, DispersalMessage::Overdue);
         }
         part.report(3);
+        part.open_offer();
         part.hear(1, DispersalMessage::Overdue);
         let declined = Vec::from_iter(is_overdue.then_some((1, DispersalMessage::Declined)));
         assert_eq!((part.spreading.poll_offered().is_some(), part.told()), (!is_overdue, declined));

@@ -105,6 +105,16 @@ fn shards_of_another_attempt_or_another_payload_are_not_accepted() {
 }
 
 #[test]
+fn shards_of_two_values_do_not_mix_under_one_name() {
+    let mut holder = Holder::new();
+    let ((first, _), (_, reported)) = (holder.give(1, 7, 3), holder.give(1, 8, 4));
+    assert_eq!(
+        (reported, holder.propose(1, first), holder.recorded()),
+        (None, false, ShardSet::one(3))
+    );
+}
+
+#[test]
 fn shards_are_buffered_within_their_bytes_and_their_time() {
     let mut holder = Holder::new();
     let mut is_buffered = |number| holder.give(number, 7, 3).1.is_some();

@@ -16,12 +16,10 @@ use super::{Action, CatchUp, Context, Step};
 use crate::config::InFlightLimit;
 use crate::paxos::acceptor::is_sound;
 use crate::paxos::coders::{Coders, Rebuilt};
-use crate::paxos::learner::Repair;
-use crate::paxos::message::ShardedValue;
+use crate::paxos::learner::{Chosen, ChosenShards, Repair};
 use crate::paxos::view::View;
-use crate::storage::StoredValue;
 use crate::time::Instant;
-use crate::types::{Bytes, NodeSet, Shape, Shard, ShardSet, Slot, ValueMeta};
+use crate::types::{Bytes, NodeSet, Shape, Shard, Slot};
 use std::collections::BTreeMap;
 
 #[derive(Debug)]
@@ -33,7 +31,7 @@ pub(in crate::paxos) struct Gather {
     /// The length of the payload, as far as the read or repair knows it.
     payload_bytes: usize,
     began: Instant,
-    meta: Option<ValueMeta>,
+    meta: Option<Chosen>,
     shards: BTreeMap<u8, Shard>,
     /// The peers that were asked.
     asked: NodeSet,
@@ -121,8 +119,8 @@ impl CatchUp {
         context: Context<'_>,
         slot: Slot,
         payload_bytes: usize,
-        stored: Option<StoredValue>,
-        is_unknown: bool,
+        stored: Option<ChosenShards>,
+        repair: Repair,
     ) -> bool {
         let view = context.view;
         assert!(slot <= view.acceptor.applied, "{slot} is not applied");
@@ -134,10 +132,8 @@ impl CatchUp {
         {
             return false;
         }
-        let damaged = stored.as_ref().map_or(ShardSet::EMPTY, |stored| stored.damaged);
-        let repair = Some(Repair { damaged, is_unknown });
         let gather = self.gathers.remove(slot).unwrap_or_else(|| Gather::new(now));
-        self.gathers.insert(slot, Gather { repair, payload_bytes, ..gather });
+        self.gathers.insert(slot, Gather { repair: Some(repair), payload_bytes, ..gather });
         if is_new {
             self.continue_gather(slot, stored);
         }
@@ -156,7 +152,7 @@ impl CatchUp {
     }
 
     /// Handles the log's answer for a slot that is gathered.
-    pub(in crate::paxos) fn continue_gather(&mut self, slot: Slot, stored: Option<StoredValue>) {
+    pub(in crate::paxos) fn continue_gather(&mut self, slot: Slot, stored: Option<ChosenShards>) {
         let Some(gather) = self.gathers.get_mut(slot) else { return };
         gather.is_local = false;
         if let Some(stored) = stored {
@@ -177,7 +173,7 @@ impl CatchUp {
         now: Instant,
         context: Context<'_>,
         answer: Answer,
-        entries: Vec<ShardedValue>,
+        entries: impl IntoIterator<Item = ChosenShards>,
     ) {
         let (from, links) = (answer.from, &context.health.links);
         self.silent.remove(from);
@@ -205,7 +201,7 @@ impl CatchUp {
         now: Instant,
         context: Context<'_>,
         from: u8,
-        value: ShardedValue,
+        value: ChosenShards,
     ) {
         let (view, slot) = (context.view, value.meta.slot());
         let Some(gather) = self.gathers.get_mut(slot).filter(|gather| !gather.is_local) else {
@@ -371,7 +367,7 @@ impl CatchUp {
         if is_accepted && !gather.is_for_applied() {
             self.gathers.remove(slot);
             self.missed.missed_window.note_value(now, context.fetch_period());
-            self.actions.push_back(Action::Learn(meta.id));
+            self.actions.push_back(Action::Learn(meta));
             return true;
         }
         if !is_accepted && view.known_home(&meta).is_none() || !gather.has_all() {
@@ -394,7 +390,13 @@ impl CatchUp {
     }
 
     /// Gives the `value` that `gather` has rebuilt to all that wait for it.
-    fn hand_over(&mut self, now: Instant, context: Context<'_>, gather: &Gather, value: Rebuilt) {
+    fn hand_over(
+        &mut self,
+        now: Instant,
+        context: Context<'_>,
+        gather: &Gather,
+        value: Rebuilt<Chosen>,
+    ) {
         let (view, links, meta) = (context.view, &context.health.links, value.meta());
         let slot = meta.slot();
         self.rebuilt_count += u64::from(meta.code.k() > 1 && !gather.givers.is_empty());

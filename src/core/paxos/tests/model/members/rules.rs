@@ -244,7 +244,7 @@ fn table(configuration: &Configuration, also: Option<&Configuration>) -> Vec<boo
         });
         let value =
             ShardedValue { meta: meta(NEXT, 1, configuration, configuration), shards: Vec::new() };
-        let mut proposal = Proposal::new(value, next_quorum, 0);
+        let mut proposal = Proposal::modelled(value, next_quorum);
         for node in (0_u8..).take(NODES).filter(|node| set & 1 << node != 0) {
             proposal.acks.add(node, ShardSet::one(0));
         }
