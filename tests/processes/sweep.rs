@@ -126,6 +126,22 @@ fn the_worked_study_of_the_manual_ends_in_a_pdf() {
 }
 
 #[test]
+#[ignore = "long"]
+fn the_disk_of_real_nodes_is_taken_when_their_surplus_shards_are_gone() {
+    let folder = Folder::with("empty", "");
+    folder.run(
+        "sweep --policy hybrid --sites east-us,central-us,west-europe --clients 8 \
+         --set records=48 --set duration_ms=300 --set repeats=1 --out r",
+        0,
+    );
+    let last = |column: &str| -> f64 {
+        folder.column("r/sweep-table.csv", column).last().unwrap().parse().unwrap()
+    };
+    let (staying, passing) = (last("disk_per_user_byte"), last("passing_disk_per_user_byte"));
+    assert!((5.0 / 3.0..1.72).contains(&staying) && passing > 1.8, "{staying}, {passing}");
+}
+
+#[test]
 fn a_parameter_without_effect_is_named_once_before_the_first_trial() {
     let folder = Folder::with("x.toml", "id = 'X'\naxes.code = ['2+1', '3+2']");
     for (line, named) in [

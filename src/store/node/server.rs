@@ -449,9 +449,10 @@ impl Server {
         let counts = self.counters().into_iter().map(|(name, count, _)| (name.to_owned(), count));
         let (now, replica) = (self.clock.now(), &self.driver.replica);
         let ProcessUsage { cpu_seconds, peak_rss_bytes, .. } = process::usage(None);
-        let (turns, counts) = (self.iterations.total, counts.collect());
-        let resources =
-            NodeResources { cpu_seconds, peak_rss_bytes, turns, counts, ..self.driver.resources() };
+        let turns = self.iterations.total;
+        let mut resources =
+            NodeResources { cpu_seconds, peak_rss_bytes, turns, ..self.driver.resources() };
+        resources.counts.extend(counts);
         let (digest_slot, digest) = replica.state_digest();
         let (cache_hits, cache_misses) = replica.cache_counts();
         NodeReport {
