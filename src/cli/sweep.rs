@@ -93,8 +93,8 @@ pub struct SweepArgs {
     /// Directory for results and figures [default: one in results/ for each question]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Time for all trials; a larger budget goes on where a smaller one ended [default: 5m, or 20m
-    /// with --data]
+    /// Time for all trials; a larger budget goes on where a smaller one ended [default: 10m, or 5m
+    /// with --clients, or 20m with --data]
     #[arg(long, value_name = "TIME", value_parser = quantity::budget)]
     budget: Option<Duration>,
     /// Repeats are added until every throughput is known so closely [default: 10%]
@@ -172,7 +172,9 @@ pub fn run(
     let out = args.out.unwrap_or_else(|| Sweep::usual_folder(&text, args.hosts.as_deref()));
     let mut request = Request::new("quick");
     (request.out, request.hosts) = (Some(out.clone()), args.hosts);
-    let usual = Duration::from_secs(if args.data.is_empty() { 300 } else { 1200 });
+    // The search for the peak about doubles a trial's time.
+    let minutes = if args.clients.is_empty() { 10 } else { 5 };
+    let usual = Duration::from_secs(60 * if args.data.is_empty() { minutes } else { 20 });
     (request.budget, request.precision) = (args.budget.or(Some(usual)), args.precision);
     (request.seed, request.fresh) = (args.seed, args.fresh);
     request.set = args.set.into_iter().filter(|set| set.trim().starts_with("repeats")).collect();
