@@ -132,7 +132,8 @@ fn the_main_figures_make_the_paper_and_all_where_none_is_marked() {
     let drawn = draw_all(&experiments, &results, dir.path()).unwrap();
     let chosen = paper::chosen(drawn.iter());
     let ids: Vec<&str> = chosen.iter().map(|data| data.id.as_str()).collect();
-    assert_eq!(ids.len(), 32, "{ids:?}");
+    let peak_count = ids.iter().filter(|id| id.ends_with("-peak")).count();
+    assert_eq!((ids.len() - peak_count, peak_count), (33, 13), "{ids:?}");
     assert!(ids.contains(&"e2-break-even") && ids.contains(&"e13-timeline"), "{ids:?}");
     let unmarked: Vec<FigureData> =
         drawn.iter().filter(|data| !data.adjusted.paper).cloned().collect();
