@@ -34,6 +34,8 @@ pub(super) struct Chain {
     bypassed: NodeSet,
     /// The start and the length of each follower's last bypass.
     bypasses: BTreeMap<u8, (Instant, Duration)>,
+    /// The followers that have been slow, with the time until which being near gains them no place.
+    demoted: BTreeMap<u8, Instant>,
     /// The earliest time at which a slow first follower loses its place.
     rotate_at: Instant,
     /// The longest recent hop in which the first follower had no part. Their mean would be too short,
@@ -81,8 +83,13 @@ impl Chain {
         }
         self.order.retain(|node| nodes.contains(*node));
         self.order.extend(nodes.without(self.order.iter().copied().collect()).iter());
-        // A majority must not wait for a detour over a far site. Near followers keep their order.
-        self.order.sort_by_key(|node| links.distance_class(*node));
+        // A majority must not wait for a detour over a far site, nor for a near follower that is slow.
+        // Followers of one class keep their order.
+        let last_class = nodes.iter().map(|node| links.distance_class(node)).max().unwrap_or(0);
+        self.order.sort_by_key(|node| {
+            let is_demoted = self.demoted.get(node).is_some_and(|until| now < *until);
+            if is_demoted { last_class } else { links.distance_class(*node) }
+        });
         let ahead = self.order.clone();
         let hop = |to: &u8| Hop { node: *to, home: home(*to) % value.meta().code.n() };
         let route = Route::from_iter(ahead.iter().map(hop));
@@ -128,6 +135,7 @@ impl Chain {
         let is_due = self.slow_count >= SLOW_VALUES && now >= self.rotate_at;
         if is_due && is_slow(hop) && self.order.first() == Some(&head) {
             self.order.rotate_left(1);
+            self.demoted.insert(head, now + BYPASS_MAX);
             (self.rotate_at, self.slow_count) = (now + first_hop * ROTATION_HOPS, 0);
         }
     }
@@ -152,6 +160,7 @@ impl Chain {
             let lasts = last.map_or(timeouts.bypass, |(_, lasted)| BYPASS_MAX.min(*lasted * 2));
             self.bypasses.insert(node, (now, lasts));
             self.bypassed.insert(node);
+            self.demoted.insert(node, now + lasts * BYPASS_MEMORY);
         }
         let mut cut_off = NodeSet::EMPTY;
         self.passing.retain(|_, Passing { ahead, .. }| {
