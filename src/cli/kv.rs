@@ -29,8 +29,9 @@ pub struct KvArgs {
     /// nodes, see 'distkv node --help'); or eventual (any node answers, perhaps with an old value)
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable, global = true)]
     pub read: ReadMode,
-    /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
-    #[arg(long, value_name = "leader|any", default_value = "leader", global = true)]
+    /// Route of reads, with equal guarantees: the leader, any node, or shards, with which the client
+    /// fetches the shards of large coded values itself
+    #[arg(long, value_name = "leader|any|shards", default_value = "leader", global = true)]
     pub read_from: ReadFrom,
     /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
     #[arg(long, value_name = "leader|any", default_value = "leader", global = true)]

@@ -230,6 +230,8 @@ pub enum LaterMutant {
     TakesAnyRelay,
     /// Rule 27: a put is withdrawn although a leader in between may have chosen it.
     WithdrawsChosenPut,
+    /// Rule 30: holders give the shards of a key's present value, and the client takes any that fit.
+    MixesVersions,
 }
 
 #[cfg(debug_assertions)]

@@ -124,7 +124,7 @@ impl Target for EtcdTarget {
     fn submit(&mut self, client: usize, op: TargetOp) {
         let is_read = matches!(op, TargetOp::Read { .. } | TargetOp::Scan { .. });
         let is_serializable = is_read && self.is_serializable;
-        let is_spread = is_serializable || is_read && self.read_from == ReadFrom::Any;
+        let is_spread = is_serializable || is_read && self.read_from != ReadFrom::Leader;
         let connections = if is_spread { &self.members } else { &self.leading };
         let (few, all) = (self.members.len(), connections.len());
         let channel = connections[(client % few + client / (10 * few) * few) % all].channel.clone();

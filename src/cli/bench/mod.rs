@@ -91,8 +91,9 @@ pub struct BenchArgs {
     /// Consistency of reads: linearizable, lease or eventual
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable)]
     pub read_mode: ReadMode,
-    /// Nodes that answer linearizable reads: leader, or any to spread them with the same guarantee
-    #[arg(long, value_name = "leader|any", default_value = "leader")]
+    /// Route of reads, with equal guarantees: the leader, any node, or shards, with which the client
+    /// fetches the shards of large coded values itself
+    #[arg(long, value_name = "leader|any|shards", default_value = "leader")]
     pub read_from: ReadFrom,
     /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
     #[arg(long, value_name = "leader|any", default_value = "leader")]

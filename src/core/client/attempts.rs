@@ -5,7 +5,7 @@ use super::ClientMachine;
 use super::backlog::SMALL_BYTES_MAX;
 use super::long_waits::Prospect;
 use super::operation::{ClientOutcome, OperationState, PendingOperation, Token};
-use crate::kv::{Op, Read, Refusal, Request};
+use crate::kv::{Op, Read, Refusal, Request, Route, Wanted};
 use crate::time::{Duration, Instant};
 use crate::transport::{MessageId, SendError};
 use crate::types::{Bytes, ReadMode, Slot};
@@ -47,10 +47,11 @@ impl ClientMachine {
         let at_least = operation.at_least.unwrap_or(self.sessions[operation.session].seen);
         let read = Read { mode: operation.read_mode, at_least };
         let request = Request { session, sequence, answered_below, read, op };
-        let is_spread =
+        let is_for_any_node =
             operation.is_spread || operation.is_anywhere() && read.mode != ReadMode::Eventual;
-        let message = if is_spread { request.encode_for_any_node() } else { request.encode() };
-        match self.transport.send(now, to, &message) {
+        let wanted = if operation.is_direct { self.direct.wanted(now) } else { Wanted::Value };
+        operation.is_direct = wanted != Wanted::Value;
+        match self.transport.send(now, to, &request.encode_on(Route { is_for_any_node, wanted })) {
             Ok(message) => {
                 self.stats.attempts += 1;
                 operation.state = OperationState::Sent { member, message, at: now };
@@ -129,6 +130,7 @@ impl ClientMachine {
         let Some(operation) = self.operations.get_mut(&token) else { return };
         match state {
             OperationState::Held | OperationState::Queued => {}
+            OperationState::Fetching { sequence } => self.handle_fetch_timer(now, sequence),
             OperationState::Sent { .. } if prospect == Prospect::InProgress => {
                 self.set_timer(token, now + self.config.attempt_timeout / 4);
             }
@@ -353,6 +355,7 @@ impl ClientMachine {
                 self.back_off(now, token);
             }
         }
+        self.lose_shard_requests(now, lost);
     }
 
     /// Looks for a leader with an empty read. Large writes stay with the silent one until another

@@ -12,6 +12,7 @@ use super::operation::{PendingOperation, Token};
 use crate::kv::Op;
 use crate::time::{Duration, Instant};
 use crate::types::{Bytes, NodeId, ReadMode};
+use std::net::SocketAddr;
 
 /// The load of a node, as a client sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +40,8 @@ pub(super) struct NodeHealth {
     pub(super) trial: Option<Token>,
     /// The node gets no puts as their entry node until then.
     pub(super) behind_until: Instant,
+    /// The node is asked last for shards until then.
+    pub(super) lacks_until: Instant,
     pub(super) watch: Watch,
     /// Number of attempts without a reply.
     outstanding: usize,
@@ -74,10 +77,15 @@ impl NodeHealth {
         self.measured = now;
     }
 
+    /// The recent latency of reads; zero if it is unknown.
+    pub(super) fn latency(&self) -> Duration {
+        self.latency.unwrap_or_default()
+    }
+
     /// The expected wait of another read. Silence counts before any attempt is given up.
     fn cost(&self, now: Instant) -> u128 {
         if self.outstanding == 0 {
-            return self.latency.unwrap_or_default().as_nanos();
+            return self.latency().as_nanos();
         }
         let silence = now.since(self.heard.max(self.busy_since));
         // A node of unknown latency gets one read at a time.
@@ -98,7 +106,7 @@ impl ClientMachine {
         let members = self.members.iter().zip(&self.health);
         members.filter(|(_, health)| !health.is_gone).map(|(member, health)| NodeLoad {
             node: member.id,
-            latency: health.latency.unwrap_or_default(),
+            latency: health.latency(),
             outstanding: health.outstanding,
             is_suspected: health.suspected > Instant::ZERO,
         })
@@ -114,6 +122,16 @@ impl ClientMachine {
             let token = self.insert(trial.reading(ReadMode::Eventual, None));
             self.health[member].trial = Some(token);
             self.back_off(now, token);
+        }
+    }
+
+    /// Notes an answer from `address`.
+    pub(super) fn hear(&mut self, now: Instant, address: SocketAddr) {
+        for place in 0..self.members.len() {
+            if self.members[place].address == address {
+                self.health[place].heard = now;
+                self.trust(place);
+            }
         }
     }
 
@@ -140,13 +158,16 @@ impl ClientMachine {
         let Some(one) = self.draw(&usable) else { return self.guess };
         usable.retain(|place| *place != one);
         let other = self.draw(&usable).unwrap_or(one);
+        if self.read_cost(now, other, mode) < self.read_cost(now, one, mode) { other } else { one }
+    }
+
+    /// What it costs to send `member` a read in `mode`, or a part of one.
+    pub(super) fn read_cost(&self, now: Instant, member: usize, mode: ReadMode) -> u128 {
+        let health = &self.health[member];
         // The strong reads of all nodes wait for messages of the leader, so its queue must stay short.
-        let spared =
-            self.leader.filter(|at| mode != ReadMode::Eventual && self.health[*at].outstanding > 0);
-        let cost = |place: usize| {
-            self.health[place].cost(now) * if spared == Some(place) { LEADER_WEIGHT } else { 1 }
-        };
-        if cost(other) < cost(one) { other } else { one }
+        let is_spared =
+            self.leader == Some(member) && mode != ReadMode::Eventual && health.outstanding > 0;
+        health.cost(now) * if is_spared { LEADER_WEIGHT } else { 1 }
     }
 
     /// The place of the member that gets a large put. Members take turns, because all links must carry
@@ -184,6 +205,7 @@ impl ClientMachine {
         for (place, health) in self.health.iter().enumerate() {
             let states = self.operations.values().map(|operation| operation.state);
             let there = states.filter(|state| state.member() == Some(place)).count();
+            let there = there + self.direct.requests_at(place);
             assert_eq!(health.outstanding, there, "attempts at {}", self.members[place].id);
             let is_suspected = health.suspected > Instant::ZERO;
             assert_eq!(health.trial.is_some(), is_suspected, "{}", self.members[place].id);

@@ -115,6 +115,7 @@ impl ClientMachine {
                 continue;
             }
             self.health[place].heard = now;
+            self.lose_shard_requests(now, place);
             for token in self.attempts_at(place).into_iter().filter(|token| *token != question) {
                 self.lose_attempt(now, token);
                 self.back_off(now, token);

@@ -17,6 +17,7 @@
 
 mod attempts;
 mod backlog;
+mod direct;
 mod entry_nodes;
 mod first_contact;
 mod health;
@@ -35,7 +36,7 @@ pub use operation::{ClientOutcome, Completion, Token};
 pub use stats::ClientStats;
 
 use crate::config::{ClusterConfig, InFlightLimit, Member, Settings, Timeouts};
-use crate::kv::{Op, Response};
+use crate::kv::{Op, Response, ShardResponse};
 use crate::rng::Rng;
 use crate::time::{Duration, Instant};
 use crate::transport::seal::SealConfig;
@@ -128,6 +129,7 @@ pub struct ClientMachine {
     config: ClientConfig,
     timeouts: Timeouts,
     read_from: ReadFrom,
+    direct: direct::DirectReads,
     entry_nodes: entry_nodes::EntryNodes,
     transport: Transport,
     rng: Rng,
@@ -196,6 +198,7 @@ impl ClientMachine {
             large_reads,
             read_bytes: 0,
             read_from: ReadFrom::Leader,
+            direct: direct::DirectReads::new(),
             entry_nodes: entry_nodes::EntryNodes::NONE,
             operations: LinkedHashMap::default(),
             by_request: LinkedHashMap::default(),
@@ -424,6 +427,7 @@ impl ClientMachine {
             outstanding[operation.session] += usize::from(is_callers);
         }
         self.check_health();
+        self.check_fetches();
         self.large_writes.check_invariants();
         self.large_reads.check_invariants();
         assert_eq!(self.timers.len(), self.operations.len(), "one timer per operation");
@@ -437,10 +441,14 @@ impl ClientMachine {
     fn drain_transport(&mut self, now: Instant) {
         while let Some(event) = self.transport.poll_event() {
             match event {
-                TransportEvent::Message { from, bytes, .. } => match Response::decode(bytes) {
-                    Ok(response) => self.handle_response(now, from, response),
-                    Err(_) => self.stats.garbage_messages += 1,
-                },
+                TransportEvent::Message { from, bytes, .. } => {
+                    let handled = if bytes.first() == Some(&ShardResponse::KIND) {
+                        ShardResponse::decode(bytes).map(|sent| self.handle_shards(now, from, sent))
+                    } else {
+                        Response::decode(bytes).map(|sent| self.handle_response(now, from, sent))
+                    };
+                    self.stats.garbage_messages += u64::from(handled.is_err());
+                }
                 TransportEvent::PeerRestarted { peer } => self.handle_lost_peer(now, peer, true),
                 TransportEvent::Unreachable { peer } => self.handle_lost_peer(now, peer, false),
             }
@@ -492,6 +500,9 @@ impl ClientMachine {
         }
         if let Some(member) = operation.state.member() {
             self.health[member].end();
+        }
+        if let OperationState::Fetching { sequence } = operation.state {
+            self.cancel_fetch(sequence);
         }
         Some(operation)
     }

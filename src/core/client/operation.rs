@@ -42,6 +42,8 @@ pub(super) enum OperationState {
     Queued,
     /// An attempt is in flight to a member.
     Sent { member: usize, message: MessageId, at: Instant },
+    /// It is a direct read whose version is fixed, and its requests for shards have `sequence`.
+    Fetching { sequence: u64 },
     /// It waits for its timer before the next attempt.
     Waiting,
 }
@@ -51,7 +53,7 @@ impl OperationState {
     pub(super) const fn member(self) -> Option<usize> {
         match self {
             Self::Sent { member, .. } => Some(member),
-            Self::Held | Self::Queued | Self::Waiting => None,
+            Self::Held | Self::Queued | Self::Fetching { .. } | Self::Waiting => None,
         }
     }
 }
@@ -66,6 +68,8 @@ pub(super) struct PendingOperation {
     pub(super) read_mode: ReadMode,
     /// The nodes that the next attempt of a strong read may go to.
     pub(super) read_from: ReadFrom,
+    /// True if it is a get whose next or present attempt may be answered with shards.
+    pub(super) is_direct: bool,
     /// True if it is a put whose next or present attempt may go to any node.
     pub(super) is_spread: bool,
     /// The last slot that its session had seen when the operation began.
@@ -100,6 +104,7 @@ impl PendingOperation {
             wanted_mode: ReadMode::default(),
             read_mode: ReadMode::default(),
             read_from: ReadFrom::Leader,
+            is_direct: false,
             is_spread: false,
             seen: Slot::ZERO,
             at_least: None,
@@ -153,7 +158,8 @@ impl PendingOperation {
 
     /// True if any node can answer it.
     pub(super) fn is_anywhere(&self) -> bool {
-        (self.read_mode == ReadMode::Eventual || self.read_from == ReadFrom::Any) && self.is_read()
+        (self.read_mode == ReadMode::Eventual || self.read_from != ReadFrom::Leader)
+            && self.is_read()
     }
 
     /// True for the machine's own request to open a session.

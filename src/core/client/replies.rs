@@ -10,6 +10,9 @@ use std::net::SocketAddr;
 
 impl ClientMachine {
     pub(super) fn handle_response(&mut self, now: Instant, from: SocketAddr, response: Response) {
+        if response.session == 0 && self.direct.is_fetching(response.sequence) {
+            return self.handle_no_shard(now, from, response.sequence, &response.outcome);
+        }
         let token = self.by_request.get(&(response.session, response.sequence)).copied();
         // Several nodes may be known at one address, and a reply does not name its sender.
         let asked = token.and_then(|token| self.operations.get(&token)?.state.member());
@@ -20,12 +23,7 @@ impl ClientMachine {
             self.stats.garbage_messages += u64::from(member.is_none());
             return;
         };
-        for place in 0..self.members.len() {
-            if self.members[place].address == from {
-                self.health[place].heard = now;
-                self.trust(place);
-            }
-        }
+        self.hear(now, from);
         // A trial that is still open was answered from an address that its node has left.
         if self.health.iter().any(|health| health.trial == Some(token)) {
             return;
@@ -36,9 +34,15 @@ impl ClientMachine {
             Outcome::Refused(Refusal::Unavailable) if operation.is_read() => {
                 self.handle_unreadable(now, token, member);
             }
-            // An older program does not know reads for any node.
+            // An older program does not know direct reads.
+            Outcome::Controlled { .. } if operation.is_direct && is_current => {
+                self.take_attempt(token);
+                self.pause_direct_reads(now);
+                self.gather_instead(now, token);
+            }
+            // A still older one does not know reads for any node.
             Outcome::Controlled { .. }
-                if operation.is_read() && is_current && operation.read_from == ReadFrom::Any =>
+                if operation.is_read() && is_current && operation.read_from != ReadFrom::Leader =>
             {
                 operation.read_from = ReadFrom::Leader;
                 self.take_attempt(token);
@@ -75,7 +79,7 @@ impl ClientMachine {
         }
     }
 
-    fn handle_answer(
+    pub(super) fn handle_answer(
         &mut self,
         now: Instant,
         token: Token,

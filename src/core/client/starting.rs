@@ -7,6 +7,7 @@ use super::operation::{OperationState, PendingOperation, Token};
 use super::{ClientMachine, SubmitError};
 use crate::kv::{Op, Outcome};
 use crate::time::Instant;
+use crate::types::ReadFrom;
 
 impl ClientMachine {
     pub(super) fn admit(
@@ -25,6 +26,8 @@ impl ClientMachine {
         self.stats.submitted += 1;
         operation.seen = session.seen;
         operation.read_from = self.read_from;
+        operation.is_direct =
+            self.read_from == ReadFrom::Shards && matches!(operation.op, Op::Get { .. });
         operation.is_spread = self.is_for_entry_node(&operation.op);
         let token = self.insert(operation);
         if !self.hold(now, token) {

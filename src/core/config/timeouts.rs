@@ -163,6 +163,12 @@ timeouts! { |election, resend|
     client_entry_pause = election * 2,
     /// It passes over a node that is behind for so long, since each try costs that node's link a value.
     client_entry_behind = election * 10,
+    /// It asks a holder last for so long after that one has lacked a shard. Each try costs a read a
+    /// round trip.
+    client_holder_rest = election / 4,
+    /// It lets nodes gather all values for so long after it has met one that does not know direct
+    /// reads.
+    client_direct_pause = election * 10,
 }
 
 impl Timeouts {

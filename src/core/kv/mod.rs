@@ -13,6 +13,7 @@ mod key_index;
 mod key_order;
 mod request;
 mod response;
+mod route;
 mod session;
 mod snapshot;
 mod state;
@@ -26,9 +27,9 @@ pub use flow::{Cut, Flow, FlowLimits};
 pub use inquiry::{CodeUse, Finding, Inquiry, KeyPage, Lag, Redundancy};
 pub use key_change::{ChangeStep, KeyChange, LastChange, Versioned};
 pub use key_order::KeyOrder;
-pub(crate) use request::GIVEN_UP;
 pub use request::{Op, Read, Request};
 pub use response::{Outcome, Refusal, Response, Row};
+pub(crate) use route::{GIVEN_UP, Holder, Route, ShardResponse, Wanted};
 pub use state::{Applied, Entry, Execution, State, value_digest};
 pub use status::{
     ChangeStatus, Doubt, MemberStatus, NodeStatus, PeerStatus, Role, SealStatus, Standing,

@@ -5,9 +5,7 @@
 //! between nodes use others.
 
 use super::Admin;
-use crate::types::{
-    Bytes, DecodeError, ReadFrom, ReadMode, Reader, Slot, Writer, invalid, pack, unpack,
-};
+use crate::types::{Bytes, DecodeError, ReadMode, Reader, Slot, Writer, invalid, pack, unpack};
 
 /// One request of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -157,37 +155,13 @@ impl Request {
         to.finish()
     }
 
-    /// Encodes a read or a put that any node may take. A request has no room to say so, and so travels
-    /// in a command, which an older node answers with an error or a referral to the leader.
-    pub(crate) fn encode_for_any_node(&self) -> Vec<Bytes> {
-        let mut parts = self.encode();
-        let bytes = 1 + parts.iter().map(Bytes::len).sum::<usize>();
-        let mut to = self.head();
-        to.u8(KIND_CONTROL);
-        to.u32(u32::try_from(bytes).unwrap_or(u32::MAX));
-        to.u8(ANY_NODE);
-        parts.insert(0, to.into_bytes());
-        parts
-    }
-
-    fn head(&self) -> Writer {
+    pub(super) fn head(&self) -> Writer {
         let mut to = Writer::new();
         to.u8(Self::KIND);
         to.u64(self.session);
         to.u64(self.sequence);
         to.u64(self.answered_below);
         to
-    }
-
-    /// Undoes [`Self::encode_for_any_node`], and leaves any other request as it is.
-    pub(crate) fn unwrapped(self) -> (Self, ReadFrom) {
-        if let Op::Control { command } = &self.op
-            && command.first() == Some(&ANY_NODE)
-            && let Ok(read) = Self::decode(command.slice(1..))
-        {
-            return (read, ReadFrom::Any);
-        }
-        (self, ReadFrom::Leader)
     }
 
     /// Parses a request; key and value are slices of `message`.
@@ -237,10 +211,6 @@ pub(super) fn expect_kind(from: &mut Reader, kind: u8) -> Result<(), DecodeError
 
 /// Kind byte for the operation and the outcome of driver commands, apart from those of the store.
 pub(super) const KIND_CONTROL: u8 = 64;
-/// The first byte of a command that holds a request. No other command begins with it.
-const ANY_NODE: u8 = 0xFD;
-/// The answer of an entry node that no longer waits for a put, which may still take effect.
-pub(crate) const GIVEN_UP: &[u8] = &[ANY_NODE];
 
 #[cfg(test)]
 mod tests {

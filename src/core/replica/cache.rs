@@ -53,6 +53,11 @@ impl Cache {
         found
     }
 
+    /// Counts a get whose value is not here, and will not come here.
+    pub(super) const fn count_miss(&mut self) {
+        self.misses += 1;
+    }
+
     /// True if the value is here. This does not count as a use.
     pub(super) fn holds(&self, slot: Slot) -> bool {
         self.values.contains_key(&slot)

@@ -179,6 +179,7 @@ pub struct Replica {
     config: ReplicaConfig,
     incarnation: u64,
     boot: u64,
+    backend: NamedBackend,
     paxos: Paxos,
     state: State,
     transport: Transport,
@@ -245,6 +246,8 @@ pub struct Replica {
 enum LogReader {
     Paxos,
     Scrub,
+    /// A direct read.
+    Client,
 }
 
 impl Replica {
@@ -290,6 +293,7 @@ impl Replica {
             config,
             incarnation,
             boot,
+            backend,
             paxos: Paxos::new(cluster, node, Backend::default(), recovered, now, seed, is_traced)
                 .with_backend(backend),
             state,
@@ -388,13 +392,14 @@ impl Replica {
         // chosen ones.
         let floor = self.paxos.floor();
         let stored = stored.filter(|stored| slot > floor || self.state.is_current(&stored.meta));
+        if reader != LogReader::Scrub
+            && let Some(stored) = stored.as_ref().filter(|stored| !stored.damaged.is_empty())
+        {
+            self.scrub_soon(now, stored);
+        }
         match reader {
-            LogReader::Paxos => {
-                if let Some(stored) = stored.as_ref().filter(|stored| !stored.damaged.is_empty()) {
-                    self.scrub_soon(now, stored);
-                }
-                self.paxos.handle_read(now, slot, stored);
-            }
+            LogReader::Paxos => self.paxos.handle_read(now, slot, stored),
+            LogReader::Client => self.handle_shard_read(now, stored),
             LogReader::Scrub => self.handle_scrubbed(now, slot, stored),
         }
         self.advance(now);
@@ -497,9 +502,11 @@ impl Replica {
         if let Some((ticket, records)) = self.batch.take() {
             return Some(Output::Persist { ticket, records });
         }
+        // These reads follow the records, since they would take one that is not written yet for lost.
+        if let Some(slot) = self.reads.of_shards.poll_read() {
+            return Some(self.read(slot, LogReader::Client));
+        }
         self.reads.end_iteration();
-        // These reads follow the records: the scrub would take a record that is not written yet for
-        // lost.
         self.scrub.poll_read().map(|slot| self.read(slot, LogReader::Scrub))
     }
 

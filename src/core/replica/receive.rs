@@ -58,13 +58,13 @@ impl Replica {
     /// A node that may not take part answers only about itself (rule 16). So does one that has
     /// left, because its state is never updated.
     pub(super) fn answer(&mut self, now: Instant, address: SocketAddr, request: Request) {
-        let (request, from) = request.unwrapped();
+        let (request, route) = request.unwrapped();
         let is_of_itself = matches!(request.op, Op::Status | Op::Control { .. });
         let is_nobody = self.paxos.is_barred() || self.paxos.standing() == MemberStanding::Removed;
         if enforced(Rule::RefusedNodeIsSilent, !is_nobody || is_of_itself) {
-            return self.handle_request(now, address, request, from);
+            return self.handle_request(now, address, request, route);
         }
-        let caller = Caller { address, session: request.session, sequence: request.sequence };
+        let caller = Caller::new(address, request.session, request.sequence);
         self.refuse(now, caller, Refusal::NotLeader { leader: None });
     }
 }

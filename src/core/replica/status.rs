@@ -91,6 +91,7 @@ impl Replica {
             (IN_FLIGHT_WAIT_NANOS, nanos(self.waited), ""),
             ("entered_puts", self.entry.taken_count, "Puts taken as their entry node."),
             ("returned_puts", self.entry.returned_count, "Such puts left to the leader after all."),
+            ("served_shards", self.reads.of_shards.served_count, "Shards sent in direct reads."),
             ("recalled_values", self.paxos.spreading().recalled_count(), ""),
             ("cache_hits", cache_hits, ""),
             ("cache_misses", cache_misses, ""),

@@ -49,7 +49,7 @@ impl std::fmt::Display for ReadMode {
     }
 }
 
-/// The nodes that answer linearizable and lease reads. Eventual reads always go to any node.
+/// The route of reads. Eventual reads always go to any node, so only `Shards` changes them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -60,6 +60,25 @@ pub enum ReadFrom {
     Leader,
     /// Followers answer too, with the same guarantee. This costs them a round trip to the leader.
     Any,
+    /// As `Any`, but the client fetches the shards of a coded value of 4 KiB or more itself. This
+    /// spares the nodes' links, and costs the client a further round trip.
+    Shards,
+}
+
+impl ReadFrom {
+    /// Shorter values always come whole, since the further messages would outweigh them.
+    #[doc(hidden)]
+    pub const LEAST_BYTES: u32 = 4096;
+}
+
+impl std::fmt::Display for ReadFrom {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Self::Leader => "leader",
+            Self::Any => "any",
+            Self::Shards => "shards",
+        })
+    }
 }
 
 impl std::str::FromStr for ReadFrom {
@@ -69,7 +88,8 @@ impl std::str::FromStr for ReadFrom {
         match text {
             "leader" => Ok(Self::Leader),
             "any" => Ok(Self::Any),
-            _ => Err(format!("'{text}' is neither leader nor any")),
+            "shards" => Ok(Self::Shards),
+            _ => Err(format!("'{text}' is none of leader, any and shards")),
         }
     }
 }
@@ -97,6 +117,10 @@ impl std::str::FromStr for WriteTo {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        Ok(if text.parse::<ReadFrom>()? == ReadFrom::Any { Self::Any } else { Self::Leader })
+        match text {
+            "leader" => Ok(Self::Leader),
+            "any" => Ok(Self::Any),
+            _ => Err(format!("'{text}' is neither leader nor any")),
+        }
     }
 }

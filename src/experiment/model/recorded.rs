@@ -62,7 +62,7 @@ impl Parameters {
 }
 
 /// The named counters of nodes. A test with real nodes checks that none is missing.
-const COUNTERS: [&str; 32] = [
+const COUNTERS: [&str; 33] = [
     distkv_core::resources::BYTES_BETWEEN_SITES,
     "elections_won",
     "campaigns",
@@ -72,6 +72,7 @@ const COUNTERS: [&str; 32] = [
     distkv_core::replica::LATE_SHARD_REQUESTS,
     "entered_puts",
     "returned_puts",
+    "served_shards",
     "recalled_values",
     "cache_hits",
     "cache_misses",

@@ -34,7 +34,8 @@ impl Balancers {
         let ports = free_ports(usize::from(plan.balancers)).map_err(failed)?;
         let address = |port| (SocketAddr::from(([127, 0, 0, 1], port)), None);
         let timeout = format!("--timeout={}ms", plan.sessions.timeout.as_millis());
-        let spread = (plan.read_from == ReadFrom::Any).then(|| "--read-from=any".to_owned());
+        let spread =
+            (plan.read_from != ReadFrom::Leader).then(|| format!("--read-from={}", plan.read_from));
         let entered = (plan.write_to == WriteTo::Any).then(|| "--write-to=any".to_owned());
         let mut balancers = Self {
             executable: executable.to_owned(),

@@ -4,6 +4,7 @@
 
 mod anew;
 mod backlog;
+mod direct;
 mod failover;
 mod first_contact;
 mod replaced;
@@ -53,6 +54,8 @@ struct ScriptedCluster {
     longest_read: Duration,
     /// Questions for the members received, per node.
     refreshes: [u64; 3],
+    /// Commands received. Like older programs, the nodes know none.
+    command_count: u64,
 }
 
 fn address(id: u8) -> SocketAddr {
@@ -87,6 +90,7 @@ impl ScriptedCluster {
             reads: [0; 3],
             longest_read: Duration::ZERO,
             refreshes: [0; 3],
+            command_count: 0,
         }
     }
 
@@ -188,6 +192,10 @@ impl ScriptedCluster {
 
     fn serve(&mut self, id: usize, request: Request) -> Option<Outcome> {
         self.refreshes[id] += u64::from(request.op == Op::Status);
+        if let Op::Control { .. } = request.op {
+            self.command_count += 1;
+            return Some(Outcome::Controlled { answer: Bytes::new() });
+        }
         if request.read.mode == ReadMode::Eventual {
             self.reads[id] += 1;
             let is_behind = request.read.at_least > Slot(self.slot);

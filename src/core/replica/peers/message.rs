@@ -23,7 +23,7 @@ pub(in crate::replica) enum PeerMessage {
     Dispersal(DispersalId, DispersalMessage),
 }
 
-/// The first byte of each family. Those of clients' requests and of responses are lower.
+/// The first byte of each family. Messages to and from clients begin with 1, 2 and 9.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(in crate::replica) enum Tag {

@@ -83,7 +83,7 @@ impl Leader {
         let op = Op::Get { key: Bytes::from_static(KEY) };
         let request = Request { session: 0, sequence: 1, answered_below: 0, read, op };
         self.run_iteration(|replica, now| {
-            replica.handle_request(now, address(9), request, crate::types::ReadFrom::Leader)
+            replica.handle_request(now, address(9), request, Default::default())
         })
     }
 
@@ -185,7 +185,7 @@ fn early_gathers_leave_half_of_the_requests_and_bytes_to_confirmed_reads() {
 fn no_early_gather_passes_a_read_that_waits_for_an_iteration() {
     let mut leader = Leader::new();
     leader.put(1);
-    let caller = super::Caller { address: address(9), session: 0, sequence: 1 };
+    let caller = super::Caller::new(address(9), 0, 1);
     let op = Op::Get { key: Bytes::from_static(KEY) };
     leader.run_iteration(|replica, now| {
         replica.hold_read(now, caller, op.clone(), READ_BYTES);

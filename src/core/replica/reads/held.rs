@@ -81,4 +81,4 @@ impl Reads {
 /// An iteration begins as many bytes of long answers as it proposes, so neither starves the other.
 const ITERATION_BYTES: usize = crate::replica::BATCH_BYTES;
 /// Answers of about one datagram never wait for an iteration.
-const SHORT_BYTES_MAX: usize = 8 << 10;
+pub(super) const SHORT_BYTES_MAX: usize = 8 << 10;

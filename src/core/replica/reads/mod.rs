@@ -9,6 +9,7 @@
 //! the answer if the version is still the same. Invariant: no read without `served_at` is answered.
 
 pub(super) mod ahead;
+mod direct;
 #[cfg(test)]
 mod early_tests;
 mod held;
@@ -20,10 +21,10 @@ use super::Replica;
 use super::cache::Cache;
 use super::writes::Caller;
 use crate::config::{Limits, Timeouts};
-use crate::kv::{Entry, Op, Outcome, Refusal, Request, Row};
-use crate::mutant::{Rule, enforced};
+use crate::kv::{Entry, Op, Outcome, Refusal, Request, Route, Row, Wanted};
+use crate::mutant::{LaterMutant, Rule, enforced};
 use crate::time::Instant;
-use crate::types::{Bytes, ReadFrom, ReadMode, Slot};
+use crate::types::{Bytes, ReadMode, Slot};
 use hashlink::LinkedHashMap;
 use rustc_hash::FxBuildHasher;
 use std::collections::{BTreeMap, VecDeque};
@@ -36,6 +37,7 @@ pub(super) struct Reads {
     indexes: read_index::ReadIndexes,
     /// Confirmed reads that are not yet served, oldest first.
     held: VecDeque<held::Held>,
+    pub(super) of_shards: direct::ShardReads,
     /// Size of the long answers that this loop iteration has begun.
     iteration_bytes: usize,
     /// Reads that have their versions and wait for values. Some are in `unconfirmed`, too.
@@ -112,7 +114,7 @@ impl Replica {
         now: Instant,
         caller: Caller,
         request: Request,
-        from: ReadFrom,
+        route: Route,
     ) {
         let Request { read, op, .. } = request;
         // Without a place for requests that wait, one read is still served.
@@ -143,7 +145,7 @@ impl Replica {
                 let read = Unconfirmed { caller, op, sequence, slot, early, question: None };
                 self.reads.unconfirmed.push_back(read);
             }
-            None if from == ReadFrom::Any && self.can_ask_leader() => {
+            None if route.is_for_any_node && self.can_ask_leader() => {
                 self.await_read_index(now, caller, op)
             }
             None => {
@@ -194,6 +196,9 @@ impl Replica {
         if entry.payload_bytes == 0 || self.cache.holds(entry.version) {
             return None;
         }
+        if self.sends_shards(caller, entry) {
+            return None;
+        }
         let (limits, reads) = (&self.config.cluster.limits, &self.reads);
         let (bytes, limit) = (row_bytes(key, entry), self.paxos.read_limit());
         let is_far = self.paxos.health().links.has_far_member() && limit.is_of_long_path();
@@ -232,21 +237,7 @@ impl Replica {
 
     fn serve(&mut self, now: Instant, caller: Caller, op: Op, give_up_at: Instant) {
         match &op {
-            Op::Get { key } => {
-                let Some(entry) = self.state.entry(key) else {
-                    return self.reply(now, caller, self.state.applied(), Outcome::NotFound);
-                };
-                let bytes = row_bytes(key, entry);
-                if !self.reads.join_iteration(bytes, &self.config.cluster.limits) {
-                    return self.hold_read(now, caller, op, bytes);
-                }
-                let row = OpenRow::new(key.clone(), entry, &mut self.cache);
-                if let Some(value) = row.value {
-                    let outcome = Outcome::Value { version: row.version.0, value };
-                    return self.reply(now, caller, self.state.applied(), outcome);
-                }
-                self.open(now, caller, op, give_up_at, vec![row]);
-            }
+            Op::Get { key } => self.serve_get(now, caller, key.clone(), give_up_at),
             Op::Scan { start, limit } => {
                 let limits = &self.config.cluster.limits;
                 let rows_max = (*limit).min(limits.scan_rows) as usize;
@@ -282,6 +273,37 @@ impl Replica {
             | Op::Admin(_)
             | Op::Control { .. } => {}
         }
+    }
+
+    fn serve_get(&mut self, now: Instant, caller: Caller, key: Bytes, give_up_at: Instant) {
+        let entry = self.state.entry(&key);
+        // Only a key's present value can be read, also in parts (rule 30).
+        if let Wanted::Shard { version, .. } = caller.wanted
+            && entry.is_none_or(|entry| {
+                entry.version != version && !LaterMutant::MixesVersions.breaks()
+            })
+        {
+            return self.refuse(now, caller, Refusal::Stale);
+        }
+        let Some(entry) = entry else {
+            return self.reply(now, caller, self.state.applied(), Outcome::NotFound);
+        };
+        let sends_shards = self.sends_shards(caller, entry);
+        // A read of the log blocks the loop, and so never counts as a short answer.
+        let least_bytes = if sends_shards { held::SHORT_BYTES_MAX + 1 } else { 0 };
+        let bytes = row_bytes(&key, entry).max(least_bytes);
+        if !self.reads.join_iteration(bytes, &self.config.cluster.limits) {
+            return self.hold_read(now, caller, Op::Get { key }, bytes);
+        }
+        if sends_shards {
+            return self.queue_shard_read(caller, key, entry);
+        }
+        let row = OpenRow::new(key.clone(), entry, &mut self.cache);
+        if let Some(value) = row.value {
+            let outcome = Outcome::Value { version: row.version.0, value };
+            return self.reply(now, caller, self.state.applied(), outcome);
+        }
+        self.open(now, caller, Op::Get { key }, give_up_at, vec![row]);
     }
 
     fn open(
@@ -446,7 +468,7 @@ impl Reads {
     }
 
     fn count(&self) -> usize {
-        self.unconfirmed.len() + self.held.len() + self.open.len()
+        self.unconfirmed.len() + self.held.len() + self.open.len() + self.of_shards.count()
     }
 
     /// A read above the bound is served alone.

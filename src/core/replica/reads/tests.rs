@@ -17,7 +17,7 @@ impl Reads {
 /// Reads the key that `slot` wrote. Returns true if the read is open.
 fn get(replica: &mut Replica, slot: u64) -> bool {
     let before = replica.reads.open.len();
-    let caller = Caller { address: address(9), session: 1, sequence: slot };
+    let caller = Caller::new(address(9), 1, slot);
     let give_up_at = replica.read_give_up_at(Instant::ZERO);
     replica.serve(Instant::ZERO, caller, Op::Get { key: key_of(slot) }, give_up_at);
     replica.reads.check_invariants(&replica.config.cluster.limits);
@@ -69,7 +69,7 @@ fn long_answers_are_begun_in_order_and_a_few_in_each_iteration() {
     put_values(&mut replica, 9, 600_000);
     overwrite(&mut replica, 9, 100);
     assert_eq!([2, 3, 8, 9].map(|slot| get(&mut replica, slot)), [true, true, false, true]);
-    let caller = Caller { address: address(9), session: 1, sequence: 1 };
+    let caller = Caller::new(address(9), 1, 1);
     replica.serve(Instant::ZERO, caller, Op::Scan { start: key_of(7), limit: 1 }, Instant::ZERO);
     advance(&mut replica, Instant::ZERO);
     assert_eq!(open_slots(&replica), [2, 3, 10]);
@@ -87,7 +87,7 @@ fn a_scan_that_must_wait_for_an_iteration_looks_at_few_rows_and_later_gets_all()
     let mut replica = first_of_three();
     put_values(&mut replica, 9, 5000);
     assert!(replica.reads.join_iteration(1 << 20, &Limits::default()));
-    let caller = Caller { address: address(9), session: 1, sequence: 1 };
+    let caller = Caller::new(address(9), 1, 1);
     replica.serve(Instant::ZERO, caller, Op::Scan { start: key_of(2), limit: 8 }, Instant::ZERO);
     assert_eq!(replica.reads.held[0].bytes / 5000, 2);
     end_iteration(&mut replica);
@@ -119,7 +119,7 @@ fn held_reads_are_bounded_in_number_and_time_and_let_cached_ones_pass() {
         let read = Read { mode: ReadMode::Eventual, ..Read::default() };
         let op = Op::Get { key: key_of(slot) };
         let request = Request { session: 1, sequence: slot, answered_below: 0, read, op };
-        replica.handle_request(Instant::ZERO, address(9), request, crate::types::ReadFrom::Leader);
+        replica.handle_request(Instant::ZERO, address(9), request, Default::default());
     }
     assert!(replica.reads_timeout() > Some(Instant::ZERO), "an iteration would find no room");
     let (mut side, late) = (client_side(), replica.read_give_up_at(Instant::ZERO));
@@ -145,7 +145,7 @@ fn an_eventual_read_is_refused_behind_and_where_nobody_has_the_value() {
         let read = Read { mode: ReadMode::Eventual, at_least: Slot(at_least) };
         let op = Op::Get { key: key_of(2) };
         let request = Request { session: 1, sequence, answered_below: 0, read, op };
-        replica.handle_request(Instant::ZERO, from, request, crate::types::ReadFrom::Leader);
+        replica.handle_request(Instant::ZERO, from, request, Default::default());
         answers(replica, Instant::ZERO, &mut side, from)
     };
     let refused: Vec<Outcome> =
@@ -172,7 +172,7 @@ fn a_node_that_has_lost_its_state_is_behind() {
     let read = Read { mode: ReadMode::Eventual, ..Read::default() };
     let op = Op::Get { key: key_of(2) };
     let request = Request { session: 1, sequence: 1, answered_below: 0, read, op };
-    replica.handle_request(Instant::ZERO, from, request, crate::types::ReadFrom::Leader);
+    replica.handle_request(Instant::ZERO, from, request, Default::default());
     let answers = answers(&mut replica, Instant::ZERO, &mut side, from);
     let outcomes: Vec<&Outcome> = answers.iter().map(|answer| &answer.outcome).collect();
     assert_eq!(outcomes, [&Outcome::Refused(Refusal::Behind)]);

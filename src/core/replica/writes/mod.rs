@@ -9,12 +9,12 @@ use super::{Executed, Output, Replica};
 use crate::config::Limits;
 use crate::kv::{
     Admin, Applied, Bounds, Command, Execution, Inquiry, Op, Operation, Outcome, Refusal, Request,
-    Response,
+    Response, Route, Wanted,
 };
 use crate::paxos::{Offered, RequestId, RoleName, Room, SlotWindow};
 use crate::time::{Duration, Instant};
 use crate::transport::HEAD_BYTES;
-use crate::types::{Bytes, ReadFrom, Slot, ValueId, ValueMeta, pack};
+use crate::types::{Bytes, Slot, ValueId, ValueMeta, pack};
 use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 use std::collections::VecDeque;
@@ -26,6 +26,8 @@ pub(super) struct Caller {
     pub(super) address: SocketAddr,
     pub(super) session: u64,
     pub(super) sequence: u64,
+    /// What it wants of a get.
+    pub(super) wanted: Wanted,
 }
 
 /// Identifies a repeated request by session and sequence, and by address while the session is not
@@ -34,6 +36,10 @@ pub(super) struct Caller {
 type Name = (u64, u64, Option<SocketAddr>);
 
 impl Caller {
+    pub(super) const fn new(address: SocketAddr, session: u64, sequence: u64) -> Self {
+        Self { address, session, sequence, wanted: Wanted::Value }
+    }
+
     fn name(&self) -> Name {
         (self.session, self.sequence, (self.session == 0).then_some(self.address))
     }
@@ -113,9 +119,10 @@ impl Replica {
         now: Instant,
         address: SocketAddr,
         request: Request,
-        from: ReadFrom,
+        route: Route,
     ) {
-        let caller = Caller { address, session: request.session, sequence: request.sequence };
+        let (session, sequence, wanted) = (request.session, request.sequence, route.wanted);
+        let caller = Caller { address, session, sequence, wanted };
         if let Some(refusal) = self.refusal(&request) {
             return self.refuse(now, caller, refusal);
         }
@@ -135,7 +142,7 @@ impl Replica {
                 self.reply(now, caller, self.state.applied(), outcome);
             }
             Op::Get { .. } | Op::Scan { .. } => {
-                self.handle_read_request(now, caller, request, from)
+                self.handle_read_request(now, caller, request, route)
             }
             Op::Admin(admin) => self.handle_admin(now, caller, admin.clone(), None),
             Op::Control { command } => {
@@ -149,7 +156,7 @@ impl Replica {
             | Op::Put { .. }
             | Op::Delete { .. }
             | Op::CompareAndSet { .. }
-            | Op::CompareAndDelete { .. } => self.handle_write_request(now, caller, request, from),
+            | Op::CompareAndDelete { .. } => self.handle_write_request(now, caller, request, route),
         }
     }
 
@@ -181,7 +188,7 @@ impl Replica {
         now: Instant,
         caller: Caller,
         request: Request,
-        from: ReadFrom,
+        route: Route,
     ) {
         let name = caller.name();
         if caller.session != 0
@@ -190,10 +197,10 @@ impl Replica {
             return self.reply(now, caller, slot, outcome_of(applied));
         }
         if self.paxos.role() != RoleName::Leader {
-            return match from {
-                ReadFrom::Any => self.enter(now, caller, request),
-                ReadFrom::Leader => self.refer_to_leader(now, caller),
-            };
+            if route.is_for_any_node {
+                return self.enter(now, caller, request);
+            }
+            return self.refer_to_leader(now, caller);
         }
         // The request is already in progress: the answer goes to the address that sent it last.
         if let Some(slot) = self.writes.known.get(&name) {
@@ -236,7 +243,7 @@ impl Replica {
     fn queue_offered(&mut self, now: Instant) {
         while let Some(offered) = self.paxos.poll_offered() {
             let RequestId { session, sequence } = offered.id.request;
-            let caller = Caller { address: offered.client, session, sequence };
+            let caller = Caller::new(offered.client, session, sequence);
             if self.writes.waiting.len() >= self.config.cluster.limits.waiting_requests
                 || self.state.is_anothers(session, sequence)
             {
@@ -389,7 +396,7 @@ impl Replica {
     }
 
     pub(super) fn reply(&mut self, now: Instant, to: Caller, served_at: Slot, outcome: Outcome) {
-        let Caller { address, session, sequence } = to;
+        let Caller { address, session, sequence, .. } = to;
         let response = Response { session, sequence, served_at, outcome };
         if let Err(error) = self.transport.send(now, address, &response.encode()) {
             self.trace(|| format!("no answer to {address}: {error}"));

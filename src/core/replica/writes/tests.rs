@@ -27,7 +27,7 @@ fn writes_that_wait_are_bounded_in_number_and_bytes() {
         let op = Op::Put { key: Bytes::from_static(b"key"), value: Bytes::from(vec![7; bytes]) };
         let request =
             Request { session: 1, sequence, answered_below: 0, read: Read::default(), op };
-        replica.handle_request(now, address(9), request, crate::types::ReadFrom::Leader);
+        replica.handle_request(now, address(9), request, Default::default());
         replica.writes.check_invariants(&replica.config.cluster.limits);
         replica.writes.waiting.len()
     };
@@ -48,7 +48,7 @@ fn a_batch_is_full_after_many_answers_until_the_driver_has_taken_them() {
         for sequence in 1..=count as u64 {
             let (read, op) = (Read::default(), Op::Delete { key: key_of(1) });
             let request = Request { session: 99, sequence, answered_below: 0, read, op };
-            replica.handle_request(now, address(9), request, crate::types::ReadFrom::Leader);
+            replica.handle_request(now, address(9), request, Default::default());
         }
         let mut is_full = false;
         while let Some(output) = replica.poll_output(now) {
@@ -71,7 +71,7 @@ fn a_batch_is_full_after_a_few_large_values_until_the_driver_has_taken_them() {
         let op = Op::Put { key: key_of(1), value: vec![7; BATCH_BYTES / 4].into() };
         let read = Read::default();
         let request = Request { session: 99, sequence, answered_below: 0, read, op };
-        replica.handle_request(now, address(9), request, crate::types::ReadFrom::Leader);
+        replica.handle_request(now, address(9), request, Default::default());
     }
     assert!(replica.is_batch_full());
     while replica.poll_output(now).is_some() {}
@@ -104,7 +104,7 @@ fn nothing_is_proposed_in_a_session_that_is_anothers() {
         let read = Read::default();
         let request = Request { session: 1, sequence, answered_below: 0, read, op };
         let before = replica.writes.proposed.len();
-        replica.handle_request(now, address(9), request, crate::types::ReadFrom::Leader);
+        replica.handle_request(now, address(9), request, Default::default());
         replica.writes.proposed.len() - before
     };
     assert_eq!([propose(1 << 40), propose(6)], [0, 1]);
@@ -116,7 +116,7 @@ fn a_session_that_is_asked_for_again_is_opened_once() {
     let mut open = |sequence: u64, from: u8| {
         let (read, op) = (Read::default(), Op::OpenSession);
         let request = Request { session: 0, sequence, answered_below: 0, read, op };
-        replica.handle_request(now, address(from), request, crate::types::ReadFrom::Leader);
+        replica.handle_request(now, address(from), request, Default::default());
         replica.writes.proposed.len() + replica.writes.waiting.len()
     };
     // Nothing is persisted, so each attempt arrives while the first one is in progress.
@@ -137,12 +137,7 @@ fn long_values_arrive_while_they_fill_less_than_half_of_the_queue_whatever_short
     };
     // Nothing is persisted, so the window fills and stays full.
     for sequence in 100.. {
-        replica.handle_request(
-            now,
-            address(9),
-            put(sequence, 8000),
-            crate::types::ReadFrom::Leader,
-        );
+        replica.handle_request(now, address(9), put(sequence, 8000), Default::default());
         if replica.writes.waiting_bytes > 7 << 20 {
             break;
         }

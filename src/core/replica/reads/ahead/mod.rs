@@ -36,6 +36,9 @@ impl Replica {
     pub(crate) fn reads_to_announce(&self, has_missed_cache: bool) -> Vec<Slot> {
         match self.read_tickets.back() {
             Some((_, _, LogReader::Scrub)) => self.next_scrub_reads(has_missed_cache),
+            Some((_, _, LogReader::Client)) if has_missed_cache => {
+                self.reads.of_shards.next_slots().collect()
+            }
             Some(_) if has_missed_cache => self.paxos.next_reads().collect(),
             Some(_) | None => Vec::new(),
         }

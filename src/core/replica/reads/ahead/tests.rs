@@ -149,7 +149,7 @@ impl Cluster {
             self.now,
             address(CLIENT),
             request,
-            crate::types::ReadFrom::Leader,
+            Default::default(),
         );
         self.nodes[id].replica.advance(self.now);
     }
