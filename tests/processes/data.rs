@@ -129,3 +129,20 @@ fn the_histories_of_all_kinds_of_faults_are_checked() {
         |result: &&TrialResult| result.phases[0].samples.contains_key("repair_throughput_share");
     assert_eq!(all.iter().filter(has_share).count(), 1);
 }
+
+#[test]
+#[ignore = "long"]
+fn direct_reads_through_a_load_balancer_stay_linearizable_while_holders_are_killed() {
+    let text = "id = 'X'\nrepeats = 1\naxes.transport = ['plain', 'sealed']\n[fixed]\n\
+        read_from = 'shards'\nbalancers = 1\nread_share = 0.8\nvalue_bytes = 30000\nrecords = 40\n\
+        cache_bytes = 0\nduration_ms = 4000\nfaults = [{ at_ms = 500, do = 'kill data holder' }, \
+        { at_ms = 1500, do = 'restart' }, { at_ms = 2500, do = 'kill leader' }]";
+    let folder = Folder::with("x.toml", text);
+    let said = folder.run("reproduce --experiments x.toml --out r", 0);
+    assert!(said.contains("In 2 trials with faults"), "{said}");
+    for result in results(&folder) {
+        let nodes = &result.phases.last().unwrap().nodes;
+        let served: u64 = nodes.iter().filter_map(|node| node.counts.get("served_shards")).sum();
+        assert!(number(&result, "linearizable_count") > 100.0 && served > 100, "{served}: {said}");
+    }
+}

@@ -84,6 +84,7 @@ pub(super) fn scenario(seed: u64, policy: Option<NamedPolicy>) -> Scenario {
     draw_aimed(seed, &mut scenario);
     rare::scenario(seed, &mut scenario);
     draw_entry_nodes(seed, &mut scenario);
+    draw_direct_reads(seed, &mut scenario);
     scenario
 }
 
@@ -92,6 +93,14 @@ fn draw_bounds(seed: u64, scenario: &mut Scenario) {
     let mut rng = Rng::new(seed ^ 0xB0_5EED);
     scenario.ack_delay = Duration::from_millis([1, 5, 25][pick(&mut rng, 3)]);
     scenario.cluster.limits.reading_bytes = [2000, 128 << 20, 128 << 20][pick(&mut rng, 3)];
+}
+
+/// In half of the runs clients read directly.
+fn draw_direct_reads(seed: u64, scenario: &mut Scenario) {
+    let mut rng = Rng::new(seed ^ 0xD1_2EC7);
+    if rng.chance(0.5) {
+        scenario.read_from_shards([0, 20, 400][pick(&mut rng, 3)]);
+    }
 }
 
 /// In some runs any node takes puts. In some of these, nodes have room for only a few values.

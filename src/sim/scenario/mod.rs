@@ -137,6 +137,8 @@ struct Raw {
     heal_at_us: Duration,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     entry_fault_chance: Option<f64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    direct_read_interlude_ms: Option<u32>,
     link: LinkConfig,
     cluster: toml::Table,
     #[serde(default)]
@@ -188,6 +190,17 @@ impl Scenario {
     /// What [`Self::write_to_any`] has set; `None` if all puts go to the leader.
     pub(super) fn entry_fault_chance(&self) -> Option<f64> {
         self.cluster.tables.get(ENTRY_FAULTS)?.as_float()
+    }
+
+    /// Lets clients read directly. They wait up to `interlude_ms` between the two steps of a read, so
+    /// that writes and faults fall in between.
+    pub fn read_from_shards(&mut self, interlude_ms: u32) {
+        self.cluster.tables.insert(INTERLUDE.to_owned(), interlude_ms.into());
+    }
+
+    /// What [`Self::read_from_shards`] has set; `None` if nodes gather all values.
+    pub(super) fn direct_read_interlude_ms(&self) -> Option<u32> {
+        self.cluster.tables.get(INTERLUDE)?.as_integer()?.try_into().ok()
     }
 
     /// The transport settings of clients.
@@ -278,6 +291,8 @@ impl ScenarioFile {
         let cluster = toml::to_string(&raw.cluster).map_err(|error| syntax(&error))?;
         let mut cluster = ClusterConfig::from_toml(&cluster)?;
         cluster.tables.extend(raw.entry_fault_chance.map(|p| (ENTRY_FAULTS.to_owned(), p.into())));
+        let interlude = raw.direct_read_interlude_ms;
+        cluster.tables.extend(interlude.map(|ms| (INTERLUDE.to_owned(), ms.into())));
         raw.link.validate()?;
         card(&cluster, raw.card_mbit).validate()?;
         netem::Topology::of(&cluster).map_err(ScenarioError::Syntax)?;
@@ -345,6 +360,7 @@ impl ScenarioFile {
             heal_at_us: scenario.heal_at,
             missing: scenario.missing,
             entry_fault_chance: self.scenario.entry_fault_chance(),
+            direct_read_interlude_ms: self.scenario.direct_read_interlude_ms(),
             link: scenario.link,
             cluster: cluster.expect("a cluster file is TOML"),
             clocks: scenario.clocks,
@@ -382,6 +398,9 @@ impl fmt::Display for Scenario {
         writeln!(f, "processes wake up every {:?} (0: at once)", self.wake_every)?;
         if let Some(chance) = self.entry_fault_chance() {
             writeln!(f, "any node takes puts, and then fails with a chance of {chance} a step")?;
+        }
+        if let Some(ms) = self.direct_read_interlude_ms() {
+            writeln!(f, "clients read directly, with up to {ms} ms between the two steps")?;
         }
         if let Some(max_peers) = self.max_peers() {
             writeln!(f, "nodes keep state for {max_peers} peers")?;
@@ -421,8 +440,9 @@ const fn default_ack_delay() -> Duration {
     Duration::from_millis(1)
 }
 
-/// A released scenario gains no field, so this setting stands among the tables of its cluster.
+/// A released scenario gains no field, so these settings stand among the tables of its cluster.
 const ENTRY_FAULTS: &str = "entry_fault_chance";
+const INTERLUDE: &str = "direct_read_interlude_ms";
 /// The most clients; their addresses differ in one byte.
 const CLIENTS_MAX: u64 = 100;
 const SESSIONS_MAX: u64 = 100;

@@ -1,5 +1,6 @@
 //! What must follow from the costs alone, without a real machine to compare with.
 
+mod direct;
 mod recovery;
 pub(crate) mod rivals;
 mod slow;

@@ -289,7 +289,8 @@ const SECOND_LINE: &[Stated] = &[(Mutant::ClosesByOldAlone, "script", "one value
 /// Mutant, place, scenarios and checker.
 type Later = (LaterMutant, &'static str, fn(u64) -> Scenario, &'static str);
 
-const LATER: [Later; 7] = [
+const LATER: [Later; 8] = [
+    (LaterMutant::MixesVersions, "direct", scenarios::direct, "order"),
     (LaterMutant::GivesUpSlot, "entered", scenarios::entered, "one value per slot"),
     (LaterMutant::ChangesWithoutRollCall, "bold", scenarios::bold, "service after a change"),
     (LaterMutant::ReadsBeforeReadPoint, "churn", scenarios::churn, "order"),

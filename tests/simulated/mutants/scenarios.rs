@@ -26,10 +26,20 @@ pub fn wide(seed: u64) -> Scenario {
     churned(scenario, rng)
 }
 
-/// What the simulator draws itself, but with all puts at the leader.
+/// What the simulator draws itself, but with all puts at the leader and no direct reads.
 pub fn swarm(seed: u64) -> Scenario {
     let mut scenario = Scenario::draw(seed);
     scenario.cluster.tables.remove("entry_fault_chance");
+    scenario.cluster.tables.remove("direct_read_interlude_ms");
+    scenario
+}
+
+/// Clients read directly, while others overwrite the keys with values of the same length.
+pub fn direct(seed: u64) -> Scenario {
+    let mut scenario = quick(&mut Rng::new(seed), 5, Policy::Craft);
+    scenario.cluster.code = Code::new(3, 2).unwrap();
+    (scenario.value_bytes_max, scenario.cluster.limits.cache_bytes) = (8, 0);
+    scenario.read_from_shards(100);
     scenario
 }
 

@@ -59,7 +59,7 @@ const SPAN: Duration = Duration::from_secs(10);
 const RECOVERY_MAX: Duration = Duration::from_secs(120);
 
 /// Every policy on both routes with every disturbance. The loads take turns, and the fastest links,
-/// which cost most to simulate, have a restart with two policies.
+/// which cost most to simulate, have a restart with two policies. Three codes also have direct reads.
 fn cases() -> Vec<(Setup, Disturbance)> {
     let mut cases = Vec::new();
     for (row, (policy, code)) in POLICIES.into_iter().enumerate() {
@@ -68,12 +68,19 @@ fn cases() -> Vec<(Setup, Disturbance)> {
                 policy,
                 code,
                 write_to,
+                has_direct_reads: false,
                 rate_mbit,
                 value_bytes,
                 key_count,
             };
             for (turn, disturbance) in DISTURBANCES.into_iter().enumerate() {
                 cases.push((setup(LOADS[(row + column + turn) % LOADS.len()]), disturbance));
+            }
+            if column == 1
+                && [("craft", 3), ("hybrid", 3), ("craft", 4)].contains(&(policy, code.0))
+            {
+                let reading = Setup { has_direct_reads: true, ..setup((20.0, 64 << 10, 100)) };
+                cases.extend(DISTURBANCES.map(|disturbance| (reading, disturbance)));
             }
             // RS-Paxos 3+2 takes no puts while two are away.
             if policy != "rs-paxos" {
@@ -123,6 +130,7 @@ fn shortfalls(name: &str, setup: Setup, disturbance: Disturbance) -> Vec<String>
     load.run(SPAN / 2);
     load.run(SPAN);
     let (healthy, was_level) = (load.rate_over(SPAN), load.is_level());
+    let healthy_reads = load.read_count(SPAN);
     disturb(&mut load, disturbance);
     let (returned, outage) = (load.cluster.now(), load.rate_over(SPAN));
     let level_after = load.run_while(RECOVERY_MAX, |load| !load.is_level());
@@ -147,7 +155,8 @@ fn shortfalls(name: &str, setup: Setup, disturbance: Disturbance) -> Vec<String>
         (level_after < RECOVERY_MAX && load.is_level(), "a member stays behind"),
         (after >= 0.9 * healthy, "the throughput stays low"),
         (!load.has_surplus(chosen), "surplus shards stay"),
-        (load.failed_count == 0, "puts fail"),
+        (10 * load.read_count(SPAN) >= 8 * healthy_reads, "the reads stay few"),
+        (load.failed_count == 0, "operations fail"),
     ];
     let missed = aims.into_iter().filter(|(is_met, _)| !is_met);
     missed.map(|(_, what)| format!("{name}: {what}")).collect()

@@ -195,6 +195,49 @@ fn linearizable_reads_at_any_node_come_near_eventual_ones() {
     }
 }
 
+/// The uncached reads a second of 48 clients on links of 50 Mbit/s, some time after `fault`.
+fn reads(policy: &str, backend: &str, from: ReadFrom, fault: fn(&mut TimedCluster)) -> f64 {
+    let mut loaded = Loaded::of(policy, (3, 5), 50.0, 48, |file| file.backend = backend.into());
+    loaded.cluster.set_read_from(from);
+    loaded.span *= 3;
+    loaded.run(Some(ReadMode::Linearizable), fault);
+    loaded.run(Some(ReadMode::Linearizable), |_| {}).0
+}
+
+#[test]
+fn direct_reads_are_as_many_as_those_of_copies() {
+    let copies = reads("replicate", "rusty-erasure", ReadFrom::Any, |_| {});
+    let direct = reads("craft", "rusty-erasure", ReadFrom::Shards, |_| {});
+    assert!(direct > 0.95 * copies && direct < 5.0 * LINK_VALUES / 4.0, "{direct} {copies}");
+}
+
+#[test]
+#[ignore = "long"]
+fn direct_reads_avoid_a_dead_slow_or_far_holder() {
+    fn data_holder(cluster: &TimedCluster) -> NodeId {
+        NodeId(u8::from(cluster.leader() == Some(NodeId(0))))
+    }
+    fn unequal(cluster: &mut TimedCluster, share: f64, delay_ms: f64) {
+        let (mut shares, mut delays) = (vec![1.0; 5], vec![0.0; 5]);
+        let node = usize::from(data_holder(cluster).0);
+        (shares[node], delays[node]) = (share, delay_ms);
+        cluster.set_unequal_nodes(shares, delays);
+    }
+    let faults: [fn(&mut TimedCluster); 3] = [
+        |cluster| cluster.kill(data_holder(cluster)),
+        |cluster| unequal(cluster, 0.05, 0.0),
+        |cluster| unequal(cluster, 1.0, 150.0),
+    ];
+    for (number, fault) in faults.into_iter().enumerate() {
+        for backend in ["rusty-erasure", "reed-solomon-simd"] {
+            let [gathered, direct] =
+                [ReadFrom::Any, ReadFrom::Shards].map(|from| reads("craft", backend, from, fault));
+            println!("fault {number}, {backend}: {gathered:.0} gathered, {direct:.0} direct");
+            assert!(direct > 1.2 * gathered, "fault {number}, {backend}: {direct} {gathered}");
+        }
+    }
+}
+
 #[test]
 fn reads_fetch_only_data_shards_whichever_node_leads() {
     for (backend, fetched_at_parity) in [("rusty-erasure", 2), ("reed-solomon-simd", 3)] {

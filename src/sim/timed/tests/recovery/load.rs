@@ -5,9 +5,10 @@ use crate::timed::TimedNode;
 use crate::timed::machine::Machine;
 use crate::world::node::{NodeConfig, SimNode};
 use distkv_core::config::NamedPolicy;
+use distkv_core::kv::Outcome;
 use distkv_core::netem::{LinkModel, Topology};
 use distkv_core::rng::Rng;
-use distkv_core::types::Slot;
+use distkv_core::types::{ReadFrom, Slot};
 use std::fmt;
 
 #[derive(Clone, Copy, Debug)]
@@ -15,6 +16,8 @@ pub(super) struct Setup {
     pub policy: &'static str,
     pub code: (u8, u8),
     pub write_to: WriteTo,
+    /// True if every second client reads, directly and without a cache.
+    pub has_direct_reads: bool,
     pub rate_mbit: f64,
     pub value_bytes: usize,
     pub key_count: u64,
@@ -27,6 +30,7 @@ impl Setup {
             policy,
             code: (3, 2),
             write_to,
+            has_direct_reads: false,
             rate_mbit: 20.0,
             value_bytes: 64 << 10,
             key_count: 300,
@@ -42,10 +46,11 @@ impl Setup {
 
 impl fmt::Display for Setup {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { policy, code: (k, m), write_to, rate_mbit, value_bytes, key_count } = self;
+        let Self { policy, code: (k, m), write_to, rate_mbit, value_bytes, key_count, .. } = self;
         let kib = value_bytes >> 10;
         let route = if *write_to == WriteTo::Any { "any" } else { "leader" };
-        write!(to, "{policy} {k}+{m} {route} {rate_mbit}Mbit/s {kib}KiB {key_count}keys")
+        let reads = if self.has_direct_reads { " direct" } else { "" };
+        write!(to, "{policy} {k}+{m} {route}{reads} {rate_mbit}Mbit/s {kib}KiB {key_count}keys")
     }
 }
 
@@ -57,6 +62,7 @@ pub(super) struct Load {
     /// Whether each session has an operation open. The last one is the operator's.
     is_busy: Vec<bool>,
     ended_at: Vec<Instant>,
+    read_at: Vec<Instant>,
     value: Bytes,
     rng: Rng,
 }
@@ -69,6 +75,9 @@ impl Load {
         let file = Arc::make_mut(&mut config.cluster);
         file.tables.insert("policy".to_owned(), policy.name().into());
         Topology { model: LinkModel::Duplex, ..Topology::default() }.write_to(file);
+        if setup.has_direct_reads {
+            file.limits.cache_bytes = 0;
+        }
         let mut load = Self {
             cluster: TimedCluster::start(config).unwrap(),
             setup,
@@ -76,10 +85,12 @@ impl Load {
             client_count: 0,
             is_busy: vec![false; sessions],
             ended_at: Vec::new(),
+            read_at: Vec::new(),
             value: Bytes::from(vec![7; setup.value_bytes]),
             rng: Rng::new(1),
         };
         load.cluster.set_write_to(setup.write_to);
+        load.cluster.set_read_from(ReadFrom::Shards);
         load.run(Duration::from_secs(2));
         load.set_clients(setup.client_count());
         load
@@ -87,14 +98,16 @@ impl Load {
 
     pub fn set_clients(&mut self, count: usize) {
         self.client_count = count;
-        (0..count).for_each(|session| self.put(session));
+        (0..count).for_each(|session| self.submit(session));
     }
 
-    fn put(&mut self, session: usize) {
+    fn submit(&mut self, session: usize) {
         if session < self.client_count && !std::mem::replace(&mut self.is_busy[session], true) {
             let key = Bytes::from(format!("key-{}", self.rng.below(self.setup.key_count)));
-            let put = Op::Put { key, value: self.value.clone() };
-            self.cluster.submit(session, put, ReadMode::default()).unwrap();
+            let is_read = self.setup.has_direct_reads && session % 2 == 1;
+            let op =
+                if is_read { Op::Get { key } } else { Op::Put { key, value: self.value.clone() } };
+            self.cluster.submit(session, op, ReadMode::default()).unwrap();
         }
     }
 
@@ -107,11 +120,16 @@ impl Load {
         let end = self.cluster.now() + span;
         while let Some(ended) = self.cluster.run_until(end).unwrap() {
             match ended.outcome {
+                ClientOutcome::Done(Outcome::Value { value, .. }) => {
+                    assert!(value == self.value, "a read has returned other bytes");
+                    self.read_at.push(self.cluster.now());
+                }
+                ClientOutcome::Done(Outcome::NotFound) => {}
                 ClientOutcome::Done(_) => self.ended_at.push(self.cluster.now()),
                 ClientOutcome::Failed(_) | ClientOutcome::Unknown => self.failed_count += 1,
             }
             self.is_busy[ended.session_index] = false;
-            self.put(ended.session_index);
+            self.submit(ended.session_index);
         }
     }
 
@@ -132,6 +150,11 @@ impl Load {
         let now = self.cluster.now();
         let within = self.ended_at.iter().rev().take_while(|at| now.since(**at) < span);
         within.count() as f64 / span.as_secs_f64()
+    }
+
+    /// The number of values read in the last `span`.
+    pub fn read_count(&self, span: Duration) -> usize {
+        self.read_at.iter().rev().take_while(|at| self.cluster.now().since(**at) < span).count()
     }
 
     /// The longest time without a put since `began`.
