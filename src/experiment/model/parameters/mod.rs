@@ -88,6 +88,8 @@ pub struct Parameter<'a> {
     text: Text,
     caption: Option<&'static str>,
     pub(crate) zero: Option<[&'static str; 2]>,
+    /// A value that fits neither pattern, and its words.
+    exception: Option<[&'static str; 2]>,
 }
 
 /// How a value is written for readers.
@@ -125,6 +127,9 @@ impl<'a> Parameter<'a> {
         if let Some([text, _]) = self.zero.filter(|_| *value == 0.0) {
             return text.to_owned();
         }
+        if let Some([_, words]) = self.exception.filter(|[name, _]| value == name) {
+            return words.to_owned();
+        }
         let number = value.as_f64().map(|number| number.to_string());
         let plain = value.as_str().map(one_line).or(number).unwrap_or_else(|| value.to_string());
         let is_whole = |number: u64, unit: u64| number > 0 && number.is_multiple_of(unit);
@@ -157,6 +162,9 @@ impl<'a> Parameter<'a> {
 
     /// The phrase for a value in a caption; None if captions leave the parameter out.
     pub fn caption_text(&self, value: &Value) -> Option<String> {
+        if self.exception.is_some_and(|[name, _]| value == name) {
+            return Some(self.value_text(value));
+        }
         let pattern = self.zero.filter(|_| *value == 0.0).map_or(self.caption?, |zero| zero[1]);
         let pattern = pattern.replace("{name}", self.name).replace("{value}", &value.to_string());
         Some(singular(pattern.replace("{}", &self.value_text(value))))
@@ -188,6 +196,7 @@ const fn of(scope: Scope) -> Parameter<'static> {
         text: Text::Pattern("{}"),
         caption: Some("{name} = {}"),
         zero: None,
+        exception: None,
     }
 }
 
@@ -260,6 +269,10 @@ impl Parameter<'_> {
     /// Leaves it out of captions.
     const fn unsaid(self) -> Self {
         Self { caption: None, ..self }
+    }
+
+    const fn except(self, value: &'static str, words: &'static str) -> Self {
+        Self { exception: Some([value, words]), ..self }
     }
 
     /// Sets the words for 0, if that value has no place among the other numbers.

@@ -84,9 +84,11 @@ parameters! {
     read_share: f64 = 0.0, of(scope::MIXED).least(0).most(1).axis("share of reads (0 to 1)");
     /// Consistency of reads: `linearizable`, `lease` or `eventual`.
     read_mode: ReadMode = ReadMode::Linearizable, of(scope::READ_MODES).compared();
-    /// The nodes that answer linearizable reads: the `leader`, or `any`.
+    /// The nodes that answer linearizable reads: the `leader`, or `any`. With `shards`, any node does,
+    /// and the client fetches the shards of coded values of 4 KiB and more itself.
     read_from: ReadFrom = ReadFrom::Leader,
-        of(scope::READ_MODES).compared().text("reads at {}").caption("{} node").column_group(13);
+        of(scope::READ_MODES).compared().text("reads at {}").caption("{} node")
+            .except("shards", "direct reads").column_group(13);
     /// The nodes that take puts of 4 KiB and more: the `leader`, or `any`.
     write_to: WriteTo = WriteTo::Leader,
         of(scope::LOADED_NODES).compared().text("writes at {}").caption("{} node").column_group(24);

@@ -48,6 +48,14 @@ impl Parameters {
         self.write_to == WriteTo::Any && is_long && !self.leader_copy
     }
 
+    /// True if clients fetch the shards of the values themselves.
+    fn has_direct_reads(&self) -> bool {
+        let is_long = self.value_bytes >= ReadFrom::LEAST_BYTES.into() || !self.has_one_length();
+        let is_coded = self.parsed_code().is_ok_and(|code| code.k() > 1);
+        let is_cut = is_coded && self.spread().is_some_and(|spread| spread.share < 1.0);
+        self.read_from == ReadFrom::Shards && is_long && is_cut
+    }
+
     /// The number of nodes that take puts.
     fn entry_nodes(&self) -> f64 {
         self.spread()
@@ -77,8 +85,15 @@ impl Parameters {
     pub fn least_latency_ms(&self, is_put: bool) -> Option<f64> {
         let (Spread { share, awaited, .. }, puts) = (self.spread()?, f64::from(u8::from(is_put)));
         let incoming = f64::from(u8::from(self.links != LinkModel::Egress));
-        let values =
-            if is_put { incoming + awaited * share } else { 1.0 + incoming * self.fetched_share() };
+        let values = if is_put {
+            incoming + awaited * share
+        } else if self.has_direct_reads() && self.links != LinkModel::Shared {
+            // The shards of the second step travel side by side, and the first may bring none if
+            // the decoder is slow.
+            share * if self.backend == "reed-solomon-simd" { 1.0 } else { 2.0 }
+        } else {
+            1.0 + incoming * self.fetched_share()
+        };
         let alone = values * self.value_seconds() + self.round_trip_seconds(puts);
         // By Little's law, the clients of a closed loop wait for each other's bytes.
         let is_queue = self.offered_ops_per_s <= 0.0 && (self.put_share() - puts).abs() < 1e-9;
@@ -140,7 +155,7 @@ impl Parameters {
     pub(crate) fn usual_round_trip_seconds(&self, puts: f64) -> f64 {
         let [put, get] = [1.0, 0.0].map(|puts| self.round_trip_seconds(puts));
         puts * put.max(self.entered_put_seconds())
-            + (1.0 - puts) * (get + self.further_get_seconds())
+            + (1.0 - puts) * (get + self.further_get_seconds() + self.second_step_seconds())
     }
 
     /// The mean time of a put at any node; 0 without these. Its shards travel from its entry node to
@@ -161,6 +176,19 @@ impl Parameters {
             of_client + reported + all.to_nearest(leader, awaited)
         };
         1e-3 * (0..self.nodes).map(through).sum::<f64>() / f64::from(self.nodes)
+    }
+
+    /// The mean time in which the client of a direct read reaches the nearest further holders. Such
+    /// reads fill no cache, so nearly all take this step.
+    fn second_step_seconds(&self) -> f64 {
+        let Some(code) = self.parsed_code().ok().filter(|_| self.has_direct_reads()) else {
+            return 0.0;
+        };
+        let site_ms = |node| self.distances().map_or(0.0, |all| all.to_clients(node));
+        let mut holders_ms = Vec::from_iter((0..self.nodes).map(site_ms));
+        holders_ms.sort_by(f64::total_cmp);
+        let far_ms = holders_ms.get(usize::from(code.k()) - 1).unwrap_or(&0.0);
+        1e-3 * (2.0 * self.client_delay_ms + far_ms)
     }
 
     /// What a get usually waits for beyond the least. A follower must ask the leader before it answers
@@ -265,6 +293,9 @@ impl Parameters {
     /// The part of a value that a read fetches from other nodes, on average and at least. Adaptive
     /// policies and failures may leave a node with more than one shard.
     fn fetched_share(&self) -> f64 {
+        if self.has_direct_reads() {
+            return 0.0;
+        }
         let may_hold = self.leader_copy || self.failed_nodes > 0 || self.adapts_shards();
         let missing = self.spread().filter(|_| !may_hold).map_or(0.0, |spread| 1.0 - spread.share);
         missing * self.gathered_share()
@@ -364,6 +395,8 @@ mod tests {
             ("write_to = 'any', links = 'duplex', leader_copy = true", 4.0 / 3.0),
             ("write_to = 'any', links = 'shared'", 7.0 / 3.0),
             ("read_mode = 'eventual', read_share = 1", 0.2),
+            ("read_from = 'any', read_share = 1, cache_bytes = 0", 1.0 / 3.0),
+            ("read_from = 'shards', read_share = 1, cache_bytes = 0", 0.2),
         ] {
             assert!(
                 (trial(lines).link_ops_per_s().unwrap() * seconds - 1.0).abs() < 1e-9,
