@@ -1,4 +1,4 @@
-//! Collects the shards of one value, and rebuilds it. This file alone decides what a direct read returns.
+//! Collects a value's shards and rebuilds it. This file alone decides what a direct read returns.
 //!
 //! Invariant (rule 30): every shard kept is an intact one of the value that the first node has
 //! described, and a payload is returned only if it has that value's digest.

@@ -1,11 +1,11 @@
-//! Direct reads: the client fetches the shards of a value from their holders, and rebuilds it (rule 30).
+//! Direct reads: the client fetches a value's shards from their holders, and rebuilds it (rule 30).
 //!
-//! The first step is an ordinary get, which fixes the version and brings that node's own shards. The
-//! second step asks further holders for one shard each. If it fails, the get begins anew on the route
-//! on which a node gathers.
+//! The first step is an ordinary get, which fixes the version and brings that node's own shards.
+//! The second step asks further holders for one shard each. If it fails, the get begins anew on the
+//! route on which a node gathers.
 //!
-//! Invariants: an operation has a fetch exactly while its state is `Fetching`. The values of all fetches
-//! are within `limits.reading_bytes`, or there is only one.
+//! Invariants: an operation has a fetch exactly while its state is `Fetching`. The values of all
+//! fetches are within `limits.reading_bytes`, or there is only one.
 
 mod assembly;
 mod holders;
