@@ -535,6 +535,7 @@ fn failover_times_the_next_leaders_and_their_first_commits() {
     let json = dir.path().join("failover.json");
     let data = dir.path().join("cluster");
     let output = Command::new(PROGRAM)
+        .env("TMPDIR", dir.path())
         .args(["failover", "--kills", "3", "--nodes", "3", "--data"])
         .args([data.as_os_str(), "--json".as_ref(), json.as_os_str()])
         .output()
@@ -552,7 +553,9 @@ fn failover_times_the_next_leaders_and_their_first_commits() {
         assert!(of("leader_ms") < 60_000.0 && of("commit_ms") < 60_000.0, "{kill}");
     }
     // The folder cannot be used a second time.
-    let again = Command::new(PROGRAM).args(["failover", "--data"]).arg(&data).output().unwrap();
+    let mut again = Command::new(PROGRAM);
+    let again = again.env("TMPDIR", dir.path()).args(["failover", "--data"]).arg(&data);
+    let again = again.output().unwrap();
     let text = String::from_utf8_lossy(&again.stderr).into_owned();
     assert!(!again.status.success() && text.contains("exists: give another --data"), "{text}");
 }
