@@ -8,6 +8,10 @@ use std::path::Path;
 fn main() -> io::Result<()> {
     println!("cargo:rerun-if-changed=experiments");
     let folder = std::fs::canonicalize("experiments")?;
+    if folder.is_file() {
+        // The checkout has no symbolic links. The build of the store stops, and names the remedy.
+        return Ok(());
+    }
     let mut names = Vec::new();
     for part in ["", "engineering/"] {
         for entry in std::fs::read_dir(folder.join(part))? {
