@@ -35,6 +35,8 @@ const TWITTER: Columns = Columns {
     unit: None,
 };
 const TWITTER_COLUMNS: usize = 7;
+/// The lines whose times tell the dates of a spreadsheet from seconds.
+const LOOKED_AT: usize = 200;
 
 impl Columns {
     /// The columns, if `line` is a header or a row of Twitter's.
@@ -86,6 +88,17 @@ impl Columns {
             return Err("it has no column 'time'; replay it without a speed".to_owned());
         }
         let (mut cells, mut name) = (Cells::default(), Vec::new());
+        if let (Some(time), None) = (self.time, self.unit) {
+            let mut first = Vec::new();
+            for line in lines.first().take(LOOKED_AT) {
+                if cells.split(line, self.delimiter).is_ok() {
+                    first.push(String::from_utf8_lossy(cells.text(line, time, time)).into_owned());
+                }
+            }
+            // The last line may be cut off.
+            first.pop();
+            self.unit = times::serial_dates(&first);
+        }
         // Some programs end every row with a delimiter, but not the header.
         let mut first_row = None;
         while !builder.is_full() && lines.advance()? {

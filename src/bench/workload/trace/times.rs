@@ -13,15 +13,17 @@ const MICROS: Unit = Unit(1e-6, "microseconds");
 const NANOS: Unit = Unit(1e-9, "nanoseconds");
 const TICKS: Unit = Unit(1e-7, "Windows' ticks of 100 ns");
 const DATES: Unit = Unit(1.0, "dates");
+const DAYS: Unit = Unit(86_400.0, "a spreadsheet's dates, in days");
 
 /// The ends of a column's name, and the units that they stand for.
-pub(super) const ENDINGS: [(&str, Option<Unit>); 6] = [
+pub(super) const ENDINGS: [(&str, Option<Unit>); 7] = [
     ("", None),
     ("s", Some(SECONDS)),
     ("ms", Some(MILLIS)),
     ("us", Some(MICROS)),
     ("ns", Some(NANOS)),
     ("ticks", Some(TICKS)),
+    ("days", Some(DAYS)),
 ];
 
 /// A time in seconds. If the `unit` is unknown, the first time shows it by its magnitude.
@@ -34,7 +36,37 @@ pub(super) fn seconds(cell: &[u8], unit: &mut Option<Unit>) -> Option<f64> {
     };
     let bounds = [(1e11, SECONDS), (1e14, MILLIS), (1e17, MICROS), (1e18, TICKS), (1e20, NANOS)];
     let (_, likely) = bounds.into_iter().find(|(bound, _)| number.abs() < *bound)?;
-    Some(number * unit.get_or_insert(likely).0)
+    let Unit(seconds, name) = *unit.get_or_insert(likely);
+    if name != DAYS.1 {
+        return Some(number * seconds);
+    }
+    // A spreadsheet keeps milliseconds at most.
+    Some(whole_second(text, number).unwrap_or((number * seconds * 1e3).round() / 1e3))
+}
+
+/// The unit of days, if the first `cells` of a column are the serial dates of a spreadsheet. They lie
+/// in this century, and have more decimals than a clock of seconds, or are all whole seconds of their
+/// day.
+pub(super) fn serial_dates(cells: &[String]) -> Option<Unit> {
+    let numbers =
+        cells.iter().filter_map(|cell| Some((cell, cell.replace(',', ".").parse().ok()?)));
+    let numbers: Vec<(&String, f64)> = numbers.collect();
+    let with = |least: usize| numbers.iter().filter(|(cell, _)| decimals(cell) >= least).count();
+    let are_seconds =
+        with(5) > 0 && numbers.iter().all(|(cell, days)| whole_second(cell, *days).is_some());
+    let is_in_century = numbers.iter().all(|(_, days)| (36_526.0..73_051.0).contains(days));
+    (is_in_century && (are_seconds || 2 * with(10) > numbers.len())).then_some(DAYS)
+}
+
+/// The whole second that so many `days` stand for, as far as the decimals of their `text` can tell.
+fn whole_second(text: &str, days: f64) -> Option<f64> {
+    let seconds = days * DAYS.0;
+    let step = DAYS.0 / 10_f64.powf(decimals(text).min(9) as f64);
+    Some(seconds.round()).filter(|whole| (whole - seconds).abs() <= 0.51 * step)
+}
+
+fn decimals(number: &str) -> usize {
+    number.split_once(['.', ',']).map_or(0, |(_, decimals)| decimals.len())
 }
 
 /// Sorts `operations` by their times, and says so unless they were in order.
@@ -76,5 +108,25 @@ pub(super) fn from_zero(times: &mut [f64]) {
         for (index, at) in equal.iter_mut().enumerate() {
             *at = ((*at - first + step * index as f64).min(1e9) * 1e6).round() / 1e6;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_serial_dates_of_a_spreadsheet_are_not_seconds() {
+        let span = |cells: &[&str]| {
+            let mut unit = serial_dates(&Vec::from_iter(cells.iter().map(ToString::to_string)));
+            let mut at = |cell: &str| seconds(cell.as_bytes(), &mut unit).unwrap();
+            ((at(cells[3]) - at(cells[1])) * 1e6).round() / 1e6
+        };
+        assert_eq!(span(&["time", "46143.5", "46143.5000115741", "46143.5006944444"]), 60.0);
+        assert_eq!(span(&["time", "46143,500000", "46143,500012", "46143,500694"]), 60.0);
+        assert_eq!(span(&["time", "46143.5", "46143.5000028935", "46143.5000057870"]), 0.5);
+        // Seconds since midnight, or since the start of a machine.
+        assert_eq!(span(&["time", "46143.250000", "46143.251337", "46143.750000"]), 0.5);
+        assert_eq!(span(&["time", "46143", "46144", "46145"]), 2.0);
     }
 }
