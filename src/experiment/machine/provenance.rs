@@ -35,11 +35,37 @@ pub fn set_build(describe: fn() -> Build) {
     BUILD.get_or_init(|| describe);
 }
 
+/// The name of the processor. On ARM the kernel has only numbers, whose names `lscpu` knows.
+fn processor(cpuinfo: &str, lscpu: impl FnOnce() -> String) -> Option<String> {
+    let values = |text: &str, key: &str| {
+        let pairs = text.lines().filter_map(|line| line.split_once(':'));
+        let own = pairs.filter(|(name, _)| name.trim() == key).map(|(_, value)| value.trim());
+        let mut all = Vec::from_iter(own.filter(|value| !["", "-"].contains(value)));
+        all.dedup();
+        (!all.is_empty()).then(|| all.join(" and "))
+    };
+    if let Some(name) = values(cpuinfo, "model name") {
+        return Some(name);
+    }
+    let listed = lscpu();
+    if let Some(name) = values(&listed, "Model name") {
+        return Some(
+            format!("{} {name}", values(&listed, "Vendor ID").unwrap_or_default()).trim().into(),
+        );
+    }
+    let (maker, part) = (values(cpuinfo, "CPU implementer")?, values(cpuinfo, "CPU part")?);
+    Some(format!("ARM, implementer {maker}, part {part}"))
+}
+
+fn lscpu() -> String {
+    let output = std::process::Command::new("lscpu").env("LC_ALL", "C").output();
+    output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
+}
+
 /// Describes the program and the machine, with the disk of `data_dir`, which must exist. Start time
 /// and durability belong to the trial: see [`now_rfc3339`].
 pub fn collect(data_dir: &Path) -> Provenance {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
     let (disk, file_system) = mount_of(data_dir).unwrap_or((UNKNOWN.into(), UNKNOWN.into()));
     let build = BUILD.get().map(|describe| describe());
     Provenance {
@@ -49,7 +75,7 @@ pub fn collect(data_dir: &Path) -> Provenance {
         crate_versions: build.as_ref().map_or_else(BTreeMap::new, |b| b.crate_versions.clone()),
         commit: build.and_then(|build| build.commit).unwrap_or_else(|| UNKNOWN.to_owned()),
         store_version: None,
-        cpu_model: model.map_or_else(|| UNKNOWN.to_owned(), |(_, name)| name.trim().to_owned()),
+        cpu_model: processor(&cpuinfo, lscpu).unwrap_or_else(|| UNKNOWN.to_owned()),
         cores: std::thread::available_parallelism()
             .map_or(0, |count| u32::try_from(count.get()).unwrap_or(u32::MAX)),
         memory_bytes: usable_bytes(),
@@ -91,6 +117,16 @@ fn mount_of(dir: &Path) -> Option<(String, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_arm_processor_has_a_name() {
+        let cpuinfo = "processor\t: 0\nCPU implementer\t: 0x41\nCPU part\t: 0xd0c\n".repeat(2);
+        let listed =
+            || "Vendor ID:   ARM\n  Model name:  Neoverse-N1\n  BIOS Model name: x\n".to_owned();
+        assert_eq!(processor(&cpuinfo, listed).unwrap(), "ARM Neoverse-N1");
+        assert_eq!(processor(&cpuinfo, String::new).unwrap(), "ARM, implementer 0x41, part 0xd0c");
+        assert_eq!(processor(&"model name\t: Xeon\n".repeat(2), listed).unwrap(), "Xeon");
+    }
 
     #[test]
     fn the_file_system_is_that_of_the_folder_behind_a_link() {

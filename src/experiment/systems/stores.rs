@@ -264,9 +264,8 @@ impl Process {
             .stdin(Stdio::null())
             .stdout(out)
             .stderr(errors)
-            // Debian's unit files set this for architectures that etcd does not know. It is
-            // harmless elsewhere.
-            .env("ETCD_UNSUPPORTED_ARCH", std::env::consts::ARCH)
+            // Versions of etcd that do not support this architecture start only if it is named here.
+            .env("ETCD_UNSUPPORTED_ARCH", go_architecture(std::env::consts::ARCH))
             // etcd would reach its peers through the user's proxy.
             .envs([("NO_PROXY", "*"), ("no_proxy", "*")])
             // In a group of its own, the process gets no Ctrl-C: this program handles it.
@@ -437,6 +436,18 @@ fn allocated_bytes(folder: &Path) -> u64 {
 
 fn io_error(path: &Path, source: io::Error) -> StoreError {
     StoreError::Io { what: path.display().to_string(), source }
+}
+
+/// The name that Go has for an architecture of Rust's.
+fn go_architecture(name: &str) -> &str {
+    match name {
+        "aarch64" => "arm64",
+        "x86_64" => "amd64",
+        "x86" => "386",
+        "powerpc64" => "ppc64le",
+        "loongarch64" => "loong64",
+        same => same,
+    }
 }
 
 pub(super) const START_TIMEOUT: Duration = Duration::from_secs(30);
