@@ -5,10 +5,13 @@ set -euo pipefail
 : "${DISTKV_NAMESPACES:?Ceph runs without authentication here, so it needs shaper = kernel and a rate}"
 read -ra namespaces <<<"$DISTKV_NAMESPACES"
 read -ra addresses <<<"$DISTKV_ADDRESSES"
-if [[ $DISTKV_READ_SHARE != 0.0 || -n $DISTKV_WORKLOAD || $DISTKV_OFFERED_OPS_PER_S != 0.0 ]]; then
-    echo "this script measures only a closed loop of puts" >&2
-    exit 1
-fi
+for name in $DISTKV_CHANGED; do
+    case $name in
+        nodes | code | value_bytes | clients | write_to | warmup_ms | duration_ms) ;;
+        records | cache_bytes) ;; # Every put is of a new object, and nothing is read.
+        *) echo "this script measures only a closed loop of puts, and would ignore $name" >&2 && exit 1 ;;
+    esac
+done
 exec 3>&1 >&2 # Only lines for distkv go to standard output.
 cd "$DISTKV_DIR"
 trap '(($? == 0)) || rm -rf mon osd-*/' EXIT

@@ -6,9 +6,15 @@ set -euo pipefail
 read -ra namespaces <<<"$DISTKV_NAMESPACES"
 read -ra addresses <<<"$DISTKV_ADDRESSES"
 nodes=$DISTKV_NODES copies=$((1 + ${DISTKV_CODE#*+}))
-if [[ $DISTKV_CODE != 1+* || $DISTKV_READ_SHARE != 0.0 || -n $DISTKV_WORKLOAD || $DISTKV_OFFERED_OPS_PER_S != 0.0 ]] ||
-    ((DISTKV_CLIENTS < nodes || DISTKV_RECORDS < nodes)); then
-    echo "this script measures only a closed loop of puts on copies, with a client and a record for each node" >&2
+for name in $DISTKV_CHANGED; do
+    case $name in
+        nodes | code | value_bytes | clients | records | write_to | warmup_ms | duration_ms | durability) ;;
+        cache_bytes) ;; # Nothing is read.
+        *) echo "this script measures only a closed loop of puts, and would ignore $name" >&2 && exit 1 ;;
+    esac
+done
+if [[ $DISTKV_CODE != 1+* ]] || ((DISTKV_CLIENTS < nodes || DISTKV_RECORDS < nodes)); then
+    echo "this script measures only copies, with a client and a record for each node" >&2
     exit 1
 fi
 cd "$DISTKV_DIR"

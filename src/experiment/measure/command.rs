@@ -134,6 +134,23 @@ enum CommandLatencies {
 }
 
 impl CommandReport {
+    /// Names a number that no measurement can have given.
+    fn absurdity(&self, trial: &Parameters) -> Option<String> {
+        let bytes = |count: Option<u64>| count.unwrap_or(0) as f64;
+        let all = self.operations as f64 + self.errors as f64;
+        let bounds = [
+            ("seconds", self.seconds, 1e7),
+            ("operations and errors a second", all / self.seconds, 1e9),
+            ("the bytes of all operations", all * trial.value_bytes as f64, BYTES_MAX),
+            ("cpu_seconds", self.cpu_seconds.unwrap_or(0.0), 1e10),
+            ("bytes_written", bytes(self.bytes_written), BYTES_MAX),
+            ("bytes_sent", bytes(self.bytes_sent), BYTES_MAX),
+            ("bytes_on_disk", bytes(self.bytes_on_disk), BYTES_MAX),
+        ];
+        let (name, number, most) = bounds.into_iter().find(|(_, number, most)| number > most)?;
+        Some(format!("{name}: {number:.1e} cannot be true, and at most {most:e} is taken"))
+    }
+
     /// `nodes` have the bytes that crossed the kernel's links; there are none without these.
     fn into_phase(
         self,
@@ -142,6 +159,9 @@ impl CommandReport {
     ) -> Result<PhaseResult, String> {
         if !(self.seconds.is_finite() && self.seconds > 0.0) {
             return Err(format!("seconds is {}, not above 0", self.seconds));
+        }
+        if let Some(absurdity) = self.absurdity(trial) {
+            return Err(absurdity);
         }
         let cpu_seconds = self.cpu_seconds.unwrap_or(0.0);
         if cpu_seconds < 0.0 {
@@ -201,6 +221,9 @@ impl CommandLatencies {
             }
             Self::Histogram(text) => decode_histogram(text).map_err(|error| error.to_string())?,
         };
+        if histogram.max() > LATENCY_US_MAX {
+            return Err(format!("{} is no latency", histogram.max()));
+        }
         StoredLatency::of(&histogram)
     }
 }
@@ -210,6 +233,9 @@ const EXAMPLE: &str =
 /// The time limit is ten times the expected time of the trial, plus this time.
 const LEAST_LIMIT: Duration = Duration::from_secs(60);
 const SHOWN_CHARS: usize = 200;
+const BYTES_MAX: f64 = 1e16;
+/// A day.
+const LATENCY_US_MAX: u64 = 86_400_000_000;
 
 #[cfg(test)]
 mod tests {
@@ -253,6 +279,30 @@ END
             put.histogram_v2_base64
         );
         assert_eq!(measured(&whole).unwrap().latency["get"], *put);
+    }
+
+    #[test]
+    fn an_absurd_report_is_refused() {
+        for numbers in [
+            r#""seconds": 1, "operations": 18446744073709551615"#,
+            r#""seconds": 1, "operations": 1, "errors": 18446744073709551615"#,
+            r#""seconds": 1e-300, "operations": 5"#,
+            r#""seconds": 1e300, "operations": 5"#,
+            r#""seconds": 1, "operations": 5, "bytes_sent": 18446744073709551615"#,
+        ] {
+            let error = measured(&format!("echo '{{{numbers}}}'")).unwrap_err();
+            assert!(error.contains("cannot be true"), "{error}");
+        }
+    }
+
+    #[test]
+    fn the_script_for_ceph_refuses_a_parameter_that_it_would_ignore() {
+        let dir = tempfile::tempdir().unwrap();
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/ceph.sh");
+        let line = format!("DISTKV_NAMESPACES=none DISTKV_ADDRESSES=none bash '{script}'");
+        let trial = Parameters { durability: "os".into(), ..trial(&line) };
+        let error = measure(&trial, None, None, dir.path(), &CancelFlag::default()).unwrap_err();
+        assert!(error.to_string().contains("would ignore durability"), "{error}");
     }
 
     #[test]

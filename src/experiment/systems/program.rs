@@ -61,6 +61,7 @@ impl Program {
             .args(&words[1..])
             .envs(environment(trial))
             .envs(links.into_iter().flat_map(|links| links.environment(trial.nodes)))
+            .env("DISTKV_CHANGED", changed(trial).join(" "))
             .env("DISTKV_DIR", data)
             .env("DISTKV_PROGRAM", program.as_deref().unwrap_or(Path::new("distkv")))
             .stdin(Stdio::null())
@@ -155,6 +156,32 @@ pub(crate) fn environment(trial: &Parameters) -> impl Iterator<Item = (String, S
         let text = if let Value::String(text) = value { text } else { value.to_string() };
         (format!("DISTKV_{}", key.to_uppercase()), text)
     })
+}
+
+/// The names of the parameters that differ from their defaults, so that a program can refuse those
+/// that it would ignore. Those that name the store and its links are the harness's own business.
+fn changed(trial: &Parameters) -> Vec<String> {
+    const OURS: [&str; 16] = [
+        "store",
+        "command",
+        "needs",
+        "policy",
+        "label",
+        "baseline_by",
+        "seed",
+        "nice",
+        "interval_ms",
+        "shaper",
+        "links",
+        "rate_mbit",
+        "queue_bytes",
+        "datagram_bytes",
+        "node_rate_shares",
+        "peak",
+    ];
+    let (usual, mut all) = (Parameters::default().by_name(), trial.by_name());
+    all.retain(|key, value| usual.get(key) != Some(value) && !OURS.contains(&key.as_str()));
+    all.into_iter().map(|(key, _)| key).collect()
 }
 
 /// The version that the program of the trial in `dir` has printed, if any.
