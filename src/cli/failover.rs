@@ -13,7 +13,7 @@ use crate::report::result::{check_writable, write_atomically};
 use crate::types::NODES_MAX;
 use std::path::PathBuf;
 
-/// Start a new cluster, kill its leader again and again, and measure the time without a leader.
+/// Kill leaders again and again, and measure the time without one.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct FailoverArgs {
@@ -33,7 +33,7 @@ pub struct FailoverArgs {
     /// Length of the values that are written meanwhile, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 1024)]
     pub value_bytes: usize,
-    /// Shortest election timeout, in milliseconds [default: 400]
+    /// Shortest election timeout, in milliseconds [default: 400, or more for far hosts]
     #[arg(long, value_name = "MS")]
     pub election_ms: Option<u64>,
     /// Seed of the random pauses between kills
@@ -63,6 +63,7 @@ pub fn run(args: &FailoverArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let id = crate::node::process::random_u64() >> 16;
     let mut config = ClusterConfig::new(id, args.policy.family(), code, members)?;
     config.set_policy(args.policy);
+    site.fit_timeouts(&mut config).map_err(CliError::new)?;
     if let Some(election_ms) = args.election_ms {
         config.timing.election_ms = election_ms;
         config.timing.lease_ms = config.timing.lease_ms.min(election_ms);

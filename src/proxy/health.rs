@@ -4,6 +4,7 @@ use crate::proxy::{Proxy, Store};
 use distkv_core::kv::{NodeStatus, Op, Outcome};
 use distkv_core::types::Bytes;
 use distkv_store::http::Response;
+use distkv_store::system::distance::patience;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -21,7 +22,7 @@ pub async fn answer<S: Store>(proxy: &Proxy<S>, path: &str) -> Option<Response> 
         // no row, because a value may be long, and may have to be collected from other nodes.
         "/ready" => {
             let read = proxy.store.probe(Op::Scan { start: Bytes::new(), limit: 0 });
-            match timeout(CHECK_TIMEOUT, read).await {
+            match timeout(patience(proxy.store.election_timeout(), CHECK_TIMEOUT), read).await {
                 Ok(Ok(_)) => Response::text(200, "ready\n"),
                 Ok(Err(_)) | Err(_) => Response::text(503, "the cluster does not answer\n"),
             }
@@ -35,7 +36,8 @@ pub async fn answer<S: Store>(proxy: &Proxy<S>, path: &str) -> Option<Response> 
 }
 
 async fn leader<S: Store>(proxy: &Proxy<S>) -> Option<String> {
-    let answer = timeout(CHECK_TIMEOUT, proxy.store.run(Op::Status)).await.ok()?.ok()?;
+    let wait = patience(proxy.store.election_timeout(), CHECK_TIMEOUT);
+    let answer = timeout(wait, proxy.store.run(Op::Status)).await.ok()?.ok()?;
     let Outcome::Status(status) = answer.outcome else { return None };
     let NodeStatus { leader, members, .. } = *status;
     let leader = leader?;

@@ -17,13 +17,14 @@ use crate::bench::{
 use crate::client::{Client, ClusterTarget, StoreAddress, StoreAddressError, StoreOptions};
 use crate::node::tables::read_cluster_file;
 use crate::types::{ReadFrom, ReadMode, WriteTo};
+use distkv_store::system::distance::patience;
 use files::ResultFiles;
 use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-/// Run a YCSB workload against a cluster or another store, and measure throughput and latency.
+/// Run one YCSB workload or trace against a cluster or another store.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct BenchArgs {
@@ -91,8 +92,8 @@ pub struct BenchArgs {
     /// Consistency of reads: linearizable, lease or eventual
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable)]
     pub read_mode: ReadMode,
-    /// Route of reads, with equal guarantees: the leader, any node, or shards, with which the client
-    /// fetches the shards of large coded values itself
+    /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
+    /// values of 4 KiB and more itself
     #[arg(long, value_name = "leader|any|shards", default_value = "leader")]
     pub read_from: ReadFrom,
     /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
@@ -347,8 +348,8 @@ fn open_target(
     let cluster = Arc::new(read_cluster_file(&file)?);
     let name = format!("cluster {}", file.display());
     // Reports an unreachable cluster now, and not by the timeout of every operation.
-    let mut probe =
-        Client::new(&cluster, PROBE_TIMEOUT).map_err(CliError::in_file(name.as_ref()))?;
+    let wait = patience(cluster.timing.election(), PROBE_TIMEOUT);
+    let mut probe = Client::new(&cluster, wait).map_err(CliError::in_file(name.as_ref()))?;
     let statuses = probe.statuses().map_err(CliError::in_file(name.as_ref()))?;
     if statuses.iter().all(|(_, status)| status.is_none()) {
         bail!("{name}: no node answers; start them with 'distkv cluster'");

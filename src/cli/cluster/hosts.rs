@@ -23,7 +23,8 @@ pub(super) fn run(args: &ClusterArgs, hosts: &Path, cancel: &CancelFlag) -> Resu
         let _ = writeln!(out, "{line}");
     }
     let site = fleet.site();
-    let config = configuration(args, |nodes| site.members(nodes))?;
+    let mut config = configuration(args, |nodes| site.members(nodes))?;
+    site.fit_timeouts(&mut config).map_err(CliError::new)?;
     let mut cluster = site.start(config.clone(), 0, &args.data)?;
     let leader = cluster.wait_for_leader(START_TIMEOUT)?;
     let leader = args.sites.place_leader(cluster.cluster(), leader)?;

@@ -15,6 +15,7 @@ use crate::node::launcher::{CLUSTER_FILE, LaunchError, LocalCluster, bind, loopb
 use crate::node::tables::{self, EmulatedNetwork, read_cluster_file};
 use crate::node::{LocalProxy, keys};
 use crate::types::{Code, NODES_MAX};
+use distkv_store::system::distance::{fit_timeouts, stretched};
 use distkv_store::system::quoting::shell_word;
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -102,7 +103,10 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let config = if file.exists() {
         let mut found = read_cluster_file(&file)?;
         check_same(args, &found, &file)?;
+        // The nodes have recorded their lease, which only the operator may change.
+        let lease_ms = found.timing.lease_ms;
         emulate(args, &mut found, &file)?;
+        found.timing.lease_ms = lease_ms;
         tables::check(&found)?;
         // If this cluster already runs, it has the ports and would answer for the new one.
         found.members.iter().try_for_each(|member| bind(member.address).map(drop))?;
@@ -112,7 +116,8 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     };
     tables::check_processor(&config)?;
     let mut cluster = LocalCluster::start(&executable, config, &args.data)?;
-    let leader = cluster.wait_for_leader(START_TIMEOUT + recovery_time(&args.data))?;
+    let limit = stretched(cluster.cluster().timing.election(), START_TIMEOUT);
+    let leader = cluster.wait_for_leader(limit + recovery_time(&args.data))?;
     let leader = args.sites.place_leader(cluster.cluster(), leader)?;
     let start = |listen| {
         let log = args.data.join("proxy.log");
@@ -226,7 +231,7 @@ fn emulate(args: &ClusterArgs, config: &mut ClusterConfig, file: &Path) -> Resul
         topology.model = LinkModel::Duplex;
     }
     topology.model = args.links.unwrap_or(topology.model);
-    let sites = args.sites.placed(config)?.map(|(sites, _)| sites);
+    let sites = args.sites.placed(config)?;
     let is_changed = [args.loss, args.delay, args.rate].iter().any(Option::is_some)
         || args.links.is_some()
         || sites.is_some();
@@ -252,6 +257,9 @@ fn emulate(args: &ClusterArgs, config: &mut ClusterConfig, file: &Path) -> Resul
     topology.write_to(config);
     if is_controlled {
         tables::allow_netem_control(config);
+    }
+    if is_changed {
+        fit_timeouts(config, 0.0).map_err(|error| CliError::new(error.problem))?;
     }
     Ok(())
 }

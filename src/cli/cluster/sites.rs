@@ -1,12 +1,14 @@
 //! The options of `distkv cluster` that place its nodes at emulated sites.
 
 use crate::cli::CliError;
+use crate::cli::output::notice;
 use crate::config::ClusterConfig;
 use crate::experiment::let_lead;
-use crate::experiment::sites::{RoundTrips, SiteLayout};
+use crate::experiment::sites::{RoundTrips, SiteLayout, site_name};
 use crate::netem::{Sites, Topology};
 use crate::types::NodeId;
 use distkv_store::client::Client;
+use distkv_store::system::distance::patience;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,8 +31,8 @@ pub struct SiteArgs {
 }
 
 impl SiteArgs {
-    /// The emulated sites of the nodes of `config`, and the node that is to lead; None without --sites.
-    pub(super) fn placed(&self, config: &ClusterConfig) -> Result<Option<(Sites, u8)>, CliError> {
+    /// The emulated sites of the nodes of `config`; None without --sites.
+    pub(super) fn placed(&self, config: &ClusterConfig) -> Result<Option<Sites>, CliError> {
         let Some(sites) = &self.sites else { return Ok(None) };
         let table =
             self.round_trips.as_deref().map_or_else(|| RoundTrips::of_text(""), RoundTrips::read);
@@ -38,20 +40,29 @@ impl SiteArgs {
             [&self.leader_site, &self.client_site].map(|site| site.as_deref().unwrap_or_default());
         let layout = table.and_then(|table| SiteLayout::new(sites, (leader, clients), &table));
         let layout = layout.map_err(CliError::new)?;
-        let leader = layout.first_leader(config.epoch().nodes).map_err(CliError::new)?;
-        Ok(Some((layout.emulated(&config.members), leader)))
+        layout.first_leader(config.epoch().nodes).map_err(CliError::new)?;
+        layout.round_trips.zeros().for_each(|line| notice(&line));
+        Ok(Some(layout.emulated(&config.members)))
     }
 
-    /// Hands the leadership from the `elected` node to the one at the leader's site, and returns that.
+    /// Hands the leadership from the `elected` node to the first at the leader's site, and returns
+    /// that.
     pub(super) fn place_leader(
         &self,
         config: &Arc<ClusterConfig>,
         elected: NodeId,
     ) -> Result<NodeId, CliError> {
-        let Some((_, leader)) = self.placed(config)? else { return Ok(elected) };
-        let mut operator = Client::new(config, Duration::from_secs(5)).map_err(CliError::new)?;
-        let_lead(leader, &mut operator).map_err(CliError::new)?;
-        Ok(NodeId(leader))
+        let placed = Topology::of(config).map_err(CliError::new)?.sites;
+        let Some(Sites { nodes, .. }) = placed.filter(|_| self.sites.is_some()) else {
+            return Ok(elected);
+        };
+        let wanted = self.leader_site.as_deref().map(site_name);
+        let first = nodes.iter().position(|node| Some(&node.site) == wanted.as_ref());
+        let leader = config.members[first.unwrap_or(0)].id;
+        let wait = patience(config.timing.election(), Duration::from_secs(5));
+        let mut operator = Client::new(config, wait).map_err(CliError::new)?;
+        let_lead(leader.0, &mut operator).map_err(CliError::new)?;
+        Ok(leader)
     }
 }
 

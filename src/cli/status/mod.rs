@@ -13,10 +13,12 @@ use crate::config::{NamedPolicy, Policy, Quorums};
 use crate::kv::{Doubt, NodeStatus, Role, Standing, StorageStatus};
 use crate::node::tables::read_cluster_file;
 use crate::types::{Ballot, NodeId};
+use distkv_store::system::distance::patience;
 use redundancy::Survey;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 pub(super) use waits::{awaited_members, missing_leader, newcomer_progress, silent_newcomer};
 
 /// Show the state of every node, and problems with their remedies.
@@ -26,9 +28,10 @@ pub struct StatusArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
-    /// Time to wait for each node, such as 500ms or 2s; plain numbers are milliseconds
-    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = quantity::timeout_ms)]
-    pub timeout: Quantity,
+    /// Time to wait for each node, such as 500ms or 2s; plain numbers are milliseconds [default: 1s,
+    /// or more for far nodes]
+    #[arg(long, value_name = "TIME", value_parser = quantity::timeout_ms)]
+    pub timeout: Option<Quantity>,
     /// Print the full state of the nodes as JSON, with more fields than the table
     #[arg(long)]
     pub json: bool,
@@ -43,8 +46,11 @@ pub struct StatusArgs {
 pub fn run(args: &StatusArgs) -> Result<(), CliError> {
     let file = super::cluster_file(args.cluster.as_ref());
     let cluster = Arc::new(read_cluster_file(&file)?);
-    args.timeout.remark("--timeout", "milliseconds", |millis| millis <= 60.0);
-    let timeout = args.timeout.millis();
+    let mut timeout = patience(cluster.timing.election(), Duration::from_secs(1));
+    if let Some(given) = args.timeout {
+        given.remark("--timeout", "milliseconds", |millis| millis <= 60.0);
+        timeout = given.millis();
+    }
     let mut client = Client::new(&cluster, timeout)?.with_status_timeout(timeout);
     let waited = args.wait.map(|limit| redundancy::wait(&mut client, limit.map(Quantity::seconds)));
     let missing = waited.transpose()?.flatten();

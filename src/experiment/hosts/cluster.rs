@@ -18,6 +18,7 @@ use distkv_store::node::NodeReport;
 use distkv_store::node::launcher::{
     LaunchError, LocalCluster, agreed_leader, loopback_members, ports_end, reserve,
 };
+use distkv_store::system::distance::{fit_timeouts, patience, stretched};
 use distkv_store::system::keys::KeyFileError;
 use rustix::process::Signal;
 use std::collections::{BTreeMap, BTreeSet};
@@ -107,6 +108,18 @@ impl Site {
             Kind::Here(executable) => Some(executable),
             Kind::Hosts(..) => None,
         }
+    }
+
+    /// The longest real round trip between its machines.
+    pub(crate) fn round_trip_ms(&self) -> f64 {
+        let Kind::Hosts(_, places, _) = &self.kind else { return 0.0 };
+        places.iter().map(|place| place.round_trip_ms).fold(0.0, f64::max)
+    }
+
+    /// Lengthens the timeouts of a new cluster as far as the distances of the machines need it.
+    #[doc(hidden)]
+    pub fn fit_timeouts(&self, config: &mut ClusterConfig) -> Result<(), TrialError> {
+        fit_timeouts(config, self.round_trip_ms()).map_err(|error| failed(error.problem))
     }
 
     /// Members of a new cluster at free ports. The machines get them in turn.
@@ -284,10 +297,13 @@ impl Cluster {
         Ok(all)
     }
 
-    /// Waits until a node says that it leads and a majority agrees.
+    /// Waits until a node says that it leads and a majority agrees. The `limit` grows with an
+    /// election timeout that is longer than usual.
     pub fn wait_for_leader(&mut self, limit: Duration) -> Result<NodeId, LaunchError> {
+        let election = self.config.timing.election();
+        let limit = stretched(election, limit);
         let deadline = Instant::now() + limit;
-        let mut client = Client::new(&self.config, Duration::from_millis(200))?;
+        let mut client = Client::new(&self.config, patience(election, Duration::ZERO))?;
         loop {
             if let Some(leader) = agreed_leader(&client.statuses()?) {
                 return Ok(leader);

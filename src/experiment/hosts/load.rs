@@ -16,6 +16,7 @@ use distkv_bench::{
 use distkv_core::config::ClusterConfig;
 use distkv_core::types::{ReadFrom, ReadMode, WriteTo};
 use distkv_store::client::Client;
+use distkv_store::system::distance::patience;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -176,7 +177,8 @@ fn open(sessions: &Sessions) -> Result<Box<dyn Target>, String> {
     };
     let cluster = Arc::new(with_keys(text, keys.as_deref()).map_err(|error| error.to_string())?);
     // Without this probe, only the timeout of each operation would show that no node answers.
-    let mut probe = Client::new(&cluster, PROBE_TIMEOUT).map_err(|error| error.to_string())?;
+    let wait = patience(cluster.timing.election(), PROBE_TIMEOUT);
+    let mut probe = Client::new(&cluster, wait).map_err(|error| error.to_string())?;
     let statuses = probe.statuses().map_err(|error| error.to_string())?;
     if statuses.iter().all(|(_, status)| status.is_none()) {
         return Err("no node of the cluster answers it; their addresses must be on the network \

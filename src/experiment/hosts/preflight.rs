@@ -46,13 +46,14 @@ pub(crate) fn look(
     let mut blocked = Vec::new();
     for (index, (host, pipe)) in hosts().enumerate() {
         let is_other = |(other, _): &(usize, &SocketAddr)| *other != index;
-        let others: Vec<_> = echoes.iter().enumerate().filter(is_other).collect();
-        let to = others.iter().map(|(_, address)| **address).collect();
-        let answer = pipe.ask(Ask::Links(host.address, to)).map_err(|why| refused(host, why))?;
-        let Answer::Links(ways) = answer else { return Err(unexpected(host)) };
-        for ((other, address), way) in others.into_iter().zip(ways) {
+        for (other, address) in echoes.iter().enumerate().filter(is_other) {
+            // The probes of several far links would take longer than an answer may.
+            let asked = pipe.ask(Ask::Links(host.address, vec![*address]));
+            let Answer::Links(mut ways) = asked.map_err(|why| refused(host, why))? else {
+                return Err(unexpected(host));
+            };
             let name = &file.hosts[other].name;
-            match way {
+            match ways.pop().flatten() {
                 Some(way) => drop(all[index].links.insert(name.clone(), way)),
                 None => blocked.push(format!(
                     "host {}: no answer by UDP from host {name} at {address}: let firewalls pass \

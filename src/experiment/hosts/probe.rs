@@ -157,13 +157,15 @@ pub(crate) fn link(own: IpAddr, to: SocketAddr) -> io::Result<Option<LinkFacts>>
         return Ok(None);
     }
     socket.set_read_timeout(Some(PING_TIMEOUT))?;
-    let mut times = Vec::new();
+    let (mut sent, mut times) = (Vec::new(), Vec::new());
     for number in 0..PINGS {
-        let began = Instant::now();
-        if ask(&socket, &[PING, number]).is_some() {
-            times.push(began.elapsed().as_secs_f64() * 1e6);
-        } else if times.is_empty() && number >= LOST_MAX {
-            return Ok(None);
+        sent.push(Instant::now());
+        // The answer of a far host is that to an earlier ping.
+        let answer = ask(&socket, &[PING, number]);
+        match answer.and_then(|answer| sent.get(usize::from(*answer.get(1)?))) {
+            Some(began) => times.push(began.elapsed().as_secs_f64() * 1e6),
+            None if times.is_empty() && number >= LOST_MAX => return Ok(None),
+            None => {}
         }
     }
     // Errors are ignored: only datagrams that arrive count.
@@ -187,9 +189,7 @@ fn ask(socket: &UdpSocket, question: &[u8]) -> Option<Vec<u8>> {
     let mut answer = [0; SHORT_BYTES];
     loop {
         let length = socket.recv(&mut answer).ok()?;
-        let is_answer =
-            answer[0] == question[0] && (question[0] == END || answer[..length] == *question);
-        if is_answer {
+        if answer[0] == question[0] {
             return Some(answer[..length].to_vec());
         }
     }
@@ -205,8 +205,8 @@ const DATAGRAM_BYTES: usize = 1472;
 /// Headers of UDP and IP, which the link carries, too.
 const HEADER_BYTES: u64 = 28;
 const PINGS: u8 = 20;
-/// One ping may be lost before the neighbour's address is known.
-const LOST_MAX: u8 = 4;
+/// The waits for so many pings last longer than any round trip that a cluster may have.
+const LOST_MAX: u8 = 9;
 const PING_TIMEOUT: Duration = Duration::from_millis(250);
 const BURST_TIME: Duration = Duration::from_millis(100);
 const STOP_INTERVAL: Duration = Duration::from_millis(500);

@@ -68,6 +68,8 @@ pub(crate) struct HostPlace {
     pub port: Option<u16>,
     /// Tells apart the clusters that run on the host side by side.
     pub cluster: usize,
+    /// The longest round trip that was measured from the host to another.
+    pub round_trip_ms: f64,
 }
 
 /// A request to the nodes of one cluster on one machine.

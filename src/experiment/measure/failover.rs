@@ -22,6 +22,7 @@ use distkv_core::rng::Rng;
 use distkv_core::types::{Bytes, NodeId};
 use distkv_store::client::{ClientDriver, DriverError};
 use distkv_store::node::launcher::LaunchError;
+use distkv_store::system::distance::stretched;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -226,6 +227,8 @@ impl Spread {
 /// session has one request at a time.
 struct Watch {
     driver: ClientDriver,
+    /// The longest wait for any event.
+    limit: Duration,
     nodes: Vec<NodeId>,
     value: Bytes,
     rng: Rng,
@@ -245,16 +248,18 @@ impl Watch {
     fn new(cluster: &Cluster, plan: FailoverPlan) -> Result<Self, FailoverError> {
         let nodes = cluster.nodes();
         let sessions = FIRST_STATUS + nodes.len();
+        let limit = stretched(cluster.cluster().timing.election(), LIMIT);
         let driver = ClientDriver::with(cluster.cluster(), sessions, |config| {
             // Short timeouts, because the client's own waits are part of the measured times.
             config.attempt_timeout = Duration::from_millis(15);
             config.backoff_min = Duration::from_millis(2);
             config.backoff_max = Duration::from_millis(5);
-            config.operation_timeout = LIMIT;
+            config.operation_timeout = limit;
         })?;
         let now = Instant::now();
         Ok(Self {
             driver,
+            limit,
             nodes,
             value: vec![7; plan.value_bytes].into(),
             rng: Rng::new(plan.seed),
@@ -270,17 +275,22 @@ impl Watch {
 
     /// Writes the values that are read later.
     fn load(&mut self) -> Result<(), FailoverError> {
-        let deadline = Instant::now() + LIMIT;
-        for number in 0..OLD_KEYS {
-            self.submit(0, TargetOp::Put { key: old_key(number), value: self.value.clone() })?;
-            while self.submitted[0].is_some() {
-                self.collect(deadline)?;
-                if Instant::now() >= deadline {
-                    return Err(stuck("that the values to be read are written"));
-                }
+        let (deadline, mut numbers) = (Instant::now() + self.limit, 0..OLD_KEYS);
+        loop {
+            while let Some((session, number)) =
+                self.idle(PUTS).and_then(|session| Some((session, numbers.next()?)))
+            {
+                let value = self.value.clone();
+                self.submit(session, TargetOp::Put { key: old_key(number), value })?;
+            }
+            if self.submitted.iter().all(Option::is_none) {
+                return Ok(());
+            }
+            self.collect(deadline)?;
+            if Instant::now() >= deadline {
+                return Err(self.stuck("that the values to be read are written"));
             }
         }
-        Ok(())
     }
 
     /// The first session in `sessions` without a request.
@@ -307,7 +317,7 @@ impl Watch {
             self.next_question_at = now + ASK_EVERY;
             for (session, node) in (FIRST_STATUS..).zip(&self.nodes) {
                 if Some(*node) != dead && self.submitted[session].is_none() {
-                    self.driver.submit_status(session, *node, LIMIT)?;
+                    self.driver.submit_status(session, *node, self.limit)?;
                     self.submitted[session] = Some(now);
                 }
             }
@@ -353,7 +363,7 @@ impl Watch {
 
     /// Waits until all nodes have caught up with the leader, and then for a random time.
     fn settle(&mut self, cluster: &Cluster) -> Result<NodeStatus, FailoverError> {
-        let deadline = Instant::now() + LIMIT;
+        let deadline = Instant::now() + self.limit;
         let mut quiet_until = None;
         loop {
             self.step(None)?;
@@ -377,7 +387,7 @@ impl Watch {
                 return Ok(leader);
             }
             if now >= deadline {
-                return Err(stuck("that all nodes follow one leader"));
+                return Err(self.stuck("that all nodes follow one leader"));
             }
         }
     }
@@ -386,7 +396,7 @@ impl Watch {
     fn kill(&mut self, cluster: &mut Cluster, before: &NodeStatus) -> Result<Kill, FailoverError> {
         let killed = NodeId(before.node);
         let campaigns_before = self.campaigns(killed);
-        let (at, deadline) = (Instant::now(), Instant::now() + LIMIT);
+        let (at, deadline) = (Instant::now(), Instant::now() + self.limit);
         cluster.kill(killed)?;
         self.seen.remove(&killed);
         if let Some(at) = self.nodes.iter().position(|node| *node == killed) {
@@ -419,9 +429,13 @@ impl Watch {
                 });
             }
             if now >= deadline {
-                return Err(stuck("a commit and a read after the leader was killed"));
+                return Err(self.stuck("a commit and a read after the leader was killed"));
             }
         }
+    }
+
+    const fn stuck(&self, what: &'static str) -> FailoverError {
+        FailoverError::Stuck { what, seconds: self.limit.as_secs_f64() }
     }
 
     fn campaigns(&self, without: NodeId) -> u64 {
@@ -434,13 +448,9 @@ fn old_key(number: u64) -> Bytes {
     Bytes::from(format!("old-{number}"))
 }
 
-fn stuck(what: &'static str) -> FailoverError {
-    FailoverError::Stuck { what, seconds: LIMIT.as_secs_f64() }
-}
-
 /// Width of a bucket of the histograms.
 pub const BUCKET_MS: u64 = 50;
-/// The longest wait for any event.
+/// The longest wait for any event in a near cluster.
 const LIMIT: Duration = Duration::from_secs(30);
 const PUTS: Range<usize> = 0..8;
 const READS: Range<usize> = 8..12;

@@ -23,6 +23,7 @@ use distkv_core::replica::LATE_SHARD_REQUESTS;
 use distkv_core::rng::Rng;
 use distkv_core::types::{Bytes, Code, NodeId, ReadMode};
 use distkv_store::client::Client;
+use distkv_store::system::distance::{emulated_round_trip_ms, stretched};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -43,13 +44,17 @@ pub(super) fn measure(
 ) -> Result<TrialOutcome, TrialError> {
     let config = config_at(site, trial)?;
     let (code, plan) = (config.code, RepairPlan::of(trial));
+    let round_trip_ms = emulated_round_trip_ms(&config).map_err(failed)? + site.round_trip_ms();
+    let limit = stretched(config.timing.election(), LIMIT);
     let mut cluster = site.start(config, plan.nice, dir)?;
     cluster.wait_for_leader(LIMIT)?;
     let client = Client::new(cluster.cluster(), plan.timeout).map_err(failed)?;
     // On a slow link, answers wait in its queue, and frequent questions would take much of its rate.
     let queue = trial.link_time(trial.queue_bytes as f64).min(Duration::from_secs(1));
-    let operator = Client::new(cluster.cluster(), STATUS_TIMEOUT + queue).map_err(failed)?;
-    let watcher = Client::new(cluster.cluster(), WATCH_TIMEOUT + queue).map_err(failed)?;
+    // A node that has just started must first be greeted.
+    let way = queue + Duration::from_secs_f64(2e-3 * round_trip_ms);
+    let operator = Client::new(cluster.cluster(), STATUS_TIMEOUT + way).map_err(failed)?;
+    let watcher = Client::new(cluster.cluster(), WATCH_TIMEOUT + way).map_err(failed)?;
     let value_bytes = usize::try_from(plan.value_bytes).map_err(failed)?;
     let rng = Rng::new(plan.seed);
     let mut repaired = RepairedCluster {
@@ -65,7 +70,7 @@ pub(super) fn measure(
         rng,
         lifted_mbit: trial.loads_unlimited().then_some(trial.rate_mbit),
         pause: ASK_EVERY.max(trial.link_time(ASKED_APART_BYTES)),
-        limit: LIMIT + trial.link_time(3.0 * plan.records as f64 * plan.value_bytes as f64),
+        limit: limit + trial.link_time(3.0 * plan.records as f64 * plan.value_bytes as f64),
     };
     repaired.write_all()?;
     let (mut busy, config) = (Busy::of(trial)?, repaired.cluster.cluster().clone());

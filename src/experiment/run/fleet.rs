@@ -86,7 +86,9 @@ impl Fleet {
     fn place(&self, host: usize) -> HostPlace {
         let known = &self.file.hosts[host];
         let (name, address, port) = (known.name.clone(), known.address, known.port);
-        HostPlace { host, name, address, port, cluster: 0 }
+        let links = self.facts.get(host).into_iter().flat_map(|facts| facts.links.values());
+        let round_trip_ms = links.map(|link| link.round_trip_us / 1e3).fold(0.0, f64::max);
+        HostPlace { host, name, address, port, cluster: 0, round_trip_ms }
     }
 
     /// The host that runs trials, and those with nodes.

@@ -85,7 +85,7 @@ pub(crate) fn write(
         let text = Path::new(&one.file).is_file().then(|| fs::read(&one.file).ok()).flatten();
         files.extend(text.or_else(built_in).map(|text| (name + ".toml", text)));
         for (name, text) in one.files_of_round_trips() {
-            files.insert(workload_file(name), serde_json::json!(text).to_string().into());
+            files.insert(workload_file(&name), serde_json::json!(text).to_string().into());
         }
     }
     for workload in trials.iter().filter_map(|trial| trial.parameters().workload_file) {

@@ -1,8 +1,9 @@
 //! The sites in an experiment file: their list may be an array, and their round trips a file.
 
 use super::assignment::SITES;
-use super::{Experiment, Values, kept};
-use crate::model::sites::RoundTrips;
+use super::{Experiment, PROFILES, Values, kept};
+use crate::model::sites::{RoundTrips, SiteLayout, site_list};
+use std::collections::BTreeSet;
 use std::path::Path;
 use toml::Value;
 
@@ -11,36 +12,58 @@ pub(super) const ROUND_TRIPS: &str = "round_trips";
 impl Experiment {
     /// Gives the sites and the round trips in `table` the form of parameters.
     pub(super) fn complete_sites(&self, table: &mut Values) -> Result<(), String> {
-        let list = table.get(SITES).and_then(Value::as_array);
-        let names: Option<Vec<&str>> = list.and_then(|all| all.iter().map(Value::as_str).collect());
-        if let Some(list) = names.map(|names| names.join(",")) {
+        if let Some(list) = listed_sites(table) {
             table.insert(SITES.to_owned(), list.into());
         }
-        if let Some(Value::String(name)) = table.get_mut(ROUND_TRIPS) {
-            *name = self.round_trips(name)?;
+        if let Some(name) = table.get(ROUND_TRIPS).and_then(Value::as_str)
+            && let Some(used) = self.round_trips(name, std::slice::from_ref(table))?
+        {
+            table.insert(ROUND_TRIPS.to_owned(), used.into());
         }
         Ok(())
     }
 
-    /// The round trips that `name` stands for, spelt out. A file is beside that of the experiment or in
-    /// the working directory.
-    pub(super) fn round_trips(&self, name: &str) -> Result<String, String> {
+    /// The round trips of the file `name` that the points of these `tables` use, spelt out; None if
+    /// `name` spells them out itself. A file is beside that of the experiment or in the working
+    /// directory.
+    pub(super) fn round_trips(
+        &self,
+        name: &str,
+        tables: &[Values],
+    ) -> Result<Option<String>, String> {
         let paths = [Path::new(&self.file).with_file_name(name), name.into()];
         let path = paths.iter().find(|path| path.is_file());
-        match (self.kept_file(name, path.is_some()), path) {
-            (Some(copy), _) => kept::read(&copy),
-            (None, None) if name.is_empty() || name.contains('=') => Ok(name.to_owned()),
-            (None, path) => Ok(RoundTrips::read(path.unwrap_or(&paths[1]))?.to_string()),
+        let all = match (self.kept_file(name, path.is_some()), path) {
+            (Some(copy), _) => RoundTrips::of_text(&kept::read::<String>(&copy)?)?,
+            (None, None) if name.is_empty() || name.contains('=') => return Ok(None),
+            (None, path) => RoundTrips::read(path.unwrap_or(&paths[1]))?,
+        };
+        let mut used = RoundTrips::default();
+        for table in tables {
+            let text = |key: &str| table.get(key).and_then(Value::as_str).unwrap_or_default();
+            let sites = site_list(&listed_sites(table).unwrap_or_else(|| text(SITES).to_owned()));
+            if text(ROUND_TRIPS) == name && !sites.is_empty() {
+                let places = (text("leader_site"), text("client_site"));
+                used = used.and(&SiteLayout::new(&sites, places, &all)?.round_trips);
+            }
         }
+        Ok(Some(used.to_string()))
     }
 
-    /// The files of round trips that it names, each with its contents.
-    pub(super) fn files_of_round_trips(&self) -> impl Iterator<Item = (&str, String)> {
-        let single = self.cases.iter().chain([&self.fixed]).filter_map(|one| one.get(ROUND_TRIPS));
-        let names = single.chain(self.axes.get(ROUND_TRIPS).into_iter().flatten());
-        names.filter_map(|name| {
-            let name = name.as_str()?;
-            Some((name, self.round_trips(name).ok().filter(|text| text != name)?))
-        })
+    /// The files of round trips that it names, each with the part that any of its profiles uses.
+    pub(super) fn files_of_round_trips(&self) -> Vec<(String, String)> {
+        let profiles = PROFILES.iter().flat_map(|name| self.clone().under_profile(name));
+        let all = profiles.chain([self.clone()]).flat_map(|one| one.combinations());
+        let mut tables = Vec::from_iter(all.flatten());
+        tables.retain(|table| table.contains_key(ROUND_TRIPS) && self.point(table.clone()).is_ok());
+        let names = tables.iter().filter_map(|table| table[ROUND_TRIPS].as_str());
+        let used = |name: &str| Some((name.to_owned(), self.round_trips(name, &tables).ok()??));
+        BTreeSet::from_iter(names).into_iter().filter_map(used).collect()
     }
+}
+
+/// The sites of `table` with commas, if they are an array there.
+fn listed_sites(table: &Values) -> Option<String> {
+    let names = table.get(SITES)?.as_array()?.iter().map(Value::as_str);
+    Some(names.collect::<Option<Vec<_>>>()?.join(","))
 }

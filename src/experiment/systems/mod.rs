@@ -18,6 +18,7 @@ use crate::model::error::TrialError;
 use crate::model::result::NodeResources;
 use crate::model::trial::faults::Fault;
 use distkv_bench::Target;
+use distkv_core::config::Timing;
 use distkv_core::kv::NodeStatus;
 use distkv_core::types::NodeId;
 use std::time::{Duration, Instant};
@@ -32,6 +33,11 @@ pub(super) trait TestedStore {
 
     /// Time on the target's clock.
     fn now(&self) -> Instant;
+
+    /// The shortest election timeout of a cluster of ours.
+    fn election_timeout(&self) -> Duration {
+        Timing::default().election()
+    }
 
     /// True if the target's time is virtual.
     fn has_virtual_time(&self) -> bool {

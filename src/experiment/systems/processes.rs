@@ -21,6 +21,7 @@ use distkv_core::types::{NodeId, ReadFrom, WriteTo};
 use distkv_store::client::Client;
 use distkv_store::node::launcher::CLUSTER_FILE;
 use distkv_store::system::control::NetemCommand;
+use distkv_store::system::distance::{patience, stretched};
 use distkv_store::system::process;
 use rustix::process::Signal;
 use std::path::Path;
@@ -91,7 +92,8 @@ impl ProcessStore {
         let (config, plan) = (config_at(site, trial)?, ProcessPlan::of(trial));
         let mut cluster = site.start(config, plan.nice, dir).map_err(failed)?;
         cluster.wait_for_leader(START_TIMEOUT).map_err(failed)?;
-        let mut operator = Client::new(cluster.cluster(), STATUS_TIMEOUT).map_err(failed)?;
+        let wait = patience(cluster.cluster().timing.election(), STATUS_TIMEOUT);
+        let mut operator = Client::new(cluster.cluster(), wait).map_err(failed)?;
         let_lead(plan.leader, &mut operator)?;
         plan.cold_pause.map_or(Ok(()), |pause| cluster.keep_cold(pause))?;
         let program = site.executable().filter(|_| plan.front == Front::Balancer);
@@ -110,7 +112,7 @@ impl ProcessStore {
     /// The running nodes in order, from the leader by the newest ballot on. Waits for an election
     /// that is under way.
     fn ranks(&mut self) -> Result<Vec<NodeId>, String> {
-        let deadline = Instant::now() + ELECTION_TIMEOUT;
+        let deadline = Instant::now() + stretched(self.election_timeout(), ELECTION_TIMEOUT);
         loop {
             match self.ranks_now() {
                 Err(_) if Instant::now() < deadline && !self.cancel.is_cancelled() => {
@@ -187,6 +189,10 @@ impl TestedStore for ProcessStore {
         self.target.now()
     }
 
+    fn election_timeout(&self) -> Duration {
+        self.cluster.cluster().timing.election()
+    }
+
     fn generators(&mut self) -> Option<&mut Generators> {
         self.generators.as_mut()
     }
@@ -216,10 +222,11 @@ impl TestedStore for ProcessStore {
     }
 
     fn settle(&mut self, rest: Rest) -> Result<Option<String>, TrialError> {
-        let limit = match rest {
+        let usual = match rest {
             Rest::Level => SETTLE_TIMEOUT,
             Rest::Whole => REPAIR_TIMEOUT,
-        } + self.trial.settling_time();
+        };
+        let limit = stretched(self.election_timeout(), usual) + self.trial.settling_time();
         let deadline = Instant::now() + limit;
         while !self.cancel.is_cancelled() {
             if rest.is_reached(&self.statuses().map_err(failed)?) {
@@ -324,7 +331,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Hands the leadership to the node `to`.
 pub fn let_lead(to: u8, operator: &mut Client) -> Result<(), TrialError> {
-    let deadline = Instant::now() + LEAD_LIMIT;
+    let limit = stretched(operator.election_timeout(), LEAD_LIMIT);
+    let deadline = Instant::now() + limit;
     while Instant::now() < deadline {
         let statuses = operator.statuses().map_err(failed)?;
         let known = statuses.into_iter().filter_map(|(_, status)| status);
@@ -337,13 +345,15 @@ pub fn let_lead(to: u8, operator: &mut Client) -> Result<(), TrialError> {
         }
         std::thread::sleep(Duration::from_millis(50));
     }
-    Err(failed(format!("n{to} did not lead within {} s", LEAD_LIMIT.as_secs())))
+    Err(failed(format!("n{to} did not lead within {} s", limit.as_secs())))
 }
 
 /// The configuration of the trial's cluster, at free ports of `site` and with a random name.
 pub(crate) fn config_at(site: &Site, trial: &Parameters) -> Result<ClusterConfig, TrialError> {
     let members = site.members(trial.nodes)?;
-    cluster_config(trial, members, process::random_u64() >> 16)
+    let mut config = cluster_config(trial, members, process::random_u64() >> 16)?;
+    site.fit_timeouts(&mut config)?;
+    Ok(config)
 }
 
 const LEAD_LIMIT: Duration = Duration::from_secs(20);

@@ -21,6 +21,7 @@ use distkv_core::storage::LogOptions;
 use distkv_core::time::Instant as VirtualInstant;
 use distkv_core::types::{NodeId, ReadMode};
 use distkv_sim::timed::{Placement, TimedCluster, TimedConfig};
+use distkv_store::system::distance::stretched;
 use distkv_store::system::tables;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -35,6 +36,7 @@ pub(crate) struct SimulatedStore {
     /// The bandwidth of each node.
     rate_mbit: f64,
     killed: Vec<NodeId>,
+    election: Duration,
 }
 
 impl SimulatedStore {
@@ -42,7 +44,8 @@ impl SimulatedStore {
     pub(crate) fn start(trial: &Parameters, cancel: &CancelFlag) -> Result<Self, TrialError> {
         let (config, log) = timed_config(trial)?;
         let (link, rate_mbit) = (config.link.clone(), config.rate_mbit);
-        let scan_rows = config.cluster.limits.scan_rows;
+        let (scan_rows, election) =
+            (config.cluster.limits.scan_rows, config.cluster.timing.election());
         let mut target = SimulatedTarget {
             scan_rows,
             origin: Instant::now(),
@@ -56,8 +59,9 @@ impl SimulatedStore {
         target.cluster.set_write_to(trial.write_to);
         let (shares, delays_ms) = (trial.node_rate_shares.clone(), trial.node_delays_ms.clone());
         target.cluster.set_unequal_nodes(shares, delays_ms);
-        target.wait_for_leader()?;
-        let mut store = Self { target, trial: trial.clone(), link, rate_mbit, killed: Vec::new() };
+        target.wait_for_leader(stretched(election, START_LIMIT))?;
+        let killed = Vec::new();
+        let mut store = Self { target, trial: trial.clone(), link, rate_mbit, killed, election };
         store.let_lead(trial.leader())?;
         Ok(store)
     }
@@ -77,7 +81,8 @@ impl SimulatedStore {
         let target = &mut self.target;
         let asked = target.cluster.submit(target.clients, op, target.read_mode);
         asked.map_err(|error| error.to_string())?;
-        let until = target.cluster.now() + ADMIN_LIMIT;
+        let limit = stretched(self.election, ADMIN_LIMIT);
+        let until = target.cluster.now() + limit;
         while let Some(completion) = target.cluster.run_until(until)? {
             if completion.session_index != target.clients {
                 let ended = target.completion(completion);
@@ -91,7 +96,7 @@ impl SimulatedStore {
                 }
             };
         }
-        Err(format!("no answer within {} s", ADMIN_LIMIT.as_secs()))
+        Err(format!("no answer within {} s", limit.as_secs()))
     }
 }
 
@@ -108,6 +113,10 @@ impl TestedStore for SimulatedStore {
         true
     }
 
+    fn election_timeout(&self) -> Duration {
+        self.election
+    }
+
     fn set_loading(&mut self, _is_loading: bool) {}
 
     fn replace_links(&mut self, rate_mbit: f64) -> Result<(), TrialError> {
@@ -117,12 +126,12 @@ impl TestedStore for SimulatedStore {
     }
 
     fn let_lead(&mut self, to: u8) -> Result<(), TrialError> {
-        let give_up = self.target.cluster.now() + START_LIMIT;
+        let give_up = self.target.cluster.now() + stretched(self.election, START_LIMIT);
         loop {
             let leader = self.target.cluster.leader();
             if leader == Some(NodeId(to)) {
                 // By then every node has heard of the leader.
-                return self.target.idle(Duration::from_millis(500));
+                return self.target.idle(stretched(self.election, Duration::from_millis(500)));
             }
             if self.target.cluster.now() >= give_up {
                 return Err(failed(format!("n{to} did not lead in time")));
@@ -140,7 +149,7 @@ impl TestedStore for SimulatedStore {
     }
 
     fn settle(&mut self, rest: Rest) -> Result<Option<String>, TrialError> {
-        let limit = SETTLE_LIMIT + self.trial.settling_time();
+        let limit = stretched(self.election, SETTLE_LIMIT) + self.trial.settling_time();
         let give_up = self.target.cluster.now() + limit;
         loop {
             let statuses = self.target.cluster.statuses().into_iter().map(Some);
@@ -216,11 +225,11 @@ struct SimulatedTarget {
 }
 
 impl SimulatedTarget {
-    fn wait_for_leader(&mut self) -> Result<(), TrialError> {
-        let give_up = self.cluster.now() + START_LIMIT;
+    fn wait_for_leader(&mut self, limit: Duration) -> Result<(), TrialError> {
+        let give_up = self.cluster.now() + limit;
         while self.cluster.leader().is_none() {
             if self.cluster.now() >= give_up {
-                let seconds = START_LIMIT.as_secs();
+                let seconds = limit.as_secs();
                 return Err(failed(format!("no leader within {seconds} s of virtual time")));
             }
             self.idle(SETTLE_STEP)?;

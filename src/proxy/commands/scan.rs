@@ -8,6 +8,7 @@ use crate::reply::Reply;
 use crate::request::{ITEM_BYTES, number};
 use bytes::Bytes;
 use distkv_core::kv::Row;
+use distkv_store::system::distance::patience;
 use distkv_store::system::process::{ProcessUsage, random_u64, usage};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -102,7 +103,8 @@ impl<S: Store> CommandExecutor<S> {
         let proxy = &self.context.proxy;
         let (metrics, seconds) = (&proxy.metrics, proxy.started.elapsed().as_secs());
         let version = env!("CARGO_PKG_VERSION");
-        let status = tokio::time::timeout(STATUS_TIMEOUT, self.status()).await;
+        let wait = patience(proxy.store.election_timeout(), STATUS_TIMEOUT);
+        let status = tokio::time::timeout(wait, self.status()).await;
         let status = status.ok().and_then(Result::ok);
         let cluster = status.map_or_else(
             || ("leader:none\r\n".to_owned(), String::new()),

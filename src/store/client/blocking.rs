@@ -9,6 +9,7 @@ use super::driver::DriverError;
 use super::inbox::PendingAnswer;
 use super::wait_for;
 use crate::system::control::{LinkState, NetemCommand, decode_answer};
+use crate::system::distance::patience;
 use distkv_core::client::{ClientMachine, SubmitError, Token};
 use distkv_core::config::{ClusterConfig, Limits, Member};
 use distkv_core::kv::{Admin, Finding, Inquiry, NodeStatus, Op, Outcome, Refusal, Row};
@@ -135,15 +136,22 @@ pub struct Client {
 )]
 impl Client {
     /// A client of `cluster` whose operations end after `timeout`. Queries for a node's status end
-    /// after two seconds if that is less. Nothing is sent yet.
+    /// after two seconds if that is less, or later in a far cluster. Nothing is sent yet.
     ///
     /// # Errors
     /// [`ClientError::Driver`] if no socket can be opened, or the cluster file is invalid.
     pub fn new(cluster: &Arc<ClusterConfig>, timeout: Duration) -> Result<Self, ClientError> {
         let options = ClientOptions { sessions: 1, deadline: timeout, ..ClientOptions::default() };
         let (inner, read_mode) = (AsyncClient::connect(cluster, options)?, ReadMode::default());
-        let status_timeout = timeout.min(STATUS_TIMEOUT);
+        let status_timeout = timeout.min(patience(cluster.timing.election(), STATUS_TIMEOUT));
         Ok(Self { inner, read_mode, cluster: Arc::clone(cluster), timeout, status_timeout })
+    }
+
+    /// The shortest election timeout of its cluster.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn election_timeout(&self) -> Duration {
+        self.cluster.timing.election()
     }
 
     /// Sets the timeout of queries for a node's status.

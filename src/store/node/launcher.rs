@@ -9,6 +9,7 @@ use super::process;
 use super::report::{NodeReport, ReportError};
 use super::tables::TableError;
 use crate::client::{Client, ClientError};
+use crate::system::distance::patience;
 use crate::system::text::{self, last_lines};
 use crate::system::{FileDisk, replace_file};
 use distkv_core::config::{ClusterConfig, ConfigError, Member};
@@ -311,7 +312,8 @@ impl LocalCluster {
     /// [`LaunchError::Ended`] if a process ends meanwhile, [`LaunchError::NoLeader`] after `limit`.
     pub fn wait_for_leader(&mut self, limit: Duration) -> Result<NodeId, LaunchError> {
         let deadline = Instant::now() + limit;
-        let mut client = Client::new(&self.cluster, Duration::from_millis(200))?;
+        let wait = patience(self.cluster.timing.election(), Duration::ZERO);
+        let mut client = Client::new(&self.cluster, wait)?;
         loop {
             self.check()?;
             if let Some(leader) = agreed_leader(&client.statuses()?) {

@@ -4,6 +4,8 @@ pub mod clock;
 pub mod control;
 pub(crate) mod descriptors;
 mod direct;
+#[doc(hidden)]
+pub mod distance;
 mod file_disk;
 mod freeing;
 pub mod keys;

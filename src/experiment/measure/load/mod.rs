@@ -32,7 +32,8 @@ use crate::systems::{Rest, TestedStore};
 use distkv_bench::{
     CancelFlag, Measurement, OfferedLoad, Phase, PhaseConfig, Workload, counter, nearest_count,
 };
-use distkv_core::config::Timing;
+use distkv_store::system::quoting::one_line;
+use std::io::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
@@ -159,7 +160,7 @@ impl PlainTrial<'_> {
             self.bring_back(&load)?;
         } else if self.trial.failed_nodes > 0 {
             // The trial is about absent nodes, and not about the time until the leader misses them.
-            self.tested.rest(Timing::default().election() * 3 / 2)?;
+            self.tested.rest(self.tested.election_timeout() * 3 / 2)?;
         }
         let preconditioned = self.precondition()?;
         if is_unlimited {
@@ -280,12 +281,27 @@ impl PlainTrial<'_> {
     fn check(&mut self, load: &Measurement) {
         let (errors, timeouts) = load.errors_and_timeouts();
         let (bad, loaded) = (errors + timeouts, load.count(counter::OPERATIONS));
+        let texts = self.tested.target().take_error_texts().into_values();
+        let quoted =
+            Vec::from_iter(texts.take(QUOTED_MAX).map(|text| format!("'{}'", one_line(&text))));
+        let said = (!quoted.is_empty()).then(|| format!("the store said {}", quoted.join(" and ")));
         if bad > 0 || loaded == 0 {
-            self.invalid.push(format!("not loaded: {bad} records failed, {loaded} did not"));
+            let said = said.map_or(String::new(), |said| format!("; {said}"));
+            self.invalid.push(format!("not loaded: {bad} records failed, {loaded} did not{said}"));
+        } else if let Some(said) = said {
+            // The trial counts, with these operations as errors.
+            let _ = writeln!(
+                std::io::stderr(),
+                "warning: operations of {} failed; {said}",
+                self.trial.policy
+            );
         }
         self.invalid.extend(self.tested.broken());
     }
 }
+
+/// The kinds of errors that are quoted.
+const QUOTED_MAX: usize = 3;
 
 /// The number of operations that the measured window will hold at the pace of the warm-up. YCSB
 /// leaves room for that many inserts among the keys that it draws.

@@ -1,6 +1,8 @@
 //! The sites of a cluster's nodes, of its leader and of its clients.
 
+mod cells;
 mod round_trips;
+mod table;
 #[cfg(test)]
 mod tests;
 
@@ -9,6 +11,7 @@ pub use round_trips::{CREDIT, RoundTrips};
 use distkv_core::config::Member;
 use distkv_core::netem::{NodeSite, RoundTrip, Sites};
 use std::collections::BTreeSet;
+use unicode_normalization::UnicodeNormalization as _;
 
 /// Where everything is. All its sites have a round trip to each other.
 #[derive(Clone, Debug)]
@@ -78,8 +81,8 @@ impl SiteLayout {
 }
 
 /// The name of a site in its one spelling: `East US` is `east-us`.
-pub(crate) fn site_name(written: &str) -> String {
-    let lower = written.to_lowercase();
+pub fn site_name(written: &str) -> String {
+    let lower = String::from_iter(written.nfkc()).to_lowercase();
     let words = lower.split(|letter: char| !letter.is_alphanumeric());
     Vec::from_iter(words.filter(|word| !word.is_empty())).join("-")
 }

@@ -1,13 +1,16 @@
-//! A table of round trips between sites: the built-in one, or a user's own from a spreadsheet.
+//! The round trips between sites: the built-in ones, or those of a user's table.
 
+use super::cells::millis;
 use super::site_name;
+use super::table::{self, Entry};
 use crate::model::spelling::suggestion;
-use distkv_bench::Cells;
-use distkv_bench::units::Unit;
+use crate::model::stats::median;
+use distkv_store::system::distance::ROUND_TRIP_MS_MAX;
 use distkv_store::system::quoting::one_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The source of the built-in table.
 pub const CREDIT: &str =
@@ -23,18 +26,13 @@ const REGIONS: [(&str, &[f64]); 7] = [
     ("japan-east", &[72.0]),
     ("southeast-asia", &[]),
 ];
-/// With longer round trips, the usual timeouts would elect no leader.
-const LONGEST_MS: f64 = 1000.0;
+/// A longer list of the known sites would hide the rest of an error.
+const NAMED_MAX: usize = 12;
 
-/// Milliseconds by pairs of sites in alphabetical order. As text, it is `berlin/paris=20
-/// paris/rome=25`.
-#[derive(Clone, Debug, PartialEq)]
-pub struct RoundTrips(BTreeMap<[String; 2], f64>);
-
-/// A line of a table: its number and its cells.
-type Row = (usize, Vec<String>);
-/// Two sites and the round trip that a table gives them.
-type Entry = ([String; 2], f64);
+/// Milliseconds by pairs of sites in alphabetical order, or the reason why a pair cannot be used. As
+/// text, it is `berlin/paris=20 paris/rome=25`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct RoundTrips(Arc<BTreeMap<[String; 2], Result<f64, String>>>);
 
 impl RoundTrips {
     /// The table that `text` spells out; the built-in one if it is empty.
@@ -45,14 +43,14 @@ impl RoundTrips {
         if text.is_empty() {
             let entries = REGIONS.iter().enumerate().flat_map(|(at, (one, times))| {
                 let others = REGIONS[at + 1..].iter().zip(*times);
-                others.map(move |((other, _), ms)| (pair(one, other), *ms))
+                others.map(move |((other, _), ms)| (pair(one, other), Ok(*ms)))
             });
-            return Ok(Self(entries.collect()));
+            return Ok(Self(Arc::new(entries.collect())));
         }
         let entry = |word: &str| {
             let (sites, time) = word.split_once('=')?;
             let (one, other) = sites.split_once('/')?;
-            Some((pair(one, other), millis(time).ok()??))
+            Some((pair(one, other), Ok(millis(time, 1.0).filter(|ms| *ms >= 0.0)?)))
         };
         let entries = text.split_whitespace().map(|word| {
             entry(word).ok_or_else(|| {
@@ -60,125 +58,115 @@ impl RoundTrips {
                 format!("round_trips: '{word}' is neither a file nor a pair such as oslo/rome=45")
             })
         });
-        Self::of_entries(entries.collect::<Result<_, _>>()?)
+        Ok(Self::of_entries(entries.collect::<Result<_, _>>()?, "round_trips"))
     }
 
     /// Reads a table from a file.
     ///
     /// # Errors
-    /// Names the file, and the line that cannot be read.
+    /// Names the file, and why it is no table.
     pub fn read(file: &Path) -> Result<Self, String> {
-        let text = distkv_store::system::text::read(file).map_err(|error| error.to_string());
-        let table = text.and_then(|text| Self::of_table(&text));
-        table.map_err(|why| format!("{}: {why}", file.display()))
+        /// Every point of an experiment asks for its table, which may have hundreds of sites.
+        static READ: Mutex<BTreeMap<[String; 2], RoundTrips>> = Mutex::new(BTreeMap::new());
+        let name = file.display().to_string();
+        let text =
+            distkv_store::system::text::read(file).map_err(|why| format!("{name}: {why}"))?;
+        let mut read = READ.lock().unwrap_or_else(PoisonError::into_inner);
+        let key = [name, text];
+        if let Some(known) = read.get(&key) {
+            return Ok(known.clone());
+        }
+        let table = Self::of_table(&key[0], &key[1])?;
+        Ok(read.entry(key).or_insert(table).clone())
     }
 
-    /// Reads a matrix with the sites above and beside it, or lines of two sites and their round trip.
-    pub(super) fn of_table(text: &str) -> Result<Self, String> {
-        let rows = rows(text)?;
-        let is_time = |cell: &String| {
-            cell.trim_start_matches('-').starts_with(|first: char| first.is_ascii_digit())
-        };
-        // Titles and the header have no numbers.
-        let first = rows.iter().position(|(_, cells)| cells.iter().skip(1).any(is_time));
-        let (above, rows) = rows.split_at(first.ok_or(FORMS)?);
-        let is_list =
-            rows[0].1.get(1).is_some_and(|cell| matches!(millis(cell), Err(()) if !is_time(cell)));
-        if let Some(cell) =
-            above.iter().flat_map(|(_, cells)| cells).find(|cell| has_other_unit(cell))
+    pub(super) fn of_table(file: &str, text: &str) -> Result<Self, String> {
+        let entries = table::entries(text).map_err(|why| format!("{file}: {why}"))?;
+        Ok(Self::of_entries(entries, file))
+    }
+
+    fn of_entries(entries: Vec<Entry>, source: &str) -> Self {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        for (mut pair, time) in
+            entries.into_iter().filter(|(pair, _)| !pair.contains(&String::new()))
         {
-            return Err(format!("'{}': give the round trips in milliseconds", one_line(cell)));
+            pair.sort();
+            all.entry(pair).or_default().push(time);
         }
-        let mut entries = Vec::new();
-        // The rows of a triangle may begin with one that has no number.
-        let header = above.iter().rev().find(|(_, cells)| {
-            cells.len() > 1 && cells[1..].iter().all(|cell| millis(cell) != Ok(None))
+        let judged = all.into_iter().map(|(pair, times)| {
+            let times = times.into_iter().collect::<Result<Vec<f64>, _>>();
+            let time = times.and_then(|times| one_time(&pair, times));
+            (pair, time.map_err(|why| format!("{source}: {why}")))
         });
-        if header.is_some_and(|(_, names)| {
-            !is_list
-                && above.iter().chain(rows).filter(|row| row.1[0] == names[0]).count() > 1
-                && !names[0].is_empty()
-        }) {
-            return Err(
-                "the first row has a site above the names: begin it with an empty cell".to_owned()
-            );
-        }
-        for (line, cells) in rows.iter().filter(|(_, cells)| cells.len() > 1) {
-            let (others, times) = match header {
-                _ if is_list => (&cells[1..2], &cells[2..]),
-                Some((_, names)) => (&names[1..], &cells[1..]),
-                None => return Err(FORMS.to_owned()),
-            };
-            if times.len() > others.len() || cells[0].is_empty() {
-                return Err(format!("line {line} does not fit the table: {FORMS}"));
-            }
-            for (other, cell) in others.iter().zip(times) {
-                let ms = millis(cell).map_err(|()| {
-                    let cell = one_line(cell);
-                    format!("line {line}: '{cell}' is no round trip of 0 to {LONGEST_MS} ms")
-                })?;
-                entries.extend(ms.map(|ms| (pair(&cells[0], other), ms)));
-            }
-        }
-        Self::of_entries(entries)
-    }
-
-    /// A pair that is given for both ways gets the mean. A 0 beside a time is a cell that was left
-    /// open.
-    fn of_entries(entries: Vec<Entry>) -> Result<Self, String> {
-        let mut all = BTreeMap::<_, Vec<f64>>::new();
-        for (pair, ms) in entries {
-            all.entry(pair).or_default().extend((ms > 0.0).then_some(ms));
-        }
-        let mean = |([one, other], mut times): ([String; 2], Vec<f64>)| {
-            times.sort_by(f64::total_cmp);
-            if let [least, .., most] = times[..]
-                && most > 2.0 * least + 1.0
-            {
-                return Err(format!(
-                    "{one} and {other} have {least} and {most} ms: correct one of them"
-                ));
-            }
-            let ms = times.iter().fold(0.0, |sum, ms| sum + ms) / times.len().max(1) as f64;
-            Ok(([one, other], (ms * 1e3).round() / 1e3))
-        };
-        all.into_iter().map(mean).collect::<Result<_, _>>().map(Self)
+        Self(Arc::new(judged.collect()))
     }
 
     /// The round trip between two sites. Within one, it is 0 unless the table has it.
     pub(super) fn between(&self, one: &str, other: &str) -> Option<f64> {
-        self.0.get(&pair(one, other)).copied().or((one == other).then_some(0.0))
+        let known = self.0.get(&pair(one, other)).and_then(|time| time.clone().ok());
+        known.or((one == other).then_some(0.0))
     }
 
+    /// The pairs that can be used.
     pub(super) fn pairs(&self) -> impl Iterator<Item = (&[String; 2], f64)> {
-        self.0.iter().map(|(pair, ms)| (pair, *ms))
+        self.0.iter().filter_map(|(pair, ms)| Some((pair, *ms.as_ref().ok()?)))
     }
 
-    /// The part of the table that `sites` need. It still names a site that is alone.
+    /// A warning for each pair of different sites that are 0 ms apart.
+    pub fn zeros(&self) -> impl Iterator<Item = String> {
+        let zeros = self.pairs().filter(|([one, other], ms)| one != other && *ms == 0.0);
+        zeros.map(|([one, other], _)| {
+            format!(
+                "{one} and {other} are taken to be 0 ms apart; if that stands for 'not measured', \
+                 give their round trip"
+            )
+        })
+    }
+
+    /// The table with the pairs of `other` too.
+    pub(crate) fn and(mut self, other: &Self) -> Self {
+        Arc::make_mut(&mut self.0).extend(other.0.as_ref().clone());
+        self
+    }
+
+    /// The part of the table that `sites` need, all of which can be used. It still names a site that
+    /// is alone.
     pub(super) fn among(&self, sites: &BTreeSet<&str>) -> Result<Self, String> {
-        let known = BTreeSet::from_iter(self.0.keys().flatten().map(String::as_str));
-        if let Some(site) = sites.difference(&known).next() {
-            let (near, all) = (suggestion(site, &known), Vec::from_iter(known.clone()).join(", "));
-            let own = "--round-trips (round_trips) reads a table of other sites";
-            return Err(format!("the site '{site}' is none of {all}; {own}{near}"));
+        for site in sites {
+            let is_known = sites.iter().any(|other| self.0.contains_key(&pair(site, other)))
+                || self.0.keys().flatten().any(|known| known == site);
+            if !is_known {
+                return Err(self.unknown(site));
+            }
         }
         let pairs =
             sites.iter().flat_map(|one| sites.range(*one..).map(move |other| (*one, *other)));
         let (mut part, mut missing) = (BTreeMap::new(), Vec::new());
         for (one, other) in pairs {
-            match self.between(one, other) {
+            let given = self.0.get(&pair(one, other)).cloned().transpose()?;
+            match given.or((one == other).then_some(0.0)) {
                 Some(ms) if one == other && ms == 0.0 && sites.len() > 1 => {}
-                Some(ms) => drop(part.insert(pair(one, other), ms)),
+                Some(ms) => drop(part.insert(pair(one, other), Ok(ms))),
                 None => missing.push(format!("{one} and {other}")),
             }
         }
         if missing.is_empty() {
-            return Ok(Self(part));
+            return Ok(Self(Arc::new(part)));
         }
         Err(format!(
             "the table has no round trip between {}: add it",
             missing.join(", nor between ")
         ))
+    }
+
+    fn unknown(&self, site: &str) -> String {
+        let known = BTreeSet::from_iter(self.0.keys().flatten().map(String::as_str));
+        let mut all = Vec::from_iter(known.iter().copied().take(NAMED_MAX)).join(", ");
+        if known.len() > NAMED_MAX {
+            all += &format!(" and {} more", known.len() - NAMED_MAX);
+        }
+        let own = "--round-trips (round_trips) reads a table of other sites";
+        format!("the site '{site}' is none of {all}; {own}{}", suggestion(site, &known))
     }
 }
 
@@ -189,56 +177,31 @@ impl fmt::Display for RoundTrips {
     }
 }
 
-const FORMS: &str = "a table of round trips has the sites in its first row and column, or lines \
-    such as oslo,rome,45";
-
 fn pair(one: &str, other: &str) -> [String; 2] {
     let mut names = [one, other].map(site_name);
     names.sort();
     names
 }
 
-/// True for a heading or a title that names seconds or microseconds.
-fn has_other_unit(cell: &str) -> bool {
-    let cell = cell.to_lowercase();
-    let is_bracketed =
-        |unit| [format!("({unit})"), format!("[{unit}]")].iter().any(|one| cell.contains(one));
-    let mut words = cell.split(|letter: char| !letter.is_alphanumeric());
-    ["s", "sec", "us", "\u{b5}s"].into_iter().any(is_bracketed)
-        || ["rtt_s", "rtt_us"].contains(&cell.as_str())
-        || words.any(|word| ["seconds", "microseconds"].contains(&word))
-}
-
-/// The milliseconds in a cell, which may have a unit or a decimal comma; None if it is left open.
-fn millis(cell: &str) -> Result<Option<f64>, ()> {
-    if ["", "-", "\u{2013}", "\u{2014}", "na", "n/a", "#n/a", "x"]
-        .contains(&cell.to_lowercase().as_str())
-    {
-        return Ok(None);
+/// The mean of the `times` of a pair, or the median if some are far off. A 0 beside a time is a cell
+/// that was left open.
+fn one_time([one, other]: &[String; 2], mut times: Vec<f64>) -> Result<f64, String> {
+    times.retain(|ms| *ms > 0.0);
+    times.sort_by(f64::total_cmp);
+    let ms = match times[..] {
+        [least, most] if most > 2.0 * least + 1.0 => {
+            return Err(format!(
+                "{one} and {other} have {least} and {most} ms: correct one of them"
+            ));
+        }
+        [least, .., most] if most > 2.0 * least + 1.0 => median(&times).unwrap_or(most),
+        _ => times.iter().fold(0.0, |sum, ms| sum + ms) / times.len().max(1) as f64,
+    };
+    if ms > ROUND_TRIP_MS_MAX {
+        return Err(format!(
+            "{one} and {other} are {ms} ms apart, and a cluster allows {ROUND_TRIP_MS_MAX} ms; if \
+             the table has another unit, name that in its heading"
+        ));
     }
-    let (digits, unit) = cell.split_at(cell.find(char::is_alphabetic).unwrap_or(cell.len()));
-    let number = digits.trim().replace(',', ".") + unit;
-    let ms = number.parse().ok().or_else(|| Unit::Millis.read(&number));
-    ms.filter(|ms| (0.0..=LONGEST_MS).contains(ms)).map(Some).ok_or(())
-}
-
-/// The lines of `text`, without the empty cells at their ends and the empty columns before the table.
-fn rows(text: &str) -> Result<Vec<Row>, String> {
-    let lines = || (1..).zip(text.lines()).filter(|(_, line)| !line.starts_with('#'));
-    let count =
-        |delimiter: u8| lines().filter(|(_, line)| line.contains(char::from(delimiter))).count();
-    // With another delimiter, commas may be decimal ones. The last of equal counts wins.
-    let delimiter = [b',', b';', b'\t'].into_iter().max_by_key(|delimiter| count(*delimiter));
-    let delimiter = delimiter.filter(|delimiter| count(*delimiter) > 0).unwrap_or(b' ');
-    let (mut cells, mut rows) = (Cells::default(), Vec::<Row>::new());
-    for (number, line) in lines() {
-        cells.split(line.as_bytes(), delimiter).map_err(|why| format!("line {number}: {why}"))?;
-        let texts = cells.iter(line.as_bytes()).take(cells.filled(line.as_bytes()));
-        rows.push((number, texts.map(|cell| String::from_utf8_lossy(cell).into_owned()).collect()));
-    }
-    rows.retain(|(_, cells)| !cells.is_empty());
-    let indent = |(_, cells): &Row| cells.iter().take_while(|cell| cell.is_empty()).count();
-    let margin = rows.iter().map(indent).min().unwrap_or(0);
-    rows.iter_mut().for_each(|(_, cells)| drop(cells.drain(..margin)));
-    Ok(rows)
+    Ok((ms * 1e3).round() / 1e3)
 }

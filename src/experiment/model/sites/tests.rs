@@ -16,11 +16,59 @@ fn a_table_is_read_in_the_forms_that_spreadsheets_give_it() {
         "from\tto\tms\nOslo\tNew York\t90\nRome\tOslo\t45,5\nRome\tNew York\t100\n",
         "# by hand\noslo new-york 90\noslo rome 45.5\nrome new-york 100\n",
     ] {
-        let table = RoundTrips::of_table(text).unwrap();
-        let spelt = "new-york/oslo=90 new-york/rome=100 oslo/rome=45.5";
-        assert_eq!(table.to_string(), spelt, "{text}");
-        assert_eq!(RoundTrips::of_text(spelt), Ok(table));
+        assert_eq!(used(text, "Oslo,New York,Rome").as_deref(), Ok(THREE), "{text}");
     }
+    assert_eq!(RoundTrips::of_text(THREE).unwrap().to_string(), THREE);
+}
+
+const THREE: &str = "new-york/oslo=90 new-york/rome=100 oslo/rome=45.5";
+
+/// The round trips that `sites` get from the table `text`.
+fn used(text: &str, sites: &str) -> Result<String, String> {
+    let table = RoundTrips::of_table("t", text)?;
+    Ok(SiteLayout::new(sites, ("", ""), &table)?.round_trips.to_string())
+}
+
+#[test]
+fn a_table_is_read_as_it_is_published() {
+    for text in [
+        "# Latency\n\nSome words, and more.\n\n| Average (ms) | Oslo | New York |\n| --- | :-: | :-: |\n\
+         | **Oslo** | | 90 |\n| [Rome](rome.md) | 45.5 | |\n\n| Name | Price |\n|-|-|\n| Oslo | high |\n\n\
+         Measured in seconds:\n\nFrom | Rome\n--- | ---\nNew York | 0.1\n",
+        "date,src,dst,min,avg,max,mdev\n2026-05-01,Oslo,New York,80,90,200,3\n\
+         2026-05-01,Rome,Oslo,40,45.5,99,1\n2026-05-01,Rome,New York,99,100,101,1\n",
+        "a,b,RTT (\u{b5}s),note\nOslo,New York,\"90,000\",cable\nRome,Oslo,45500\nRome,New York,1e5\n",
+        "# from to latency_s\noslo new-york 0.09\noslo rome 0.0455\nrome new-york 100 ms\n",
+        "#,Oslo,New York,Rome\nOslo,,90,45.5\nNew York,,,100\n",
+        "Oslo New-York Rome\nOslo -\nNew-York 90\nRome 45.5 100\n",
+        "from,to,time,unit\nOslo,New York,90,ms\nRome,Oslo,45500,us\nRome,New York,0.1,s\n",
+        "oslo,rome,45\noslo,rome,45.5\nrome,oslo,900\noslo,new york,90\nrome,new york,100\n",
+    ] {
+        assert_eq!(used(text, "Oslo,New York,Rome").as_deref(), Ok(THREE), "{text}");
+    }
+}
+
+#[test]
+fn a_site_may_have_any_name_in_any_form() {
+    let spelt = Ok("s\u{e3}o-paulo/\u{6771}\u{4eac}1=260".to_owned());
+    let table = "Sa\u{303}o Paulo,\u{6771}\u{4eac}\u{ff11},260";
+    assert_eq!(used(table, "S\u{c3}O PAULO,\u{6771}\u{4eac}1"), spelt);
+    for text in [",1,2\n1,,7\n", "id,1,2\n1,0,7\n2,7,0", "source,destination,avg\n1,2,7\n"] {
+        assert_eq!(used(text, "1,2").as_deref(), Ok("1/2=7"), "{text}");
+    }
+    assert_eq!(used("US regions,3rd,us\n3rd,,7\n", "3rd,us").as_deref(), Ok("3rd/us=7"));
+}
+
+#[test]
+fn only_the_pairs_in_use_are_judged() {
+    let text = "a,b,45\nc,d,24\nd,c,70\ne,f,9000\ng,h,timeout\na,i,0\n";
+    assert_eq!(used(text, "a,b").as_deref(), Ok("a/b=45"));
+    for (sites, why) in [("c,d", "24 and 70 ms"), ("e,f", "9000 ms"), ("g,h", "line 5: 'timeout'")]
+    {
+        assert!(used(text, sites).unwrap_err().contains(why), "{sites}");
+    }
+    let zeros = RoundTrips::of_text(&used(text, "a,i").unwrap()).unwrap();
+    assert_eq!(zeros.zeros().count(), 1);
 }
 
 #[test]
@@ -30,15 +78,17 @@ fn what_is_no_table_is_refused_by_its_line() {
         ("a,10,20\nb,5,6", "has the sites in its first row"),
         (",a,b\na,0,ten", "line 2: 'ten' is no round trip"),
         (",a,b\na,0,5\nb,-5,0", "line 3: '-5'"),
-        ("a b c\na -\nb 10\nc 20 30", "begin it with an empty cell"),
+        (",a,b,c\na,10,20\nb,30", "line 2 has 3 cells and the table 4"),
+        (",a,b,B\na,0,20,30", "two columns have the name b"),
         ("a,b,90\nb,a,900", "a and b have 90 and 900 ms"),
-        ("a,b,1 5", "'1 5'"),
-        ("from,to,rtt (s)\na,b,0.045", "in milliseconds"),
+        ("a,b,1 5\nb,c,5", "'1 5'"),
         ("a,b,-45\nb,c,5", "line 1: '-45'"),
-        ("a,b,45,5", "line 1 does not fit"),
-        ("a,b,45000", "line 1: '45000'"),
+        ("a,b,45,5", "several numbers, and no header"),
+        ("from,to,rtt\na,b,45,5", "line 2 has 4 cells and the table 3"),
+        ("from,to,may,june\na,b,45,50", "any of 'may', 'june'"),
+        ("a,b,45000", "45000 ms apart"),
     ] {
-        let error = RoundTrips::of_table(text).unwrap_err();
+        let error = used(text, "a,b").unwrap_err();
         assert!(error.contains(why), "{text}: {error}");
     }
 }

@@ -3,6 +3,7 @@
 use super::{Parameters, TrialKind};
 use crate::model::error::{TrialError, failed};
 use distkv_core::config::{ClusterConfig, Member, NamedPolicy, SyncThread};
+use distkv_store::system::distance::fit_timeouts;
 
 use distkv_core::types::NodeId;
 use distkv_store::system::keys;
@@ -71,6 +72,7 @@ pub(crate) fn cluster_config(
     }
     config.tables.insert("storage".to_owned(), toml::Value::Table(storage));
     tables::check(&config).map_err(failed)?;
+    fit_timeouts(&mut config, 0.0).map_err(|error| failed(error.problem))?;
     Ok(config)
 }
 
