@@ -9,7 +9,7 @@ use crate::report::result::{check_writable, write_atomically};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Measure the disk, wake-up and CPU costs of this machine, for experiments in the simulator.
+/// Measure the costs of this machine, for simulated experiments.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct CalibrateArgs {

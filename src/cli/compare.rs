@@ -16,7 +16,7 @@ use distkv_report::reproduced::{self, Agreement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// Compare the results of two runs: which points got worse, and which claims were reproduced.
+/// Compare two runs: what got worse, and which claims were reproduced.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv compare results/before results/after\n  \
     distkv compare results/published results/paper --claims\n  \

@@ -29,8 +29,8 @@ pub struct KvArgs {
     /// nodes, see 'distkv node --help'); or eventual (any node answers, perhaps with an old value)
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable, global = true)]
     pub read: ReadMode,
-    /// Route of reads, with equal guarantees: the leader, any node, or shards, with which the client
-    /// fetches the shards of large coded values itself
+    /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
+    /// values of 4 KiB and more itself
     #[arg(long, value_name = "leader|any|shards", default_value = "leader", global = true)]
     pub read_from: ReadFrom,
     /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee

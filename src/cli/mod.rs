@@ -21,6 +21,7 @@ pub mod claims;
 pub mod cluster;
 pub mod compare;
 pub mod failover;
+mod help;
 pub mod keys;
 pub mod kv;
 #[cfg(feature = "manual")]
@@ -43,7 +44,7 @@ use crate::experiment::launch::ProcessLauncher;
 use crate::experiment::{CancelFlag, TrialLauncher};
 use crate::node::process::{StopSignal, on_signals, own_program, restore_name};
 use crate::types::Code;
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use distkv_store::system::quoting::{abridged, shell_word};
 pub use error::CliError;
 use std::io::Write as _;
@@ -81,6 +82,7 @@ enum Command {
     Sim(Box<sim::SimArgs>),
     Reproduce(reproduce::ReproduceArgs),
     Sweep(Box<sweep::SweepArgs>),
+    #[command(hide = true)]
     Agent(agent::AgentArgs),
     #[command(hide = true)]
     Supervise(supervise::SuperviseArgs),
@@ -99,14 +101,16 @@ pub const EXPERIMENTS_DIR: &str = crate::experiment::folder::USUAL;
 pub fn main() -> ExitCode {
     crate::experiment::provenance::set_build(crate::build_info::describe);
     restore_name();
-    let parsed = Cli::try_parse().unwrap_or_else(|error| {
-        let plain = error.to_string();
-        if error.use_stderr() && abridged(&plain) != plain {
-            eprintln!("{}", plain.trim_end());
-            std::process::exit(error.exit_code());
-        }
-        error.exit()
-    });
+    let matches = help::arranged(Cli::command()).try_get_matches();
+    let parsed =
+        matches.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|error| {
+            let plain = error.to_string();
+            if error.use_stderr() && abridged(&plain) != plain {
+                eprintln!("{}", plain.trim_end());
+                std::process::exit(error.exit_code());
+            }
+            error.exit()
+        });
     match run(parsed.command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -153,7 +157,7 @@ fn run(command: Command) -> Result<(), CliError> {
         Command::Supervise(args) => supervise::run(&args)?,
         Command::Plot(args) => plot::run(args)?,
         #[cfg(feature = "manual")]
-        Command::Manual(args) => manual::run(&args, <Cli as clap::CommandFactory>::command())?,
+        Command::Manual(args) => manual::run(&args, Cli::command())?,
     }
     Ok(())
 }
@@ -242,21 +246,20 @@ fn cluster_option(file: &Path) -> String {
 
 const EXAMPLES: &str = "\
 Examples:
-  Start five nodes on this machine, with values in three data and two parity shards:
+  Run two YCSB workloads on a code and on full copies (one minute):
+    distkv sweep --workload a,b --value 64KiB --rate 200mbit --budget 1m
+  Run the built-in experiments and draw their figures (twelve minutes):
+    distkv reproduce --profile quick
+  Start five nodes on this machine; then, in another terminal, write and read a key:
     distkv cluster --nodes 5 --code 3+2
-  In another terminal, write and read a key, and show the state of the nodes:
     distkv kv put hello world
     distkv kv get hello
-    distkv status
-  Compare codes under conditions of your own (five minutes):
-    distkv sweep --code 3+2,6+3 --loss 0,1% --rate 200mbit
-  Run the experiments and draw their figures (twelve minutes):
-    distkv reproduce --profile quick";
+
+'distkv COMMAND -h' shows the common options of a command, and --help all of them.";
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use clap::CommandFactory as _;
 
     #[test]
     fn a_signal_that_is_delivered_twice_does_not_end_the_program_at_once() {
@@ -321,7 +324,7 @@ mod tests {
 
     #[test]
     fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
+        help::arranged(Cli::command()).debug_assert();
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::report::benchmarks;
 use crate::report::folder::{Drawn, RunFolder, Wanted};
 use std::path::PathBuf;
 
-/// Draw the figures of a results directory again, or those of results of 'distkv bench'.
+/// Draw the figures of a run again, or those of 'distkv bench'.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv plot\n  distkv plot --results results/paper\n  \
     distkv plot --results results/paper --paper\n  \

@@ -53,8 +53,8 @@ pub struct ProxyArgs {
     /// Time to wait for the cluster before a command fails, such as 10s
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = quantity::timeout)]
     pub timeout: Quantity,
-    /// Route of reads, with equal guarantees: the leader, any node, or shards, with which the client
-    /// fetches the shards of large coded values itself
+    /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
+    /// values of 4 KiB and more itself
     #[arg(long, value_name = "leader|any|shards", default_value = "leader")]
     pub read_from: ReadFrom,
     /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee

@@ -7,17 +7,21 @@ use super::EXPERIMENTS_DIR;
 use super::output::notice;
 use super::quantity;
 use crate::experiment::effort::budget_text;
-use crate::experiment::runner::{self, RunTally};
+use crate::experiment::guard::Alone;
+use crate::experiment::hosts::in_user_namespace;
+use crate::experiment::runner::{self, RunError, RunTally};
 use crate::experiment::share::Share;
+use crate::experiment::trial::Shaper;
 use crate::experiment::{CancelFlag, Experiment, Plan, Request, Trial, TrialLauncher};
 use crate::report::folder::{Definitions, LiveReport, RunFolder, Wanted};
 use clap::ValueEnum;
 use distkv_store::system::quoting::shell_word;
 use std::collections::BTreeSet;
+use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Run the experiments and draw their figures; run it again to resume after an interruption.
+/// Run the experiments and draw their figures, or resume such a run.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv reproduce --profile quick\n  \
     distkv reproduce --list\n  \
@@ -77,6 +81,9 @@ pub struct ReproduceArgs {
     /// --out; draw the figures with 'distkv plot' at the end
     #[arg(long, value_name = "NUMBER/COUNT")]
     pub share: Option<Share>,
+    /// If another run measures on this machine, wait for its end instead of failing
+    #[arg(long)]
+    pub wait: bool,
     /// Print the plan and the expected time, and run nothing
     #[arg(long)]
     pub dry_run: bool,
@@ -119,12 +126,56 @@ pub fn run(
         print_catalogue(&defined);
         return Ok(());
     }
-    let plan = planned(&defined, args.into(), launcher)?;
+    let (waits, request) = (args.wait, Request::from(args));
+    if request.hosts.is_none() && !rustix::process::geteuid().is_root() {
+        let trials = defined.plan(request.clone(), &|_| ())?.trials;
+        if trials.iter().any(|trial| trial.parameters().shaper == Shaper::Kernel) {
+            gain_kernel_links();
+        }
+    }
+    let mut plan = planned(&defined, request.clone(), launcher)?;
     if is_dry {
         return Ok(());
     }
-    let _locks = plan.reserve()?;
+    let _locks = reserve(&plan, waits, cancel)?;
+    if waits {
+        // The other run may have measured some of these trials.
+        plan = defined.plan(request, &|_| ())?;
+    }
     carry_out(&plan, &defined, launcher, cancel)
+}
+
+/// Starts this program anew in a user namespace, if that lets it make links of the kernel. Otherwise
+/// it goes on, and skips the trials that need them.
+pub(super) fn gain_kernel_links() {
+    if let Some(mut again) = in_user_namespace() {
+        notice(
+            "for the kernel's links, the run enters a user namespace, whose network is only a loopback",
+        );
+        notice(&format!("that failed: {}", again.exec()));
+    }
+}
+
+/// Takes the locks of a plan. If it `waits`, it does so when the runs that have them have ended.
+pub(super) fn reserve(
+    plan: &Plan,
+    waits: bool,
+    cancel: &CancelFlag,
+) -> Result<Vec<Alone>, CliError> {
+    let mut has_said = false;
+    loop {
+        match plan.reserve() {
+            Err(RunError::Guard(error)) if waits && error.is_busy() => {}
+            reserved => return Ok(reserved?),
+        }
+        if !std::mem::replace(&mut has_said, true) {
+            notice("waiting for the end of another run");
+        }
+        if cancel.is_cancelled() {
+            bail!("stopped while waiting; nothing was run");
+        }
+        std::thread::sleep(Duration::from_millis(200));
+    }
 }
 
 /// Plans a request, prints the plan, and refuses what cannot be run.
@@ -313,6 +364,12 @@ fn print_plan(plan: &Plan) {
         100 * measuring / total.max(1),
         plan.needed_bytes().div_ceil(1 << 20)
     );
+    let unknown = trials.iter().filter_map(|trial| trial.parameters().store_of_unknown_start());
+    for store in BTreeSet::from_iter(unknown) {
+        println!(
+            "the time in which {store} starts is unknown, and comes on top for each of its trials"
+        );
+    }
     if !plan.open.is_empty() {
         println!(
             "+: then more repeats, until the answers are known to {} % or {} are spent",

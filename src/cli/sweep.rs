@@ -1,7 +1,7 @@
 //! `distkv sweep`: writes the experiment for some lists of values, and runs it as `reproduce` does.
 
 use super::output::notice;
-use super::reproduce::{carry_out, planned};
+use super::reproduce::{carry_out, gain_kernel_links, planned, reserve};
 use super::{CliError, quantity};
 use crate::coding::NamedBackend;
 use crate::experiment::{CancelFlag, Request, Sweep, TrialLauncher};
@@ -9,9 +9,10 @@ use crate::report::folder::{Definitions, RunFolder};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Compare codes and full copies under conditions of your own, in figures and a table.
+/// Compare codes with full copies, under conditions of your own.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  \
+    distkv sweep --workload a,b --value 64KiB --rate 200mbit\n  \
     distkv sweep --code 2+1,3+2,6+3 --loss 0,1%,5% --value 64KiB --rate 200mbit --out mine\n  \
     distkv sweep --backend reed-solomon-erasure,reed-solomon-simd,rusty-erasure\n  \
     distkv sweep --tolerate 2 --workload cachelib\n  \
@@ -33,9 +34,16 @@ pub struct SweepArgs {
     #[arg(long, value_name = "LIST", num_args = 1..)]
     #[arg(help = super::policy_help(" [default: craft, which codes all values]"))]
     policy: Vec<String>,
-    /// Sizes of the values that are put, in bytes: 512,4KiB,200kB [default: 64KiB]
+    /// Sizes of the values, or of a workload's records: 512,4KiB,200kB [default: 64KiB, or the
+    /// workload's own]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     value: Vec<String>,
+    /// Nodes that take puts of 4 KiB and more: leader or any [default: leader]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    write_to: Vec<String>,
+    /// Routes of reads: leader, any, or shards, which the clients fetch themselves [default: leader]
+    #[arg(long, value_name = "LIST", num_args = 1..)]
+    read_from: Vec<String>,
     /// Rates of each node's link, in Mbit/s: 200mbit,1gbit [default: 0, no limit]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     rate: Vec<String>,
@@ -109,6 +117,9 @@ pub struct SweepArgs {
     /// Run on the machines of this file instead of this one (see docs/machines.md)
     #[arg(long, value_name = "FILE")]
     pub hosts: Option<PathBuf>,
+    /// If another run measures on this machine, wait for its end instead of failing
+    #[arg(long)]
+    wait: bool,
     /// Print the experiment file and the expected time, and run nothing
     #[arg(long)]
     dry_run: bool,
@@ -125,6 +136,8 @@ impl SweepArgs {
             ("backend", self.backend.join(",")),
             ("policy", self.policy.join(",")),
             ("value_bytes", self.value.join(" ")),
+            ("write_to", self.write_to.join(",")),
+            ("read_from", self.read_from.join(",")),
             ("rate_mbit", self.rate.join(" ")),
             ("links", self.links.join(",")),
             ("delay_ms", self.delay.join(" ")),
@@ -157,6 +170,11 @@ pub fn run(
     launcher: &mut dyn TrialLauncher,
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
+    // This comes first, because a pipe among the files can be read only once.
+    let is_kernel = |set: &String| set.trim().starts_with("shaper") && set.contains("kernel");
+    if args.hosts.is_none() && args.set.iter().any(is_kernel) {
+        gain_kernel_links();
+    }
     for loss in args.loss.join(" ").split(',').flat_map(quantity::percent) {
         loss.remark("--loss", "percent", |percent| percent > 0.0 && percent < 1.0);
     }
@@ -194,7 +212,7 @@ pub fn run(
     if args.dry_run {
         return Ok(());
     }
-    let _locks = drafted.reserve()?;
+    let _locks = reserve(&drafted, args.wait, cancel)?;
     request.experiments = Sweep::write(&text, &out)?;
     let defined = Definitions::read(&request.experiments)?;
     let plan = defined.plan(request, &|_| ())?;

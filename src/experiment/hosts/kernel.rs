@@ -11,6 +11,7 @@ use crate::model::trial::{Parameters, TrialKind};
 use distkv_core::netem::{LinkModel, bucket_bytes};
 use distkv_core::types::NodeId;
 use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space};
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -30,8 +31,32 @@ pub(crate) static UNAVAILABLE: LazyLock<Option<String>> = LazyLock::new(|| {
     let trial =
         Parameters { nodes: 1, rate_mbit: 1.0, links: LinkModel::Duplex, ..Parameters::default() };
     let error = KernelLinks::enter(&trial).err()?;
-    Some(format!("shaper kernel: skipped, it needs root and the programs of iproute2 ({error})"))
+    let needs = "the programs of iproute2, and root or user namespaces";
+    Some(format!("shaper kernel: skipped, it needs {needs} ({error})"))
 });
+
+/// A command that starts this program again, with its arguments, where it may make such links: in a
+/// user namespace whose network is only a loopback. None if it may do so here, or not there either.
+#[doc(hidden)]
+pub fn in_user_namespace() -> Option<Command> {
+    const INSIDE: &str = "DISTKV_IN_USER_NAMESPACE";
+    if UNAVAILABLE.is_none() || std::env::var_os(INSIDE).is_some() {
+        return None;
+    }
+    // Debian keeps `tc` where only root looks for programs.
+    let mut path = std::env::var_os("PATH").unwrap_or_default();
+    path.push(":/usr/sbin:/sbin");
+    let inside = |program: &OsStr| {
+        let mut command = Command::new("unshare");
+        command.args(["-Urn", "sh", "-c", r#"ip link set lo up && exec "$0" "$@""#]).arg(program);
+        command.env("PATH", &path).env(INSIDE, "1");
+        command
+    };
+    let is_allowed = inside("true".as_ref()).output().is_ok_and(|output| output.status.success());
+    let mut again = is_allowed.then_some(inside(std::env::current_exe().ok()?.as_os_str()))?;
+    again.args(std::env::args_os().skip(1));
+    Some(again)
+}
 
 impl KernelLinks {
     /// Makes the links of `trial`, and moves the calling thread to the clients' side of them.
@@ -57,6 +82,7 @@ impl KernelLinks {
         let host = |id: usize| {
             let (inside, mbit) = (Visit::new_namespace()?, trial.rate_mbit * trial.rate_share(id));
             let switch = path_of(&inside.0);
+            run("ip link set lo up")?;
             run(&format!("ip link add eth0 type veth peer name port{id} netns {switch}"))?;
             run(&format!("ip address add 10.99.0.{}/24 dev eth0", id + 1))?;
             limit("eth0", mbit)?;

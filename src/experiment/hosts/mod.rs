@@ -31,4 +31,6 @@ pub use crate::old_names::hosts::*;
 pub use cluster::{Cluster, Site};
 pub use file::{Host, HostRole, HostsError, HostsFile};
 pub use generators::{BegunPhase, Generators, MergedPhase};
+#[doc(hidden)]
+pub use kernel::in_user_namespace;
 pub use load::Sessions;

@@ -19,8 +19,8 @@ use thiserror::Error;
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum GuardError {
     #[error(
-        "another run measures on this machine (process {holder}); wait for it, or stop it: two at \
-         once would measure each other ({path})"
+        "another run measures on this machine (process {holder}); wait for it, as reproduce and \
+         sweep do with --wait, or stop it: two at once would measure each other ({path})"
     )]
     Busy { holder: String, path: PathBuf },
     #[error(
@@ -30,6 +30,18 @@ pub enum GuardError {
     Space { dir: PathBuf, free_mib: u64, needed_mib: u64 },
     #[error("{path}: {source}")]
     Io { path: PathBuf, source: std::io::Error },
+}
+
+impl GuardError {
+    /// True if the run may begin when another one has ended.
+    #[doc(hidden)]
+    pub fn is_busy(&self) -> bool {
+        match self {
+            Self::Busy { .. } => true,
+            Self::Io { source, .. } => source.kind() == ErrorKind::WouldBlock,
+            Self::Space { .. } => false,
+        }
+    }
 }
 
 /// Reserves this machine while it exists.
@@ -51,7 +63,8 @@ pub(crate) fn alone_in(out: &Path) -> Result<Alone, GuardError> {
     let io = |source| GuardError::Io { path: out.to_owned(), source };
     let folder = std::fs::create_dir_all(out).and_then(|()| File::open(out)).map_err(io)?;
     if matches!(folder.try_lock(), Err(TryLockError::WouldBlock)) {
-        return Err(io(io::Error::other("another run writes here: wait, or give another --out")));
+        let busy = "another run writes here: add --wait, or give another --out";
+        return Err(io(io::Error::new(ErrorKind::WouldBlock, busy)));
     }
     Ok(Alone(folder))
 }

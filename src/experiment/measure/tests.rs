@@ -46,6 +46,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("write_to", "'any'", "value_bytes = 8000"),
     ("distribution", "'zipfian'", ""),
     ("workload", "'a'", ""),
+    ("resize_records", "true", "workload = 'a'"),
     ("offered_ops_per_s", "300", ""),
     ("p99_objective_ms", "2", ""),
     ("failed_nodes_return", "true", "failed_nodes = 1"),

@@ -5,6 +5,7 @@
 use super::{Experiment, Values};
 use crate::model::parameters::{Parameter, Parameters};
 use crate::model::trial::{Shaper, TrialKind, TrialTarget, has_values};
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Experiment {
@@ -39,7 +40,32 @@ pub(super) fn ignored(id: &str, points: &[(Values, Parameters)]) -> Vec<String> 
         Some(format!("{id}: {key} has no effect on its {sorts} trials; it applies to {scope}"))
     };
     let unlinked = BTreeSet::from_iter(points.iter().filter_map(|one| unlinked(id, &one.1)));
-    obeyed.into_iter().filter_map(line).chain(seed).chain(unlinked).collect()
+    let layouts = points.iter().filter_map(|one| one.1.site_layout());
+    let zeros =
+        BTreeSet::from_iter(layouts.flat_map(|one| Vec::from_iter(one.round_trips.zeros())));
+    let idle = Vec::from_iter(obeyed.keys().filter_map(|key| idle(id, key, points)));
+    obeyed
+        .into_iter()
+        .filter_map(line)
+        .chain(idle)
+        .chain(seed)
+        .chain(unlinked)
+        .chain(zeros)
+        .collect()
+}
+
+/// A line for the parameter `key` if it can change none of the loads for which it is set.
+fn idle(id: &str, key: &str, points: &[(Values, Parameters)]) -> Option<String> {
+    let usual = Parameters::default().by_name();
+    let mut reasons = BTreeSet::new();
+    for (written, point) in points {
+        let is_set = written.get(key).is_some_and(|value| usual.get(key) != Some(&json!(value)));
+        if is_set && Parameter::named(key).applies_to(point) {
+            reasons.insert(point.idleness(key)?);
+        }
+    }
+    let reasons = Vec::from_iter(reasons).join(", and ");
+    (!reasons.is_empty()).then(|| format!("{id}: {key} has no effect here: {reasons}"))
 }
 
 /// A line for a user's store whose network is not that of the stores beside it, unless its program
@@ -87,6 +113,16 @@ mod tests {
         assert!(said(own)[0].starts_with("X: the program of mine must itself limit its links"));
         assert!(said(&format!("{own}\nshaper = 'kernel'")).is_empty());
         assert_eq!(said("fixed.seed = 5"), ["X: seed has no effect; use --seed"]);
+        let small = "axes.write_to = ['leader', 'any']\nfixed.workload = 'a'";
+        assert!(
+            said(small)[0].ends_with("no effect here: values below 4 KiB all go to the leader")
+        );
+        assert!(
+            said(&format!("{small}\nfixed.resize_records = true\nfixed.value_bytes = 4096"))
+                .is_empty()
+        );
+        assert!(said("fixed.read_from = 'any'")[0].ends_with("the load has no reads"));
+        assert!(said("fixed = { sites = 'a,b', round_trips = 'a/b=0' }")[0].contains("0 ms apart"));
         assert!(said("fixed.balancers = 2")[0].contains("the front balancer"));
         assert!(said("fixed.balancers = 2\naxes.front = ['direct', 'balancer']").is_empty());
     }

@@ -111,7 +111,13 @@ impl Experiment {
             },
         };
         // Released files with a letter have the number of records of raw values.
-        let named = own.clone().or_else(|| workload::built_in(&name).filter(|_| name.len() > 1));
+        let is_resized = table.get("resize_records").and_then(Value::as_bool) == Some(true);
+        let built_in = || workload::built_in(&name).filter(|_| name.len() > 1 || is_resized);
+        let mut named = own.clone().or_else(built_in);
+        if is_resized {
+            let bytes = number("value_bytes").as_u64().unwrap_or(Parameters::default().value_bytes);
+            named = named.map(|named| workload::resized(named, bytes));
+        }
         complete_records(&mut table, named.as_ref())?;
         named.iter().try_for_each(|named| complete_clients(&mut table, named))?;
         let read = serde_json::from_value::<Parameters>(serde_json::json!(table));

@@ -226,6 +226,8 @@ impl<'a> RunFolder<'a> {
         let all = summary::of_answers(&answers, results, &self.set_aside, Some(prices));
         write_atomically(&out.join("summary.md"), all.as_bytes())?;
         places.push(("data", results_json::write(out, (experiments, catalogue), results)?));
+        let main = main_figures(&figures).map(|id| out.join("figures").join(format!("{id}.svg")));
+        places.extend(main.map(|path| ("figure", path)));
         places.push(("figures", out.join("figures")));
         places.push(("report", self.write_page(out, &figures)?));
         let warnings = (summary::histories(results) + &summary::warnings(results))
@@ -440,4 +442,13 @@ fn selected(all: &[Experiment], only: &[String]) -> Result<Vec<Experiment>, Fold
         });
     }
     Ok(chosen)
+}
+
+/// Of the many figures of a sweep, those that its reader opens first.
+fn main_figures(figures: &[FigureData]) -> impl Iterator<Item = &str> {
+    let own = figures.iter().filter(|one| one.experiment == "sweep").map(|one| one.id.as_str());
+    let is_drawn = |id: &str| figures.iter().any(|one| one.id == id);
+    let twin = own.clone().next().map(crate::peak::twin_id).filter(|twin| is_drawn(twin));
+    let first = twin.or(own.clone().next().map(str::to_owned)).unwrap_or_default();
+    own.filter(move |id| [&first, "sweep-latency-distribution", "sweep-storage"].contains(id))
 }

@@ -64,7 +64,12 @@ pub(super) const BALANCERS: Scope =
 pub(super) const COMMAND: Scope = scope("a store of your own", Parameters::measures_command);
 pub(super) const SEEDED: Scope = scope("all stores but floors", |trial| !is_floor(trial));
 pub(super) const RAW: Scope =
-    scope("trials without a `workload`", |trial| trial.workload.is_empty());
+    scope("trials without a `workload`, or with `resize_records`", |trial| {
+        trial.workload.is_empty() || trial.resize_records && FIELDS.contains(trial)
+    });
+pub(super) const FIELDS: Scope = scope("YCSB workloads whose records have one size", |trial| {
+    !trial.workload.is_empty() && trial.has_one_length()
+});
 pub(super) const LOAD: Scope = scope("loads", Parameters::has_load);
 pub(super) const TIMED_LOAD: Scope = scope("loads without `overwrite_rounds` or a trace", is_timed);
 pub(super) const TIMED: Scope =

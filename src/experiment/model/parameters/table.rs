@@ -98,6 +98,9 @@ parameters! {
     /// A YCSB core workload by its letter, `a` to `f`, a built-in workload by its name, or the path of
     /// a YCSB file or a trace; empty for raw values of `value_bytes`.
     workload: String = String::new(), of(scope::ALL).axis("workload");
+    /// If true, the records of a YCSB workload have `value_bytes`. Their fields stay as many as divide
+    /// that size evenly.
+    resize_records: bool = false, of(scope::FIELDS).unsaid().column_group(33);
     /// The operations that are used from the start of a trace; 0 means a part for a short trial.
     trace_operations: u64 = 0, of(scope::TRACES).count().most(10_000_000).column_group(14);
     /// The factor by which a trace runs faster than its own times; 0 means as fast as possible.
@@ -202,7 +205,7 @@ parameters! {
     queue_bytes: u64 = DEFAULT_CARD_QUEUE_BYTES,
         of(scope::LIMITED).least(1600).most(1 << 27).axis("queue (bytes)").caption("queues of {}")
             .column_group(7);
-    /// What enforces the rate: the `emulator`, or the `kernel`, which needs root.
+    /// What enforces the rate: the `emulator`, or the `kernel`, which needs root or user namespaces.
     shaper: Shaper = Shaper::Emulator,
         of(scope::LIMITED).compared().caption("limited by the {}").column_group(8);
     /// The share of `rate_mbit` that each node has in both directions, by id; empty means all of

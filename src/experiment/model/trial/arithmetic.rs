@@ -56,6 +56,32 @@ impl Parameters {
         self.read_from == ReadFrom::Shards && is_long && is_cut
     }
 
+    /// The reason why the parameter `key` cannot change this load on our nodes, although it applies
+    /// to it.
+    pub(crate) fn idleness(&self, key: &str) -> Option<&'static str> {
+        let Spread { share, .. } = self.spread().filter(|_| self.has_load())?;
+        let shares = self.named_workload().map(|workload| workload.proportions);
+        // Updates of a YCSB record may read it first.
+        let has_reads = shares.is_some() || self.read_share > 0.0;
+        let is_copied =
+            share >= 1.0 && self.policy == Policy::Hybrid.name() && self.failed_nodes == 0;
+        let is_direct = self.read_from == ReadFrom::Shards;
+        Some(match key {
+            "write_to" if self.put_share() <= 0.0 => "the load has no writes",
+            "write_to" if self.leader_copy => "with leader_copy, all puts go to the leader",
+            "write_to" if !self.has_entry_nodes() => "values below 4 KiB all go to the leader",
+            "read_from" | "read_mode" if !has_reads => "the load has no reads",
+            "read_from" if is_direct && !self.has_direct_reads() => {
+                "shards reads copies and values below 4 KiB as any does"
+            }
+            "read_from" if !is_direct && self.read_mode == ReadMode::Eventual => {
+                "eventual reads go to any node anyway"
+            }
+            "backend" if is_copied => "hybrid copies values below 4 KiB",
+            _ => return None,
+        })
+    }
+
     /// The number of nodes that take puts.
     fn entry_nodes(&self) -> f64 {
         self.spread()
@@ -265,7 +291,7 @@ impl Parameters {
         self.faults.is_empty() && self.has_one_length()
     }
 
-    fn has_one_length(&self) -> bool {
+    pub(crate) fn has_one_length(&self) -> bool {
         let lengths = self.named_workload().map(|workload| workload.field_length_distribution);
         self.trace.is_none() && lengths.is_none_or(|length| length == LengthDistribution::Constant)
     }

@@ -1,7 +1,7 @@
 //! The time and the space that a trial is expected to need, and the limits of its sizes.
 
 use super::store::KEPT_BYTES;
-use super::{Parameters, TrialKind, TrialTarget};
+use super::{Parameters, StoreKind, TrialKind, TrialTarget};
 use std::time::Duration;
 
 impl Parameters {
@@ -20,13 +20,14 @@ impl Parameters {
         if self.is_floor_of_new_files() {
             return KEPT_BYTES * u64::from(self.nodes);
         }
+        let osds = if self.is_ceph() { OSD_BYTES * u64::from(self.nodes) } else { 0 };
         let code = self.parsed_code().ok();
         let overhead = code.map_or(1.0, |code| f64::from(code.n()) / f64::from(code.k()));
         let data = self.records as f64 * self.value_bytes as f64 * overhead * 3.0;
         let segments = f64::from(self.segment_bytes) * f64::from(self.nodes);
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
         let bytes = (data + segments) as u64;
-        bytes
+        bytes.saturating_add(osds)
     }
 
     /// Expected time of the measurement itself, without start-up, load and warm-up.
@@ -38,7 +39,7 @@ impl Parameters {
             // The load phase does not count.
             (_, TrialKind::Cluster) if self.overwrite_rounds > 0 => {
                 let rounds = f64::from(self.overwrite_rounds);
-                all.saturating_sub(START_TIME).mul_f64(rounds / (rounds + 1.0))
+                all.saturating_sub(self.start_time()).mul_f64(rounds / (rounds + 1.0))
             }
             (_, TrialKind::Cluster) => {
                 let timed = self.window(self.round_time()).max(self.round_time());
@@ -124,18 +125,69 @@ impl Parameters {
         if is_free { (round * 9 / 2).clamp(asked, asked * STRETCH) } else { asked }
     }
 
+    /// Expected time to start and stop the store. That of a user's own is unknown.
+    fn start_time(&self) -> Duration {
+        let of_store = match self.external_store() {
+            Some(StoreKind::Etcd) => ETCD_ELECTION_TIME,
+            _ if self.is_ceph() => CEPH_START_TIME + OSD_START_TIME * self.nodes.into(),
+            Some(StoreKind::Redis) | None => Duration::ZERO,
+        };
+        // A far cluster elects, hands the leadership over and settles in about so many round trips.
+        let far = Duration::from_secs_f64(20.0 * self.round_trip_seconds(1.0).min(1e4));
+        START_TIME.max(far) + of_store
+    }
+
+    /// The name of the trial's store, if its start takes a time that no estimate counts.
+    #[doc(hidden)]
+    pub fn store_of_unknown_start(&self) -> Option<String> {
+        self.own_store_name().filter(|_| self.measures_command() && !self.is_ceph())
+    }
+
+    fn is_ceph(&self) -> bool {
+        self.measures_command() && self.command.to_string().contains("ceph.sh")
+    }
+
+    /// Expected real time of a simulated trial, which follows the operations and the time in it.
+    fn simulating_time(&self) -> Duration {
+        let (puts, bytes) = (self.put_share(), self.value_bytes as f64);
+        let seconds = |millis: u64| millis as f64 / 1e3;
+        let (warmup, run) = (seconds(self.warmup_ms), self.window(self.round_time()).as_secs_f64());
+        let at_peak =
+            1.0 / self.link_seconds(puts, 1.0 - puts).max(MODELLED_OPERATION.seconds(bytes));
+        let rate = match self.offered_ops_per_s {
+            offered if offered > 0.0 => offered,
+            _ => at_peak.min(1.0 / self.least_seconds(puts, 1.0 - puts)),
+        };
+        let mut operations = match &self.trace {
+            Some(facts) => facts.operations as f64,
+            None if self.overwrite_rounds > 0 => {
+                self.records as f64 * f64::from(self.overwrite_rounds)
+            }
+            None => rate * (warmup + run),
+        };
+        let has_search = !self.peak_time().is_zero();
+        if has_search {
+            let clients = f64::from(self.clients.max(1));
+            operations += at_peak.min(rate * PEAK_CLIENTS / clients) * run;
+        }
+        operations +=
+            (self.records + self.preconditioning_puts() * u64::from(WINDOWS_EXPECTED)) as f64;
+        let of_five_nodes =
+            operations * SIMULATED_OPERATION.seconds(bytes) + SIMULATED_IDLING * run;
+        let all = of_five_nodes * f64::from(self.nodes) / 5.0;
+        Duration::from_secs_f64(all.min(ROUND_SECONDS_MAX)).max(SIMULATED_TIME_MIN)
+    }
+
     /// Expected time of the trial: start-up and stop, load, warm-up and measurement.
     pub(crate) fn estimated_time(&self) -> Duration {
         let duration = Duration::from_millis(self.duration_ms);
         if self.target == TrialTarget::Sim {
-            let due = self.offered_ops_per_s * duration.as_secs_f64();
-            let runs = if self.peak_time().is_zero() { 1 } else { SIMULATED_RUNS_WITH_PEAK };
-            return SIMULATED_TIME * runs + SIMULATED_OPERATION.mul_f64(due.max(0.0));
+            return self.simulating_time();
         }
         let writing = |rounds: u32| self.writing_time() * rounds;
         // What is written without the failed nodes is sent to them when they return.
         let returning = if self.failed_nodes_return { 2 } else { 0 };
-        let loaded = START_TIME
+        let loaded = self.start_time()
             + writing(1 + returning + self.overwrite_rounds)
             + Duration::from_millis(self.rest_ms);
         let counted = self.counted_time().unwrap_or_default();
@@ -184,17 +236,39 @@ const DISK_BYTES_PER_S: f64 = 300e6;
 const SMALL_PUTS_PER_S: f64 = 6000.0;
 /// Time after a probe for a capacity, in which operations still end and the nodes catch up.
 const PROBE_TIME: Duration = Duration::from_millis(300);
-/// Real time that a simulated trial takes. The true time depends on the events in it.
-const SIMULATED_TIME: Duration = Duration::from_secs(1);
+/// The first election of etcd.
+const ETCD_ELECTION_TIME: Duration = Duration::from_millis(1500);
+/// The start of Ceph's monitor and of its pool, and that of each OSD on two cores.
+const CEPH_START_TIME: Duration = Duration::from_secs(8);
+const OSD_START_TIME: Duration = Duration::from_secs(2);
+/// The files of a new OSD, as Ceph has made them since version 18.
+const OSD_BYTES: u64 = 450_000_000;
+const SIMULATED_TIME_MIN: Duration = Duration::from_millis(500);
 const CLIENTS_FOR_ALL_LINKS: u32 = 32;
 /// Three short probes for a peak.
 const SEARCH_TIME: Duration = Duration::from_millis(900);
-/// A peak has several times the operations of its run.
-const SIMULATED_RUNS_WITH_PEAK: u32 = 4;
+/// A search for the peak rarely ends with more clients.
+const PEAK_CLIENTS: f64 = 256.0;
 /// Clients keep a link busy if their values occupy it for so much longer than they wait otherwise.
 const SATURATED_SECONDS: f64 = 0.015;
-/// Real time for each operation of a simulated open loop.
-const SIMULATED_OPERATION: Duration = Duration::from_micros(250);
+/// The real time in which an operation on five nodes is simulated.
+const SIMULATED_OPERATION: Cost = Cost { each: 45e-6, per_byte: 12e-9 };
+/// The least virtual time between two such operations, by the usual costs.
+const MODELLED_OPERATION: Cost = Cost { each: 80e-6, per_byte: 8e-9 };
+/// The real seconds for the heartbeats of a virtual second.
+const SIMULATED_IDLING: f64 = 1e-3;
+
+/// The seconds of an operation.
+struct Cost {
+    each: f64,
+    per_byte: f64,
+}
+
+impl Cost {
+    fn seconds(&self, bytes: f64) -> f64 {
+        self.each + self.per_byte * bytes
+    }
+}
 
 /// Expected number of probes in a search that begins within a factor of eight of the capacity.
 pub(crate) const PROBES_EXPECTED: u32 = 8;
@@ -215,5 +289,32 @@ impl Parameters {
         let (name, count, most) =
             sizes.into_iter().find(|(_, count, most)| *count > *most as f64)?;
         Some(format!("{name}: {count} is above the limit of {most}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn trial(parameters: serde_json::Value) -> Parameters {
+        serde_json::from_value(parameters).unwrap()
+    }
+
+    #[test]
+    fn the_estimate_of_a_simulation_grows_with_the_simulated_time() {
+        let [short, long] = [10_000, 600_000].map(|duration_ms| {
+            trial(serde_json::json!({ "target": "sim", "duration_ms": duration_ms }))
+                .estimated_time()
+        });
+        assert!(long > short * 30, "{short:?} and {long:?}");
+    }
+
+    #[test]
+    fn the_start_of_another_store_is_counted_or_named() {
+        let of = |command: &str| trial(serde_json::json!({ "store": "It", "command": command }));
+        let (ceph, own) = (of("bash examples/ceph.sh"), of("bash mine.sh"));
+        assert!(ceph.estimated_time() > own.estimated_time() + Duration::from_secs(10));
+        assert_eq!(ceph.disk_bytes() - own.disk_bytes(), 5 * 450_000_000);
+        assert_eq!([ceph, own].map(|one| one.store_of_unknown_start()), [None, Some("It".into())]);
     }
 }

@@ -113,6 +113,7 @@ pub enum BaselineBy {
 pub enum Shaper {
     /// The nodes themselves.
     Emulator,
-    /// Linux's traffic control, in network namespaces of the trial's own. It needs root.
+    /// Linux's traffic control, in network namespaces of the trial's own. It needs root or user
+    /// namespaces.
     Kernel,
 }

@@ -7,7 +7,9 @@
 use super::Parameters;
 use crate::model::error::{TrialError, failed};
 use crate::model::spelling::suggestion;
-use distkv_bench::{Arrivals, Properties, WORKLOADS, Workload, built_in_workload};
+use distkv_bench::{
+    Arrivals, LengthDistribution, Properties, WORKLOADS, Workload, built_in_workload,
+};
 
 impl Parameters {
     /// True if the trial's workload has scans.
@@ -15,10 +17,13 @@ impl Parameters {
         self.named_workload().is_some_and(|workload| workload.proportions.scan > 0.0)
     }
 
-    /// The workload that the parameter `workload` names, as its file has it.
+    /// The workload that the parameter `workload` names, as its file has it but for `resize_records`.
     pub(crate) fn named_workload(&self) -> Option<Workload> {
-        let of_trace = self.trace.as_ref().map(|facts| facts.workload(&self.workload));
-        of_trace.or_else(|| self.workload_file.clone()).or_else(|| built_in(&self.workload))
+        if let Some(facts) = &self.trace {
+            return Some(facts.workload(&self.workload));
+        }
+        let named = self.workload_file.clone().or_else(|| built_in(&self.workload))?;
+        Some(if self.resize_records { resized(named, self.value_bytes) } else { named })
     }
 
     /// The least and the greatest size of a value, if `value_bytes` is only a mean.
@@ -42,6 +47,18 @@ impl Parameters {
 pub(crate) fn built_in(name: &str) -> Option<Workload> {
     let of_letter = || built_in_workload(&format!("workload{}", name.to_lowercase()));
     parsed(name, built_in_workload(name).or_else(of_letter)?).ok()
+}
+
+/// The workload with records of `bytes`, unless their sizes vary.
+pub(crate) fn resized(workload: Workload, bytes: u64) -> Workload {
+    let divides = |count: &usize| bytes.is_multiple_of(*count as u64);
+    let is_constant = workload.field_length_distribution == LengthDistribution::Constant;
+    match (1..=workload.field_count).rfind(divides).filter(|_| is_constant && bytes > 0) {
+        Some(field_count) => {
+            Workload { field_count, field_length: bytes / field_count as u64, ..workload }
+        }
+        None => workload,
+    }
 }
 
 fn parsed(name: &str, text: &str) -> Result<Workload, TrialError> {

@@ -10,6 +10,7 @@ mod tests;
 use super::catalogue::DiskFailures;
 use super::ignored::ignored;
 use super::points::{read_workload, with};
+use super::sites::ROUND_TRIPS;
 use super::{Experiment, SpecError, Values};
 use crate::model::spelling::suggestion;
 use crate::model::trial::{Parameters, TrialKind};
@@ -102,8 +103,8 @@ impl Sweep {
         Ok(file::text(&asked, &Vec::from_iter(possible.into_iter().map(|one| one.0)), self.disks))
     }
 
-    /// Passes on the warnings about workload files. Workloads have their own sizes of values, and
-    /// where these are mixed, `hybrid` joins the policies.
+    /// Passes on the warnings about workload files. Workloads have their own sizes of values, unless
+    /// one is asked for. Where these are mixed, `hybrid` joins the policies.
     fn note_workloads(
         &self,
         asked: &mut Experiment,
@@ -123,17 +124,24 @@ impl Sweep {
             let (_, warnings) = read_workload(&path, has_records).map_err(refused)?;
             warnings.iter().for_each(|warning| notice(&warning.to_string()));
         }
-        if self.set.iter().any(|assignment| assignment.starts_with("value")) {
-            notice("left out: --value, because a workload has its own sizes");
-        }
-        asked.axes.remove("value_bytes");
-        asked.fixed.remove("value_bytes");
         if has_only_traces {
             let is_set = |key: &str| self.set.iter().any(|assignment| assignment.starts_with(key));
             asked.fixed.retain(|key, _| !OF_DRAWN_LOADS.contains(&key.as_str()) || is_set(key));
         }
         let points = asked.combinations()?.into_iter().flat_map(|table| asked.point(table));
-        let mut workloads = points.filter_map(|point| point.named_workload());
+        let points = Vec::from_iter(points);
+        let has_size = self.set.iter().any(|assignment| assignment.trim().starts_with("value"));
+        let mixed = points.iter().filter(|point| has_size && !point.has_one_length());
+        for name in BTreeSet::from_iter(mixed.map(|point| &point.workload)) {
+            notice(&format!("--value has no effect on {name}, whose values have mixed sizes"));
+        }
+        if has_size && points.iter().any(Parameters::has_one_length) {
+            asked.fixed.insert("resize_records".to_owned(), true.into());
+        } else {
+            asked.axes.remove("value_bytes");
+            asked.fixed.remove("value_bytes");
+        }
+        let mut workloads = points.iter().filter_map(Parameters::named_workload);
         if workloads
             .any(|workload| workload.field_length_distribution != LengthDistribution::Constant)
             && !asked.fixed.contains_key("policy")
@@ -151,9 +159,11 @@ impl Sweep {
             return Ok(());
         }
         let (is_mixed, has_policy) = (has("workload") || has("read_share"), has("policy"));
-        let mut fixed = asked.fixed.clone();
-        asked.complete_sites(&mut fixed).map_err(refused)?;
-        asked.fixed = fixed;
+        if let Some(name) = asked.fixed.get(ROUND_TRIPS).and_then(Value::as_str)
+            && let Some(used) = asked.round_trips(name, &asked.combinations()?).map_err(refused)?
+        {
+            asked.fixed.insert(ROUND_TRIPS.to_owned(), used.into());
+        }
         if !is_mixed {
             asked.fixed.insert("read_share".to_owned(), 0.5.into());
         }

@@ -119,3 +119,18 @@ fn a_trial_carries_its_workload_file_and_changes_with_it() {
     assert_eq!((first.records, first.clients, first.value_bytes), (30, 3, 70));
     assert!(first == commented && first != changed && changed.has_scans());
 }
+
+#[test]
+fn a_value_sets_the_size_of_a_workloads_records() {
+    let (experiment, said) =
+        planned(&sweep(&["workload=a,cachelib", "value=4KiB,10kB", "policy=craft"]));
+    let points = experiment.points().unwrap();
+    let of_a = points.iter().filter(|point| point.workload == "a" && point.code == "3+2");
+    let fields = of_a.map(|point| {
+        let workload = point.named_workload().unwrap();
+        (workload.field_count, workload.field_length, point.value_bytes, point.records)
+    });
+    assert_eq!(Vec::from_iter(fields), [(8, 512, 4096, 1000), (10, 1000, 10_000, 838)]);
+    assert_eq!(points.iter().filter(|point| point.workload == "cachelib").count(), 2);
+    assert!(said.concat().contains("--value has no effect on cachelib"), "{said:?}");
+}

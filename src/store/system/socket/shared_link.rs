@@ -22,7 +22,12 @@ impl SharedLink {
     /// Opens the link that has the number `name`, for a node with this clock.
     pub fn open(name: u64, clock: Clock) -> io::Result<Self> {
         let in_memory = Some(PathBuf::from("/dev/shm")).filter(|dir| dir.is_dir());
-        let user = rustix::process::geteuid().as_raw();
+        // In a user namespace of their own, all users are root.
+        let map = std::fs::read_to_string("/proc/self/uid_map").unwrap_or_default();
+        let user = match Vec::from_iter(map.split_whitespace())[..] {
+            [_, outside, "1"] => outside.to_owned(),
+            _ => rustix::process::geteuid().as_raw().to_string(),
+        };
         let path =
             in_memory.unwrap_or_else(std::env::temp_dir).join(format!("distkv-links-{user}"));
         let mut options = File::options();
