@@ -85,7 +85,7 @@ parameters! {
     /// Consistency of reads: `linearizable`, `lease` or `eventual`.
     read_mode: ReadMode = ReadMode::Linearizable, of(scope::READ_MODES).compared();
     /// The nodes that answer linearizable reads: the `leader`, or `any`. With `shards`, any node does,
-    /// and the client fetches the shards of coded values of 4 KiB and more itself.
+    /// and in every read mode the client fetches the shards of coded values of 4 KiB and more itself.
     read_from: ReadFrom = ReadFrom::Leader,
         of(scope::READ_MODES).compared().text("reads at {}").caption("{} node")
             .except("shards", "direct reads").column_group(13);
