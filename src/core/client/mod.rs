@@ -78,15 +78,17 @@ pub struct ClientConfig {
 }
 
 impl ClientConfig {
-    /// A configuration for `sessions` clients of `cluster`, with times for a local network.
+    /// A configuration for `sessions` clients of `cluster`, with times for a local network. Attempts
+    /// last longer if the cluster's election timeout says that it is far.
     #[must_use]
     pub fn new(cluster: Arc<ClusterConfig>, transport: TransportConfig, sessions: usize) -> Self {
+        let attempt_timeout = Duration::from_secs(2).max(cluster.timing.election() * 5 / 2);
         Self {
             cluster,
             transport,
             seal: None,
             sessions,
-            attempt_timeout: Duration::from_secs(2),
+            attempt_timeout,
             operation_timeout: Duration::from_secs(30),
             backoff_min: Duration::from_millis(5),
             backoff_max: Duration::from_millis(250),

@@ -1,7 +1,6 @@
 //! Drives a client machine with a socket, a timer and a clock.
 
 use crate::system::clock::Clock;
-use crate::system::distance::patience;
 use crate::system::keys::{KeyFileError, seal_config};
 use crate::system::names::{Lookups, leads_somewhere};
 use crate::system::process::random_u64;
@@ -219,7 +218,6 @@ impl ClientIo {
         let transport = transport_config(cluster)?;
         let mut config = ClientConfig::new(Arc::clone(cluster), transport, sessions);
         config.seal = seal_config(cluster, None)?;
-        config.attempt_timeout = patience(cluster.timing.election(), config.attempt_timeout);
         change(&mut config);
         let first = cluster.members.iter().map(|member| member.address).find(leads_somewhere);
         let any = SocketAddr::from(match first {

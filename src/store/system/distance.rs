@@ -10,8 +10,8 @@ use distkv_core::netem::{LinkConfig, Topology};
 use distkv_core::transport::TransportConfig;
 use std::time::Duration;
 
-/// The longest round trip that a cluster may have. A put takes up to five, and the usual deadline of
-/// a load balancer is ten seconds.
+/// The longest round trip that a cluster may have. The first put of a client takes up to ten, and its
+/// usual deadline is 30 seconds.
 pub const ROUND_TRIP_MS_MAX: f64 = 2000.0;
 
 /// The longest emulated round trip between two nodes, or between a node and its clients.

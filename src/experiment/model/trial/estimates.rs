@@ -47,7 +47,7 @@ impl Parameters {
             }
             (_, TrialKind::Capacity) => duration * PROBES_EXPECTED * 3 / 2,
             (_, TrialKind::Failover | TrialKind::Rejoin | TrialKind::Replace) => {
-                all.saturating_sub(START_TIME)
+                all.saturating_sub(self.start_time())
             }
         }
     }
@@ -207,10 +207,10 @@ impl Parameters {
             }
             TrialKind::Capacity => warm + (duration + PROBE_TIME) * PROBES_EXPECTED * 3 / 2,
             TrialKind::Codec => duration * 4,
-            TrialKind::Failover => START_TIME + KILL_TIME * self.kills + busy,
+            TrialKind::Failover => self.start_time() + KILL_TIME * self.kills + busy,
             TrialKind::Rejoin | TrialKind::Replace => {
                 let repair = self.link_time(self.records as f64 * self.value_bytes as f64);
-                START_TIME + writing(1 + 2 * self.kills) + repair * self.kills + busy * 3
+                self.start_time() + writing(1 + 2 * self.kills) + repair * self.kills + busy * 3
             }
         }
     }
