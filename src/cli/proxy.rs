@@ -50,9 +50,9 @@ pub struct ProxyArgs {
     /// Disconnect clients that are silent for longer than this, such as 10m; 0 for never
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = quantity::silence)]
     pub idle_timeout: Quantity,
-    /// Time to wait for the cluster before a command fails, such as 10s
-    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = quantity::timeout)]
-    pub timeout: Quantity,
+    /// Time to wait for the cluster before a command fails, such as 5s [default: 10s, or more for far nodes]
+    #[arg(long, value_name = "TIME", value_parser = quantity::timeout)]
+    pub timeout: Option<Quantity>,
     /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
     /// values of 4 KiB and more itself
     #[arg(long, value_name = "leader|any|shards", default_value = "leader")]
@@ -87,13 +87,16 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let tls = args.tls_cert.as_ref().zip(args.tls_key.as_ref());
     let tls = tls.map(|(certificate, key)| Tls::read(certificate, key)).transpose()?;
     let cluster = Arc::new(read_cluster_file(&super::cluster_file(args.cluster.as_ref()))?);
+    // A new client of a far cluster may need ten round trips for its first put.
+    let usual = Duration::from_secs(10).max(cluster.timing.election() * 5);
+    let timeout = args.timeout.map_or(usual, Quantity::seconds);
     let idle_timeout = args.idle_timeout.seconds();
     let max_memory_bytes = (args.max_memory as usize) << 20;
     let settings = Settings {
         max_clients: open_files(args.max_clients as usize),
         idle_timeout: (!idle_timeout.is_zero()).then_some(idle_timeout),
         max_memory_bytes,
-        patience: args.timeout.seconds(),
+        patience: timeout,
         password,
         tls,
         value_bytes: cluster.limits.value_bytes,
@@ -102,7 +105,7 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let workers = Workers::start(thread_count)?;
     let options = ClientOptions {
         sessions: SESSIONS,
-        deadline: args.timeout.seconds(),
+        deadline: timeout,
         max_outstanding: SESSIONS * cluster.limits.session_window,
         // The proxy's own budget bounds the sum; the client divides its bound among the threads.
         max_outstanding_bytes: max_memory_bytes.saturating_mul(thread_count),

@@ -243,6 +243,25 @@ fn a_cluster_started_again_has_the_network_asked_for_and_only_nohup_keeps_it_fro
 }
 
 #[test]
+fn a_cluster_starts_and_serves_although_its_leader_is_far_from_its_clients() {
+    let dir = tempfile::tempdir().unwrap();
+    let table = dir.path().join("table");
+    std::fs::write(&table, "near,far,450").unwrap();
+    let sites =
+        ["--sites", "far", "--client-site", "near", "--round-trips", table.to_str().unwrap()];
+    let (child, first) = start_by_hand(dir.path(), &[], &sites);
+    assert!(first.starts_with("n0 leads"), "{first}");
+    for command in [&["kv", "put", "key", "value"][..], &["status", "--check"]] {
+        let mut client = Command::new(PROGRAM);
+        let output = client.args(command).arg("--cluster").arg(dir.path().join("cluster.toml"));
+        let output = output.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+    signal(&child, Signal::TERM);
+    ends(child);
+}
+
+#[test]
 fn what_is_odd_or_too_much_is_shown_or_named_and_never_cut_silently() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = start(dir.path(), Policy::Replicate, (1, 0), |_| ());

@@ -4,6 +4,8 @@ use super::start::{PROGRAM, has_kernel_links, missing, told, until};
 use distkv::experiment::StoreKind;
 use distkv::report::result::{PhaseResult, TrialResult};
 use rustix::process::{Pid, Signal, kill_process};
+use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -182,4 +184,47 @@ fn nothing_of_a_users_store_outlives_a_run_that_is_stopped() {
         run.wait().unwrap();
         until("the end of all", Duration::from_secs(20), || processes_in(dir.path()) == 0);
     }
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn a_store_has_a_loopback_in_each_namespace_and_its_errors_are_quoted() {
+    if !has("redis-server") {
+        return;
+    }
+    let dir = folder();
+    let script = r#"cd "$DISTKV_DIR"; node="nsenter --net=${DISTKV_NAMESPACES%% *}"
+        $node redis-server --protected-mode no --min-replicas-to-write 1 --logfile log &
+        until $node redis-cli -h 127.0.0.1 ping >&2; do sleep 0.1; done
+        echo "redis://${DISTKV_ADDRESSES%% *}:6379"; wait"#;
+    let text = "id = 'X'\nrepeats = 1\n[fixed]\nstore = 'mine'\ncommand = 'bash mine.sh'\n\
+        shaper = 'kernel'\nrate_mbit = 50";
+    std::fs::write(dir.path().join("mine.sh"), script).unwrap();
+    std::fs::write(dir.path().join("x.toml"), text).unwrap();
+    let (code, said) = told(&mut reproduce(dir.path(), "--experiments x.toml"));
+    assert!(code == Some(1) && said.contains("the store said 'NOREPLICAS"), "{said}");
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn the_kernels_links_need_no_root_where_user_namespaces_are_allowed() {
+    let dir = tempfile::tempdir().unwrap();
+    let (program, is_root) = (dir.path().join("distkv"), rustix::process::geteuid().is_root());
+    std::fs::copy(PROGRAM, &program).unwrap();
+    std::fs::set_permissions(dir.path(), std::fs::Permissions::from_mode(0o777)).unwrap();
+    let unprivileged = |program: &Path, line: &str| {
+        let mut command = Command::new(program);
+        command.args(line.split(' ')).current_dir(dir.path()).env("TMPDIR", dir.path());
+        if is_root {
+            command.uid(65534).gid(65534);
+        }
+        told(&mut command)
+    };
+    let line = "sweep --rate 50mbit --set shaper=emulator,kernel --links shared --clients 2 \
+        --set repeats=1 --set records=8";
+    let (_, said) = unprivileged(&program, line);
+    let is_allowed = unprivileged(Path::new("unshare"), "-Urn ip link set lo up").0 == Some(0);
+    let expected =
+        if is_allowed { "4 run" } else { "it needs the programs of iproute2, and root or" };
+    assert!(said.contains(expected) && said.contains(" 0 invalid"), "{said}");
 }

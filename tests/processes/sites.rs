@@ -68,3 +68,18 @@ fn the_flexraft_paper_is_drawn_beside_ours_and_agrees_for_large_values() {
     let figure = folder.read("r/figures/e25-latency.csv");
     assert_eq!(figure.matches(",published,").count(), 30, "{figure}");
 }
+
+#[test]
+fn every_policy_and_route_works_at_the_longest_round_trip() {
+    let text = "id = 'X'\nrepeats = 1\nfigures = []\n\
+        cases = [{}, { write_to = 'any', read_from = 'shards' }, { failed_nodes = 1 }]\n\
+        axes.policy = ['replicate', 'chain', 'craft', 'hybrid', 'crossword', 'flexraft']\n\
+        [fixed]\ntarget = 'sim'\nsites = 'a,b'\nclient_site = 'c'\nrecords = 4\nclients = 2\n\
+        round_trips = 'a/b=2000 a/c=2000 b/c=2000'\nread_share = 0.5\nduration_ms = 30000";
+    let folder = Folder::with("x.toml", text);
+    let said = folder.run("reproduce --experiments x.toml --out r", 0);
+    assert!(said.contains("18 run") && said.contains(" 0 invalid"), "{said}");
+    assert!(!said.contains(": 0 op/s"), "{said}");
+    let said = folder.run("sweep --delay 1001ms --dry-run", 1);
+    assert!(said.contains("a round trip of 2002 ms"), "{said}");
+}

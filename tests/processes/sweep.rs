@@ -1,7 +1,7 @@
 //! A user's own question, from an empty folder: sweeps, short experiment files, and plots of
 //! benchmarks.
 
-use super::start::{PROGRAM, missing, told};
+use super::start::{PROGRAM, missing, told, until};
 use distkv::experiment::metric::Metric;
 use distkv::experiment::result::TrialResult;
 use std::fs;
@@ -213,4 +213,31 @@ fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
     fs::write(folder.0.path().join("r/sweep.toml"), folder.read("r/sweep.toml") + own).unwrap();
     assert!(folder.run("plot --results r", 0).contains("cut: the font lacks '\u{7b26}'"));
     assert!(folder.read("r/figures/cut.tex").contains("broken bars"));
+}
+
+#[test]
+fn a_run_with_wait_queues_behind_another_and_a_sweep_names_its_main_figures() {
+    let folder = Folder::with("distkv-reproduce.lock", "");
+    let other = fs::File::open(folder.0.path().join("distkv-reproduce.lock")).unwrap();
+    other.lock().unwrap();
+    let line = "sweep --set target=sim --set repeats=1 --clients 2 --value 4KiB --out r";
+    assert!(folder.run(line, 1).contains("--wait"));
+    let mut command = Command::new(PROGRAM);
+    command
+        .args(line.split(' '))
+        .arg("--wait")
+        .current_dir(&folder.0)
+        .env("TMPDIR", folder.0.path());
+    let log = fs::File::create(folder.0.path().join("log")).unwrap();
+    let mut waiting = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+    until("it waits", || folder.read("log").contains("waiting for the end of another run"));
+    assert!(!folder.0.path().join("r/trials").exists());
+    other.unlock().unwrap();
+    assert!(waiting.wait().unwrap().success());
+    let said = folder.read("log");
+    let figures = Vec::from_iter(said.lines().filter_map(|line| line.strip_prefix("figure: ")));
+    assert!(
+        figures.len() == 3 && figures.iter().all(|one| folder.read(one).contains("<svg")),
+        "{said}"
+    );
 }
