@@ -21,10 +21,10 @@ pub struct KvArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, value_name = "FILE", global = true)]
     pub cluster: Option<PathBuf>,
-    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds
-    #[arg(long, value_name = "TIME", default_value = "10s", global = true,
-        value_parser = quantity::timeout)]
-    pub timeout: Quantity,
+    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds [default: 10s, or
+    /// more for far nodes]
+    #[arg(long, value_name = "TIME", global = true, value_parser = quantity::timeout)]
+    pub timeout: Option<Quantity>,
     /// Consistency of get and scan: linearizable; lease (faster, but relies on the clocks of the
     /// nodes, see 'distkv node --help'); or eventual (any node answers, perhaps with an old value)
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable, global = true)]
@@ -97,9 +97,11 @@ pub enum KvCommand {
 
 pub fn run(args: &KvArgs) -> Result<(), CliError> {
     let cluster = Arc::new(read_cluster_file(&super::cluster_file(args.cluster.as_ref()))?);
-    args.timeout.remark("--timeout", "seconds", |seconds| seconds >= 500.0);
+    if let Some(given) = args.timeout {
+        given.remark("--timeout", "seconds", |seconds| seconds >= 500.0);
+    }
     let value_bytes_max = cluster.limits.value_bytes;
-    let mut client = Client::new(&cluster, args.timeout.seconds())?;
+    let mut client = Client::new(&cluster, super::deadline(args.timeout, &cluster))?;
     client.set_read_mode(args.read);
     client.set_read_from(args.read_from);
     client.set_write_to(args.write_to);

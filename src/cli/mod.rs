@@ -37,7 +37,7 @@ pub mod status;
 mod supervise;
 mod sweep;
 
-use crate::config::{NamedPolicy, Policy};
+use crate::config::{ClusterConfig, NamedPolicy, Policy};
 use crate::experiment::atomic_file::remove_unfinished;
 use crate::experiment::hosts::Fleet;
 use crate::experiment::launch::ProcessLauncher;
@@ -45,6 +45,7 @@ use crate::experiment::{CancelFlag, TrialLauncher};
 use crate::node::process::{StopSignal, on_signals, own_program, restore_name};
 use crate::types::Code;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use distkv_store::system::distance::stretched;
 use distkv_store::system::quoting::{abridged, shell_word};
 pub use error::CliError;
 use std::io::Write as _;
@@ -213,6 +214,13 @@ fn this_program() -> Result<PathBuf, CliError> {
     own_program().map_err(|error| {
         CliError::new(format_args!("cannot find this program's own file: {error}"))
     })
+}
+
+/// The time for which a command waits for an answer: the `given` one, or ten seconds, which grow with
+/// the distances in the cluster.
+fn deadline(given: Option<quantity::Quantity>, cluster: &ClusterConfig) -> Duration {
+    let usual = stretched(cluster.timing.election(), Duration::from_secs(10));
+    given.map_or(usual, quantity::Quantity::seconds)
 }
 
 /// The help text of an option that names a policy.

@@ -50,7 +50,8 @@ pub struct ProxyArgs {
     /// Disconnect clients that are silent for longer than this, such as 10m; 0 for never
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = quantity::silence)]
     pub idle_timeout: Quantity,
-    /// Time to wait for the cluster before a command fails, such as 5s [default: 10s, or more for far nodes]
+    /// Time to wait for the cluster before a command fails, such as 5s [default: 10s, or more for far
+    /// nodes]
     #[arg(long, value_name = "TIME", value_parser = quantity::timeout)]
     pub timeout: Option<Quantity>,
     /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
@@ -87,9 +88,7 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let tls = args.tls_cert.as_ref().zip(args.tls_key.as_ref());
     let tls = tls.map(|(certificate, key)| Tls::read(certificate, key)).transpose()?;
     let cluster = Arc::new(read_cluster_file(&super::cluster_file(args.cluster.as_ref()))?);
-    // A new client of a far cluster may need ten round trips for its first put.
-    let usual = Duration::from_secs(10).max(cluster.timing.election() * 5);
-    let timeout = args.timeout.map_or(usual, Quantity::seconds);
+    let timeout = super::deadline(args.timeout, &cluster);
     let idle_timeout = args.idle_timeout.seconds();
     let max_memory_bytes = (args.max_memory as usize) << 20;
     let settings = Settings {

@@ -149,9 +149,7 @@ pub fn run(
 /// it goes on, and skips the trials that need them.
 pub(super) fn gain_kernel_links() {
     if let Some(mut again) = in_user_namespace() {
-        notice(
-            "for the kernel's links, the run enters a user namespace, whose network is only a loopback",
-        );
+        notice("for its links, the run enters a user namespace, which has only a loopback");
         notice(&format!("that failed: {}", again.exec()));
     }
 }

@@ -230,7 +230,8 @@ fn a_run_with_wait_queues_behind_another_and_a_sweep_names_its_main_figures() {
         .env("TMPDIR", folder.0.path());
     let log = fs::File::create(folder.0.path().join("log")).unwrap();
     let mut waiting = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
-    until("it waits", || folder.read("log").contains("waiting for the end of another run"));
+    let waits = || folder.read("log").contains("waiting for the end of another run");
+    until("it waits", std::time::Duration::from_secs(120), waits);
     assert!(!folder.0.path().join("r/trials").exists());
     other.unlock().unwrap();
     assert!(waiting.wait().unwrap().success());

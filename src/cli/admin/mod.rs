@@ -28,10 +28,10 @@ pub struct AdminArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, alias = "config", value_name = "FILE", global = true)]
     pub cluster: Option<PathBuf>,
-    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds
-    #[arg(long, value_name = "TIME", default_value = "10s", global = true,
-        value_parser = quantity::timeout)]
-    pub timeout: Quantity,
+    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds [default: 10s, or
+    /// more for far nodes]
+    #[arg(long, value_name = "TIME", global = true, value_parser = quantity::timeout)]
+    pub timeout: Option<Quantity>,
     #[command(subcommand)]
     pub command: AdminCommand,
 }
@@ -158,8 +158,10 @@ pub enum DirectionChoice {
 
 pub fn run(args: &AdminArgs) -> Result<(), CliError> {
     let cluster = Arc::new(read_cluster_file(&super::cluster_file(args.cluster.as_ref()))?);
-    args.timeout.remark("--timeout", "seconds", |seconds| seconds >= 500.0);
-    let timeout = args.timeout.seconds();
+    if let Some(given) = args.timeout {
+        given.remark("--timeout", "seconds", |seconds| seconds >= 500.0);
+    }
+    let timeout = super::deadline(args.timeout, &cluster);
     let mut client = Client::new(&cluster, timeout)?;
     match &args.command {
         AdminCommand::Policy { policy, code, hybrid_bytes } => {

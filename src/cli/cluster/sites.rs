@@ -41,6 +41,13 @@ impl SiteArgs {
         let layout = table.and_then(|table| SiteLayout::new(sites, (leader, clients), &table));
         let layout = layout.map_err(CliError::new)?;
         layout.first_leader(config.epoch().nodes).map_err(CliError::new)?;
+        if let Some(file) = &self.round_trips {
+            notice(&format!(
+                "{} gives these round trips in ms: {}",
+                file.display(),
+                layout.round_trips
+            ));
+        }
         layout.round_trips.zeros().for_each(|line| notice(&line));
         Ok(Some(layout.emulated(&config.members)))
     }

@@ -157,6 +157,7 @@ pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
         .or_else(|| trial.external_store()?.missing())
         .or_else(|| command::missing(trial))
         .or_else(|| trial.cannot_serve())
+        .or_else(|| trial.too_far())
         .or_else(|| is_kernel.then(|| kernel::UNAVAILABLE.clone())?)
 }
 

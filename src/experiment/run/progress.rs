@@ -137,12 +137,16 @@ fn names(trials: &[Trial]) -> Vec<String> {
             // A workload has its own sizes.
             (row, _)
                 if !row.applies_to(&point)
-                    || key == "value_bytes" && !point.workload.is_empty() =>
+                    || key == "value_bytes"
+                        && !point.workload.is_empty()
+                        && !point.resize_records =>
             {
                 None
             }
             (_, Some(name)) if name.is_empty() || name == system => None,
             (_, Some(name)) if key == "workload" => Some(format!("workload {name}")),
+            (_, Some(name)) if key == "read_from" => Some(format!("reads from {name}")),
+            (_, Some(name)) if key == "write_to" => Some(format!("writes to {name}")),
             (_, Some(name)) if !key.contains("site") => Some(name.to_owned()),
             (row, Some(_) | None) => row.caption_text(value),
         });

@@ -5,8 +5,8 @@
 use super::{Experiment, Values};
 use crate::model::parameters::{Parameter, Parameters};
 use crate::model::trial::{Shaper, TrialKind, TrialTarget, has_values};
-use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
+use toml::Value;
 
 impl Experiment {
     /// A line for each parameter that some sort of its trials would ignore.
@@ -43,7 +43,7 @@ pub(super) fn ignored(id: &str, points: &[(Values, Parameters)]) -> Vec<String> 
     let layouts = points.iter().filter_map(|one| one.1.site_layout());
     let zeros =
         BTreeSet::from_iter(layouts.flat_map(|one| Vec::from_iter(one.round_trips.zeros())));
-    let idle = Vec::from_iter(obeyed.keys().filter_map(|key| idle(id, key, points)));
+    let idle = Vec::from_iter(obeyed.keys().flat_map(|key| idle(id, key, points)));
     obeyed
         .into_iter()
         .filter_map(line)
@@ -54,18 +54,23 @@ pub(super) fn ignored(id: &str, points: &[(Values, Parameters)]) -> Vec<String> 
         .collect()
 }
 
-/// A line for the parameter `key` if it can change none of the loads for which it is set.
-fn idle(id: &str, key: &str, points: &[(Values, Parameters)]) -> Option<String> {
+/// A line for each value of the parameter `key` that can change none of the loads which have it.
+fn idle(id: &str, key: &str, points: &[(Values, Parameters)]) -> Vec<String> {
     let usual = Parameters::default().by_name();
-    let mut reasons = BTreeSet::new();
-    for (written, point) in points {
-        let is_set = written.get(key).is_some_and(|value| usual.get(key) != Some(&json!(value)));
-        if is_set && Parameter::named(key).applies_to(point) {
-            reasons.insert(point.idleness(key)?);
+    let mut reasons = BTreeMap::<&str, BTreeSet<_>>::new();
+    for (written, point) in points.iter().filter(|one| Parameter::named(key).applies_to(&one.1)) {
+        let value = written.get(key).and_then(Value::as_str);
+        if let Some(value) =
+            value.filter(|value| usual.get(key).is_some_and(|usual| usual != value))
+        {
+            reasons.entry(value).or_default().insert(point.idleness(key));
         }
     }
-    let reasons = Vec::from_iter(reasons).join(", and ");
-    (!reasons.is_empty()).then(|| format!("{id}: {key} has no effect here: {reasons}"))
+    let line = |(value, reasons): (&str, BTreeSet<Option<&str>>)| {
+        let reasons = reasons.into_iter().collect::<Option<Vec<_>>>()?.join(", and ");
+        Some(format!("{id}: {key} = {value} has no effect of its own here: {reasons}"))
+    };
+    reasons.into_iter().filter_map(line).collect()
 }
 
 /// A line for a user's store whose network is not that of the stores beside it, unless its program
@@ -114,9 +119,7 @@ mod tests {
         assert!(said(&format!("{own}\nshaper = 'kernel'")).is_empty());
         assert_eq!(said("fixed.seed = 5"), ["X: seed has no effect; use --seed"]);
         let small = "axes.write_to = ['leader', 'any']\nfixed.workload = 'a'";
-        assert!(
-            said(small)[0].ends_with("no effect here: values below 4 KiB all go to the leader")
-        );
+        assert!(said(small)[0].ends_with("here: values below 4 KiB all go to the leader"));
         assert!(
             said(&format!("{small}\nfixed.resize_records = true\nfixed.value_bytes = 4096"))
                 .is_empty()

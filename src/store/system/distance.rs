@@ -10,8 +10,8 @@ use distkv_core::netem::{LinkConfig, Topology};
 use distkv_core::transport::TransportConfig;
 use std::time::Duration;
 
-/// The longest round trip that a cluster may have. The first put of a client takes up to ten, and its
-/// usual deadline is 30 seconds.
+/// The longest round trip that a cluster may have. The first put of a client takes up to ten, and the
+/// library's usual deadline is 30 seconds.
 pub const ROUND_TRIP_MS_MAX: f64 = 2000.0;
 
 /// The longest emulated round trip between two nodes, or between a node and its clients.
@@ -46,6 +46,17 @@ pub fn emulated_round_trip_ms(cluster: &ClusterConfig) -> Result<f64, TableError
     Ok(longest)
 }
 
+/// The reason why no cluster can have this round trip, if none can.
+#[must_use]
+pub fn too_far(round_trip_ms: f64) -> Option<String> {
+    (round_trip_ms > ROUND_TRIP_MS_MAX).then(|| {
+        format!(
+            "the delays add up to a round trip of {round_trip_ms:.0} ms, and a cluster allows \
+             {ROUND_TRIP_MS_MAX} ms"
+        )
+    })
+}
+
 /// Lengthens the timeouts of `cluster` as far as its emulated network, on top of a real round trip
 /// of `real_ms`, needs it. None gets shorter, and leases that are off stay off.
 ///
@@ -53,11 +64,7 @@ pub fn emulated_round_trip_ms(cluster: &ClusterConfig) -> Result<f64, TableError
 /// [`TableError`] if the round trip is too long, or a table is invalid.
 pub fn fit_timeouts(cluster: &mut ClusterConfig, real_ms: f64) -> Result<(), TableError> {
     let round_trip_ms = emulated_round_trip_ms(cluster)? + real_ms;
-    if round_trip_ms > ROUND_TRIP_MS_MAX {
-        let problem = format!(
-            "the delays add up to a round trip of {round_trip_ms:.0} ms, and a cluster allows \
-             {ROUND_TRIP_MS_MAX} ms"
-        );
+    if let Some(problem) = too_far(round_trip_ms) {
         return Err(TableError { table: "netem", problem });
     }
     let (usual, usual_transport) = (Timing::default(), TransportConfig::default());

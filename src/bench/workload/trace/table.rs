@@ -88,7 +88,8 @@ impl Columns {
             return Err("it has no column 'time'; replay it without a speed".to_owned());
         }
         let (mut cells, mut name) = (Cells::default(), Vec::new());
-        if let (Some(time), None) = (self.time, self.unit) {
+        let mut dates = None;
+        if let Some(time) = self.time {
             let mut first = Vec::new();
             for line in lines.first().take(LOOKED_AT) {
                 if cells.split(line, self.delimiter).is_ok() {
@@ -97,7 +98,7 @@ impl Columns {
             }
             // The last line may be cut off.
             first.pop();
-            self.unit = times::serial_dates(&first);
+            dates = times::serial_dates(&first);
         }
         // Some programs end every row with a delimiter, but not the header.
         let mut first_row = None;
@@ -127,7 +128,9 @@ impl Columns {
                 }
                 // Files that were joined have several headers.
                 Err(why) => match (Self::of(text).filter(|own| own.named.is_some()), self.named) {
-                    (Some(own), _) => (self, first_row) = (own, None),
+                    (Some(own), _) => {
+                        (self, first_row) = (Self { unit: own.unit.or(dates), ..own }, None)
+                    }
                     (None, Some(named)) if cells.filled(text) > named => {
                         return Err(too_many(lines.number, cells.count(), named));
                     }

@@ -232,6 +232,8 @@ fn times_are_sorted_and_their_unit_and_span_are_said() {
     ] {
         assert!(table([1, 2, 5], first, unit).notes[4].ends_with(&format!("{name}, span 4 s")));
     }
+    let dates = "time,op,key,size\n46143.5,set,a,1\n46143.5000116,set,a,1\n46143.5011574,get,a,\n";
+    assert!(read(dates).unwrap().notes.concat().contains("dates, in days, span 100 s"));
     let backwards = read("time,op,key,size\n2,get,a,\n2,set,a,7\n1,set,a,5\n0,del,a,0").unwrap();
     assert_eq!(backwards.run[1..], [Step(Put, 0, 5), Step(Put, 0, 7), Step(Get, 0, 7)]);
     let one_late = read("time,op,key,size\n2,set,b,1\n1,set,a,7\n,get,a,\n").unwrap();

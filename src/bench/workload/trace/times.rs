@@ -36,8 +36,8 @@ pub(super) fn seconds(cell: &[u8], unit: &mut Option<Unit>) -> Option<f64> {
     };
     let bounds = [(1e11, SECONDS), (1e14, MILLIS), (1e17, MICROS), (1e18, TICKS), (1e20, NANOS)];
     let (_, likely) = bounds.into_iter().find(|(bound, _)| number.abs() < *bound)?;
-    let Unit(seconds, name) = *unit.get_or_insert(likely);
-    if name != DAYS.1 {
+    let Unit(seconds, _) = *unit.get_or_insert(likely);
+    if seconds < DAYS.0 {
         return Some(number * seconds);
     }
     // A spreadsheet keeps milliseconds at most.

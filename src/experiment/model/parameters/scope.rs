@@ -84,7 +84,7 @@ pub(super) const PEAKS: Scope = scope(
 pub(super) const KEYS: Scope = scope("loads on DistKV, etcd and Redis", has_keys);
 pub(super) const READ_MODES: Scope =
     scope("loads on DistKV and etcd", |trial| has_keys(trial) && !is_redis(trial));
-pub(super) const MIXED: Scope = scope("raw loads and `busy_clients`", |trial| {
+pub(super) const MIXED: Scope = scope("loads without a `workload`, and `busy_clients`", |trial| {
     is_raw(trial) || KILLS.contains(trial) && trial.busy_clients > 0
 });
 pub(super) const TRACES: Scope = scope("trials of a trace", |trial| trial.trace.is_some());

@@ -98,9 +98,9 @@ parameters! {
     /// A YCSB core workload by its letter, `a` to `f`, a built-in workload by its name, or the path of
     /// a YCSB file or a trace; empty for raw values of `value_bytes`.
     workload: String = String::new(), of(scope::ALL).axis("workload");
-    /// If true, the records of a YCSB workload have `value_bytes`. Their fields stay as many as divide
-    /// that size evenly.
-    resize_records: bool = false, of(scope::FIELDS).unsaid().column_group(33);
+    /// If true, the records of a YCSB workload have `value_bytes`. They get fewer fields if that size
+    /// is no multiple of their number.
+    resize_records: bool = false, of(scope::FIELDS).unsaid().column_group(36);
     /// The operations that are used from the start of a trace; 0 means a part for a short trial.
     trace_operations: u64 = 0, of(scope::TRACES).count().most(10_000_000).column_group(14);
     /// The factor by which a trace runs faster than its own times; 0 means as fast as possible.

@@ -1,7 +1,6 @@
 //! Cuts a file of round trips into tables of cells, and reads the times and the units in these.
 
 use distkv_bench::Cells;
-use std::ops::Range;
 use unicode_normalization::UnicodeNormalization as _;
 
 /// A line of a table.
@@ -22,24 +21,25 @@ impl Row {
     }
 }
 
-/// The tables of a page of Markdown, each with the line before it. Any other text is one table.
+/// The tables of a page of Markdown, each with the heading and the line before it. Any other text is
+/// one table.
 pub(super) fn tables(text: &str) -> Result<Vec<Vec<Row>>, String> {
     let text = String::from_iter(text.nfkc());
     let lines = Vec::from_iter(text.lines());
-    let mut spans: Vec<Range<usize>> = Vec::new();
+    let (mut all, mut end) = (Vec::new(), 0);
     for at in 1..lines.len() {
-        let is_new = spans.last().is_none_or(|last| last.end <= at);
-        if is_new && is_rule(lines[at]) && lines[at - 1].contains('|') {
-            let rows = lines[at + 1..].iter().take_while(|line| line.contains('|')).count();
-            let title = lines[..at - 1].iter().rposition(|line| !line.trim().is_empty());
-            let title = title.filter(|title| !lines[*title].contains('|'));
-            spans.push(title.unwrap_or(at - 1)..at + 1 + rows);
+        if at > end && is_rule(lines[at]) && lines[at - 1].contains('|') {
+            let mut above = (end..at - 1).rev().filter(|line| !lines[*line].contains('|'));
+            let title = above.clone().find(|line| !lines[*line].trim().is_empty());
+            let heading = above.find(|line| lines[*line].starts_with('#'));
+            end = at + 1 + lines[at + 1..].iter().take_while(|line| line.contains('|')).count();
+            all.push(rows(&lines, heading.into_iter().chain(title).chain(at - 1..end), b'|')?);
         }
     }
-    if spans.is_empty() {
-        return Ok(vec![rows(&lines, 0..lines.len(), delimiter(&lines))?]);
+    if all.is_empty() {
+        all.push(rows(&lines, 0..lines.len(), delimiter(&lines))?);
     }
-    spans.into_iter().map(|span| rows(&lines, span, b'|')).collect()
+    Ok(all)
 }
 
 /// True for the line below a header. A row whose cells are all left open has single dashes.
@@ -59,7 +59,11 @@ fn delimiter(lines: &[&str]) -> u8 {
 }
 
 /// The rows in a `span` of the `lines`, without the empty columns before the table.
-fn rows(lines: &[&str], span: Range<usize>, delimiter: u8) -> Result<Vec<Row>, String> {
+fn rows(
+    lines: &[&str],
+    span: impl Iterator<Item = usize>,
+    delimiter: u8,
+) -> Result<Vec<Row>, String> {
     let (mut found, mut rows) = (Cells::default(), Vec::new());
     for at in span.filter(|at| !is_rule(lines[*at])) {
         let (line, is_comment) = (at + 1, lines[at].starts_with('#'));
@@ -94,7 +98,33 @@ fn rows(lines: &[&str], span: Range<usize>, delimiter: u8) -> Result<Vec<Row>, S
         row.cells.drain(..margin);
         row.width -= margin;
     }
+    split_pairs(&mut rows);
     Ok(rows)
+}
+
+/// Makes two columns of one that has both sites, as in `oslo <-> rome`.
+fn split_pairs(rows: &mut [Row]) {
+    const ARROWS: [&str; 8] =
+        ["\u{2194}", "\u{21c4}", "\u{2192}", "<->", "->", " to ", " \u{2013} ", " - "];
+    let halves = |cell: &str| {
+        let (one, other) = ARROWS.iter().find_map(|arrow| cell.split_once(arrow))?;
+        Some([one, other].map(without_markup))
+    };
+    let full = Vec::from_iter(rows.iter().filter(|row| row.cells.len() > 1 && !row.is_comment));
+    // A table that names its sites in two columns, or above its times, may have dashes in them.
+    let has_pairs = |at: &usize| {
+        let is_pair =
+            |row: &&&Row| halves(row.cell(*at)).is_some() && !row.cell(at + 1).contains(" - ");
+        let is_above = |row: &&Row| full[0].cells[1..].contains(&row.cells[0]);
+        2 * full.iter().filter(is_pair).count() >= full.len().max(1)
+            && !full[1..].iter().any(is_above)
+    };
+    let Some(at) = (0..2).find(has_pairs) else { return };
+    for row in rows.iter_mut().filter(|row| row.cells.len() > at + 1) {
+        let two = halves(&row.cells[at]).unwrap_or(["from".to_owned(), "to".to_owned()]);
+        row.cells.splice(at..=at, two);
+        row.width += 1;
+    }
 }
 
 fn is_unit_of(cell: &str, before: &str) -> bool {
@@ -117,6 +147,7 @@ pub(super) fn words(heading: &str) -> Vec<String> {
         was_lower = letter.is_lowercase();
         spaced.extend(letter.to_lowercase());
     }
+    let spaced = spaced.replace("rtt", " rtt ").replace("latency", " latency ");
     let all = spaced.split(|letter: char| !letter.is_alphanumeric());
     all.filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
@@ -133,22 +164,35 @@ pub(super) fn unit_ms(name: &str) -> Option<f64> {
     })
 }
 
-/// The unit that a title names: in brackets, or after the word "in".
-pub(super) fn unit_of_title(title: &str) -> Option<f64> {
-    let mut bracketed =
-        title.split(['(', '[']).skip(1).flat_map(|rest| rest.split([')', ']']).next());
-    // In capitals, it is the country.
-    let unit = |name: &str| unit_ms(name.trim()).filter(|_| name != "US");
-    let all = Vec::from_iter(title.split(|letter: char| !letter.is_alphanumeric()));
-    let mut after_in = all.windows(2).filter(|pair| pair[0].eq_ignore_ascii_case("in"));
-    bracketed.find_map(unit).or_else(|| after_in.find_map(|pair| unit(pair[1])))
+/// The unit that a heading or a title names. The short names are also those of countries and of
+/// plurals, so they count only right after a word for the time, as in `rtt_us` or `Latency (s)`, or
+/// in brackets of their own. A unit after a number belongs to that number.
+pub(super) fn named_unit(text: &str) -> Option<f64> {
+    let all = words(&text.replace(" US", " ").replace("(US)", ""));
+    let unit = |at: usize| {
+        let (word, before) = (&all[at], at.checked_sub(1).map_or("", |before| &all[before]));
+        let is_last = at + 1 == all.len();
+        let is_bracketed =
+            [format!(" ({word})"), format!("[{word}]")].iter().any(|one| text.contains(one));
+        let is_certain = !["s", "us", "ns"].contains(&word.as_str())
+            || is_bracketed
+            || is_last
+                && (at == 0
+                    || [&TIME_WORDS[..], &FILLING_WORDS, &TYPICAL.concat()]
+                        .concat()
+                        .contains(&before));
+        unit_ms(word).filter(|_| is_certain && before.parse::<f64>().is_err())
+    };
+    (0..all.len()).rev().find_map(unit)
 }
 
-/// The unit that the heading of a column names: as a title does, or by any of its words.
-pub(super) fn unit_of_heading(heading: &str) -> Option<f64> {
-    let all = words(&format!(" {heading}").replace(" US", ""));
-    unit_of_title(heading).or_else(|| all.iter().rev().find_map(|word| unit_ms(word)))
-}
+/// Words that say that a heading is that of round trips, and others that it may have.
+pub(super) const TIME_WORDS: [&str; 7] =
+    ["rtt", "latency", "ping", "delay", "trip", "trips", "roundtrip"];
+pub(super) const FILLING_WORDS: [&str; 5] = ["round", "time", "in", "one", "way"];
+/// Words for the median, and for the mean.
+pub(super) const TYPICAL: [&[&str]; 2] =
+    [&["median", "med", "p50", "50th", "percentile"], &["avg", "average", "mean"]];
 
 /// True for a cell that says that nothing was measured.
 pub(super) fn is_open(cell: &str) -> bool {
@@ -161,8 +205,6 @@ pub(super) fn is_open(cell: &str) -> bool {
 pub(super) fn millis(cell: &str, usual_ms: f64) -> Option<f64> {
     let digits = cell.trim_end_matches(char::is_alphabetic);
     let unit = if digits == cell { usual_ms } else { unit_ms(&cell[digits.len()..])? };
-    // Such fine units have no fractions that matter, but thousands.
-    let comma = if unit < 1.0 && digits.rsplit(',').next()?.trim().len() == 3 { "" } else { "." };
-    let number: f64 = digits.trim().replace(',', comma).parse().ok()?;
+    let number: f64 = digits.trim().replace(',', ".").parse().ok()?;
     Some(number * unit)
 }

@@ -32,12 +32,22 @@ fn used(text: &str, sites: &str) -> Result<String, String> {
 #[test]
 fn a_table_is_read_as_it_is_published() {
     for text in [
-        "# Latency\n\nSome words, and more.\n\n| Average (ms) | Oslo | New York |\n| --- | :-: | :-: |\n\
-         | **Oslo** | | 90 |\n| [Rome](rome.md) | 45.5 | |\n\n| Name | Price |\n|-|-|\n| Oslo | high |\n\n\
-         Measured in seconds:\n\nFrom | Rome\n--- | ---\nNew York | 0.1\n",
+        "# Latency\n\nSome words, and more.\n\n| Average (ms) | Oslo | New York |\n|--|:-:|:-:|\n\
+         | **Oslo** | | 90 |\n| [Rome](rome.md) | 45.5 | |\n\n\
+         ## Bandwidth\n| | Rome |\n|-|-|\n| Oslo | 80 |\n\n\
+         ## In seconds\n\nLast week:\n\nFrom | Rome\n--- | ---\nNew York | 0.1\n\n\
+         The week before:\n| | New York |\n|-|-|\n| Oslo | 99 |\n",
+        "| Pair | RTT | Source |\n|--|--|--|\n| Oslo \u{2194} New York | 90 ms | a to b |\n\
+         | Oslo <-> Rome | 45.5 ms | |\n| **Rome** to **New York** | 100 ms | |\n",
+        "from,to,avg_bitrate,avgrtt\noslo,new york,9,90\noslo,rome,9,45.5\nrome,new york,9,100",
+        "a,b,one-way delay\noslo,new york,45\noslo,rome,22.75\nrome,new york,50",
+        "# from us-east-1, every 10 seconds\nx,y,-\noslo,new york,90\noslo,rome,45.5\n\
+         rome,new york,100",
+        "Region(s),Oslo,New York,Rome\nOslo,,90,45.5\nNew York,,,100\n",
+        "Latency, microseconds\n,Oslo,New York,Rome\nOslo,,9e4,45500\nNew York,,,1e5\n",
         "date,src,dst,min,avg,max,mdev\n2026-05-01,Oslo,New York,80,90,200,3\n\
          2026-05-01,Rome,Oslo,40,45.5,99,1\n2026-05-01,Rome,New York,99,100,101,1\n",
-        "a,b,RTT (\u{b5}s),note\nOslo,New York,\"90,000\",cable\nRome,Oslo,45500\nRome,New York,1e5\n",
+        "a,b,RTT (\u{b5}s),note\nOslo,New York,90000,cable\nRome,Oslo,45500\nRome,New York,1e5\n",
         "# from to latency_s\noslo new-york 0.09\noslo rome 0.0455\nrome new-york 100 ms\n",
         "#,Oslo,New York,Rome\nOslo,,90,45.5\nNew York,,,100\n",
         "Oslo New-York Rome\nOslo -\nNew-York 90\nRome 45.5 100\n",
@@ -56,6 +66,7 @@ fn a_site_may_have_any_name_in_any_form() {
     for text in [",1,2\n1,,7\n", "id,1,2\n1,0,7\n2,7,0", "source,destination,avg\n1,2,7\n"] {
         assert_eq!(used(text, "1,2").as_deref(), Ok("1/2=7"), "{text}");
     }
+    assert_eq!(used("client,server,rtt\nserver,a,7", "a,server").as_deref(), Ok("a/server=7"));
     assert_eq!(used("US regions,3rd,us\n3rd,,7\n", "3rd,us").as_deref(), Ok("3rd/us=7"));
 }
 
@@ -81,7 +92,10 @@ fn what_is_no_table_is_refused_by_its_line() {
         (",a,b,c\na,10,20\nb,30", "line 2 has 3 cells and the table 4"),
         (",a,b,B\na,0,20,30", "two columns have the name b"),
         ("a,b,90\nb,a,900", "a and b have 90 and 900 ms"),
-        ("a,b,1 5\nb,c,5", "'1 5'"),
+        ("b,c,5\na,b,1 5", "'1 5'"),
+        ("a,b,\"1,200\"", "decimals or thousands"),
+        ("from,to,km,rtt\na,b,100,12 +- 1", "'12 +- 1' is no round trip"),
+        ("from,to,loss\na,b,1", "'loss' does not seem to be round trips"),
         ("a,b,-45\nb,c,5", "line 1: '-45'"),
         ("a,b,45,5", "several numbers, and no header"),
         ("from,to,rtt\na,b,45,5", "line 2 has 4 cells and the table 3"),

@@ -72,7 +72,7 @@ impl Parameters {
             "write_to" if !self.has_entry_nodes() => "values below 4 KiB all go to the leader",
             "read_from" | "read_mode" if !has_reads => "the load has no reads",
             "read_from" if is_direct && !self.has_direct_reads() => {
-                "shards reads copies and values below 4 KiB as any does"
+                "copies and values below 4 KiB are read as under any"
             }
             "read_from" if !is_direct && self.read_mode == ReadMode::Eventual => {
                 "eventual reads go to any node anyway"

@@ -72,7 +72,10 @@ pub(crate) fn cluster_config(
     }
     config.tables.insert("storage".to_owned(), toml::Value::Table(storage));
     tables::check(&config).map_err(failed)?;
-    fit_timeouts(&mut config, 0.0).map_err(|error| failed(error.problem))?;
+    // A trial that is too far is skipped, and the other trials of its file still count.
+    if trial.too_far().is_none() {
+        fit_timeouts(&mut config, 0.0).map_err(|error| failed(error.problem))?;
+    }
     Ok(config)
 }
 

@@ -149,7 +149,11 @@ impl Parameters {
 
     /// Expected real time of a simulated trial, which follows the operations and the time in it.
     fn simulating_time(&self) -> Duration {
-        let (puts, bytes) = (self.put_share(), self.value_bytes as f64);
+        let rows = self.named_workload().map_or(0.0, |workload| {
+            let lengths = workload.min_scan_length as f64 + workload.max_scan_length as f64;
+            workload.proportions.scan * lengths / 2.0
+        });
+        let (puts, bytes) = (self.put_share(), self.value_bytes as f64 * (1.0 + rows));
         let seconds = |millis: u64| millis as f64 / 1e3;
         let (warmup, run) = (seconds(self.warmup_ms), self.window(self.round_time()).as_secs_f64());
         let at_peak =
@@ -165,10 +169,10 @@ impl Parameters {
             }
             None => rate * (warmup + run),
         };
-        let has_search = !self.peak_time().is_zero();
-        if has_search {
-            let clients = f64::from(self.clients.max(1));
-            operations += at_peak.min(rate * PEAK_CLIENTS / clients) * run;
+        if !self.peak_time().is_zero() {
+            let round = f64::from(self.clients) / rate;
+            let clients = (PEAK_OVERSHOOT * at_peak * round).min(self.peak_clients_max().into());
+            operations += rate * run + PEAK_ROUNDS * clients;
         }
         operations +=
             (self.records + self.preconditioning_puts() * u64::from(WINDOWS_EXPECTED)) as f64;
@@ -247,8 +251,10 @@ const SIMULATED_TIME_MIN: Duration = Duration::from_millis(500);
 const CLIENTS_FOR_ALL_LINKS: u32 = 32;
 /// Three short probes for a peak.
 const SEARCH_TIME: Duration = Duration::from_millis(900);
-/// A search for the peak rarely ends with more clients.
-const PEAK_CLIENTS: f64 = 256.0;
+/// A search for the peak ends with about so many times the clients that reach it. Its probes and its
+/// measurement have so many operations for each of them.
+const PEAK_OVERSHOOT: f64 = 4.0;
+const PEAK_ROUNDS: f64 = 20.0;
 /// Clients keep a link busy if their values occupy it for so much longer than they wait otherwise.
 const SATURATED_SECONDS: f64 = 0.015;
 /// The real time in which an operation on five nodes is simulated.

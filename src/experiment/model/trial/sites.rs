@@ -2,6 +2,7 @@
 
 use super::{Parameters, TrialKind};
 use crate::model::sites::{RoundTrips, SiteLayout, site_list};
+use distkv_store::system::distance::too_far;
 
 /// The round trips that a trial adds to those of `delay_ms` and `client_delay_ms`, in milliseconds.
 pub(super) struct Distances<'a> {
@@ -53,6 +54,20 @@ impl Parameters {
             return Some("kind replace: a new node has no site; use kind rejoin".to_owned());
         }
         layout.first_leader(self.nodes).err()
+    }
+
+    /// The reason why the trial's nodes, or its clients, are too far apart for a cluster, if they are.
+    pub(crate) fn too_far(&self) -> Option<String> {
+        let all = Distances { trial: self, layout: self.site_layout() };
+        let mut longest = 0.0_f64;
+        for one in 0..self.nodes {
+            longest = longest.max(2.0 * self.client_delay_ms + all.to_clients(one));
+            for other in 0..one {
+                longest =
+                    longest.max(2.0 * (self.delay_ms + self.jitter_ms) + all.between(one, other));
+            }
+        }
+        too_far(longest).filter(|_| self.measures_distkv() && self.kind != TrialKind::Codec)
     }
 
     /// None if all links of the trial have the same delay.

@@ -53,7 +53,7 @@ pub(crate) fn built_in(name: &str) -> Option<Workload> {
 pub(crate) fn resized(workload: Workload, bytes: u64) -> Workload {
     let divides = |count: &usize| bytes.is_multiple_of(*count as u64);
     let is_constant = workload.field_length_distribution == LengthDistribution::Constant;
-    match (1..=workload.field_count).rfind(divides).filter(|_| is_constant && bytes > 0) {
+    match (1..=workload.field_count).rfind(divides).filter(|_| is_constant) {
         Some(field_count) => {
             Workload { field_count, field_length: bytes / field_count as u64, ..workload }
         }

@@ -57,7 +57,7 @@ impl Sweep {
         let mut asked: Experiment = toml::from_str(USUAL).map_err(refused)?;
         self.set.iter().try_for_each(|assignment| asked.set(assignment))?;
         self.note_workloads(&mut asked, notice)?;
-        self.note_sites(&mut asked)?;
+        self.note_sites(&mut asked, notice)?;
         for key in CLUSTER {
             asked.axes.extend(asked.fixed.remove_entry(key).map(|(key, one)| (key, vec![one])));
         }
@@ -136,7 +136,9 @@ impl Sweep {
             notice(&format!("--value has no effect on {name}, whose values have mixed sizes"));
         }
         if has_size && points.iter().any(Parameters::has_one_length) {
-            asked.fixed.insert("resize_records".to_owned(), true.into());
+            if !asked.axes.contains_key("resize_records") {
+                asked.fixed.entry("resize_records".to_owned()).or_insert(true.into());
+            }
         } else {
             asked.axes.remove("value_bytes");
             asked.fixed.remove("value_bytes");
@@ -153,7 +155,7 @@ impl Sweep {
 
     /// Puts the round trips into the file. Between sites, trials are longer, they read as much as they
     /// put, and `hybrid` joins the policies.
-    fn note_sites(&self, asked: &mut Experiment) -> Result<(), SpecError> {
+    fn note_sites(&self, asked: &mut Experiment, notice: &dyn Fn(&str)) -> Result<(), SpecError> {
         let has = |key: &str| asked.fixed.contains_key(key) || asked.axes.contains_key(key);
         if !has("sites") {
             return Ok(());
@@ -162,6 +164,7 @@ impl Sweep {
         if let Some(name) = asked.fixed.get(ROUND_TRIPS).and_then(Value::as_str)
             && let Some(used) = asked.round_trips(name, &asked.combinations()?).map_err(refused)?
         {
+            notice(&format!("{name} gives these round trips in ms: {used}"));
             asked.fixed.insert(ROUND_TRIPS.to_owned(), used.into());
         }
         if !is_mixed {
