@@ -9,7 +9,8 @@ use std::path::Path;
 use std::process::Command;
 
 /// A part of a command, what replaces it, and why. A command is not run if nothing does.
-const CHANGES: [(&str, Option<&str>, &str); 15] = [
+const CHANGES: [(&str, Option<&str>, &str); 16] = [
+    ("docker ", None, "needs an engine and a registry"),
     ("distkv sweep", Some("distkv sweep --dry-run"), "takes five minutes; sweep.rs runs one"),
     ("cargo run --release -- reproduce", Some("distkv reproduce --dry-run"), "takes 12 minutes"),
     ("cargo ", None, "builds for minutes, or runs this test; client.rs runs the examples"),

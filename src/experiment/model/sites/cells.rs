@@ -192,7 +192,7 @@ pub(super) const TIME_WORDS: [&str; 7] =
 pub(super) const FILLING_WORDS: [&str; 5] = ["round", "time", "in", "one", "way"];
 /// Words for the median, and for the mean.
 pub(super) const TYPICAL: [&[&str]; 2] =
-    [&["median", "med", "p50", "50th", "percentile"], &["avg", "average", "mean"]];
+    [&["median", "med", "p50", "50th", "percentile"], &["avg", "average", "mean", "typical"]];
 
 /// True for a cell that says that nothing was measured.
 pub(super) fn is_open(cell: &str) -> bool {

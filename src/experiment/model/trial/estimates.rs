@@ -258,7 +258,7 @@ const PEAK_ROUNDS: f64 = 20.0;
 /// Clients keep a link busy if their values occupy it for so much longer than they wait otherwise.
 const SATURATED_SECONDS: f64 = 0.015;
 /// The real time in which an operation on five nodes is simulated.
-const SIMULATED_OPERATION: Cost = Cost { each: 45e-6, per_byte: 12e-9 };
+const SIMULATED_OPERATION: Cost = Cost { each: 75e-6, per_byte: 15e-9 };
 /// The least virtual time between two such operations, by the usual costs.
 const MODELLED_OPERATION: Cost = Cost { each: 80e-6, per_byte: 8e-9 };
 /// The real seconds for the heartbeats of a virtual second.
