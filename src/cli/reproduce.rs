@@ -93,7 +93,7 @@ pub struct ReproduceArgs {
 pub enum ProfileName {
     /// Nine questions in twelve minutes
     Quick,
-    /// Twenty questions in two hours, for results to publish
+    /// All questions in two hours, for results to publish
     Paper,
     /// The grid of the thesis on a shared link, beside its published figures, in twenty minutes
     Thesis,

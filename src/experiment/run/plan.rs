@@ -453,7 +453,7 @@ mod tests {
     #[test]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
         let repeats = Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1));
-        assert_eq!(repeats, [[3; 20].as_slice(), &[1]].concat());
+        assert_eq!(repeats, [[3; 21].as_slice(), &[1]].concat());
         let usual = chosen("quick", &[], &[]);
         let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);

@@ -216,7 +216,7 @@ fn quick_asks_nine_questions_in_fourteen_figures_and_leaves_time_for_its_claims(
         assert!(first_round < plan.request.allowed_time() * 2 / 3, "{profile}: {first_round:?}");
         plan
     };
-    assert_eq!(plan_of("paper").open.len(), 20);
+    assert_eq!(plan_of("paper").open.len(), 21);
     let mut plan = plan_of("quick");
     Definitions::check_figures(&plan, &|notice| panic!("{notice}")).unwrap();
     plan.efforts.keep_wanted_figures(&mut plan.experiments);
