@@ -134,7 +134,13 @@ impl Scale {
     pub fn ticks(&self, wanted: u32) -> Vec<Tick> {
         let values =
             if self.log { self.log_ticks() } else { linear_ticks(self.low, self.high, wanted) };
-        values.into_iter().map(|value| (value, tick_text(value))).collect()
+        // On a linear scale, 5000 would look odd beside 10k.
+        let has_k = !self.log && values.iter().any(|value| value.abs() >= 1e4);
+        let text = |value: f64| match value.abs() {
+            1e3..1e4 if has_k => format!("{}k", short(value / 1e3)),
+            _ => tick_text(value),
+        };
+        values.into_iter().map(|value| (value, text(value))).collect()
     }
 
     /// Values with a tick but no label: the multiples 2 to 9 of each power of ten.
