@@ -199,7 +199,8 @@ parameters! {
         of(scope::LINKED).least(0).axis("link rate (Mbit/s)").text("{} Mbit/s")
             .caption("{}").zero("no limit", "no emulated limit on links");
     /// What the rate limits: each direction of each node (`duplex`), all traffic together (`shared`),
-    /// or the payload that each node sends (`egress`). Experiments have `duplex` unless they set it; `egress` is the default only of stored results.
+    /// or the payload that each node sends (`egress`). Experiments have `duplex` unless they set it;
+    /// `egress` is the default only of stored results.
     links: LinkModel = LinkModel::Egress, of(scope::LIMITED).unsaid().column_group(6);
     /// The bytes that can wait for a limited link. Further datagrams are dropped.
     queue_bytes: u64 = DEFAULT_CARD_QUEUE_BYTES,
