@@ -36,6 +36,8 @@ pub(super) struct Chain {
     bypasses: BTreeMap<u8, (Instant, Duration)>,
     /// The followers that have been slow, with the time until which being near gains them no place.
     demoted: BTreeMap<u8, Instant>,
+    /// The followers that are catching up, whose links are therefore busy.
+    behind: NodeSet,
     /// The earliest time at which a slow first follower loses its place.
     rotate_at: Instant,
     /// The longest recent hop in which the first follower had no part. Their mean would be too short,
@@ -83,12 +85,14 @@ impl Chain {
         }
         self.order.retain(|node| nodes.contains(*node));
         self.order.extend(nodes.without(self.order.iter().copied().collect()).iter());
-        // A majority must not wait for a detour over a far site, nor for a near follower that is slow.
-        // Followers of one class keep their order.
+        // A majority must not wait for a detour over a far site, nor for a near follower that is slow
+        // or behind. Followers of one class keep their order.
         let last_class = nodes.iter().map(|node| links.distance_class(node)).max().unwrap_or(0);
         self.order.sort_by_key(|node| {
             let is_demoted = self.demoted.get(node).is_some_and(|until| now < *until);
-            if is_demoted { last_class } else { links.distance_class(*node) }
+            let class = if is_demoted { last_class } else { links.distance_class(*node) };
+            // A new order among those that are behind would give them other relays to fetch from.
+            if self.behind.contains(*node) { last_class + 1 } else { class }
         });
         let ahead = self.order.clone();
         let hop = |to: &u8| Hop { node: *to, home: home(*to) % value.meta().code.n() };
@@ -153,6 +157,8 @@ impl Chain {
                 self.bypassed.remove(*node);
             }
         }
+        self.behind =
+            peers.iter().filter(|(_, peer)| peer.is_catching_up).map(|(node, _)| *node).collect();
         let late = self.late_followers(now, peers, timeouts);
         for node in late.without(self.bypassed).iter() {
             let last =
@@ -182,17 +188,17 @@ impl Chain {
         let (mut late, mut fetched) = (NodeSet::EMPTY, Vec::new());
         for (slot, value) in &mut self.passing {
             let next = value.ahead[0];
+            let is_in_lagging_tail = value.ahead.len() <= (peers.len() / 2).max(1)
+                && value.ahead.iter().all(|node| self.behind.contains(*node));
             let is_late = match peers.get(&next).filter(|peer| peer.follower.is_able()) {
                 None => true,
                 Some(peer) if peer.answers.applied >= *slot => {
                     fetched.push((*slot, next));
                     false
                 }
-                // Its link is busy, and a bypass would only fill the leader's too. But it may be
-                // catching up because this very value is lost.
-                Some(peer) if value.ahead.len() == 1 && peer.is_catching_up => {
-                    now > value.due_at + BUSY_MAX
-                }
+                // Its link is busy, no majority waits for it, and a bypass would only fill the leader's
+                // link too. But it may be catching up because this very value is lost.
+                Some(_) if is_in_lagging_tail => now > value.due_at + BUSY_MAX,
                 Some(_) if value.first_hop.is_some() => now > value.due_at + slack,
                 // No time is known for the first hop, but the own transport sees all of it.
                 Some(peer) => {
@@ -239,7 +245,7 @@ impl Chain {
 
 /// A hop may take so many times as long as the first one, and `relay_slack` more.
 const HOP_TIMES: u32 = 4;
-/// The last follower may take so much longer while it catches up. Its queue may hold seconds of values.
+/// The last followers may take so much longer while they catch up. A queue may hold seconds of values.
 const BUSY_MAX: Duration = Duration::from_secs(30);
 /// The time by which the first hop may exceed [`HOP_TIMES`] a later one.
 const SLOW_HEAD: Duration = Duration::from_millis(60);
