@@ -254,6 +254,7 @@ fn watch(
 ) -> Result<NodeId, CliError> {
     let (mut said, mut say_at) = (String::new(), Instant::now());
     let (mut awaited, mut ask_at) = (None, Instant::now());
+    let mut applied = crate::types::Slot(0);
     loop {
         // Only the last leader is asked: a question to all nodes waits for the dead ones.
         let still = client.status(led)?.filter(|status| status.role == Role::Leader);
@@ -262,6 +263,12 @@ fn watch(
             None => await_leader(client, timeout)?,
         };
         led = NodeId(leader.node);
+        if leader.applied < applied {
+            // A leader that has just restarted may not have applied the change yet.
+            std::thread::sleep(LOOK_AGAIN);
+            continue;
+        }
+        applied = leader.applied;
         if leader.change.is_none() && !is_in_force(&leader, wanted) {
             bail!("cancelled by somebody else: {}", sentence(wanted));
         }
