@@ -11,7 +11,7 @@ use crate::model::trial::{Parameters, TrialKind};
 use distkv_core::netem::{LinkModel, bucket_bytes};
 use distkv_core::types::NodeId;
 use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space};
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -43,13 +43,10 @@ pub fn in_user_namespace() -> Option<Command> {
     if UNAVAILABLE.is_none() || std::env::var_os(INSIDE).is_some() {
         return None;
     }
-    // Debian keeps `tc` where only root looks for programs.
-    let mut path = std::env::var_os("PATH").unwrap_or_default();
-    path.push(":/usr/sbin:/sbin");
     let inside = |program: &OsStr| {
         let mut command = Command::new("unshare");
         command.args(["-Urn", "sh", "-c", r#"ip link set lo up && exec "$0" "$@""#]).arg(program);
-        command.env("PATH", &path).env(INSIDE, "1");
+        command.env("PATH", admin_path()).env(INSIDE, "1");
         command
     };
     let is_allowed = inside("true".as_ref()).output().is_ok_and(|output| output.status.success());
@@ -191,10 +188,18 @@ fn move_to(namespace: &File) -> io::Result<()> {
     Ok(move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))?)
 }
 
+/// The places of programs, with those where only root looks. Debian keeps `tc` there.
+fn admin_path() -> OsString {
+    let mut path = std::env::var_os("PATH").unwrap_or_default();
+    path.push(":/usr/sbin:/sbin");
+    path
+}
+
 /// Runs a command in the namespace of the calling thread.
 fn run(line: &str) -> io::Result<()> {
     let mut words = line.split(' ');
-    let problem = match Command::new(words.next().unwrap_or_default()).args(words).output() {
+    let mut command = Command::new(words.next().unwrap_or_default());
+    let problem = match command.args(words).env("PATH", admin_path()).output() {
         Ok(output) if output.status.success() => return Ok(()),
         Ok(output) => String::from_utf8_lossy(&output.stderr).trim().to_owned(),
         Err(error) => error.to_string(),
