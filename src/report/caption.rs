@@ -42,8 +42,12 @@ pub(crate) fn baseline(data: &FigureData) -> &str {
 
 /// Words with their unit in brackets. The units `B/B` and `x` are left out: the words imply them.
 pub fn with_unit(what: &str, unit: Unit) -> String {
-    let is_implied = matches!(unit, Unit::Count | Unit::PerByte | Unit::Times);
-    if is_implied { what.to_owned() } else { format!("{what} ({unit})") }
+    said_unit(unit).map_or_else(|| what.to_owned(), |unit| format!("{what} ({unit})"))
+}
+
+/// The symbol of a unit, unless the words for a metric imply it.
+pub(crate) fn said_unit(unit: Unit) -> Option<&'static str> {
+    (!matches!(unit, Unit::Count | Unit::PerByte | Unit::Times)).then(|| unit.symbol())
 }
 
 /// The factor and the name of a larger unit, if `amount` has many digits in `unit`.

@@ -260,7 +260,7 @@ impl StackedBars {
 pub(super) fn x_label(key: &str, cells: &[(f64, Vec<&TrialResult>)]) -> String {
     let has_codec = cells.iter().flat_map(|cell| &cell.1).any(|trial| trial.codec.is_some());
     if has_codec && key == "value_bytes" {
-        return "shard size (bytes)".to_owned();
+        return "shard size".to_owned();
     }
     Parameter::named(key).axis_text()
 }

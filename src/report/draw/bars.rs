@@ -2,8 +2,8 @@
 
 use super::legend::{Entry, Sample};
 use super::lines::{
-    self, draw_bounds, draw_hint, draw_one, fill_of, hint_lanes, legend, theory, x_axis, x_label,
-    y_axis,
+    self, draw_bounds, draw_hint, draw_one, fill_of, hint_lanes, legend, parameter_label, theory,
+    x_axis, y_axis,
 };
 use super::marks::{self, Fill};
 use super::panels::{Shared, heights};
@@ -199,7 +199,7 @@ pub(super) fn stacked<'a>(
     let ticks: Vec<Tick> = bars.categories.iter().enumerate().map(name).collect();
     let x = Axis {
         scale: Scale::names(bars.categories.len()),
-        label: x_label(data, &bars.x_label, &ticks),
+        label: parameter_label(data, &bars.x_label),
         ticks,
         is_named: true,
     };

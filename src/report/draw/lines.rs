@@ -10,6 +10,7 @@ use super::{Area, Drawn, inline_svg};
 use crate::caption::y_words;
 use crate::data::{CALCULATED, FigureData, Point, Points};
 use crate::metric::Unit;
+use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::{AxisSpec, PERCENTILE, ScaleKind};
 use plotters::prelude::{PathElement, Text};
 use plotters::style::text_anchor::{HPos, VPos};
@@ -83,7 +84,7 @@ pub(super) fn x_axis(data: &FigureData, points: &Points, shared: &Shared) -> Axi
     if let Some(names) = &points.categories {
         let name = |(index, name): (usize, &String)| (index as f64, data.axes[0].tick(name));
         let ticks: Vec<Tick> = names.iter().enumerate().map(name).collect();
-        let label = x_label(data, &points.x_label, &ticks);
+        let label = parameter_label(data, &points.x_label);
         return Axis { scale: Scale::names(names.len()), ticks, label, is_named: true };
     }
     let mut all: Vec<&Point> = points.series.iter().flat_map(|line| &line.points).collect();
@@ -102,23 +103,23 @@ pub(super) fn x_axis(data: &FigureData, points: &Points, shared: &Shared) -> Axi
     let is_seen = |point: &&&Point| (0.0..=1.0).contains(&scale.share(point.x));
     let ticks = all.iter().filter(is_seen).map(|point| (point.x, data.axes[0].tick(&point.x_text)));
     let ticks: Vec<Tick> = ticks.collect();
-    let label = x_label(data, &points.x_label, &ticks);
+    let label = parameter_label(data, &points.x_label);
     Axis { scale, ticks, label, is_named: false }
 }
 
-/// The label that the figure sets, otherwise `label`, with its unit. The unit is left out if the
-/// ticks contain it.
-pub(super) fn x_label(data: &FigureData, label: &str, ticks: &[Tick]) -> String {
-    let (what, unit) = match label.find(" (") {
-        Some(at) => label.split_at(at),
-        None => (label, ""),
-    };
-    let is_said = unit == " (bytes)" && ticks.iter().any(|tick| tick.1.ends_with('B'));
-    let unit = if is_said { "" } else { unit };
-    match &data.adjusted.x.label {
-        Some(given) if given.contains('(') => given.clone(),
-        Some(given) => format!("{given}{unit}"),
-        None => format!("{what}{unit}"),
+/// The label of an x axis that shows a parameter, which has the label `usual`.
+pub(super) fn parameter_label(data: &FigureData, usual: &str) -> String {
+    let key = data.axes[0].key.as_str();
+    x_label(data, usual, if key == PERCENTILE { Some("%") } else { Parameter::named(key).unit })
+}
+
+/// The label that the figure's file gives, with `unit` unless it has brackets of its own.
+/// Otherwise `usual`.
+pub(super) fn x_label(data: &FigureData, usual: &str, unit: Option<&str>) -> String {
+    match (&data.adjusted.x.label, unit) {
+        (Some(given), Some(unit)) if !given.contains('(') => format!("{given} ({unit})"),
+        (Some(given), _) => given.clone(),
+        (None, _) => usual.to_owned(),
     }
 }
 

@@ -2,7 +2,7 @@
 //! and a border between the places of the two winners.
 
 use super::legend::{Entry, Sample};
-use super::lines::x_label;
+use super::lines::parameter_label;
 use super::scale::{Axis, Scale, Tick};
 use super::sheet::{Panel, SheetPart};
 use super::style::{NOTE, TEXT, text_style, text_width};
@@ -49,8 +49,8 @@ pub(super) fn part<'a>(data: &'a FigureData, surface: &'a Surface) -> (Vec<Entry
     let sides = sides.into_iter().filter(|_| is_ours);
     let legend = sides.chain((!surface.is_on_one_side()).then_some(border)).collect();
     let (xs, ys) = (ticks(0, &surface.xs), ticks(1, &surface.ys));
-    let x_label = x_label(data, &surface.x_label, &xs);
-    let y_label = data.adjusted.y.label.clone().unwrap_or_else(|| without_bytes(&surface.y_label));
+    let x_label = parameter_label(data, &surface.x_label);
+    let y_label = data.adjusted.y.label.clone().unwrap_or_else(|| surface.y_label.clone());
     let body = move |area: &Area<'_>, panel: &Panel<'_>| {
         for cell in &surface.cells {
             draw_field(area, panel, cell, gain(cell))?;
@@ -60,11 +60,6 @@ pub(super) fn part<'a>(data: &'a FigureData, surface: &'a Surface) -> (Vec<Entry
     };
     let part = SheetPart::new(axis(xs, x_label), axis(ys, y_label), 0, body);
     (legend, part)
-}
-
-/// The label without its unit, because sizes have their unit at each tick.
-fn without_bytes(label: &str) -> String {
-    label.trim_end_matches(" (bytes)").to_owned()
 }
 
 fn draw_field(area: &Area<'_>, panel: &Panel<'_>, cell: &Cell, gain: f64) -> Drawn {

@@ -8,7 +8,7 @@ use super::scale::{Axis, Scale};
 use super::sheet::{LANE, Panel, SheetPart};
 use super::style::{GRID, Look, NOTE, text_style, text_width};
 use super::{Area, Drawn, inline_svg};
-use crate::caption::{events, label};
+use crate::caption::{events, label, said_unit};
 use crate::data::{Distribution, FigureData, Timeline, TimelineEstimate};
 use crate::metric::Metric;
 use distkv_experiment::figure_spec::AxisSpec;
@@ -33,7 +33,7 @@ pub(super) fn part<'a>(
     };
     let wanted = if shared.room > 4000 { 12 } else { 5 };
     let ticks = x.ticks(wanted);
-    let x = Axis { ticks, ..axis(x, x_label(data, "time (s)", &[])) };
+    let x = Axis { ticks, ..axis(x, x_label(data, "time (s)", Some("s"))) };
     let marks = numbered(events(timelines), &x, shared.room);
     // An error share is drawn until the next known one: clients that wait try nothing meanwhile.
     let is_state = data.metric == Metric::ErrorShare;
@@ -131,7 +131,7 @@ pub(super) fn distributions<'a>(
             entry.name += &format!(", n={}", one.values.len());
         }
     }
-    let x = axis(x, x_label(data, &label(&data.metric), &[]));
+    let x = axis(x, x_label(data, &label(&data.metric), said_unit(data.metric.unit_kind())));
     (entries, SheetPart::new(x, y, 0, body))
 }
 

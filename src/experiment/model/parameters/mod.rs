@@ -85,6 +85,7 @@ pub struct Parameter<'a> {
     pub is_own: bool,
     pub(crate) column_group: u16,
     axis: Option<&'static str>,
+    pub unit: Option<&'static str>,
     text: Text,
     caption: Option<&'static str>,
     pub(crate) zero: Option<[&'static str; 2]>,
@@ -119,7 +120,11 @@ impl<'a> Parameter<'a> {
 
     /// The label of an axis, with the unit.
     pub fn axis_text(&self) -> String {
-        self.axis.map_or_else(|| self.name.replace('_', " "), str::to_owned)
+        let words = self.axis.map_or_else(|| self.name.replace('_', " "), str::to_owned);
+        match self.unit {
+            Some(unit) => format!("{words} ({unit})"),
+            None => words,
+        }
     }
 
     /// A value with its unit, for tables, legends and sentences.
@@ -193,6 +198,7 @@ const fn of(scope: Scope) -> Parameter<'static> {
         is_own: false,
         column_group: 0,
         axis: None,
+        unit: None,
         text: Text::Pattern("{}"),
         caption: Some("{name} = {}"),
         zero: None,
@@ -244,6 +250,11 @@ impl Parameter<'_> {
     /// Sets the label of an axis, which is otherwise the name.
     const fn axis(self, label: &'static str) -> Self {
         Self { axis: Some(label), ..self }
+    }
+
+    /// Sets the unit that the label of an axis names. Sizes and times have theirs at each tick.
+    const fn unit(self, unit: &'static str) -> Self {
+        Self { unit: Some(unit), ..self }
     }
 
     /// Sets the words around a value, which stands in the place of `{}`.

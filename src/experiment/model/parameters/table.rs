@@ -67,7 +67,7 @@ parameters! {
     durability: String = "sync".to_owned(), of(scope::STORES).unsaid();
     /// Bytes of a value, or of one shard when `kind` is `codec`.
     value_bytes: u64 = 4096,
-        of(scope::RAW).least(1).most(VALUE_BYTES_MAX).axis("value size (bytes)")
+        of(scope::RAW).least(1).most(VALUE_BYTES_MAX).axis("value size")
             .caption("values of {}");
     /// Records loaded before the run.
     records: u64 = 100,
@@ -81,7 +81,7 @@ parameters! {
     /// `peak_ops_per_s` there. All other numbers are those of the run with `clients`.
     peak: bool = false, of(scope::PEAKS).unsaid().column_group(32);
     /// Share of reads, 0 to 1; the rest are puts of whole records.
-    read_share: f64 = 0.0, of(scope::MIXED).least(0).most(1).axis("share of reads (0 to 1)");
+    read_share: f64 = 0.0, of(scope::MIXED).least(0).most(1).axis("share of reads").unit("0 to 1");
     /// Consistency of reads: `linearizable`, `lease` or `eventual`.
     read_mode: ReadMode = ReadMode::Linearizable, of(scope::READ_MODES).compared();
     /// The nodes that answer linearizable reads: the `leader`, or `any`. With `shards`, any node does,
@@ -111,7 +111,7 @@ parameters! {
     /// The data of a trial in a steady state. So much is loaded, and overwritten until throughput and
     /// the bytes written per byte have settled. With 0, the trial measures a fresh store.
     stored_bytes: u64 = 0,
-        of(scope::TIMED_LOAD).most(1 << 50).axis("data (bytes)")
+        of(scope::TIMED_LOAD).most(1 << 50).axis("data")
             .caption("{} of data in a steady state").column_group(16);
     /// If true, the files of the nodes are kept out of the system's page cache.
     cold_reads: bool = false,
@@ -123,7 +123,7 @@ parameters! {
     /// Operations per second of an open loop with Poisson arrivals; 0 means a closed loop. In a
     /// trial of kind `capacity`, the load from which the search begins.
     offered_ops_per_s: f64 = 0.0,
-        of(scope::LOAD).least(0).most(100_000_000).axis("offered load (op/s)").text("{} op/s")
+        of(scope::LOAD).least(0).most(100_000_000).axis("offered load").unit("op/s").text("{} op/s")
             .caption("{} offered");
     /// Latency from due time that 99 of 100 operations must not exceed in a trial of kind
     /// `capacity`, in milliseconds.
@@ -172,31 +172,32 @@ parameters! {
     overwrite_rounds: u32 = 0, of(scope::LOAD).most(1_000_000);
     /// Datagrams lost, in percent, on every link between two nodes.
     loss_percent: f64 = 0.0,
-        of(scope::NODES).least(0).most(100).axis("datagrams lost (%)").text("{} %")
+        of(scope::NODES).least(0).most(100).axis("datagrams lost").unit("%").text("{} %")
             .caption("{} loss between nodes");
     /// Mean number of datagrams that are lost in a row; 1 means that losses are independent.
     loss_burst: f64 = 1.0,
-        of(scope::LOSSY).least(1).most(1_000_000).axis("mean burst of loss (datagrams)")
+        of(scope::LOSSY).least(1).most(1_000_000).axis("mean burst of loss").unit("datagrams")
             .text("bursts of {}").caption("loss in {} datagrams").column_group(3);
     /// Datagrams lost, in percent, in each direction between a client and a node.
     client_loss_percent: f64 = 0.0,
-        of(scope::NODES).least(0).most(100).axis("clients' datagrams lost (%)").text("{} %")
+        of(scope::NODES).least(0).most(100).axis("clients' datagrams lost").unit("%").text("{} %")
             .caption("{} loss on the clients' links").column_group(4);
     /// One-way delay added between a client and a node, in milliseconds.
     client_delay_ms: f64 = 0.0,
-        of(scope::NODES).least(0).axis("clients' one-way delay (ms)").text("{} ms")
+        of(scope::NODES).least(0).axis("clients' one-way delay").unit("ms").text("{} ms")
             .caption("{} one-way delay on the clients' links").column_group(5);
     /// One-way delay added to every link between two nodes, in milliseconds.
-    delay_ms: f64 = 0.0, of(scope::NODES).least(0).axis("added one-way delay (ms)").text("{} ms")
+    delay_ms: f64 = 0.0,
+        of(scope::NODES).least(0).axis("added one-way delay").unit("ms").text("{} ms")
             .caption("{} one-way delay between nodes");
     /// Largest deviation of a datagram's delay from `delay_ms`, in milliseconds. Delays are uniform
     /// within it but never negative, and datagrams may overtake each other.
     jitter_ms: f64 = 0.0,
-        of(scope::NODES).least(0).axis("jitter (ms)").text("{} ms")
+        of(scope::NODES).least(0).axis("jitter").unit("ms").text("{} ms")
             .caption("{} jitter between nodes").column_group(2);
     /// The rate of the links, in Mbit/s; 0 means no limit.
     rate_mbit: f64 = 0.0,
-        of(scope::LINKED).least(0).axis("link rate (Mbit/s)").text("{} Mbit/s")
+        of(scope::LINKED).least(0).axis("link rate").unit("Mbit/s").text("{} Mbit/s")
             .caption("{}").zero("no limit", "no emulated limit on links");
     /// What the rate limits: each direction of each node (`duplex`), all traffic together (`shared`),
     /// or the payload that each node sends (`egress`). Experiments have `duplex` unless they set it;
@@ -204,7 +205,7 @@ parameters! {
     links: LinkModel = LinkModel::Egress, of(scope::LIMITED).unsaid().column_group(6);
     /// The bytes that can wait for a limited link. Further datagrams are dropped.
     queue_bytes: u64 = DEFAULT_CARD_QUEUE_BYTES,
-        of(scope::LIMITED).least(1600).most(1 << 27).axis("queue (bytes)").caption("queues of {}")
+        of(scope::LIMITED).least(1600).most(1 << 27).axis("queue").caption("queues of {}")
             .column_group(7);
     /// What enforces the rate: the `emulator`, or the `kernel`, which needs root or user namespaces.
     shaper: Shaper = Shaper::Emulator,
@@ -233,7 +234,7 @@ parameters! {
     /// The setting `transport.max_window_bytes`, which bounds the congestion window to each peer. 0
     /// means the store's default.
     max_window_bytes: u64 = 0,
-        of(scope::NODES).most(1 << 30).own().axis("largest window (bytes)")
+        of(scope::NODES).most(1 << 30).own().axis("largest window")
             .caption("windows of at most {}").zero("default", "the default windows")
             .column_group(29);
     /// The setting `transport.max_in_flight_bytes`, which bounds the values under way at a node. 0
@@ -252,7 +253,7 @@ parameters! {
     /// Largest datagram in bytes. Experiments with a rate, loss or delay have Ethernet's 1472 unless
     /// they set it.
     datagram_bytes: u32 = 8160,
-        of(scope::LINKED).axis("largest datagram (bytes)").caption("datagrams of {}");
+        of(scope::LINKED).axis("largest datagram").caption("datagrams of {}");
     /// Form of the datagrams: `plain`, or `sealed` with keys.
     transport: TransportKind = TransportKind::Plain, of(scope::REAL_NODES).compared().own();
     /// Greatest length of a log segment in bytes.
