@@ -48,7 +48,9 @@ pub(crate) fn clients(trials: &[&TrialResult]) -> Option<f64> {
     all.get(all.len() / 2).copied()
 }
 
-/// True if every valid one of `rows` has a peak. A figure of peaks would leave the others out.
+/// True if every valid one of `rows` that has a throughput has a peak too. A figure of peaks would
+/// leave the others out.
 pub(crate) fn is_in_all<'a>(rows: impl IntoIterator<Item = &'a Row<'a>>) -> bool {
-    rows.into_iter().all(|row| !row.result.is_valid() || metric().of(row.result).is_some())
+    let mut valid = rows.into_iter().map(|row| row.result).filter(|result| result.is_valid());
+    valid.all(|result| metric().of(result).is_some() || Metric::Throughput.of(result).is_none())
 }
