@@ -165,14 +165,20 @@ mod tests {
     fn a_kept_run_is_packed_and_gives_the_same_figures_and_summary() {
         let (run, other) = (run_with_a_verdict(), tempfile::tempdir().unwrap());
         let [kept, again] = ["kept", "again"].map(|name| other.path().join(name));
-        let keep = || {
+        let keep_in = |folder: &Path, figures: &[&str]| {
             let mut script = std::process::Command::new("scripts/keep.sh");
-            script.args([run.path(), &kept]).output().unwrap().status.success()
+            script.args([run.path(), folder]).args(figures).output().unwrap().status.success()
         };
+        let keep = || keep_in(&kept, &[]);
         assert!(!keep(), "nothing is drawn yet");
         super::run(args(run.path(), &[], None)).unwrap();
         assert!(keep());
         assert!(!keep(), "nothing is overwritten");
+        let [one, none] = ["one", "none"].map(|name| other.path().join(name));
+        assert!(!keep_in(&one, &["e1-unknown"]) && !one.exists());
+        assert!(keep_in(&one, &["e1-throughput"]) && keep_in(&none, &["-"]));
+        let is_drawn = |folder: &Path| folder.join("figures/e1-throughput.svg").exists();
+        assert!(is_drawn(&one) && !is_drawn(&none));
         assert_eq!(std::fs::read_dir(kept.join("trials")).unwrap().count(), 1);
         let mut gzip = std::process::Command::new("gzip");
         let lines = gzip.arg("-dc").arg(kept.join("trials/all.json.gz")).output().unwrap().stdout;
