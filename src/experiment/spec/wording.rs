@@ -21,6 +21,8 @@ pub struct Wording {
     pub over: Option<String>,
     /// The points that count; by default all.
     pub at: Values,
+    /// True if the throughput with the given clients counts, although there are peaks.
+    pub below_peak: bool,
     /// It is ahead at every point.
     pub ahead: Option<String>,
     /// It is ahead from one point of the x axis on.

@@ -154,7 +154,10 @@ fn duel_of<'a>(
 ) -> Option<Duel<'a>> {
     let id = block.figure.as_ref().unwrap_or(&figures[0].id);
     let named = |id: &str| figures.iter().find(|figure| figure.id == id);
-    let figure = named(&peak::twin_id(id)).or_else(|| named(id))?;
+    // The main figure may be the twin already.
+    let plain = figures.iter().find(|figure| peak::twin_id(&figure.id) == *id);
+    let wanted = if block.below_peak { plain } else { named(&peak::twin_id(id)) };
+    let figure = wanted.or_else(|| named(id))?;
     let id = &figure.id;
     let panel = block.panel.as_ref().map_or(Some(0), |column| figure.panel_index(column))?;
     let contest = contests.iter().filter(|contest| contest.data.id == *id).nth(panel)?;

@@ -87,4 +87,11 @@ fn the_peak_answers_and_says_if_the_shared_cores_have_ended_its_search() {
     insta::assert_snapshot!(
         text(&said) + &String::from_iter(figures.iter().map(|one| caption(one) + "\n"))
     );
+
+    let mut entry = Catalogue::built_in().unwrap().1.entries.remove(0);
+    let block = |text| vec![toml::from_str::<Wording>(text).unwrap()];
+    entry.answers = block("otherwise = '{ratio}'");
+    entry.catches = block("below_peak = true\notherwise = '{ratio}'");
+    let said = answer(&experiment, Some(&entry), &Vec::from_iter(&figures), &results);
+    assert_eq!(said.sentences[..2], ["2.2", "1.10"]);
 }
