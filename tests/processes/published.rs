@@ -90,7 +90,7 @@ fn the_appendix_has_two_pages_with_the_command_and_a_figure_for_each_claim() {
     let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
     assert_eq!(code, Some(0), "{said}");
     let text = fs::read_to_string(dir.path().join("paper/appendix.tex")).unwrap().replace("{}", "");
-    for part in ["logical cores", "reproduce --profile paper", "e1-gain (Fig. 1)", "e19-p99"] {
+    for part in ["logical cores", "reproduce --profile paper", "e1-gain (Fig. 2)", "e19-p99"] {
         assert!(text.contains(part), "{part} is not in:\n{text}");
     }
     // The folder has moved, so the command names the experiments of which it has copies.
