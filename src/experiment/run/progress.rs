@@ -132,6 +132,9 @@ fn names(trials: &[Trial]) -> Vec<String> {
         if point.measures_command() && all.iter().any(has_other_code) {
             system += &format!(" {}", point.code);
         }
+        if point.label.starts_with(&system) {
+            system.clone_from(&point.label);
+        }
         let own = parameters.iter().filter(|(key, _)| varied.contains(&(&trial.experiment, *key)));
         let words = own.filter_map(|(key, value)| match (Parameter::named(key), value.as_str()) {
             // A workload has its own sizes.
@@ -143,15 +146,21 @@ fn names(trials: &[Trial]) -> Vec<String> {
             {
                 None
             }
-            (_, Some(name)) if name.is_empty() || name == system => None,
+            (_, Some(name)) if name.is_empty() || name == system || key == "label" => None,
             (_, Some(name)) if key == "workload" => Some(format!("workload {name}")),
             (_, Some(name)) if key == "read_from" => Some(format!("reads from {name}")),
             (_, Some(name)) if key == "write_to" => Some(format!("writes to {name}")),
             (_, Some(name)) if !key.contains("site") => Some(name.to_owned()),
             (row, Some(_) | None) => row.caption_text(value),
         });
-        Vec::from_iter([system.clone()].into_iter().chain(words.filter(|words| !words.is_empty())))
-            .join(", ")
+        let mut words = Vec::from_iter([system.clone()].into_iter().chain(words));
+        if varied.contains(&(&trial.experiment, &"label".to_owned())) {
+            let said = format!(" {} ", words.join(" "));
+            let news = point.label.split(", ").filter(|part| !said.contains(&format!(" {part} ")));
+            words.splice(1..1, news.map(str::to_owned));
+        }
+        words.retain(|words| !words.is_empty());
+        words.join(", ")
     };
     all.iter().map(name).collect()
 }
@@ -203,5 +212,20 @@ mod tests {
         };
         let names = names(&[("A", 1, "sync"), ("A", 32, "os"), ("B", 8, "os")].map(trial));
         assert_eq!(names, ["coded 3+2, 1 client, sync", "coded 3+2, 32 clients, os", "coded 3+2"]);
+    }
+
+    #[test]
+    fn a_name_does_not_repeat_what_its_label_says() {
+        let trial = |(label, clients): (&str, u32)| {
+            let point = Parameters { label: label.to_owned(), clients, ..Parameters::default() };
+            Trial { experiment: "A".to_owned(), repeat: 0, config: point.into() }
+        };
+        let points = [("coded", 1), ("coded 3+2 via any node", 1), ("puts, 8 clients", 8)];
+        let wanted = [
+            "coded 3+2, 1 client",
+            "coded 3+2 via any node, 1 client",
+            "coded 3+2, puts, 8 clients",
+        ];
+        assert_eq!(names(&points.map(trial)), wanted);
     }
 }
