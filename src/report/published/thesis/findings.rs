@@ -80,13 +80,13 @@ pub(crate) fn findings(figures: &[&FigureData]) -> Option<Findings> {
             |place: &&Place| place.is_large == is_large && (from..=to).contains(&place.rate_mbit);
         Vec::from_iter(writes.iter().filter(is_wanted).copied())
     };
-    let mut limited = some(true, 1.0, 70.0);
     let over_bound = |place: &Place| [0, 1].map(|at| place.ours[at] / place.least[at]);
-    let over_bound = limited.iter().flat_map(over_bound).collect();
-    limited.retain(|place| ratio(place.theirs) > 1.0);
+    let over_bound = some(true, 1.0, 70.0).iter().flat_map(over_bound).collect();
+    let mut unpaid = some(true, 40.0, 70.0);
+    unpaid.retain(|place| ratio(place.theirs) > 1.0);
     let all = [
         (Statement::CodingWinsOnSlowLinks, some(true, 1.0, 25.0)),
-        (Statement::CodingStopsPaying, limited),
+        (Statement::CodingStopsPaying, unpaid),
         (Statement::CopiesWinOnFastLinks, some(true, 1e4, 1e4)),
         (Statement::CopiesWinForSmallValues, some(false, 10.0, 1e4)),
         (Statement::CopiesReadFaster, reads.unwrap_or_default()),
