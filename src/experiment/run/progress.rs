@@ -132,8 +132,8 @@ fn names(trials: &[Trial]) -> Vec<String> {
         if point.measures_command() && all.iter().any(has_other_code) {
             system += &format!(" {}", point.code);
         }
-        if point.label.starts_with(&system) {
-            system.clone_from(&point.label);
+        if let Some(longer) = point.label.split(", ").find(|part| part.starts_with(&system)) {
+            longer.clone_into(&mut system);
         }
         let own = parameters.iter().filter(|(key, _)| varied.contains(&(&trial.experiment, *key)));
         let words = own.filter_map(|(key, value)| match (Parameter::named(key), value.as_str()) {
@@ -220,7 +220,8 @@ mod tests {
             let point = Parameters { label: label.to_owned(), clients, ..Parameters::default() };
             Trial { experiment: "A".to_owned(), repeat: 0, config: point.into() }
         };
-        let points = [("coded", 1), ("coded 3+2 via any node", 1), ("puts, 8 clients", 8)];
+        let points =
+            [("coded", 1), ("coded 3+2 via any node", 1), ("coded 3+2, puts, 8 clients", 8)];
         let wanted = [
             "coded 3+2, 1 client",
             "coded 3+2 via any node, 1 client",
