@@ -22,8 +22,8 @@ cp "$program" "$staging/$name/bin/distkv"
 strip "$staging/$name/bin/distkv"
 "$staging/$name/bin/distkv" manual "$staging/$name"
 cp -r experiments workloads examples docs README.md CHANGELOG.md CITATION.cff LICENSE-* "$staging/$name/"
-mapfile -t linked < <(grep -ohP '\]\((\.\./)?\K(results|src|tests)/[^)#]+' README.md docs/*.md | sort -u)
-cp --parents results/published/claims.json "${linked[@]}" "$staging/$name/"
+mapfile -t linked < <(grep -ohP '\]\((\.\./)?\K(src|tests)/[^)#]+' README.md docs/*.md | sort -u)
+cp -r --parents results/README.md results/published "${linked[@]}" "$staging/$name/"
 
 # Name, version and licence of each library, then the texts. One that several have is there once.
 libraries="$(cargo tree --locked --color never --features "$features" --edges normal,no-proc-macro \
