@@ -16,8 +16,6 @@ pub(crate) struct Answered<'a> {
     pub experiment: &'a Experiment,
     /// Its question, or else its id and title.
     pub question: String,
-    /// True if it asks whether things agree, so that none of its figures has a winner.
-    is_of_agreement: bool,
     pub said: Said,
     /// Its figures with `paper = true`, or else its first one.
     pub main: Vec<&'a FigureData>,
@@ -81,14 +79,13 @@ impl<'a> Answered<'a> {
             title if title == id => id.clone(),
             title => format!("{id}: {title}"),
         });
-        let is_of_agreement = catalogue.get(id).is_some_and(|entry| entry.tolerance.is_some());
-        Self { experiment, question, is_of_agreement, said, main, further, choices, predictions }
+        Self { experiment, question, said, main, further, choices, predictions }
     }
 
     /// What one of its figures shows; empty if the answer has said that.
     pub fn finding(&self, figure: &FigureData) -> String {
         let is_told = self.main.first().is_some_and(|main| main.id == figure.id);
-        if is_told || self.is_of_agreement { String::new() } else { sentences::finding(figure) }
+        if is_told { String::new() } else { sentences::finding(figure) }
     }
 
     /// Its table of configurations with all columns, and the notes on them.

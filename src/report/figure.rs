@@ -96,6 +96,9 @@ pub(crate) fn listed_data(
             }
             all.extend(panelled.or(plain));
         }
+        if let Some(tolerance) = entry.and_then(|entry| entry.tolerance) {
+            all[first..].iter_mut().for_each(|figure| figure.set_tolerance(tolerance));
+        }
         // Others have measured only the set-up of the file.
         let entry = entry.filter(|_| experiment.overridden.is_empty());
         if entry.is_some_and(|entry| entry.is_beside_thesis) {

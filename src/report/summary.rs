@@ -116,7 +116,9 @@ fn method(
     for notice in crate::figure::unmatched(std::slice::from_ref(experiment), results) {
         let _ = writeln!(text, "\nNote on {}.", escaped(&notice));
     }
-    let ratios = figures().flat_map(|data| {
+    // Stores are compared by their gains, which the answer's table has.
+    let has_ratios = |data: &&&FigureData| data.adjusted.ratio || data.tolerance().is_none();
+    let ratios = figures().filter(has_ratios).flat_map(|data| {
         data.ratios.iter().map(|ratio| {
             let (measured, value) = (label(&data.metric), ratio_text(&ratio.ratio) + &doubt(data));
             let cells =

@@ -55,6 +55,8 @@ pub const IN_TURNS: &str = "loaded in alternating turns";
 
 /// The key of the axis that lists baselines of several sizes.
 const BASELINES: &str = "baselines";
+/// The key of the axis that marks a figure of agreement.
+const TOLERANCE: &str = "tolerance";
 
 /// All data of one figure.
 #[derive(Clone, Debug)]
@@ -82,8 +84,9 @@ pub struct FigureData {
     /// The parameters behind the names of the series.
     pub keys: Vec<SeriesKey>,
     /// The values behind the texts on the axes: x, then y if it is a parameter too. The parameters
-    /// of the set-up follow, each with its one value. If the baselines have several sizes, the last
-    /// entry has the key `baselines`, and their numbers of nodes by what they are compared with.
+    /// of the set-up follow, each with its one value, and any `tolerance` of the experiment. If the
+    /// baselines have several sizes, the last entry has the key `baselines`, and their numbers of
+    /// nodes by what they are compared with.
     pub axes: Vec<AxisValues>,
     /// Adjustments from the block of the figure in the experiment file.
     pub adjusted: Adjusted,
@@ -276,7 +279,22 @@ impl FigureData {
 
     /// The parameters that all its trials have in common.
     pub(crate) fn common(&self) -> impl Iterator<Item = &AxisValues> {
-        self.axes.iter().skip(self.drawn_axes()).filter(|axis| axis.key != BASELINES)
+        let rest = self.axes.iter().skip(self.drawn_axes());
+        rest.filter(|axis| ![BASELINES, TOLERANCE].contains(&axis.key.as_str()))
+    }
+
+    /// How far its series may differ and still agree; None unless its experiment asks whether they do.
+    pub(crate) fn tolerance(&self) -> Option<f64> {
+        self.common_value(TOLERANCE)?.as_f64()
+    }
+
+    pub(crate) fn set_tolerance(&mut self, tolerance: f64) {
+        if let Plot::Facets(facets) = &mut self.plot {
+            facets.iter_mut().for_each(|facet| facet.data.set_tolerance(tolerance));
+        }
+        let values = vec![(String::new(), tolerance.into())];
+        let at = self.axes.iter().take_while(|axis| axis.key != BASELINES).count();
+        self.axes.insert(at, AxisValues { key: TOLERANCE.to_owned(), values });
     }
 
     /// The value of a parameter that does not vary, as far as the figure knows it.

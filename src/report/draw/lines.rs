@@ -140,6 +140,7 @@ fn hint(data: &FigureData, points: &Points) -> Option<&'static str> {
         _ if all.all(|point| point.notes.contains(&CALCULATED)) => {
             Some("calculated; more is better")
         }
+        _ if data.adjusted.ratio && data.tolerance().is_some() => Some("nearer to 1 is better"),
         Some(true) => Some("more is better"),
         Some(false) => Some("less is better"),
         None => None,

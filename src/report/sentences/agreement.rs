@@ -7,8 +7,19 @@ use crate::findings::agreement::{furthest, gains, nearness, over_spread};
 use crate::table::{Field, Table};
 
 /// The answer from figures of ratios, or from one of stores and codes; None for other figures.
-pub(super) fn answer(figures: &[&FigureData], tolerance: f64) -> Option<Said> {
+pub(super) fn answer(figures: &[&FigureData]) -> Option<Said> {
+    let tolerance = figures[0].tolerance()?;
     of_ratios(figures, tolerance).or_else(|| of_stores(figures[0], tolerance))
+}
+
+/// The answer from one figure, for a caption, which follows no question.
+pub(super) fn finding(figure: &FigureData) -> Option<Vec<String>> {
+    let mut sentences = answer(&[figure])?.sentences;
+    let first = &mut sentences[0];
+    if let Some(rest) = ["Yes: ", "No: "].iter().find_map(|word| first.strip_prefix(word)) {
+        *first = rest[..1].to_uppercase() + &rest[1..];
+    }
+    Some(sentences)
 }
 
 fn of_ratios(figures: &[&FigureData], tolerance: f64) -> Option<Said> {

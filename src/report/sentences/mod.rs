@@ -39,6 +39,9 @@ pub(crate) struct Said {
 
 /// What a figure shows, with its catch.
 pub(crate) fn finding(figure: &FigureData) -> String {
+    if let Some(sentences) = agreement::finding(figure) {
+        return marked(figure, sentences).join(" ");
+    }
     if let Some((part, share)) = largest_part(figure) {
         let sentence =
             format!("The largest part is {part}, with {:.0} % of a bar on average.", 100.0 * share);
@@ -72,10 +75,9 @@ pub(crate) fn answer(
         Some(entry) => [&entry.answers[..], &entry.catches[..]],
         None => [&[][..]; 2],
     };
-    let tolerance = entry.and_then(|entry| entry.tolerance);
     let special = published::thesis(figures)
         .or_else(|| published::flexraft(figures))
-        .or_else(|| agreement::answer(figures, tolerance?));
+        .or_else(|| agreement::answer(figures));
     let found = |block| Some((written(block, figures, &contests)?, block));
     let written_catch = catches.iter().find_map(found).map(|found| found.0.0);
     let has_written = answers.iter().any(|block| found(block).is_some());
