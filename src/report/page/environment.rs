@@ -1,5 +1,6 @@
 //! Provenance of the numbers on the page: marks, machines, invalid trials, citation.
 
+use crate::data::store_name;
 use crate::table::{Field, Table};
 use distkv_experiment::Parameters;
 use distkv_experiment::hosts::facts::machines;
@@ -72,7 +73,7 @@ pub(super) fn table(results: &[TrialResult]) -> Table {
             ("source digest", one.source.clone().unwrap_or_default()),
             ("compiler", one.rustc.clone().unwrap_or_default()),
             ("versions", versions.collect::<Vec<_>>().join(", ")),
-            ("other store", one.store_version.clone().unwrap_or_default()),
+            ("other store", one.store_version.as_ref().and(store_name(result)).unwrap_or_default()),
             ("CPU", format!("{} ({} logical cores)", one.cpu_model, one.cores)),
             ("memory", format!("{:.1} GiB", one.memory_bytes as f64 / f64::from(1 << 30))),
             ("kernel", one.kernel.clone()),

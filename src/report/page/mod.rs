@@ -186,7 +186,7 @@ struct Section<'a> {
     answer: &'a Answered<'a>,
     trials: usize,
     invalid: usize,
-    profile: Option<&'static str>,
+    profile: Option<&'a str>,
     predictions: Table,
     costs: Option<Table>,
     /// The figure beside its table, and all others.
@@ -336,11 +336,15 @@ impl Page<'_> {
             Some(Figure { experiment, data, svg, command, finding })
         });
         let ours = || results.iter().filter(|result| result.trial.experiment == experiment.id);
+        // Several profiles can have the same points.
+        let mut given = self.state.options.get(&experiment.id).into_iter().flatten();
+        let given = given.find(|option| option.0 == "--profile").map(|option| option.1.as_str());
         Section {
             answer,
             trials: ours().count(),
             invalid: ours().filter(|result| !result.is_valid()).count(),
-            profile: environment::profile_of(experiment, ours()),
+            profile: environment::profile_of(experiment, ours())
+                .map(|first| given.unwrap_or(first)),
             predictions: predictions::table(&answer.predictions),
             costs: crate::cost_table::of(experiment, results, prices),
             first: shown.next(),

@@ -33,17 +33,18 @@ pub(super) fn thesis(figures: &[&FigureData]) -> Option<Said> {
     };
     let headings = ["The thesis finds that", "ours too", "same winner", "our ratio", "its ratio"];
     let mut notes = vec![
-        "A ratio is the mean latency of coding over that of copies. For writes, \
-         arithmetic gives 0.6."
+        "A ratio is the mean latency of coding over that of copies, and names the winner \
+         even within the noise. For writes, arithmetic gives 0.6."
             .to_owned(),
         "The thesis's client sends its values in base64, and the answers to it are not \
          limited. Ours cross the link, and have no cache."
             .to_owned(),
     ];
     if !over_bound.is_empty() {
-        let times = range(over_bound.into_iter());
+        let [least, most] =
+            [f64::min, f64::max].map(|end| over_bound.iter().copied().fold(over_bound[0], end));
         notes.push(format!(
-            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {times} times what \
+            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {least:.2} to {most:.2} times what \
              arithmetic allows."
         ));
     }

@@ -272,7 +272,7 @@ parameters! {
     /// Measured time, in milliseconds.
     duration_ms: u64 = 1500,
         of(scope::TIMED).most(WEEK_MS).axis("time under load").seconds()
-            .caption("{} measured per trial");
+            .caption("at least {} measured per trial");
     /// Seed of the workload and of the emulated network. A run derives it from `--seed`.
     seed: u64 = 0, of(scope::SEEDED).unsaid();
     /// Execution environment: `processes` for real processes, `sim` for virtual time.
