@@ -44,8 +44,8 @@ pub(super) fn thesis(figures: &[&FigureData]) -> Option<Said> {
         let [least, most] =
             [f64::min, f64::max].map(|end| over_bound.iter().copied().fold(over_bound[0], end));
         notes.push(format!(
-            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {least:.2} to {most:.2} times what \
-             arithmetic allows."
+            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {least:.2} to {most:.2} \
+             times what arithmetic allows."
         ));
     }
     Some(Said {
