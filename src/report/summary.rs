@@ -117,7 +117,9 @@ fn method(
         let _ = writeln!(text, "\nNote on {}.", escaped(&notice));
     }
     // Stores are compared by their gains, which the answer's table has.
-    let has_ratios = |data: &&&FigureData| data.adjusted.ratio || data.tolerance().is_none();
+    let has_ratios = |data: &&&FigureData| {
+        data.tolerance().is_none() || findings::agreement::gains(data).is_empty()
+    };
     let ratios = figures().filter(has_ratios).flat_map(|data| {
         data.ratios.iter().map(|ratio| {
             let (measured, value) = (label(&data.metric), ratio_text(&ratio.ratio) + &doubt(data));

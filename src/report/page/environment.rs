@@ -67,13 +67,18 @@ pub(super) fn table(results: &[TrialResult]) -> Table {
             0 | 1 => "a machine each".to_owned(),
             count => format!("{count} machines"),
         };
+        // The version that a script prints may have any form, so it stays whole.
+        let store = one.store_version.as_ref().and_then(|version| {
+            let own = result.trial.parameters().own_store_name();
+            own.map(|name| format!("{name} {version}")).or_else(|| store_name(result))
+        });
         let dirty = if one.dirty { " with uncommitted changes" } else { "" };
         for (name, value) in [
             ("commit", commit(one).map(|commit| format!("{commit}{dirty}")).unwrap_or_default()),
             ("source digest", one.source.clone().unwrap_or_default()),
             ("compiler", one.rustc.clone().unwrap_or_default()),
             ("versions", versions.collect::<Vec<_>>().join(", ")),
-            ("other store", one.store_version.as_ref().and(store_name(result)).unwrap_or_default()),
+            ("other store", store.unwrap_or_default()),
             ("CPU", format!("{} ({} logical cores)", one.cpu_model, one.cores)),
             ("memory", format!("{:.1} GiB", one.memory_bytes as f64 / f64::from(1 << 30))),
             ("kernel", one.kernel.clone()),

@@ -336,9 +336,10 @@ impl Page<'_> {
             Some(Figure { experiment, data, svg, command, finding })
         });
         let ours = || results.iter().filter(|result| result.trial.experiment == experiment.id);
-        // Several profiles can have the same points.
+        // Several profiles can have the same points, and a wider one has those of the narrowest.
         let mut given = self.state.options.get(&experiment.id).into_iter().flatten();
         let given = given.find(|option| option.0 == "--profile").map(|option| option.1.as_str());
+        let given = given.filter(|name| *name != PROFILES[0]);
         Section {
             answer,
             trials: ours().count(),

@@ -39,8 +39,9 @@ pub(crate) struct Said {
 
 /// What a figure shows, with its catch.
 pub(crate) fn finding(figure: &FigureData) -> String {
-    if let Some(sentences) = agreement::finding(figure) {
-        return marked(figure, sentences).join(" ");
+    if figure.tolerance().is_some() {
+        let sentences = agreement::finding(figure).map(|sentences| marked(figure, sentences));
+        return sentences.unwrap_or_default().join(" ");
     }
     if let Some((part, share)) = largest_part(figure) {
         let sentence =
@@ -58,7 +59,7 @@ pub(crate) fn finding(figure: &FigureData) -> String {
 
 /// The finding of a figure, and its set-up.
 pub(crate) fn caption(figure: &FigureData) -> String {
-    format!("{} {}", finding(figure), caption::set_up(figure))
+    format!("{} {}", finding(figure), caption::set_up(figure)).trim_start().to_owned()
 }
 
 /// The answer of an experiment from its `figures`, of which the first is the main one.
