@@ -55,7 +55,7 @@ pub const IN_TURNS: &str = "loaded in alternating turns";
 
 /// The key of the axis that lists baselines of several sizes.
 const BASELINES: &str = "baselines";
-/// The key of the axis that marks a figure of agreement.
+/// The key of the axis that holds the `tolerance` of the figure's experiment.
 const TOLERANCE: &str = "tolerance";
 
 /// All data of one figure.

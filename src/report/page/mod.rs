@@ -336,7 +336,8 @@ impl Page<'_> {
             Some(Figure { experiment, data, svg, command, finding })
         });
         let ours = || results.iter().filter(|result| result.trial.experiment == experiment.id);
-        // Several profiles can have the same points, and a wider one has those of the narrowest.
+        // Several profiles can have the same points, so the one that the user gave counts. But
+        // `quick` may have run last in a folder that also holds the points of a wider profile.
         let mut given = self.state.options.get(&experiment.id).into_iter().flatten();
         let given = given.find(|option| option.0 == "--profile").map(|option| option.1.as_str());
         let given = given.filter(|name| *name != PROFILES[0]);

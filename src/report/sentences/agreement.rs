@@ -12,7 +12,7 @@ pub(super) fn answer(figures: &[&FigureData]) -> Option<Said> {
     of_ratios(figures, tolerance).or_else(|| of_stores(figures[0], tolerance))
 }
 
-/// The answer from one figure, for a caption, which follows no question.
+/// The answer from one figure. A caption has no question, so "Yes" and "No" are left out.
 pub(super) fn finding(figure: &FigureData) -> Option<Vec<String>> {
     let mut sentences = answer(&[figure])?.sentences;
     let first = &mut sentences[0];
