@@ -9,7 +9,9 @@
 //! - **So is loss that takes only the ends of bursts.** A queue may be too short to measure, but once
 //!   it is full, it drops the rest of a burst. Random loss leaves holes within bursts. One such hole
 //!   ends the suspicion, as does a long time without loss. Until then, bursts are kept short.
-//! - **Other loss is random.** If it is heavy, it shrinks the window down to `min_window_datagrams`.
+//! - **Many losses in short runs** shrink the window down to `min_window_datagrams`. So do nearly as many
+//!   gaps as one acknowledgement can name, since the packets before these would count as lost.
+//! - **Other loss is random**, however heavy it is. A smaller window would lose the same share.
 //!
 //! Source: TCP Vegas and Swift for the first rule, TCP Westwood and RFC 9002 for the second.
 
@@ -25,8 +27,8 @@ pub(super) struct Congestion {
     /// Losses of packets sent before this time have already reduced the window.
     recovery_start: Option<Instant>,
     before_loss_bytes: usize,
-    /// The bytes lost in the present round.
-    lost_bytes: usize,
+    /// The bytes lost in the present round directly after another loss.
+    clustered_bytes: usize,
     /// The packets lost at the ends of bursts since the last one that was lost within a burst.
     tail_losses: usize,
     /// True if the window or its pace has held data back in the present round, and in the last one.
@@ -43,6 +45,10 @@ pub(super) struct Congestion {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Losses {
     pub bytes: usize,
+    /// The bytes of those that directly follow another one.
+    pub clustered_bytes: usize,
+    /// The number of runs that they form.
+    pub gap_count: usize,
     pub last_sent_at: Instant,
     /// The most of them in a row.
     pub longest_run: usize,
@@ -59,7 +65,7 @@ impl Congestion {
             threshold_bytes: usize::MAX,
             recovery_start: None,
             before_loss_bytes: 0,
-            lost_bytes: 0,
+            clustered_bytes: 0,
             tail_losses: 0,
             is_limiting: [false; 2],
             queueing: Queueing::new(),
@@ -119,7 +125,7 @@ impl Congestion {
         if !self.queueing.sample(now, sent_at, rtt) {
             return;
         }
-        (self.lost_bytes, self.is_limiting) = (0, [false, self.is_limiting[0]]);
+        (self.clustered_bytes, self.is_limiting) = (0, [false, self.is_limiting[0]]);
         let (queued, allowed) = self.queued_and_allowed(now, self.queueing.mean_rtt());
         let smaller = self.window_bytes - queued.saturating_sub(allowed) / 3;
         self.window_bytes = smaller.max(config.window_of(LEAST_DATAGRAMS));
@@ -163,15 +169,17 @@ impl Congestion {
         if self.is_recovering(losses.last_sent_at) {
             return;
         }
-        self.lost_bytes += losses.bytes;
+        self.clustered_bytes += losses.clustered_bytes;
         let window = self.window_bytes;
         let floor = config.window_of(LEAST_DATAGRAMS);
+        let is_heavy = self.clustered_bytes > 4 * config.datagram_bytes + window / HEAVY_LOSS_IN
+            || 2 * losses.gap_count > config.max_ack_ranges;
         let kept = if self.is_overflowing() || losses.longest_run >= OVERFLOW_RUN {
             floor
         } else if self.queueing.is_standing() {
             let (queued, _) = self.queued_and_allowed(now, self.queueing.standing_rtt());
             (window - queued).max(floor)
-        } else if self.lost_bytes > 4 * config.datagram_bytes + window / HEAVY_LOSS_IN {
+        } else if is_heavy {
             config.window_of(config.min_window_datagrams)
         } else {
             window
@@ -266,5 +274,6 @@ const CLIENT_SHARES: u64 = 4;
 const OVERFLOW_RUN: usize = 6;
 /// Nor are so many losses at the ends of bursts, without one within a burst.
 const OVERFLOW_TAILS: usize = 8;
-/// Loss is heavy if a round loses a few datagrams more than one in so many.
+/// Loss is heavy if a few datagrams more than one in so many follow another loss in a round. Random loss
+/// of a tenth does that to one in a hundred.
 const HEAVY_LOSS_IN: usize = 32;

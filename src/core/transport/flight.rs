@@ -421,6 +421,11 @@ impl PacketsInFlight {
     fn note_loss(&self, at: usize, run: usize, losses: &mut Losses) {
         let lost = &self.packets[at];
         losses.bytes += lost.bytes as usize;
+        if run > 1 {
+            losses.clustered_bytes += lost.bytes as usize;
+        } else {
+            losses.gap_count += 1;
+        }
         losses.last_sent_at = losses.last_sent_at.max(lost.sent_at);
         losses.longest_run = losses.longest_run.max(run);
         let is_of_burst = |packet: &&SentPacket| packet.sent_at == lost.sent_at;
