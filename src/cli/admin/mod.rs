@@ -273,19 +273,26 @@ fn older_values(
     )))
 }
 
+/// The time after which a transfer that has not succeeded is requested again.
+const TRANSFER_INTERVAL: Duration = Duration::from_secs(4);
+
 /// Hands the leadership to the node `to`, and waits until it leads.
 fn transfer(client: &mut Client, to: u8, timeout: Duration) -> Result<(), CliError> {
     let end = std::time::Instant::now() + timeout;
     let leads = |client: &mut Client| -> Result<Option<u8>, CliError> {
         Ok(members::leader(client)?.map(|status| status.node))
     };
-    if leads(client)? != Some(to) {
-        members::request(client, Admin::Transfer { to })?;
-    }
+    let mut ask_at = None;
     loop {
         let now = leads(client)?;
         if now == Some(to) {
             return Ok(());
+        }
+        // A leader gives a transfer up if its successor lags, and serves its clients until the next.
+        if ask_at.is_none_or(|at| now.is_some() && (at..end).contains(&std::time::Instant::now())) {
+            members::request(client, Admin::Transfer { to })?;
+            ask_at = Some(std::time::Instant::now() + TRANSFER_INTERVAL);
+            continue;
         }
         if std::time::Instant::now() >= end {
             let now = now.map_or_else(|| "nobody".to_owned(), |node| NodeId(node).to_string());

@@ -243,6 +243,7 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
             let _ = writeln!(text, "{}", lag::sentence(NodeId(status.node), lag));
         }
     }
+    text.extend(survey.bottleneck.iter().map(|(_, sentence)| format!("{sentence}\n")));
     text.extend(full_disks(&known().collect::<Vec<_>>()));
     for status in known().filter(|status| status.storage.unrebuilt_count > 0) {
         text.push_str(&unrebuilt(status));

@@ -23,6 +23,8 @@ pub(super) struct Survey {
     values_to_repair: BTreeMap<u8, u64>,
     /// What the nodes lack that are behind.
     pub(super) lags: BTreeMap<u8, Lag>,
+    /// The leader, if its link limits the cluster, and the sentence that says so.
+    pub(super) bottleneck: Option<(u8, String)>,
     /// For whom a change of members waits, and why.
     pub(super) awaited: Option<String>,
 }
@@ -41,8 +43,12 @@ impl Survey {
             {
                 survey.values_to_repair.insert(status.node, count);
             }
-            if let Some(Finding::Lag(lag)) = client.inquire(NodeId(status.node), &Inquiry::Lag)? {
-                survey.lags.insert(status.node, lag);
+            match client.inquire(NodeId(status.node), &Inquiry::Lag)? {
+                Some(Finding::Lag(lag)) => {
+                    survey.lags.insert(status.node, lag);
+                }
+                Some(Finding::Objection(text)) => survey.bottleneck = Some((status.node, text)),
+                Some(_) | None => {}
             }
         }
         let Some(leader) = NodeStatus::of_leader(known.iter().copied()) else {
@@ -123,6 +129,8 @@ impl Survey {
     pub(super) fn json(&self, status: &NodeStatus) -> Result<Value, serde_json::Error> {
         let (mut value, redundancy) = (serde_json::to_value(status)?, self.redundancy.as_ref());
         value["values_to_repair"] = json!(self.values_to_repair.get(&status.node));
+        let bottleneck = self.bottleneck.as_ref().map(|(node, _)| *node);
+        value["is_bottleneck"] = json!(bottleneck == Some(status.node));
         value["behind"] = json!(self.lags.get(&status.node).map(super::lag::json));
         value["redundancy"] = json!({
             "failures_survived": redundancy.map(|redundancy| redundancy.survived),

@@ -2,7 +2,7 @@
 //! node.
 
 use super::ClientMachine;
-use super::backlog::SMALL_BYTES_MAX;
+use super::backlog::{Ending, SMALL_BYTES_MAX};
 use super::long_waits::Prospect;
 use super::operation::{ClientOutcome, OperationState, PendingOperation, Token};
 use crate::kv::{Op, Read, Refusal, Request, Route, Wanted};
@@ -19,6 +19,12 @@ impl ClientMachine {
         if self.leader.is_none() {
             // Only such a read shows which node leads, and that node is to be spared.
             operation.read_from = crate::types::ReadFrom::Leader;
+        }
+        if self.is_leaderless && operation.is_long_write_to_leader() {
+            // Followers would receive the value only to refuse it, on links that the election needs.
+            self.send_scout(now);
+            self.operations[&token].state = OperationState::Waiting;
+            return self.set_timer(token, now + self.timeouts.client_silence);
         }
         let mode = operation.read_mode;
         let member = match operation.fixed_member {
@@ -113,7 +119,7 @@ impl ClientMachine {
     pub(super) fn handle_timer(&mut self, now: Instant, token: Token) {
         let Some(operation) = self.operations.get_mut(&token) else { return };
         operation.timer = None;
-        if operation.deadline().is_some_and(|deadline| deadline <= now) {
+        if operation.is_due(now) {
             if matches!(operation.state, OperationState::Sent { .. }) {
                 self.lose_attempt(now, token);
             }
@@ -253,7 +259,9 @@ impl ClientMachine {
         self.stats.attempts_lost += 1;
         self.transport.cancel(self.members[member].address, message);
         // A member that answers other requests is slow, not gone.
-        if self.health[member].heard <= at {
+        let heard = self.health[member].heard;
+        if heard <= at || now >= heard + self.config.attempt_timeout {
+            self.is_leaderless |= self.leader == Some(member);
             self.suspect(now, member, now + self.config.attempt_timeout / 2);
             self.move_on_from(now, member);
         }
@@ -261,10 +269,21 @@ impl ClientMachine {
 
     /// Follows a new leader: an earlier one will hardly answer the requests that it has.
     pub(super) fn follow(&mut self, now: Instant, leader: usize) {
-        self.guess = leader;
-        if self.leader.replace(leader) == Some(leader) {
-            return;
+        if self.leader.replace(leader) != Some(leader) {
+            self.redirect_attempts(now, leader);
         }
+        self.guess = leader;
+        if std::mem::take(&mut self.is_leaderless) {
+            let waiting = self.operations.iter().filter(|(_, operation)| {
+                operation.state == OperationState::Waiting && operation.is_long_write_to_leader()
+            });
+            for token in Vec::from_iter(waiting.map(|(token, _)| *token)) {
+                self.start_attempt(now, token);
+            }
+        }
+    }
+
+    fn redirect_attempts(&mut self, now: Instant, leader: usize) {
         let is_other = |member: usize| self.members[member].address != self.members[leader].address;
         let is_elsewhere = |operation: &PendingOperation| {
             operation.fixed_member.is_none()
@@ -290,6 +309,7 @@ impl ClientMachine {
             return;
         }
         let was_busy = operation.last_refusal == Some(Refusal::Busy) && self.scout != Some(token);
+        let is_weighed_again = was_busy && operation.is_read() && operation.fixed_member.is_none();
         if let Some(member) = operation.fixed_member
             && self.health[member].trial == Some(token)
         {
@@ -302,9 +322,13 @@ impl ClientMachine {
             }
         }
         // Reads may have been sent before any answer showed how large they are.
-        if !(was_busy && self.hold(now, token)) {
-            self.start_attempt(now, token);
+        if is_weighed_again {
+            self.free_room(now, token, Ending::Other);
+            if self.hold(now, token) {
+                return;
+            }
         }
+        self.start_attempt(now, token);
     }
 
     /// Chooses another member than `member` to ask next, preferably one that answers.
@@ -319,7 +343,14 @@ impl ClientMachine {
         let others = (1..members).map(|step| (member + step) % members);
         let mut others = others.filter(|other| !self.health[*other].is_gone);
         let next = others.clone().next().unwrap_or((member + 1) % members);
-        others.find(|other| self.health[*other].suspected <= now).unwrap_or(next)
+        others.find(|other| !self.is_avoided(now, *other)).unwrap_or(next)
+    }
+
+    /// True if `member` is not to be asked, whoever names it. Followers go on naming a dead leader for
+    /// an election timeout, so then it must first have answered the question of `suspect`.
+    pub(super) fn is_avoided(&self, now: Instant, member: usize) -> bool {
+        let suspected = self.health[member].suspected;
+        now < suspected || self.is_leaderless && suspected > Instant::ZERO
     }
 
     /// Handles the loss of a peer: its requests go to another one, except large writes at a silent
@@ -346,6 +377,7 @@ impl ClientMachine {
         self.suspect(now, lost, until);
         self.move_on_from(now, lost);
         let may_lead = !has_restarted && self.leader == Some(lost);
+        self.is_leaderless |= may_lead;
         for token in self.attempts_at(lost) {
             if may_lead && self.operations[&token].op.value_bytes() > SMALL_BYTES_MAX {
                 self.operations[&token].is_spread = false;

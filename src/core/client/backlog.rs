@@ -1,87 +1,141 @@
-//! Operations on large values that wait in the client until a node has room for them.
+//! Operations that wait in the client until the cluster can finish them in time (rule 31).
 //!
-//! A node refuses a write only after all of its value has arrived, and a read perhaps after it has
-//! gathered the value. Retries would repeat that work, and their growing pauses would let newer
-//! operations pass older ones for seconds.
+//! An operation that waits here costs no bandwidth, and fails for certain if its deadline passes. One
+//! that is sent too early holds up the others, and may end with an unknown outcome.
 //!
-//! Invariant: the started values are within the bound, or there is only one. A node can still be
-//! busy with the operations of other machines.
+//! Invariants: operations start in their order, except those that are unlikely to meet their deadline.
+//! The started values are within the window and the upper limit, or there is only one.
 
 use super::operation::Token;
-use crate::config::InFlightLimit;
+use crate::config::{AdmissionWindow, InFlightLimit, Permit};
 use crate::time::{Duration, Instant};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// The deadline and the token of an operation.
 type Name = (Instant, Token);
 
-/// The large writes or the large reads that have not ended.
+/// The operations that share a backlog. Short writes have their own, so that they pass long ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Class {
+    Read,
+    ShortWrite,
+    LongWrite,
+}
+
+/// The operations of one class that have not ended.
 #[derive(Debug)]
 pub(super) struct Backlog {
+    class: Class,
     held: BTreeSet<Name>,
-    /// With the lengths of their values, and the times of their starts.
-    started: BTreeMap<Name, (usize, Instant)>,
-    started_bytes: usize,
+    window: AdmissionWindow,
     limit: InFlightLimit,
+    /// The longest recent time from the start of an operation to its answer.
+    latency: Duration,
+    timeout: Duration,
+}
+
+/// How an operation has ended.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Ending {
+    /// `bytes` is the length of the value that was written or read.
+    Answered {
+        member: usize,
+        bytes: usize,
+    },
+    Expired,
+    Other,
+}
+
+impl Class {
+    pub(super) const ALL: [Self; 3] = [Self::Read, Self::ShortWrite, Self::LongWrite];
 }
 
 impl Backlog {
-    pub(super) const fn new(limit: InFlightLimit) -> Self {
-        Self { held: BTreeSet::new(), started: BTreeMap::new(), started_bytes: 0, limit }
+    /// A backlog for operations that have `timeout` in all, and may queue at the nodes for
+    /// `queueing_time` of it.
+    pub(super) fn new(
+        class: Class,
+        limit: InFlightLimit,
+        queueing_time: Duration,
+        timeout: Duration,
+    ) -> Self {
+        let window = AdmissionWindow::new(queueing_time);
+        Self { class, held: BTreeSet::new(), window, limit, latency: Duration::ZERO, timeout }
     }
 
-    /// Holds an operation until [`Self::start_next`] returns it. False if it need not wait: it has
-    /// its room already, or is cheap to repeat.
-    pub(super) fn hold(&mut self, name: Name, value_bytes: usize) -> bool {
-        let is_held = value_bytes > SMALL_BYTES_MAX && !self.started.contains_key(&name);
-        if is_held {
-            self.held.insert(name);
+    /// Admits an operation on `bytes`, or holds it until [`Self::start_next`] returns it.
+    pub(super) fn admit(&mut self, now: Instant, name: Name, bytes: usize) -> Option<Permit> {
+        if self.held.is_empty() && self.has_room(bytes) {
+            return Some(self.window.admit(now, self.weight(bytes)));
         }
-        is_held
+        self.held.insert(name);
+        None
     }
 
-    /// The oldest operation, if there is room for it. Those with less than half of their `timeout`
-    /// left come last: under lasting overload, all would otherwise start too late to be answered.
+    /// Admits the oldest operation that has twice the recent latency left, or else the newest. Under
+    /// lasting overload, all would otherwise start too late to be answered.
     pub(super) fn start_next(
         &mut self,
         now: Instant,
-        timeout: Duration,
         value_bytes: impl Fn(Token) -> usize,
-    ) -> Option<Token> {
+    ) -> Option<(Token, Permit)> {
         let newest = self.held.last().filter(|(deadline, _)| *deadline > now)?;
-        let mut timely = self.held.range((now + timeout / 2, Token(0))..);
-        let name = *timely.next().unwrap_or(newest);
+        let needed = (self.latency * 2).min(self.timeout);
+        let name = *self.held.range((now + needed, Token(0))..).next().unwrap_or(newest);
+        let is_hopeless = name.0 < now + needed / 2 && self.window.admitted_count() > 0;
         let bytes = value_bytes(name.1);
-        if !self.started.is_empty() && self.started_bytes + bytes > self.limit.bytes() {
+        if is_hopeless || !self.has_room(bytes) {
             return None;
         }
         self.held.remove(&name);
-        self.started.insert(name, (bytes, now));
-        self.started_bytes += bytes;
-        Some(name.1)
+        Some((name.1, self.window.admit(now, self.weight(bytes))))
     }
 
-    /// Lets the limit learn from an operation that has succeeded at `member`, before it ends.
-    pub(super) fn note_done(&mut self, now: Instant, member: usize, name: Name) {
-        if let Some((bytes, began)) = self.started.get(&name) {
-            self.limit.note_ended(now, member, *began, *bytes);
+    fn has_room(&self, bytes: usize) -> bool {
+        let count = self.window.admitted_count();
+        let is_within = match self.class {
+            Class::Read => (count + 1) * bytes <= self.limit.bytes(),
+            Class::ShortWrite => true,
+            Class::LongWrite => self.window.admitted_bytes() + bytes <= self.limit.bytes(),
+        };
+        count == 0 || is_within && self.window.is_open(1)
+    }
+
+    /// The share of the window that an operation on `bytes` takes. The length of a read is only a
+    /// guess that changes with every answer, so all reads weigh the same.
+    fn weight(&self, bytes: usize) -> usize {
+        if self.class == Class::Read { READ_WEIGHT } else { bytes }
+    }
+
+    /// Forgets an operation that has not started.
+    pub(super) fn remove(&mut self, name: Name) {
+        self.held.remove(&name);
+    }
+
+    /// Takes back the room of an operation that has started.
+    pub(super) fn end(&mut self, now: Instant, permit: Permit, ending: Ending) {
+        match ending {
+            Ending::Answered { member, bytes } => {
+                self.latency = permit.age(now).max(self.latency * 15 / 16);
+                if bytes > SMALL_BYTES_MAX {
+                    self.limit.note_ended(now, member, permit.admitted_at(), bytes);
+                }
+                self.window.complete_with_length(now, permit, bytes);
+            }
+            Ending::Expired => self.window.expire(permit),
+            Ending::Other => self.window.release(permit),
         }
     }
 
-    /// Forgets an operation. False if it was not here.
-    pub(super) fn end(&mut self, name: Name) -> bool {
-        let started = self.started.remove(&name);
-        self.started_bytes -= started.map_or(0, |(bytes, _)| bytes);
-        started.is_some() || self.held.remove(&name)
-    }
-
-    pub(super) fn check_invariants(&self) {
-        let bytes: usize = self.started.values().map(|(bytes, _)| bytes).sum();
-        assert_eq!(bytes, self.started_bytes, "started bytes");
-        let is_within = self.started_bytes <= self.limit.most_bytes() || self.started.len() == 1;
-        assert!(is_within, "started values over their bound");
+    pub(super) fn check_invariants<'a>(&self, permits: impl Iterator<Item = &'a Permit>) {
+        self.window.check_invariants(permits);
+        let (bytes, count) = (self.window.admitted_bytes(), self.window.admitted_count());
+        let is_bounded = self.class == Class::LongWrite && count > 1;
+        assert!(!is_bounded || bytes <= self.limit.most_bytes(), "started values over their bound");
     }
 }
 
 /// By default, the leader's queue has so many bytes for each of its places.
 pub(super) const SMALL_BYTES_MAX: usize = 8 << 10;
+/// By default, 19 reads start before the first answer.
+const READ_WEIGHT: usize = 64 << 10;

@@ -57,22 +57,20 @@ impl ClientMachine {
         self.entry_nodes.resume_at = now + self.timeouts.client_entry_pause;
     }
 
-    /// Sends no puts to `member` for a while, because it is behind (rule 29).
+    /// Sends no puts or reads to `member` for a while, because it lags (rule 29).
     pub(super) fn pass_over(&mut self, now: Instant, member: usize) {
         self.health[member].behind_until = now + self.timeouts.client_entry_behind;
     }
 
     /// Looks at the `attempt` of `token`, which is not answered yet.
     pub(super) fn watch_entry_node(&mut self, now: Instant, token: Token, attempt: OperationState) {
-        let OperationState::Sent { member, message, at } = attempt else { return };
+        let OperationState::Sent { member, message, .. } = attempt else { return };
         let interval = self.timeouts.client_entry_look;
         let (health, address) = (&self.health[member], self.members[member].address);
         let is_silent = self.transport.silence(now, address) >= interval
             && !self.transport.is_in_line(address, message);
-        if is_silent || now >= at + self.config.operation_timeout / 2 {
-            if is_silent {
-                self.suspect(now, member, now + self.config.attempt_timeout / 2);
-            }
+        if is_silent {
+            self.suspect(now, member, now + self.config.attempt_timeout / 2);
             self.lose_attempt(now, token);
             return self.try_again(now, token);
         }

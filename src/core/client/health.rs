@@ -38,10 +38,12 @@ pub(super) struct NodeHealth {
     pub(super) suspected: Instant,
     /// The machine's own question to the node, as long as the node is suspected.
     pub(super) trial: Option<Token>,
-    /// The node gets no puts as their entry node until then.
+    /// The node lags, and gets no puts or reads that others can take until then.
     pub(super) behind_until: Instant,
     /// The node is asked last for shards until then.
     pub(super) lacks_until: Instant,
+    /// The length of the last such time; zero if the node has sent a shard since.
+    pub(super) rest: Duration,
     pub(super) watch: Watch,
     /// Number of attempts without a reply.
     outstanding: usize,
@@ -93,10 +95,15 @@ impl NodeHealth {
         latency.as_nanos() * (self.outstanding as u128 + 1)
     }
 
+    /// True unless the node is silent or lags.
+    fn is_usable(&self, now: Instant) -> bool {
+        self.suspected == Instant::ZERO && self.behind_until <= now
+    }
+
     /// True if the node is idle and has not been measured recently.
     fn is_due(&self, now: Instant) -> bool {
         let is_old = self.latency.is_none() || self.measured + SMOOTHING <= now;
-        self.outstanding == 0 && self.suspected == Instant::ZERO && is_old
+        self.outstanding == 0 && self.is_usable(now) && is_old
     }
 }
 
@@ -145,7 +152,7 @@ impl ClientMachine {
 
     /// The place of the member that gets a read which any node can answer.
     pub(super) fn choose_reader(&mut self, now: Instant, mode: ReadMode) -> usize {
-        let mut usable = self.places(|health| health.suspected == Instant::ZERO);
+        let mut usable = self.places(|health| health.is_usable(now));
         if self.rng.below(TRIAL_IN) == 0 {
             let due = self.places(|health| health.is_due(now));
             if let Some(tried) = self.draw(&due) {
@@ -173,8 +180,7 @@ impl ClientMachine {
     /// The place of the member that gets a large put. Members take turns, because all links must carry
     /// as much. A slow one is passed over while it has far more open requests than most.
     pub(super) fn choose_entry_node(&mut self, now: Instant) -> usize {
-        let mut usable =
-            self.places(|health| health.suspected == Instant::ZERO && health.behind_until <= now);
+        let mut usable = self.places(|health| health.is_usable(now));
         let open = |place: &usize| self.health[*place].outstanding;
         let mut counts = Vec::from_iter(usable.iter().map(open));
         counts.sort_unstable();

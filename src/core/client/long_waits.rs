@@ -10,7 +10,7 @@ use super::backlog::SMALL_BYTES_MAX;
 use super::operation::{OperationState, PendingOperation, Token};
 use crate::kv::{NodeStatus, Op, Role};
 use crate::time::{Duration, Instant};
-use crate::types::Ballot;
+use crate::types::{Ballot, Slot};
 
 /// What the statuses of a node have shown.
 #[derive(Clone, Copy, Debug, Default)]
@@ -20,6 +20,9 @@ pub(super) struct Watch {
     ask_at: Instant,
     told_at: Option<Instant>,
     leads_at: Option<Ballot>,
+    /// The last slot that it knew to be chosen, and the last time at which that had grown.
+    chosen: Slot,
+    advanced_at: Instant,
     /// The last time at which the node was found to have dropped the writes that it had.
     deposed_at: Instant,
 }
@@ -35,7 +38,10 @@ impl Watch {
         if leads_at.is_none() || self.leads_at.is_some_and(|before| Some(before) != leads_at) {
             self.deposed_at = now;
         }
-        (self.told_at, self.leads_at) = (Some(now), leads_at);
+        if self.told_at.is_some() && status.chosen > self.chosen {
+            self.advanced_at = now;
+        }
+        (self.told_at, self.leads_at, self.chosen) = (Some(now), leads_at, status.chosen);
     }
 }
 
@@ -57,21 +63,25 @@ impl ClientMachine {
             return Prospect::Unknown;
         };
         let (config, address) = (&self.config, self.members[member].address);
+        let is_logged = operation.is_write() || operation.is_open();
         if now < at + self.timeouts.client_silence
-            || !(operation.is_write() || operation.is_read())
+            || !(is_logged || operation.is_read())
             || operation.fixed_member.is_some()
             || self.transport.has_arrived(address, message) != Some(true)
         {
             return Prospect::Unknown;
         }
         let watch = self.health[member].watch;
-        if operation.is_write() && watch.deposed_at > at {
+        if is_logged && watch.deposed_at > at {
             return Prospect::Dropped;
         }
-        // Without a queue in sight, a large write keeps half of its time for another attempt.
-        let is_large =
-            operation.op.value_bytes() > SMALL_BYTES_MAX && now < at + config.operation_timeout / 2;
-        let has_reason = is_large || self.transport.lag(now, address) >= SLOW_LAG;
+        // A value may be long, and a write may wait behind others that the leader is choosing. Without
+        // a queue on the path, the operation keeps half of its time for another attempt.
+        let is_queued = is_logged && now < watch.advanced_at + config.attempt_timeout;
+        let bytes = if operation.is_read() { self.read_bytes } else { operation.op.value_bytes() };
+        let may_take_long =
+            (is_queued || bytes > SMALL_BYTES_MAX) && now < at + config.operation_timeout / 2;
+        let has_reason = may_take_long || self.transport.lag(now, address) >= SLOW_LAG;
         // A node refuses the reads that it drops, so for them any answer is news enough.
         let is_read = operation.is_read();
         let told_at = if is_read { Some(self.health[member].heard) } else { watch.told_at };

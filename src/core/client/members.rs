@@ -131,6 +131,7 @@ impl ClientMachine {
         let silence = now.since(self.health[self.guess].heard);
         if let Some(named) = named.filter(|named| *named != self.guess)
             && silence > self.timeouts.client_silence
+            && !self.is_avoided(now, named)
         {
             self.follow(now, named);
         }

@@ -43,7 +43,7 @@ use crate::transport::seal::SealConfig;
 use crate::transport::{PeerStats, TransportStats};
 use crate::transport::{Transmit, Transport, TransportConfig, TransportEvent};
 use crate::types::{Bytes, NodeId, ReadFrom, ReadMode, Slot};
-use backlog::Backlog;
+use backlog::{Backlog, Class, Ending};
 use hashlink::LinkedHashMap;
 use health::NodeHealth;
 use operation::{OperationState, PendingOperation};
@@ -138,8 +138,8 @@ pub struct ClientMachine {
     /// Draws the first sequence of each session.
     beginnings: Rng,
     sessions: Vec<ClientSession>,
-    large_writes: Backlog,
-    large_reads: Backlog,
+    /// In the order of [`Class::ALL`].
+    backlogs: [Backlog; 3],
     /// The length that a read is expected to return: a moving average of the last answers.
     read_bytes: usize,
     /// In the order of their tokens.
@@ -170,6 +170,8 @@ pub struct ClientMachine {
     guess: usize,
     /// The member that last answered as the leader.
     leader: Option<usize>,
+    /// True from a sign that no node leads until one answers as the leader.
+    is_leaderless: bool,
     stats: ClientStats,
 }
 
@@ -186,9 +188,15 @@ impl ClientMachine {
         let (count, queue_bytes) = (members.len(), config.transport.max_send_bytes_per_peer);
         let Settings { timeouts, in_flight, .. } = Settings::of(&config.cluster);
         let node_bytes = in_flight.most_bytes();
-        let [large_writes, large_reads] =
-            InFlightLimit::of_client(&config.cluster.limits, node_bytes, queue_bytes)
-                .map(Backlog::new);
+        let [writes, reads] =
+            InFlightLimit::of_client(&config.cluster.limits, node_bytes, queue_bytes);
+        let timeout = config.operation_timeout;
+        // Nodes admit writes themselves, but begin every read at once.
+        let backlogs = [
+            Backlog::new(Class::Read, reads, timeouts.client_read_queue.min(timeout / 8), timeout),
+            Backlog::new(Class::ShortWrite, writes.clone(), timeout / 8, timeout),
+            Backlog::new(Class::LongWrite, writes, timeout / 8, timeout),
+        ];
         let guess = usize::try_from(rng.below(count as u64)).unwrap_or(0);
         Self {
             timeouts,
@@ -196,8 +204,7 @@ impl ClientMachine {
             rng,
             beginnings: Rng::new(!seed ^ local_epoch.rotate_left(32)),
             sessions: (0..config.sessions).map(|_| ClientSession::default()).collect(),
-            large_writes,
-            large_reads,
+            backlogs,
             read_bytes: 0,
             read_from: ReadFrom::Leader,
             direct: direct::DirectReads::new(),
@@ -219,6 +226,7 @@ impl ClientMachine {
             renew_at: Instant::ZERO,
             guess,
             leader: None,
+            is_leaderless: false,
             stats: ClientStats::default(),
             config,
         }
@@ -430,8 +438,11 @@ impl ClientMachine {
         }
         self.check_health();
         self.check_fetches();
-        self.large_writes.check_invariants();
-        self.large_reads.check_invariants();
+        for class in Class::ALL {
+            let own = self.operations.values().filter(|operation| operation.class() == class);
+            let permits = own.filter_map(|operation| operation.permit.as_ref());
+            self.backlogs[class as usize].check_invariants(permits);
+        }
         assert_eq!(self.timers.len(), self.operations.len(), "one timer per operation");
         assert_eq!(named, self.by_request.len(), "requests without an operation");
         for (index, session) in self.sessions.iter().enumerate() {
@@ -458,22 +469,29 @@ impl ClientMachine {
     }
 
     fn end(&mut self, now: Instant, token: Token, served_at: Slot, outcome: ClientOutcome) {
-        let Some(operation) = self.forget(token) else { return };
+        let Some(mut operation) = self.forget(token) else { return };
         let question = operation.fixed_member.map(|member| &mut self.health[member].watch.question);
         for own in [&mut self.refresh, &mut self.scout].into_iter().chain(question) {
             if own.take_if(|own| *own == token).is_some() {
                 return;
             }
         }
+        let ending = match (&outcome, operation.state.member()) {
+            (ClientOutcome::Done(answer), Some(member)) => Ending::Answered {
+                member,
+                bytes: operation.op.value_bytes() + starting::read_bytes_of(answer),
+            },
+            (ClientOutcome::Unknown, _) if operation.is_due(now) => Ending::Expired,
+            _ => Ending::Other,
+        };
+        let class = operation.class();
+        match (operation.permit.take(), operation.deadline()) {
+            (Some(permit), _) => self.backlogs[class as usize].end(now, permit, ending),
+            (None, Some(deadline)) => self.backlogs[class as usize].remove((deadline, token)),
+            (None, None) => {}
+        }
         match &outcome {
-            ClientOutcome::Done(_) => {
-                self.stats.done += 1;
-                if let Some((deadline, member)) = operation.deadline().zip(operation.state.member())
-                {
-                    self.large_writes.note_done(now, member, (deadline, token));
-                    self.large_reads.note_done(now, member, (deadline, token));
-                }
-            }
+            ClientOutcome::Done(_) => self.stats.done += 1,
             ClientOutcome::Unknown => self.stats.unknown += 1,
             ClientOutcome::Failed(_) => self.stats.failed += 1,
         }
@@ -489,7 +507,7 @@ impl ClientMachine {
         let session_index = operation.session;
         self.completions.push_back(Completion { session_index, token, served_at, outcome });
         self.start_waiting(now, session_index);
-        self.free_room(now, token, operation.deadline());
+        self.start_held(now, class);
     }
 
     fn forget(&mut self, token: Token) -> Option<PendingOperation> {

@@ -1,5 +1,7 @@
 //! One operation of a client: its request, the attempt in flight, and its possible outcomes.
 
+use super::backlog::{Class, SMALL_BYTES_MAX};
+use crate::config::Permit;
 use crate::kv::{Op, Outcome, Refusal};
 use crate::time::Instant;
 use crate::transport::MessageId;
@@ -82,6 +84,8 @@ pub(super) struct PendingOperation {
     /// (session, sequence), once they are assigned.
     pub(super) request: Option<(u64, u64)>,
     pub(super) state: OperationState,
+    /// Its room in the backlog of its class, once it has started.
+    pub(super) permit: Option<Permit>,
     pub(super) timer: Option<Instant>,
     /// An attempt was given up without a reply.
     pub(super) is_uncertain: bool,
@@ -112,6 +116,7 @@ impl PendingOperation {
             deadline,
             request: None,
             state: OperationState::Queued,
+            permit: None,
             timer: None,
             is_uncertain: false,
             last_refusal: None,
@@ -171,6 +176,27 @@ impl PendingOperation {
     /// for it.
     pub(super) fn deadline(&self) -> Option<Instant> {
         (!self.is_open()).then_some(self.deadline)
+    }
+
+    /// True if it is a write that is expensive to repeat, and only the leader may take it.
+    pub(super) fn is_long_write_to_leader(&self) -> bool {
+        !self.is_spread && self.class() == Class::LongWrite
+    }
+
+    /// True once its deadline has come.
+    pub(super) fn is_due(&self, now: Instant) -> bool {
+        self.deadline().is_some_and(|deadline| deadline <= now)
+    }
+
+    /// The backlog in which it waits, if it has to.
+    pub(super) fn class(&self) -> Class {
+        if self.is_read() {
+            Class::Read
+        } else if self.op.value_bytes() > SMALL_BYTES_MAX {
+            Class::LongWrite
+        } else {
+            Class::ShortWrite
+        }
     }
 
     /// Records a refusal. A referral to the leader does not hide what the leader could not reach.

@@ -1,11 +1,12 @@
 //! How a client machine handles replies: answers, and refusals that are retried or final.
 
 use super::ClientMachine;
+use super::backlog::Ending;
 use super::operation::{ClientOutcome, OperationState, Token};
 use crate::kv::{GIVEN_UP, Op, Outcome, Refusal, Response};
 use crate::mutant::{Mutant, breaks};
 use crate::time::Instant;
-use crate::types::{NodeId, ReadFrom, Slot};
+use crate::types::{NodeId, ReadFrom, ReadMode, Slot};
 use std::net::SocketAddr;
 
 impl ClientMachine {
@@ -109,7 +110,8 @@ impl ClientMachine {
             }
         }
         let index = operation.session;
-        if operation.is_read() {
+        // An empty scan only asks whether the node answers.
+        if operation.is_read() && !matches!(operation.op, Op::Scan { limit: 0, .. }) {
             self.note_read_bytes(&outcome);
         }
         if let Outcome::Status(status) = &outcome {
@@ -154,13 +156,9 @@ impl ClientMachine {
         if deadline.is_some_and(|deadline| deadline < now + self.config.attempt_timeout) {
             self.cancel_attempt(token);
             self.end(now, token, Slot::ZERO, ClientOutcome::Failed(refusal));
-        } else if self
-            .operations
-            .get(&token)
-            .is_some_and(|operation| operation.state != OperationState::Held)
-        {
+        } else {
             // Reads of values that cannot be rebuilt must not keep the others waiting.
-            self.free_room(now, token, deadline);
+            self.free_room(now, token, Ending::Other);
         }
     }
 
@@ -171,11 +169,14 @@ impl ClientMachine {
             // A refusal also costs the wait before the next attempt.
             self.health[member].observe(now, now.since(at) + self.config.backoff_min);
         }
+        // An eventual read is also refused by a node that is only a moment behind its client.
+        let is_lagging = refusal == Refusal::Behind
+            && (operation.is_spread || operation.read_mode != ReadMode::Eventual);
         operation.note_refusal(refusal);
         operation.choose_mode(refusal == Refusal::Behind);
         operation.read_from = ReadFrom::Leader;
         // A busy node has room again soon, and the leader has no more.
-        if refusal == Refusal::Behind && operation.is_spread {
+        if is_lagging {
             self.pass_over(now, member);
         } else if refusal != Refusal::Busy && std::mem::take(&mut operation.is_spread) {
             self.pause_spreading(now);
@@ -234,7 +235,7 @@ impl ClientMachine {
     ) {
         let hinted = leader
             .and_then(|leader| self.place_of(leader))
-            .filter(|hinted| *hinted != member && self.health[*hinted].suspected <= now);
+            .filter(|hinted| *hinted != member && !self.is_avoided(now, *hinted));
         // The node that names the leader knows its address: it may be new or have moved.
         let is_silent = |place: usize| self.health[place].suspected > Instant::ZERO;
         // A node that keeps naming itself may be another one than the cluster file says.
@@ -255,6 +256,7 @@ impl ClientMachine {
                 return self.start_attempt(now, token);
             }
         } else {
+            self.is_leaderless |= operation.fixed_member.is_none();
             self.move_on_from(now, member);
         }
         self.back_off(now, token);

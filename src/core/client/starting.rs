@@ -1,8 +1,9 @@
 //! Takes a submitted operation to its first attempt.
 //!
-//! An operation on a large value may first wait in a backlog, until the nodes have room for it. A
+//! An operation on a value may first wait in a backlog, until the cluster has room for it. A
 //! write may then wait for its session to be opened, and for a free sequence number.
 
+use super::backlog::{Class, Ending};
 use super::operation::{OperationState, PendingOperation, Token};
 use super::{ClientMachine, SubmitError};
 use crate::kv::{Op, Outcome};
@@ -36,58 +37,55 @@ impl ClientMachine {
         Ok(token)
     }
 
-    /// Leaves the next attempt to a backlog. False if the operation need not wait there.
+    /// Leaves the next attempt to a backlog. False if the operation may start now.
     pub(super) fn hold(&mut self, now: Instant, token: Token) -> bool {
         let Some(operation) = self.operations.get_mut(&token) else { return false };
         let Some(deadline) = operation.deadline() else { return false };
-        let is_held = if operation.is_read() {
-            self.large_reads.hold((deadline, token), self.read_bytes)
-        } else {
-            // A value that is too long is refused anyway.
-            let bytes = operation.op.value_bytes();
-            bytes <= self.config.cluster.limits.value_bytes
-                && self.large_writes.hold((deadline, token), bytes)
-        };
-        if is_held {
-            operation.state = OperationState::Held;
-            self.set_timer(token, deadline);
-            self.start_held(now);
+        let (class, value_bytes) = (operation.class(), operation.op.value_bytes());
+        let bytes = if class == Class::Read { self.read_bytes } else { value_bytes };
+        // A value that is too long is refused anyway.
+        let is_refused = value_bytes > self.config.cluster.limits.value_bytes;
+        let is_free = class != Class::Read && value_bytes == 0;
+        if is_free || is_refused || operation.permit.is_some() {
+            return false;
         }
-        is_held
+        operation.permit = self.backlogs[class as usize].admit(now, (deadline, token), bytes);
+        if operation.permit.is_some() {
+            return false;
+        }
+        operation.state = OperationState::Held;
+        self.set_timer(token, deadline);
+        self.start_held(now, class);
+        true
     }
 
-    /// Gives the room of an operation to the held ones.
-    pub(super) fn free_room(&mut self, now: Instant, token: Token, deadline: Option<Instant>) {
-        let Some(deadline) = deadline else { return };
-        if self.large_writes.end((deadline, token)) || self.large_reads.end((deadline, token)) {
-            self.start_held(now);
-        }
+    /// Gives the room of an operation that has started to the held ones.
+    pub(super) fn free_room(&mut self, now: Instant, token: Token, ending: Ending) {
+        let Some(operation) = self.operations.get_mut(&token) else { return };
+        let Some(permit) = operation.permit.take() else { return };
+        let class = operation.class();
+        self.backlogs[class as usize].end(now, permit, ending);
+        self.start_held(now, class);
     }
 
-    /// Starts the held operations that the nodes have room for.
-    fn start_held(&mut self, now: Instant) {
-        let timeout = self.config.operation_timeout;
-        while let Some(token) = self
-            .large_writes
-            .start_next(now, timeout, |token| self.operations[&token].op.value_bytes())
-        {
-            self.start(now, token);
-        }
-        while let Some(token) = self.large_reads.start_next(now, timeout, |_| self.read_bytes) {
+    /// Starts the held operations of `class` for which there is room.
+    pub(super) fn start_held(&mut self, now: Instant, class: Class) {
+        loop {
+            let bytes = |token: Token| match class {
+                Class::Read => self.read_bytes,
+                Class::ShortWrite | Class::LongWrite => self.operations[&token].op.value_bytes(),
+            };
+            let Some((token, permit)) = self.backlogs[class as usize].start_next(now, bytes) else {
+                return;
+            };
+            self.operations[&token].permit = Some(permit);
             self.start(now, token);
         }
     }
 
     /// Learns from an answer how much the next reads will return.
     pub(super) fn note_read_bytes(&mut self, outcome: &Outcome) {
-        let bytes = if let Outcome::Value { value, .. } = outcome {
-            value.len()
-        } else if let Outcome::Rows(rows) = outcome {
-            rows.iter().map(|row| row.key.len() + row.value.len()).sum()
-        } else {
-            0
-        };
-        self.read_bytes = (3 * self.read_bytes + bytes) / 4;
+        self.read_bytes = (3 * self.read_bytes + read_bytes_of(outcome)) / 4;
     }
 
     /// Sends an operation, or queues a write in its session.
@@ -137,5 +135,16 @@ impl ClientMachine {
             self.by_request.insert((id, sequence), token);
             self.start_attempt(now, token);
         }
+    }
+}
+
+/// The bytes that `outcome` returns to a read.
+pub(super) fn read_bytes_of(outcome: &Outcome) -> usize {
+    if let Outcome::Value { value, .. } = outcome {
+        value.len()
+    } else if let Outcome::Rows(rows) = outcome {
+        rows.iter().map(|row| row.key.len() + row.value.len()).sum()
+    } else {
+        0
     }
 }

@@ -20,6 +20,7 @@ mod policy;
 mod settings;
 mod sync_thread;
 mod timeouts;
+mod window;
 
 pub use agreed::{Agreed, Difference};
 pub use cluster::{ClusterConfig, Member};
@@ -35,3 +36,4 @@ pub use policy::{Policy, Quorums, default_code};
 pub(crate) use settings::Settings;
 pub use sync_thread::{SLOW_SYNCS, SyncThread};
 pub(crate) use timeouts::Timeouts;
+pub(crate) use window::{AdmissionWindow, Permit};

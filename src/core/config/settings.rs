@@ -1,7 +1,7 @@
 //! The settings of the core that a cluster file keeps in its untyped tables, or that follow from
 //! others.
 
-use super::{ClusterConfig, InFlightLimit, Timeouts};
+use super::{AdmissionWindow, ClusterConfig, InFlightLimit, Timeouts};
 
 /// What a node reads once, at its start.
 #[derive(Clone, Debug)]
@@ -25,5 +25,10 @@ impl Settings {
             in_flight,
             allows_netem_control: control.and_then(toml::Value::as_bool) == Some(true),
         }
+    }
+
+    /// The window with which a leader or an entry node begins.
+    pub(crate) fn window(&self) -> AdmissionWindow {
+        AdmissionWindow::new(self.timeouts.admitted_queue)
     }
 }

@@ -46,9 +46,16 @@ timeouts! { |election, resend|
     slow_heartbeat_min = election / 2,
     /// They come at most this far apart, which the grace of such links covers.
     slow_heartbeat_max = election * 2,
-    /// A leader proposes nothing for at most this long while it hands over. An election would
-    /// take no longer.
-    hand_over = election,
+    /// A leader or an entry node admits so much that a value queues this long behind earlier ones.
+    admitted_queue = election * 3 / 2,
+    /// The same for a leader that also orders dispersed values. These wait in the log behind its own,
+    /// and the next leader would have to recover them all.
+    admitted_queue_dispersed = election / 4,
+    /// It lets clients send the long values that it can admit in this time. Others wait at their clients.
+    waiting_queue = election * 16,
+    /// A leadership transfer is given up after so long without progress. A follower that is not late
+    /// has every value by then.
+    hand_over = election * 2,
     /// A leader campaigns again if for so long no live peer has the chosen slots that it lacks. A dead
     /// peer is noticed by then.
     lacking_slots = election,
@@ -101,8 +108,8 @@ timeouts! { |election, resend|
     straggler_silence = election / 4,
     /// Nor do they wait for one that has got nothing for so long, beside the time of the next value.
     straggler_stall = election,
-    /// A follower holds up values if one has waited for it alone for so long.
-    held_up_value = election,
+    /// A follower holds up values if one has waited for it alone for so long. A full window waits longer.
+    held_up_value = election / 2,
     /// Dispersed shards count as lost after this time and four round trips, if later ones have come or
     /// their entry node is slow.
     overtaken_shards = election,
@@ -152,6 +159,9 @@ timeouts! { |election, resend|
 
     /// A new client asks another member if the first one shows no sign of life in this time.
     client_first_answer = election / 16,
+    /// A client starts so many reads that they queue this long at the nodes. Writes may queue for an
+    /// eighth of their timeout.
+    client_read_queue = election * 3,
     /// A client asks who leads when its leader has been silent for so long. Others campaign by then.
     client_silence = election,
     /// It repeats that question so often, because the election may not be over.
@@ -161,10 +171,10 @@ timeouts! { |election, resend|
     client_entry_look = election / 4,
     /// It sends all puts to the leader for so long after a node could not take one.
     client_entry_pause = election * 2,
-    /// It passes over a node that is behind for so long, since each try costs that node's link a value.
+    /// It sends a lagging node no puts or reads for so long, since each try waits on that node's link.
     client_entry_behind = election * 10,
-    /// It asks a holder last for so long after that one has lacked a shard. Each try costs a read a
-    /// round trip.
+    /// It asks a holder last for so long after that one has lacked a shard, and four times as long
+    /// each further time, up to `client_entry_behind`.
     client_holder_rest = election / 4,
     /// It lets nodes gather all values for so long after it has met one that does not know direct
     /// reads.

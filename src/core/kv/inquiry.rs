@@ -31,7 +31,8 @@ pub enum Inquiry {
     /// Asks the leader for the default code of a change to so many members.
     #[doc(hidden)]
     CodeFor { nodes: u8 },
-    /// Asks a node what it lacks. It has no finding unless it is behind.
+    /// Asks a node what it lacks. Unless it lags, it has no finding, or objects that it is a leader
+    /// whose link is the bottleneck.
     #[doc(hidden)]
     Lag,
 }

@@ -136,7 +136,7 @@ impl Paxos {
     pub(super) fn note_applied(&mut self, now: Instant, node: u8, applied: Slot) {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(before) = leader.note_applied(node, applied) else { return };
-        self.health.followers.note_fetched(now, node, applied.0 - before.0);
+        self.health.note_fetched(now, node, applied.0 - before.0);
         if let Some(what) = Resend::after_progress(leader, &self.config.limits, node, before) {
             self.send_again(now, what);
         }

@@ -40,9 +40,10 @@ impl Paxos {
         self.health.senders = senders;
     }
 
-    /// Sets whether this node sends the members about as much as it has lately sent at most.
-    pub(crate) const fn handle_sending_fully(&mut self, is_sending_fully: bool) {
-        self.health.is_sending_fully = is_sending_fully;
+    /// Sets whether this node sends the members about as much as it has lately sent at most, and
+    /// whether its link is saturated.
+    pub(crate) const fn handle_link_use(&mut self, is_sending_fully: bool, is_saturated: bool) {
+        (self.health.is_sending_fully, self.health.is_saturated) = (is_sending_fully, is_saturated);
     }
 
     pub(crate) fn handle_peer_report(&mut self, now: Instant, node: u8, report: &PeerReport) {
@@ -85,14 +86,16 @@ impl Paxos {
         self.spreading_context().can_disperse(reached)
     }
 
-    /// True if this node has the memory for another put of `payload_bytes`.
+    /// True if this node has the bandwidth and the memory for another put of `payload_bytes`.
     pub(crate) fn has_room_to_disperse(&self, payload_bytes: usize) -> bool {
         self.spreading.has_room_for_put(self.spreading_context(), payload_bytes)
     }
 
-    /// The bytes that clients may still send to this entry node.
-    pub(crate) fn room_to_disperse(&self) -> usize {
-        self.spreading.room_for_clients(self.spreading_context())
+    /// The bytes of long values that may wait at this node for admission.
+    pub(crate) fn waiting_room(&self) -> usize {
+        // The other half is for short values, the last grant, and what comes without a grant.
+        let half = (self.limits().waiting_bytes / 2).max(1);
+        half.min(self.spreading.bytes_admitted_soon(self.view()))
     }
 
     /// Codes a put and sends its shards, if [`Self::can_disperse`].
@@ -211,6 +214,11 @@ impl Paxos {
     /// The number of slots up to `until` whose values are not here, and about their bytes.
     pub(crate) fn missed(&self, until: Slot) -> (u64, u64) {
         self.catch_up.missed(self.view(), until)
+    }
+
+    /// The mean length of the values that this node has lately accepted or fetched.
+    pub(crate) fn usual_value_bytes(&self) -> u32 {
+        self.catch_up.missed.usual_bytes()
     }
 
     /// Notes that the follower `from` has passed a value on.

@@ -64,7 +64,10 @@ impl Replica {
             }
             Inquiry::Redundancy => self.redundancy().map(Finding::Redundancy),
             Inquiry::ValuesToRepair => Some(Finding::Count(self.values_to_repair())),
-            Inquiry::Lag => self.lag().map(Finding::Lag),
+            Inquiry::Lag => self
+                .lag()
+                .map(Finding::Lag)
+                .or_else(|| self.bottleneck(now).map(Finding::Objection)),
             Inquiry::Objection(admin) => self.objection(now, admin).map(Finding::Objection),
             Inquiry::Obstacle => self.obstacle(now).map(Finding::Objection),
             Inquiry::CodeFor { nodes } => {

@@ -27,6 +27,8 @@ struct Look {
     lacking_values: u64,
     lacking_bytes: u64,
     is_behind: bool,
+    /// True if packets have queued on most paths to other members.
+    is_congested: bool,
 }
 
 impl Looks {
@@ -39,21 +41,41 @@ impl Looks {
         self.0.iter().rfind(|look| now.since(look.at) >= age)
     }
 
+    fn recent(&self, now: Instant) -> impl Iterator<Item = &Look> {
+        self.0.iter().filter(move |look| now.since(look.at) < RECENT)
+    }
+
+    /// True if most of the recent looks have found a queue on this node's link.
+    fn is_saturated(&self, now: Instant) -> bool {
+        2 * self.recent(now).filter(|look| look.is_congested).count() > self.recent(now).count()
+    }
+
+    /// The same over all looks, unless the load has ended. This changes less often.
+    fn is_mostly_saturated(&self, now: Instant) -> bool {
+        2 * self.0.iter().filter(|look| look.is_congested).count() > self.0.len()
+            && self.recent(now).any(|look| look.is_congested)
+    }
+
     /// The bytes a second by which the `totals` have grown in the last second.
     fn rates(&self, now: Instant, totals: [u64; 2]) -> [u64; 2] {
         let Some(earlier) = self.before(now, SECOND).or(self.0.front()) else { return [0; 2] };
         [0, 1].map(|at| per_second(totals[at] - earlier.totals[at], now.since(earlier.at)))
     }
 
-    /// The values a second by which the lack has shrunk; `None` in the first second of being behind.
+    /// The values a second by which the lack has shrunk; `None` in the first seconds of lagging.
+    ///
+    /// It is zero unless the lack has shrunk in most seconds, and in the last two. The lack of a member
+    /// that never catches up also drops with each snapshot, and grows again in between.
     fn gain(&self) -> Option<u64> {
-        let latest = self.latest();
-        let earlier = self.0.iter().rev().take_while(|look| look.is_behind).last()?;
-        let (gained, span) = (
-            earlier.lacking_values.saturating_sub(latest.lacking_values),
-            latest.at.since(earlier.at),
-        );
-        (span >= SECOND).then(|| per_second(gained, span))
+        let lagging = self.0.iter().rev().take_while(|look| look.is_behind);
+        let seconds = Vec::from_iter(lagging.step_by(LOOKS_PER_SECOND));
+        let [latest, _, recent, ..] = seconds[..] else { return None };
+        let first = seconds.last()?;
+        let has_shrunk = |pair: &&[&Look]| pair[0].lacking_values < pair[1].lacking_values;
+        let is_steady = 2 * seconds.windows(2).filter(has_shrunk).count() >= seconds.len()
+            && latest.lacking_values < recent.lacking_values;
+        let gained = first.lacking_values.saturating_sub(latest.lacking_values);
+        Some(if is_steady { per_second(gained, latest.at.since(first.at)) } else { 0 })
     }
 }
 
@@ -63,6 +85,8 @@ impl Replica {
         if self.looks.0.back().is_some_and(|latest| now.since(latest.at) < LOOK_INTERVAL) {
             return;
         }
+        // A follower that is up to date has no timer that would refresh what it reports of its link.
+        self.tell_links(now);
         let earlier = self.looks.before(now, SECOND + self.paxos.grace());
         let is_missing = earlier.is_some_and(|earlier| earlier.missed_until > self.state.applied());
         let overdue = self.looks.before(now, OVERDUE).map_or(Slot::ZERO, |look| look.commit);
@@ -78,6 +102,7 @@ impl Replica {
             totals,
             intake,
             output,
+            is_congested: self.paxos.health().links.is_congested,
             missed_until,
             commit: self.paxos.commit(),
             lacking_values: missed_count + unrepaired,
@@ -88,7 +113,7 @@ impl Replica {
         });
         while self.looks.0.pop_front_if(|look| now.since(look.at) > MEMORY).is_some() {}
         let most = self.looks.0.iter().map(|look| look.output).max().unwrap_or(0);
-        self.paxos.handle_sending_fully(is_near_rate(output, most));
+        self.paxos.handle_link_use(is_near_rate(output, most), self.looks.is_saturated(now));
         if is_missing {
             self.paxos.restore_if_shorter(now);
         }
@@ -101,12 +126,42 @@ impl Replica {
     /// What this node tells its peers.
     pub(super) fn link_report(&self) -> LinkReport {
         let look = self.looks.latest();
+        let is_catching_up = look.is_behind || look.lacking_values > 0;
         LinkReport {
             intake: look.intake,
             state_bytes: self.state.live_bytes() + self.index_bytes(),
-            is_catching_up: look.is_behind || look.lacking_values > 0,
-            is_link_full: self.paxos.health().links.is_full(),
+            is_catching_up,
+            is_link_full: self.paxos.health().is_saturated,
+            fetched_value_bytes: is_catching_up.then(|| self.paxos.usual_value_bytes()),
         }
+    }
+
+    /// Says so, with the remedy, if this node leads and its link is the only one that is saturated.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn bottleneck(&self, now: Instant) -> Option<String> {
+        let reports = &self.paxos.health().reports;
+        let followers = reports.recent(now);
+        let has_room = |node: &u8| reports.of(*node).is_some_and(|report| !report.is_link_full);
+        // The bursts of entry nodes saturate their own links too, but at a higher rate.
+        let most_intake = self.looks.0.iter().map(|look| look.intake).max().unwrap_or(0);
+        let others_have_room = 2 * followers.iter().filter(has_room).count()
+            > followers.count() as usize
+            || reports.usual_intake(self.config.node.0) > Some(most_intake / 2 * 3);
+        if !(self.is_leader() && self.looks.is_mostly_saturated(now) && others_have_room) {
+            return None;
+        }
+        let mbit = |rate: fn(&Look) -> u64| {
+            self.looks.recent(now).map(rate).max().unwrap_or(0) as f64 * 8e-6
+        };
+        Some(format!(
+            "{} is the bottleneck: packets queue at this leader, which receives {:.1} Mbit/s and \
+             sends its followers {:.1} Mbit/s, while their links have room. If one of them has a \
+             faster link, make it the leader with 'distkv admin transfer'",
+            self.config.node,
+            mbit(|look| look.intake),
+            mbit(|look| look.output),
+        ))
     }
 
     /// What this node lacks, if it is behind.
@@ -136,8 +191,35 @@ fn per_second(count: u64, span: Duration) -> u64 {
 }
 
 const SECOND: Duration = Duration::from_secs(1);
-const LOOK_INTERVAL: Duration = Duration::from_millis(250);
+const LOOKS_PER_SECOND: usize = 4;
+const LOOK_INTERVAL: Duration = Duration::from_millis(1000 / LOOKS_PER_SECOND as u64);
 /// A chosen slot is lacking after so long, even if its value is still on its way.
 const OVERDUE: Duration = Duration::from_secs(4);
+/// The use of the link is judged over so long.
+const RECENT: Duration = Duration::from_secs(3);
 /// The gain is measured over so long.
 const MEMORY: Duration = Duration::from_secs(10);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The gain of a member that lacks so many values in consecutive seconds.
+    fn gain(lacking: &[u64]) -> Option<u64> {
+        let (mut looks, mut at) = (Looks::default(), Instant::ZERO);
+        for lacking_values in lacking.iter().flat_map(|count| [*count; LOOKS_PER_SECOND]) {
+            looks.0.push_back(Look { at, lacking_values, is_behind: true, ..Look::default() });
+            at = at + LOOK_INTERVAL;
+        }
+        looks.gain()
+    }
+
+    #[test]
+    fn a_member_gains_only_while_its_lack_shrinks_steadily() {
+        assert_eq!(gain(&[900, 800]), None);
+        assert_eq!(gain(&[900, 800, 810, 600, 500]), Some(100));
+        assert_eq!(gain(&[900, 980, 500, 580, 660]), Some(0), "a snapshot, and growth since");
+        assert_eq!(gain(&[820, 900, 980, 1060, 500]), Some(0), "a snapshot just now");
+        assert_eq!(gain(&[900, 800, 700, 600, 610, 620]), Some(0), "it has stopped gaining");
+    }
+}

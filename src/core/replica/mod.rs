@@ -204,8 +204,8 @@ pub struct Replica {
     shares: shares::Shares,
     /// The ballot at which this node led at the last check.
     led: Option<Ballot>,
-    /// The time for which some operation has waited for room among the values in flight, and the
-    /// time up to which that is counted while one waits.
+    /// The time for which some operation has waited at an upper limit of the values in flight, and
+    /// the time up to which that is counted while one waits.
     waited: Duration,
     waits_since: Option<Instant>,
     /// Records for the driver, held back until the messages are sent.
@@ -571,11 +571,11 @@ impl Replica {
         }
         self.advance_reads(now);
         self.advance_roll_call(now);
-        self.propose_waiting(now);
+        self.admit_waiting(now);
         // On a local network, gathers and entry nodes are full only when something else is slow.
-        let waits = self.writes.has_waiting()
+        let waits = self.is_write_at_limit()
             || self.paxos.health().links.has_far_member()
-                && (self.transport.lacks_room_for_grant()
+                && (self.entry.has_waiting() && self.paxos.spreading().is_entry_window_open()
                     || self.reads.lacks_room(&self.config.cluster.limits));
         if let Some(since) = std::mem::replace(&mut self.waits_since, waits.then_some(now)) {
             self.waited += now.since(since);
@@ -609,6 +609,7 @@ impl Replica {
         self.cache.check_invariants();
         let limits = &self.config.cluster.limits;
         self.writes.check_invariants(limits);
+        self.entry.check_invariants(limits);
         self.reads.check_invariants(limits);
         self.snapshots.check_invariants();
         assert!(self.counted_values() <= self.state.key_count(), "superseded values are counted");

@@ -7,7 +7,7 @@
 //!
 //! Invariant: grants are given in the order of the line, and only while the active grants leave
 //! room. A grant counts as active for a short time, so slow or dead senders hold nobody up for
-//! long. A lost acknowledgement costs only time, because a paused sender keeps asking. Bytes that
+//! long. It is renewed while its message keeps arriving over the node's own full link. A lost acknowledgement costs only time, because a paused sender keeps asking. Bytes that
 //! are sent without a grant are accepted.
 
 use super::Transport;
@@ -53,6 +53,8 @@ struct Grant {
 pub(super) struct Line {
     /// `None` in a transport that lets nobody wait.
     room_bytes: Option<usize>,
+    /// True while the node's own link is the reason why messages take long.
+    is_link_full: bool,
     waiting: VecDeque<usize>,
     /// The grants that count, the oldest first, and their total size.
     grants: VecDeque<Grant>,
@@ -110,10 +112,9 @@ impl Transport {
         self.give_grants(now);
     }
 
-    /// True if a client waits for a grant because there is no room.
-    pub(crate) fn lacks_room_for_grant(&self) -> bool {
-        let Line { waiting, room_bytes, grant_bytes, .. } = &self.line;
-        !waiting.is_empty() && room_bytes.is_some_and(|room| *grant_bytes >= room)
+    /// Sets whether the node's own link is full. Further senders would then only slow the present ones.
+    pub(crate) const fn set_link_full(&mut self, is_full: bool) {
+        self.line.is_link_full = is_full;
     }
 
     pub(crate) fn has_crowd(&self) -> bool {
@@ -122,7 +123,16 @@ impl Transport {
 
     pub(super) fn give_grants(&mut self, now: Instant) {
         while self.line.deadline().is_some_and(|deadline| deadline <= now) {
-            self.line.end_grant(self.line.grants[0].peer);
+            let at = self.line.grants[0].peer;
+            let sender = self.peers[at].as_deref();
+            let is_arriving =
+                sender.is_some_and(|peer| now.since(peer.last_part) <= 2 * ASK_INTERVAL);
+            if self.line.is_link_full && is_arriving {
+                self.line.grants[0].counts_until = now + GRANT_TIME;
+                self.line.grants.rotate_left(1);
+            } else {
+                self.line.end_grant(at);
+            }
         }
         while self.line.room_bytes.is_some_and(|room| self.line.grant_bytes < room)
             && self.line.grants_max.is_none_or(|most| self.line.grants.len() < most)

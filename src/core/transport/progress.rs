@@ -72,6 +72,12 @@ impl Transport {
         self.peer(peer).map_or(Duration::ZERO, |peer| peer.lag(now))
     }
 
+    /// The same for the last round trip alone.
+    pub(crate) fn standing_queue(&self, peer: SocketAddr) -> Duration {
+        let queueing = self.peer(peer).map(|peer| &peer.congestion.queueing);
+        queueing.map_or(Duration::ZERO, |queueing| queueing.delay_in(queueing.standing_rtt()))
+    }
+
     /// The round trip to `peer` without queues; None before it was measured.
     pub(crate) fn base_rtt(&self, peer: SocketAddr) -> Option<Duration> {
         Some(self.peer(peer)?.congestion.queueing.base_rtt()).filter(|time| *time < Duration::MAX)

@@ -1,6 +1,8 @@
 //! What must follow from the costs alone, without a real machine to compare with.
 
 mod direct;
+mod load;
+mod overload;
 mod recovery;
 pub(crate) mod rivals;
 mod slow;

@@ -53,7 +53,8 @@ impl ClientMachine {
         let latency = |candidate: &Candidate| self.health[candidate.member].latency();
         let quickest = usable.clone().map(|(_, one)| latency(one)).min()?;
         let rank = |candidate: &Candidate| {
-            let has_lacked = now < self.health[candidate.member].lacks_until;
+            let health = &self.health[candidate.member];
+            let has_lacked = now < health.lacks_until.max(health.behind_until);
             // Even a slow decoder is better than a holder that takes far longer than others.
             let spares_decoder = fetch.backend.is_slow_to_decode()
                 && candidate.index < fetch.assembly.meta().code.k()

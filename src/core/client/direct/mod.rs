@@ -11,6 +11,7 @@ mod assembly;
 mod holders;
 
 use super::ClientMachine;
+use super::backlog::Ending;
 use super::operation::{OperationState, Token};
 use crate::coding::{Coder, NamedBackend};
 use crate::kv::{Op, Outcome, Refusal, ShardResponse, Wanted};
@@ -141,7 +142,9 @@ impl ClientMachine {
         };
         if let Some(member) = self.close_request(now, &mut fetch, from) {
             let mut shards = answer.shards.into_iter();
-            if !shards.next().is_some_and(|shard| fetch.assembly.add(&answer.meta, shard)) {
+            if shards.next().is_some_and(|shard| fetch.assembly.add(&answer.meta, shard)) {
+                self.health[member].rest = Duration::ZERO;
+            } else {
                 self.stats.garbage_messages += 1;
                 self.shun_holder(now, member);
             }
@@ -289,9 +292,7 @@ impl ClientMachine {
         };
         self.cancel_requests(&fetch);
         let (token, member) = (fetch.token, fetch.first_member);
-        if let Some(deadline) = self.operations[&token].deadline() {
-            self.large_reads.note_done(now, member, (deadline, token));
-        }
+        self.free_room(now, token, Ending::Answered { member, bytes: value.len() });
         let outcome = Outcome::Value { version: meta.slot().0, value };
         self.handle_answer(now, token, member, fetch.served_at, outcome);
     }
@@ -334,9 +335,16 @@ impl ClientMachine {
         self.transport.cancel(self.members[request.member].address, request.message);
     }
 
-    /// Asks `member` last for a while. Its quick refusals would otherwise attract every request.
+    /// Asks `member` last for a while. Its quick refusals would otherwise attract every request. A
+    /// holder that keeps refusing lags, and is avoided for longer each time.
     fn shun_holder(&mut self, now: Instant, member: usize) {
-        self.health[member].lacks_until = now + self.timeouts.client_holder_rest;
+        let (health, timeouts) = (&mut self.health[member], &self.timeouts);
+        // The requests that were already on their way say nothing new.
+        if now >= health.lacks_until {
+            health.rest =
+                (health.rest * 4).clamp(timeouts.client_holder_rest, timeouts.client_entry_behind);
+            health.lacks_until = now + health.rest;
+        }
     }
 
     pub(super) fn check_fetches(&self) {

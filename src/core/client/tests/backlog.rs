@@ -10,6 +10,12 @@ fn narrow() -> ScriptedCluster {
     })
 }
 
+/// Lets operations queue for so long that the window is above the limits from the start.
+fn patient(config: &mut ClientConfig) {
+    config.operation_timeout = Duration::from_secs(600);
+    Arc::make_mut(&mut config.cluster).timing.election_ms = 40_000;
+}
+
 fn with_client(change: impl Fn(&mut ClientConfig)) -> ScriptedCluster {
     let mut cluster = ScriptedCluster::new(1, 10, 0.0);
     let mut config = cluster.client.config.clone();
@@ -60,14 +66,26 @@ fn values_above_the_bound_go_one_by_one_in_their_order_also_in_new_sessions() {
 }
 
 #[test]
-fn writes_that_have_used_half_of_their_time_come_last() {
+fn writes_that_are_unlikely_to_meet_their_deadline_come_last() {
     let mut cluster = narrow();
     cluster.manner = Manner::Refuses(Refusal::Busy);
     let old = put(&mut cluster, 3, 30_000);
-    cluster.run_for(Duration::from_secs(16));
+    cluster.run_for(Duration::from_secs(12));
     let new = put(&mut cluster, 2, 30_000);
     cluster.manner = Manner::Serves;
+    // The first one has taken 12 s, and the other old ones have less than twice that left.
     assert_eq!(order(&mut cluster), [old[0], new[0], new[1], old[2], old[1]]);
+}
+
+#[test]
+fn writes_that_have_waited_long_keep_their_order_while_the_cluster_is_quick_enough() {
+    let mut cluster = narrow();
+    cluster.manner = Manner::Refuses(Refusal::Busy);
+    let old = put(&mut cluster, 3, 30_000);
+    cluster.run_for(Duration::from_secs(5));
+    let new = put(&mut cluster, 2, 30_000);
+    cluster.manner = Manner::Serves;
+    assert_eq!(order(&mut cluster), [old, new].concat());
 }
 
 #[test]
@@ -94,10 +112,12 @@ fn read(cluster: &mut ScriptedCluster, op: &Op) -> u64 {
 
 #[test]
 fn reads_wait_for_room_while_answers_are_large() {
-    let gathering =
-        with_client(|config| Arc::make_mut(&mut config.cluster).limits.reading_bytes = 25 << 20);
+    let gathering = with_client(|config| {
+        patient(config);
+        Arc::make_mut(&mut config.cluster).limits.reading_bytes = 25 << 20;
+    });
     let (get, scan) = (Op::Get { key: "k".into() }, Op::Scan { start: "k".into(), limit: 1 });
-    for (mut cluster, op, count) in [(narrow(), get, 8), (gathering, scan, 6)] {
+    for (mut cluster, op, count) in [(with_client(patient), get, 8), (gathering, scan, 6)] {
         put(&mut cluster, 1, 4 << 20);
         cluster.finish();
         assert_eq!((read(&mut cluster, &op), order(&mut cluster).len()), (10, 10));
@@ -115,7 +135,7 @@ fn held_count(cluster: &ScriptedCluster) -> usize {
 
 #[test]
 fn large_reads_wait_for_room_at_a_busy_node_but_not_behind_unavailable_values() {
-    let mut cluster = narrow();
+    let mut cluster = with_client(patient);
     read(&mut cluster, &Op::Get { key: "k".into() });
     cluster.client.read_bytes = 10 << 20;
     for (refusal, count) in [(Refusal::Busy, 7), (Refusal::Unavailable, 0)] {
@@ -129,7 +149,7 @@ fn large_reads_wait_for_room_at_a_busy_node_but_not_behind_unavailable_values() 
 
 #[test]
 fn one_large_answer_delays_many_small_ones_by_a_few_round_trips() {
-    let mut cluster = narrow();
+    let mut cluster = with_client(patient);
     cluster.client.note_read_bytes(&Outcome::Value { version: 1, value: vec![0; 16 << 20].into() });
     let sent: u64 = (0..50).map(|_| read(&mut cluster, &Op::Get { key: "k".into() })).sum();
     cluster.run_for(Duration::from_millis(3));

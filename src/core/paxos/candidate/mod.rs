@@ -86,7 +86,16 @@ impl Paxos {
 
     /// When [`Self::tick_election`] is due.
     pub(super) fn election_timeout(&self) -> Instant {
-        self.elections.at + self.grace()
+        self.elections.at + self.election_grace()
+    }
+
+    /// A campaign in progress keeps the full grace, since its promises share the links.
+    fn election_grace(&self) -> Duration {
+        if self.leader.is_some() || matches!(self.role, Role::PreCandidate { .. }) {
+            self.health.links.election_grace(&self.settings.timeouts)
+        } else {
+            self.grace()
+        }
     }
 
     /// A ballot of this node above all that it has promised or seen in refusals.
@@ -201,7 +210,9 @@ impl Paxos {
             Role::Leader(_) => true,
             Role::Follower | Role::PreCandidate { .. } | Role::Candidate(_) => {
                 self.elections.leader_heard.is_some_and(|heard| {
-                    now.since(heard) < self.settings.timeouts.election + self.grace()
+                    now.since(heard)
+                        < self.settings.timeouts.election
+                            + self.health.links.election_grace(&self.settings.timeouts)
                 })
             }
         };

@@ -84,6 +84,10 @@ impl Missed {
         self.usual_bytes = (self.usual_bytes * 15 + u64::from(payload_bytes)).div_ceil(16);
     }
 
+    pub(in crate::paxos) fn usual_bytes(&self) -> u32 {
+        u32::try_from(self.usual_bytes).unwrap_or(u32::MAX)
+    }
+
     /// Moves `fitting` towards the number of such values that `limits` allow. It grows slowly,
     /// because a few short values say little about the next thousand.
     pub(super) fn note_length(&mut self, payload_bytes: usize, limits: &Limits) {

@@ -1,5 +1,6 @@
 //! The values that are on their way to one follower, whether they are chosen or not (rule 29).
 
+use super::flow::weight_of;
 use crate::time::{Duration, Instant};
 use crate::types::Slot;
 use std::collections::{BTreeMap, VecDeque};
@@ -46,23 +47,23 @@ impl Deliveries {
         self.open.front().map_or(0, |first| first.payload_bytes)
     }
 
-    /// Notes that the follower has acknowledged `slot`. False if that was not awaited.
-    pub(super) fn note_arrived(&mut self, slot: Slot) -> bool {
+    /// Notes that the follower has acknowledged `slot`, and returns its weight if that was awaited.
+    pub(super) fn note_arrived(&mut self, slot: Slot) -> Option<u64> {
         let at = match self.open.front() {
             Some(first) if first.slot == slot => Some(0),
             Some(_) | None => self.open.binary_search_by_key(&slot, |open| open.slot).ok(),
         };
-        let Some(arrived) = at.and_then(|at| self.open.remove(at)) else { return false };
+        let arrived = self.open.remove(at?)?;
         self.bytes -= arrived.payload_bytes;
         if let Some(entry) = arrived.entry {
             let latest = self.latest.entry(entry).or_default();
             *latest = slot.max(*latest);
         }
-        true
+        Some(weight_of(arrived.payload_bytes))
     }
 
     /// Forgets the first values until one is not `applied` there and `is_coming`, and returns their
-    /// number. The test is also told whether a later value of the same entry node has arrived.
+    /// weight. The test is also told whether a later value of the same entry node has arrived.
     pub(super) fn expire(
         &mut self,
         applied: Slot,
@@ -73,12 +74,12 @@ impl Deliveries {
             first.slot <= applied
                 || !is_coming(first, latest.is_some_and(|latest| *latest > first.slot))
         };
-        let mut count = 0;
+        let mut weight = 0;
         while let Some(over) = self.open.pop_front_if(is_over) {
             self.bytes -= over.payload_bytes;
-            count += 1;
+            weight += weight_of(over.payload_bytes);
         }
-        count
+        weight
     }
 
     pub(super) fn clear(&mut self) {

@@ -33,7 +33,7 @@ pub(super) struct Flow {
 enum Stage {
     #[default]
     Free,
-    /// Clients wait for it. Each value that it gets adds to its credit, and each new one takes from it.
+    /// Clients wait for it. The bytes that it gets add to its credit, and new values take from it.
     Awaited { credit: i64, moved_at: Instant },
     /// It is sent no values.
     LeftOut { since: Instant },
@@ -64,8 +64,8 @@ pub(super) struct Look {
     pub(super) holds_up_values: bool,
     /// True if it receives as much as the others, or a change of members needs it.
     pub(super) is_fast: bool,
-    /// True if the leader sends as much as ever, so that its own link is the limit.
-    pub(super) is_sending_fully: bool,
+    /// True if the leader's own link is the limit: it sends as much as ever, or packets queue there.
+    pub(super) is_leader_limiting: bool,
     /// True if the other members can choose values.
     pub(super) can_be_spared: bool,
     /// The time that its link may need for the next value.
@@ -93,29 +93,29 @@ impl Flow {
 
     /// True if the next value must wait for it.
     pub(super) const fn holds_back(&self) -> bool {
-        matches!(self.stage, Stage::Awaited { credit: ..SPENT, .. }) && !self.is_stalled
+        matches!(self.stage, Stage::Awaited { credit: ..=0, .. }) && !self.is_stalled
     }
 
-    /// Notes that `count` new values have reached the follower.
-    pub(super) fn note_arrived(&mut self, now: Instant, count: u64) {
-        self.earn(now, count, EARNED_BY_ARRIVAL >> u32::from(self.delay == Delay::VeryLate));
+    /// Notes that new values of `weight` in all have reached the follower.
+    pub(super) fn note_arrived(&mut self, now: Instant, weight: u64) {
+        self.earn(now, (weight / 8 * 7) >> u32::from(self.delay == Delay::VeryLate));
     }
 
-    /// Notes that a follower which is too far behind has fetched `count` slots.
-    pub(super) fn note_fetched(&mut self, now: Instant, count: u64) {
-        self.earn(now, count, EARNED_BY_FETCH);
+    /// Notes that a follower which is too far behind has fetched values of `weight` in all.
+    pub(super) fn note_fetched(&mut self, now: Instant, weight: u64) {
+        self.earn(now, weight / 3 * 2);
     }
 
-    fn earn(&mut self, now: Instant, count: u64, each: i64) {
-        if let (Stage::Awaited { credit, moved_at }, 1..) = (&mut self.stage, count) {
-            let earned = i64::try_from(count).unwrap_or(i64::MAX).saturating_mul(each);
-            (*credit, *moved_at) = (credit.saturating_add(earned).min(CREDIT_MAX), now);
+    fn earn(&mut self, now: Instant, earned: u64) {
+        if let (Stage::Awaited { credit, moved_at }, 1..) = (&mut self.stage, earned) {
+            (*credit, *moved_at) = (credit.saturating_add_unsigned(earned).min(CREDIT_MAX), now);
         }
     }
 
-    pub(super) fn note_proposed(&mut self) {
+    /// Notes a new value. Only the last one can leave a debt, so those of a stall are forgiven.
+    pub(super) fn note_proposed(&mut self, weight: u64) {
         if let Stage::Awaited { credit, .. } = &mut self.stage {
-            *credit = (*credit - SPENT).max(0);
+            *credit = (*credit).max(0).saturating_sub_unsigned(weight);
         }
     }
 
@@ -139,7 +139,7 @@ impl Flow {
             }
             Stage::Free | Stage::Awaited { .. } | Stage::LeftOut { .. } => self.stage = Stage::Free,
         }
-        let is_slow = !look.is_fast && (look.is_too_far || !look.is_sending_fully);
+        let is_slow = !look.is_fast && (look.is_too_far || !look.is_leader_limiting);
         if is_slow && (self.is_awaited() || look.holds_up_values) {
             let most = timeouts.straggler_doubt + timeouts.straggler_stall;
             self.doubt = (self.doubt + passed).min(most);
@@ -166,13 +166,14 @@ impl Flow {
     }
 }
 
-/// Seven new values are proposed for eight that reach a late follower, and two for three slots that one
-/// fetches which is too far behind.
-const SPENT: i64 = 24;
-const EARNED_BY_ARRIVAL: i64 = 21;
-const EARNED_BY_FETCH: i64 = 16;
+/// What a value costs a link: its payload, and the messages about its slot.
+pub(super) const fn weight_of(payload_bytes: usize) -> u64 {
+    payload_bytes as u64 + SLOT_BYTES
+}
+
+const SLOT_BYTES: u64 = 512;
 /// A snapshot covers many slots at once, and must not pay for as many.
-const CREDIT_MAX: i64 = 4096 * SPENT;
+const CREDIT_MAX: i64 = 4 << 20;
 const REST_DOUBLINGS_MAX: u32 = 5;
 
 #[cfg(test)]
@@ -194,10 +195,10 @@ mod tests {
         for _ in 0..1000 {
             let now = flow.looked_at + STEP;
             flow.advance(now, look, &Timeouts::of(&Default::default()));
-            flow.note_arrived(now, arrivals);
+            flow.note_arrived(now, arrivals * weight_of(1024));
             for _ in 0..10 {
                 if !flow.holds_back() {
-                    flow.note_proposed();
+                    flow.note_proposed(weight_of(1024));
                     count += 1;
                 }
             }
@@ -216,6 +217,24 @@ mod tests {
     }
 
     #[test]
+    fn a_follower_that_fetches_long_values_leaves_room_for_many_short_ones() {
+        let proposed_for = |fetched_bytes, proposed_bytes| {
+            let (mut flow, look) = (Flow::default(), Look { is_too_far: true, ..late(true) });
+            flow.advance(Instant::ZERO, &look, &Timeouts::of(&Default::default()));
+            flow.note_fetched(Instant::ZERO, 30 * weight_of(fetched_bytes));
+            let mut count = 0;
+            while !flow.holds_back() {
+                flow.note_proposed(weight_of(proposed_bytes));
+                count += 1;
+            }
+            count
+        };
+        assert_eq!(proposed_for(16_384, 16_384), 20);
+        assert_eq!(proposed_for(16_384, 100), 553);
+        assert_eq!(proposed_for(100, 16_384), 1);
+    }
+
+    #[test]
     fn a_slow_follower_is_left_out_until_it_is_fast_or_needed() {
         for back in [late(true), Look { can_be_spared: false, ..late(false) }] {
             let mut flow = Flow::default();
@@ -229,7 +248,7 @@ mod tests {
     #[test]
     fn a_follower_is_not_blamed_for_the_leaders_full_link() {
         let mut flow = Flow::default();
-        proposed(&mut flow, &Look { is_sending_fully: true, ..late(false) }, 1);
+        proposed(&mut flow, &Look { is_leader_limiting: true, ..late(false) }, 1);
         assert!(flow.is_awaited());
     }
 }

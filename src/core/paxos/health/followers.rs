@@ -19,6 +19,10 @@ pub(in crate::paxos) struct Followers {
     pub(in crate::paxos) lateness: Lateness,
     /// The earliest time of the next look at followers that lag.
     pub(super) look_at: Instant,
+    /// The faded mean length of the values that were proposed.
+    pub(super) usual_payload_bytes: usize,
+    /// The time by which such values may reach equal followers apart, as of the last look.
+    pub(super) skew: Duration,
 }
 
 #[derive(Clone, Debug)]
@@ -118,7 +122,7 @@ impl Followers {
                 if promised.contains(node) { Presence::Alive } else { Presence::Expected };
             all.insert(node, Follower::new(now, presence, full.contains(node)));
         }
-        Self { all, lateness: Lateness::default(), look_at: now }
+        Self { all, look_at: now, ..Self::default() }
     }
 
     /// Follows a change of the `seats`. A newcomer counts as alive until it has been silent.
@@ -221,18 +225,9 @@ impl Followers {
     /// Notes that `node` has acknowledged `slot`.
     pub(in crate::paxos) fn note_arrived(&mut self, now: Instant, slot: Slot, node: u8) {
         if let Some(follower) = self.all.get_mut(&node)
-            && follower.deliveries.note_arrived(slot)
+            && let Some(weight) = follower.deliveries.note_arrived(slot)
         {
-            follower.flow.note_arrived(now, 1);
-        }
-    }
-
-    /// Notes that `node` has applied `count` further slots.
-    pub(in crate::paxos) fn note_fetched(&mut self, now: Instant, node: u8, count: u64) {
-        if let Some(follower) = self.all.get_mut(&node)
-            && follower.progress == Progress::TooFar
-        {
-            follower.flow.note_fetched(now, count);
+            follower.flow.note_arrived(now, weight);
         }
     }
 

@@ -49,7 +49,8 @@ impl Followers {
             return NodeSet::EMPTY;
         }
         let least = view.timeouts.lateness(leader.rules().policy, has_offers);
-        let timeout = self.lateness.timeout(now, least);
+        // Further shards of a long value would take longer than a short silence.
+        let timeout = self.lateness.timeout(now, least) + self.skew / 4;
         let silent = self.select(|follower| follower.is_able() && follower.silence >= timeout);
         let awaited = leader.configuration.ids().without(holders);
         let new = silent.intersection(awaited).without(self.lateness.late);

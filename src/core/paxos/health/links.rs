@@ -13,6 +13,8 @@ pub(crate) struct Links {
     /// The longest queue that has lately stood on the path to any node, and to half of them.
     pub lag: Duration,
     pub common_lag: Duration,
+    /// True if a queue stands at present on the paths to most of the peers that are up.
+    pub is_congested: bool,
     /// The nodes that a long message is reaching piece by piece.
     pub receivers: NodeSet,
     /// The nodes from which fetched shards are coming in, and those from which a part of a snapshot is.
@@ -23,6 +25,9 @@ pub(crate) struct Links {
 }
 
 impl Links {
+    /// A queue of this length shows a full link.
+    pub(crate) const FULL_QUEUE: Duration = Duration::from_millis(10);
+
     /// True if the path to `node` is long.
     pub(in crate::paxos) fn is_far(&self, node: u8) -> bool {
         self.farthest(NodeSet::one(node)).is_some_and(|(time, _)| time >= InFlightLimit::LONG_PATH)
@@ -53,6 +58,11 @@ impl Links {
         self.round_trips.last().map(|(time, _)| *time).unwrap_or_default()
     }
 
+    /// The same with the queues that congestion control keeps on the links, in both directions.
+    pub(in crate::paxos) fn loaded_round_trip(&self) -> Duration {
+        self.longest_round_trip() + self.common_lag * 2
+    }
+
     /// The round trip to the nearest member.
     pub(in crate::paxos) fn shortest_round_trip(&self) -> Duration {
         self.round_trips.first().map(|(time, _)| *time).unwrap_or_default()
@@ -65,7 +75,13 @@ impl Links {
 
     /// True if queues stand on most paths, and so probably on this node's own link.
     pub(crate) fn is_full(&self) -> bool {
-        self.common_lag >= Duration::from_millis(10)
+        self.common_lag >= Self::FULL_QUEUE
+    }
+
+    /// The time by which a leader's silence may exceed the election timeout before a follower campaigns.
+    /// It is shorter than other graces, because all writes wait for it, and a majority must agree.
+    pub(in crate::paxos) fn election_grace(&self, timeouts: &Timeouts) -> Duration {
+        (self.lag * LAGS_PER_ELECTION / 2).saturating_sub(timeouts.election).min(timeouts.grace_max)
     }
 
     /// The time by which silence may exceed the election timeout. It is zero on fast links.

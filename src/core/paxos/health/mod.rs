@@ -20,7 +20,7 @@ pub(crate) use reports::{LinkReport, is_near_rate};
 use crate::time::Instant;
 use crate::types::NodeSet;
 use deliveries::Delivery;
-use followers::Followers;
+use followers::{Followers, Progress};
 use reports::LinkReports;
 
 /// What a node knows of its links and its peers.
@@ -36,6 +36,8 @@ pub(crate) struct Health {
     pub(super) told_full: NodeSet,
     /// True if this node sends the members about as much as it has lately sent at most.
     pub(super) is_sending_fully: bool,
+    /// True if packets have queued on this node's own link for most of the last seconds.
+    pub(crate) is_saturated: bool,
     /// The followers that this node has just left out or lost. The replica drops their queued values.
     pub(super) unserved: NodeSet,
     /// Empty unless this node leads.
@@ -64,14 +66,28 @@ impl Health {
 
     /// Notes a new value, which is on its way to the followers that are `able` to accept it.
     pub(super) fn note_proposed(&mut self, delivery: Delivery, able: NodeSet) {
+        let usual = &mut self.followers.usual_payload_bytes;
+        *usual = (*usual * 7 + delivery.payload_bytes) / 8;
         for (node, follower) in &mut self.followers.all {
             // Older programs do not report, and their flow is not controlled.
             if self.reports.of(*node).is_some() {
-                follower.flow.note_proposed();
+                follower.flow.note_proposed(flow::weight_of(delivery.payload_bytes));
                 if able.contains(*node) {
                     follower.deliveries.push(delivery);
                 }
             }
+        }
+    }
+
+    /// Notes that `node` has applied `count` further slots.
+    pub(super) fn note_fetched(&mut self, now: Instant, node: u8, count: u64) {
+        if let Some(follower) = self.followers.all.get_mut(&node)
+            && follower.progress == Progress::TooFar
+        {
+            // An older version does not tell, and its slots count like the new ones.
+            let told = self.reports.of(node).and_then(|report| report.fetched_value_bytes);
+            let bytes = told.map_or(self.followers.usual_payload_bytes, |bytes| bytes as usize);
+            follower.flow.note_fetched(now, count.saturating_mul(flow::weight_of(bytes)));
         }
     }
 

@@ -17,7 +17,10 @@ pub(crate) struct LinkReport {
     pub(crate) state_bytes: u64,
     /// True while it fetches missed slots or repairs shards.
     pub(crate) is_catching_up: bool,
+    /// True if packets have queued on its link for most of the last seconds.
     pub(crate) is_link_full: bool,
+    /// While it catches up, the mean length of the values that it has lately fetched.
+    pub(crate) fetched_value_bytes: Option<u32>,
 }
 
 /// The recent reports of each peer, the latest last.

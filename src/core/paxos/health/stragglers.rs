@@ -42,7 +42,9 @@ impl Health {
             return None;
         }
         self.followers.look_at = now + view.timeouts.straggler_look;
-        let awaited = replicator.last_to_answer(now, leader, view.timeouts.held_up_value);
+        let skew = self.skew(view);
+        self.followers.skew = skew;
+        let awaited = replicator.last_to_answer(now, leader, view.timeouts.held_up_value + skew);
         let mut change = ChangeOfFollowers::default();
         for node in leader.seats().iter() {
             let look = self.look_at(now, view, replicator, node, awaited.contains(node));
@@ -61,6 +63,17 @@ impl Health {
         Some(change)
     }
 
+    /// The time by which a long value may reach one follower later than an equal one, since paths
+    /// never get quite the same share of a full link.
+    fn skew(&self, view: View<'_>) -> Duration {
+        let bytes = self.followers.usual_payload_bytes as u64;
+        // Nearly always this is negligible, and the rate takes all reports.
+        let matters = bytes >= SKEWED_BYTES && self.links.is_full();
+        let rate = matters.then(|| self.reports.usual_intake(view.own)).flatten();
+        let skew = rate.map(|rate| Duration::from_millis(bytes * 2000 / rate.max(1)));
+        skew.unwrap_or_default().min(view.timeouts.grace_max)
+    }
+
     /// Brings the deliveries to `node` up to date, and returns the facts about it, unless it is dead or
     /// sends no reports. `is_awaited` if a value waits for it alone.
     fn look_at(
@@ -73,7 +86,7 @@ impl Health {
     ) -> Option<Look> {
         let (leader, report, timeouts) = (view.leading()?, self.reports.of(node)?, view.timeouts);
         let round_trip = self.links.farthest(NodeSet::one(node)).unwrap_or_default().0;
-        let of_path = self.links.grace(timeouts) + round_trip * 4;
+        let of_path = self.links.grace(timeouts) + round_trip * 4 + self.followers.skew;
         let allowed = Allowance {
             handed_over: timeouts.handed_over,
             patience: timeouts.overtaken_shards + of_path,
@@ -95,6 +108,8 @@ impl Health {
         let is_plain =
             delay == Delay::Usual && !holds_up_values && !is_too_far && follower.flow.is_plain();
         let usual = if is_needed || is_plain { Some(0) } else { self.reports.usual_intake(node) };
+        // Where all links are saturated, the shares of equal followers vary widely.
+        let is_far_slower = report.is_link_full && report.intake < usual.unwrap_or(0) / 2;
         let with_room = self.followers.able().without(self.followers.low());
         Some(Look {
             report,
@@ -106,7 +121,7 @@ impl Health {
             is_too_far,
             holds_up_values,
             is_fast: is_near_rate(report.intake, usual.unwrap_or(0)),
-            is_sending_fully: self.is_sending_fully,
+            is_leader_limiting: self.is_sending_fully || self.is_saturated && !is_far_slower,
             can_be_spared: leader.can_work_with(with_room.without(NodeSet::one(node))),
             transfer: allowed.transfer(follower.deliveries.first_bytes()),
         })
@@ -140,8 +155,8 @@ impl Followers {
             let wait = if is_unlikely { allowed.patience } else { allowed.lingering };
             now.since(value.proposed_at) < wait + allowed.transfer(value.payload_bytes)
         };
-        let count = follower.deliveries.expire(answers.applied, is_coming);
-        follower.flow.note_arrived(now, count);
+        let weight = follower.deliveries.expire(answers.applied, is_coming);
+        follower.flow.note_arrived(now, weight);
     }
 }
 
@@ -153,7 +168,7 @@ fn delay_of(
     slack: Duration,
 ) -> Delay {
     let (time, bytes) = follower.deliveries.behind(leader.commit, replicator.chosen_at());
-    let windows = bytes.saturating_sub(leader.in_flight.bytes()) / replicator.window_bytes();
+    let windows = bytes.saturating_sub(leader.in_flight.bytes()) / replicator.limit_bytes();
     if time > slack * 2 {
         Delay::VeryLate
     } else if time > slack || windows >= SLACK_WINDOWS {
@@ -168,3 +183,5 @@ fn delay_of(
 /// Beside those in flight, a follower may lack so many times as many bytes. By default, that is half of
 /// what the transport queues for a peer.
 const SLACK_WINDOWS: usize = 4;
+/// Shorter values take less than a tenth of a second, even at 10 Mbit/s.
+const SKEWED_BYTES: u64 = 100_000;

@@ -145,7 +145,7 @@ impl Paxos {
             now + self.health.links.heartbeat_interval(&self.config.timing, timeouts);
         leader.is_heartbeat_due = true;
         leader.commit_history.note(now, leader.commit, timeouts.keeping_up);
-        self.spreading.replicator.note_round_trips(&self.health.links);
+        self.spreading.replicator.note_links(&self.health, timeouts);
         let (health, view, _) = self.health_mut();
         let roll = health.review_followers(now, view, overslept);
 

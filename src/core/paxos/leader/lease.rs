@@ -14,7 +14,7 @@ use crate::mutant::{Mutant, Rule, breaks, enforced};
 use crate::paxos::message::Message;
 use crate::paxos::{Paxos, Role};
 use crate::time::{Duration, Instant};
-use crate::types::{Ballot, Slot};
+use crate::types::{Ballot, NodeSet, Slot};
 use std::collections::VecDeque;
 
 #[derive(Clone, Copy, Debug)]
@@ -38,11 +38,14 @@ impl Granted {
     }
 }
 
-/// A hand-over of the leadership, and the time at which it is given up.
+/// A leadership transfer.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::paxos) struct Transfer {
     to: u8,
+    /// The time at which it is given up, unless the values in flight make progress before.
     until: Instant,
+    /// The commit at the last such progress.
+    commit: Slot,
 }
 
 /// The sending times of a leader's recent heartbeats.
@@ -84,7 +87,7 @@ impl Paxos {
     /// Starts to hand the leadership to the member `to`, or keeps it if that is this node. False if
     /// this node does not lead, or the other one is dead or far behind.
     pub fn transfer(&mut self, now: Instant, to: u8) -> bool {
-        let until = now + self.settings.timeouts.hand_over;
+        let until = now + self.settings.timeouts.hand_over + self.grace();
         let own = self.own;
         let Role::Leader(leader) = &mut self.role else { return false };
         if to == own {
@@ -95,9 +98,32 @@ impl Paxos {
             return false;
         }
         // Nothing new is proposed until the other has applied everything, or time is up.
-        leader.transfer = Some(Transfer { to, until });
-        leader.is_heartbeat_due = true;
+        if leader.transfer.is_none_or(|transfer| transfer.to != to) {
+            leader.transfer = Some(Transfer { to, until, commit: leader.commit });
+            leader.is_heartbeat_due = true;
+        }
         true
+    }
+
+    /// Transfers the leadership to the best member, unless a transfer is in progress. A member to which
+    /// one has failed is tried again only after all others.
+    pub(in crate::paxos) fn hand_over(&mut self, now: Instant) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        if leader.transfer.is_some() {
+            return;
+        }
+        let (followers, own) = (&self.health.followers, NodeSet::one(self.own));
+        let able = followers.able().intersection(leader.configuration.ids()).without(own);
+        let with_room = able.without(followers.low());
+        let candidates = if with_room.is_empty() { able } else { with_room };
+        if candidates.without(leader.failed_successors).is_empty() {
+            leader.failed_successors = NodeSet::EMPTY;
+        }
+        let untried = candidates.without(leader.failed_successors);
+        let untried = leader.voters().filter(|(node, _)| untried.contains(*node));
+        if let Some((best, _)) = untried.max_by_key(|(_, peer)| peer.applied) {
+            self.transfer(now, best);
+        }
     }
 
     /// Hands over while this node lacks what was chosen before it led, if another member has applied
@@ -105,7 +131,7 @@ impl Paxos {
     pub(super) fn leave_if_behind(&mut self, now: Instant) {
         let Role::Leader(leader) = &self.role else { return };
         let applied = self.acceptor.applied;
-        if leader.transfer.is_some() || applied >= leader.recovered_until {
+        if applied >= leader.recovered_until {
             return;
         }
         let fit = self.health.followers.able().without(self.health.followers.low());
@@ -118,11 +144,24 @@ impl Paxos {
 
     /// Completes a hand-over when the other node has everything, or gives it up when time is up.
     pub(in crate::paxos) fn advance_transfer(&mut self, now: Instant) {
-        let Role::Leader(leader) = &mut self.role else { return };
-        let Some(Transfer { to, until }) = leader.transfer else { return };
-        if now >= until {
-            leader.transfer = None;
+        if self.view().leading().is_none_or(|leader| leader.transfer.is_none()) {
             return;
+        }
+        let patience = self.settings.timeouts.hand_over + self.grace();
+        let Role::Leader(leader) = &mut self.role else { return };
+        let Some(transfer) = &mut leader.transfer else { return };
+        let (to, health) = (transfer.to, &self.health);
+        // Both end soon, because nothing new is proposed. Fetched values might flow for minutes.
+        let is_receiving =
+            health.links.receivers.contains(to) && !health.reports.is_catching_up(to);
+        if leader.commit > transfer.commit || is_receiving {
+            (transfer.commit, transfer.until) = (leader.commit, now + patience);
+        }
+        if now >= transfer.until {
+            leader.transfer = None;
+            leader.failed_successors.insert(to);
+            let what = "keeps the leadership, because its successor has not caught up in time";
+            return self.events.warn_sparingly(what, Some(to), || format!("n{to}"));
         }
         if leader.has_all(to) {
             let ballot = leader.ballot;

@@ -47,6 +47,8 @@ pub(super) struct Leader {
     /// Decisions of phase 1 for the slots from `next_slot` on, which wait behind the barrier.
     pub(super) recovered: VecDeque<SlotDecision>,
     pub(super) transfer: Option<Transfer>,
+    /// The members to which a transfer has timed out.
+    failed_successors: NodeSet,
     pub(super) closing: Closing,
     pub(super) commit_history: CommitHistory,
     /// The time at which the configuration, with the change under way, came into force here.
@@ -118,6 +120,7 @@ impl Leader {
             barrier: None,
             recovered: proposals.into(),
             transfer: None,
+            failed_successors: NodeSet::EMPTY,
             closing: Closing::NotBefore(now),
             commit_history: CommitHistory::new(now, applied),
             entered_at: now,

@@ -90,6 +90,12 @@ impl Paxos {
 
     /// True if a value of `payload_bytes` may be proposed now.
     pub fn can_propose(&self, payload_bytes: usize) -> bool {
+        self.can_order(payload_bytes)
+            && (payload_bytes == 0 || self.spreading.replicator.is_window_open(self.view()))
+    }
+
+    /// The same for a value that needs no room on this node's link, because it is dispersed.
+    pub(crate) fn can_order(&self, payload_bytes: usize) -> bool {
         self.view().leading().is_some_and(|leader| {
             leader.is_open()
                 && self.spreading.replicator.has_room(leader, self.limits(), payload_bytes)
@@ -140,7 +146,7 @@ impl Paxos {
         self.start(now, ShardedValue { meta, shards }, plan);
     }
 
-    /// Proposes a dispersed put in the next slot, if [`Self::can_propose`] (rule 28).
+    /// Proposes a dispersed put in the next slot, if [`Self::can_order`] (rule 28).
     pub(crate) fn propose_offer(&mut self, now: Instant, id: DispersalId) -> Option<ValueId> {
         let Role::Leader(leader) = &self.role else { return None };
         let plan = self.spreading.plan_for_offer(leader, id)?;

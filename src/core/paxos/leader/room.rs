@@ -50,7 +50,7 @@ impl Paxos {
         let Role::Leader(leader) = &self.role else { return };
         let followers = &self.health.followers;
         let others = followers.able().without(followers.low()).without(NodeSet::one(self.own));
-        if self.is_low && leader.can_work_with(others) && leader.transfer.is_none() {
+        if self.is_low && leader.can_work_with(others) {
             self.hand_over(now);
         }
     }

@@ -219,6 +219,7 @@ impl Paxos {
             return ChangeAnswer::Unsafe(code);
         }
         if change.leaves == Some(self.node) {
+            // A leader never proposes its own removal: another one closes the change.
             self.hand_over(now);
             return ChangeAnswer::NotYet;
         }
@@ -265,19 +266,6 @@ impl Paxos {
             level.insert(self.own);
         }
         level
-    }
-
-    /// Hands the leadership to another member. A leader never proposes its own removal: another one
-    /// closes the change.
-    pub(super) fn hand_over(&mut self, now: Instant) {
-        let own = self.own;
-        let Role::Leader(leader) = &self.role else { return };
-        let (alive, low) = (self.health.followers.alive(), self.health.followers.low());
-        let others = leader.voters().filter(|(node, _)| *node != own && alive.contains(*node));
-        let best = others.max_by_key(|(node, peer)| (!low.contains(*node), peer.applied));
-        if let Some((best, _)) = best {
-            self.transfer(now, best);
-        }
     }
 
     /// Puts `next`, which the leader has applied, into force. False if it does not lead any more.

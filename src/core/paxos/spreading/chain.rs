@@ -43,6 +43,8 @@ pub(super) struct Chain {
     /// The longest recent hop in which the first follower had no part. Their mean would be too short,
     /// because the acknowledgements of a busy chain come in bunches.
     later_hop: Duration,
+    /// The queues on the leader's own link, which delay the first hop on any route.
+    own_queues: Duration,
     /// The values in a row whose first hop took longer than those hops explain.
     slow_count: u32,
 }
@@ -83,6 +85,7 @@ impl Chain {
         if nodes.count() < 2 {
             return NodeSet::EMPTY;
         }
+        self.own_queues = links.common_lag * 2;
         self.order.retain(|node| nodes.contains(*node));
         self.order.extend(nodes.without(self.order.iter().copied().collect()).iter());
         // A majority must not wait for a detour over a far site, nor for a near follower that is slow
@@ -125,7 +128,7 @@ impl Chain {
         }
         // Even on equal links, a value waits for earlier ones, and its acknowledgement for later ones.
         let others = u32::try_from(value.earlier_count.max(passing_count - 1)).unwrap_or(u32::MAX);
-        let queued = self.later_hop * others * QUEUE_TIMES;
+        let queued = self.later_hop * others * QUEUE_TIMES + self.own_queues;
         value.ahead.drain(..=place);
         if value.ahead.is_empty() {
             self.passing.remove(&slot);

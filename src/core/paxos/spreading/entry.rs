@@ -1,11 +1,12 @@
 //! A follower that takes a put: it codes the value by the policy, and gives each member its shards.
 //!
-//! It keeps all shards until the put has ended, to send more of them in place of silent members. A put
+//! It keeps all shards until the put has ended, to send more of them in place of silent members. A dispersal
 //! is offered to one leader only. Invariant: the kept values are within their bounds, or only one.
 
 use super::{Action, Bounds, Context, Spreading, take_request};
 use crate::config::policies::delay_model::DelayModel;
 use crate::config::policies::{Pick, PolicyInput};
+use crate::config::{AdmissionWindow, Permit};
 use crate::paxos::assignment::{due, grown, relieved};
 use crate::paxos::coders::Coders;
 use crate::paxos::leader::proposal::ShardsByNode;
@@ -39,13 +40,18 @@ pub(crate) enum Ending {
     Declined,
     /// The entry node waits no longer. The put may still take effect.
     GivenUp,
+    /// Its leader is gone. The put may still take effect, and may be offered to the next one. `slot`
+    /// is where it was proposed.
+    Interrupted { slot: Option<Slot> },
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Entered {
     puts: BTreeMap<DispersalId, EnteredPut>,
     /// The sum of their payloads.
     bytes: usize,
+    /// Admits the puts that are not proposed yet, whose shards need this node's link.
+    window: AdmissionWindow,
     /// The last advice, and the ballot of the leader that gave it.
     advice: Option<(Ballot, Advice)>,
     ended: VecDeque<Ended>,
@@ -54,6 +60,8 @@ pub(super) struct Entered {
 #[derive(Debug)]
 struct EnteredPut {
     stage: Stage,
+    /// Its room in the window, until it is proposed.
+    permit: Option<Permit>,
     /// The value with all its shards.
     value: ShardedValue,
     client: SocketAddr,
@@ -73,7 +81,7 @@ enum Stage {
     /// The leader was asked to decline the put, unless it is ready by now.
     Overdue,
     /// The leader's Accept has come.
-    Proposed,
+    Proposed { slot: Slot },
 }
 
 impl EnteredPut {
@@ -83,9 +91,24 @@ impl EnteredPut {
 }
 
 impl Entered {
-    pub(super) fn note_proposed(&mut self, id: DispersalId) {
+    pub(super) const fn new(window: AdmissionWindow) -> Self {
+        Self { puts: BTreeMap::new(), bytes: 0, window, advice: None, ended: VecDeque::new() }
+    }
+
+    pub(super) fn note_proposed(&mut self, now: Instant, id: DispersalId, slot: Slot) {
         if let Some(put) = self.puts.get_mut(&id) {
-            put.stage = Stage::Proposed;
+            put.stage = Stage::Proposed { slot };
+            if let Some(permit) = put.permit.take() {
+                self.window.complete(now, permit);
+            }
+        }
+    }
+
+    /// Takes back the room of a put that has ended.
+    fn release(&mut self, put: EnteredPut) {
+        self.bytes -= put.bytes();
+        if let Some(permit) = put.permit {
+            self.window.release(permit);
         }
     }
 
@@ -98,7 +121,7 @@ impl Entered {
 
     pub(super) fn end(&mut self, id: DispersalId, ending: Ending) {
         if let Some(put) = self.puts.remove(&id) {
-            self.bytes -= put.bytes();
+            self.release(put);
             self.ended.push_back(Ended { id, ending });
         }
     }
@@ -134,6 +157,7 @@ impl Entered {
         assert_eq!(bytes, self.bytes, "bytes of entered puts");
         assert!(bytes <= bounds.bytes || self.puts.len() == 1, "too many entered bytes");
         assert!(self.puts.len() <= bounds.count, "too many entered puts");
+        self.window.check_invariants(self.puts.values().filter_map(|put| put.permit.as_ref()));
     }
 }
 
@@ -160,26 +184,33 @@ impl Spreading {
         self.entered.puts.len()
     }
 
-    /// True if this node has the memory for another put of `payload_bytes`.
+    /// True if this node may take another put of `payload_bytes`: its link has room for the shards
+    /// (rule 31), and the members have the memory. Each entry node has an equal part of that.
     pub(in crate::paxos) fn has_room_for_put(
         &self,
         context: Context<'_>,
         payload_bytes: usize,
     ) -> bool {
-        let Entered { puts, bytes, .. } = &self.entered;
-        let bounds = self.bounds(context.view, context.health.links.has_far_member());
-        puts.len() < bounds.count && (puts.is_empty() || bytes + payload_bytes <= bounds.bytes)
+        let (Entered { puts, bytes, .. }, view) = (&self.entered, context.view);
+        let is_far = context.health.links.has_far_member();
+        // Near members have no room for more, however long their disks take.
+        let unusable = if is_far { 0 } else { self.entered_limit.added_bytes() };
+        let part =
+            (self.entered_limit.bytes() - unusable) / usize::from(view.acceptor.rules().nodes);
+        let bounds = self.bounds(view, is_far);
+        let has_memory = *bytes < part && bytes + payload_bytes <= bounds.bytes;
+        puts.len() < bounds.count && (puts.is_empty() || has_memory) && self.is_entry_window_open()
     }
 
-    /// The bytes that clients may still send. Each member has its part of what all members can buffer.
-    pub(in crate::paxos) fn room_for_clients(&self, context: Context<'_>) -> usize {
-        let mut all = self.entered_limit.bytes();
-        if !context.health.links.has_far_member() {
-            // Near members have no room for more, however long their disks take.
-            all -= self.entered_limit.added_bytes();
-        }
-        let part = all / usize::from(context.view.acceptor.rules().nodes);
-        part.max(1).saturating_sub(self.entered.bytes)
+    pub(crate) const fn is_entry_window_open(&self) -> bool {
+        self.entered.window.is_open(PIPELINE_DEPTH)
+    }
+
+    /// The bytes that this node admits within `waiting_queue`, as the leader or as an entry node.
+    pub(in crate::paxos) fn bytes_admitted_soon(&self, view: View<'_>) -> usize {
+        let is_leader = view.leading().is_some();
+        let window = if is_leader { &self.replicator.window } else { &self.entered.window };
+        window.bytes_in(view.timeouts.waiting_queue)
     }
 
     /// Forgets the puts of an applied request, and lets the limit learn from them.
@@ -190,10 +221,10 @@ impl Spreading {
         request: RequestId,
     ) {
         let nodes = usize::from(context.view.acceptor.rules().nodes);
-        for put in take_request(&mut self.entered.puts, request) {
-            self.entered.bytes -= put.bytes();
+        for put in Vec::from_iter(take_request(&mut self.entered.puts, request)) {
             self.entered_limit.note_round_trip(0, context.health.links.shortest_round_trip());
             self.entered_limit.note_ended(now, 0, put.began, put.bytes() * nodes);
+            self.entered.release(put);
         }
     }
 
@@ -212,7 +243,9 @@ impl Spreading {
         let input = self.entered.policy_input(view, reached);
         let Pick { code, c } = view.policy().pick(&input, payload.len());
         let unordered = ValueId { origin, slot: Slot::ZERO };
+        self.entered.window.set_round_trip(context.health.links.loaded_round_trip());
         let put = EnteredPut {
+            permit: Some(self.entered.window.admit(now, payload.len())),
             stage: Stage::HandingOut { reported_at: now },
             value: coders.new_value(
                 view.config,
@@ -295,11 +328,19 @@ impl Spreading {
         let overdue = view.timeouts.dispersal_overdue + context.grace();
         for id in Vec::from_iter(self.entered.puts.keys().copied()) {
             let Some(put) = self.entered.puts.get_mut(&id) else { continue };
-            if is_moving(id) {
+            // A proposed put waits for the slots before it, however long their values take.
+            let is_open =
+                matches!(put.stage, Stage::Proposed { slot } if slot > view.acceptor.commit);
+            if is_open || is_moving(id) {
                 put.moved_at = now;
             }
             let (ballot, waited) = (put.value.meta.id.origin, now.since(put.moved_at));
-            if view.followed() != Some(ballot) || waited >= patience {
+            if view.followed() != Some(ballot) {
+                let slot = if let Stage::Proposed { slot } = put.stage { Some(slot) } else { None };
+                self.entered.end(id, Ending::Interrupted { slot });
+                continue;
+            }
+            if waited >= patience {
                 self.entered.end(id, Ending::GivenUp);
                 continue;
             }
@@ -325,3 +366,6 @@ impl Spreading {
         self.entered.ended.pop_front()
     }
 }
+
+/// The shards of one put are sent while the leader orders the previous one.
+const PIPELINE_DEPTH: usize = 2;

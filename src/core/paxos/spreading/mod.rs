@@ -49,7 +49,7 @@ pub(crate) struct Spreading {
     pub(super) replicator: Replicator,
     pub(super) buffer: Buffer,
     entered: entry::Entered,
-    /// The bytes that all entry nodes may take, by what this one has seen.
+    /// The upper limit of the bytes that all entry nodes may take, by what this one has seen.
     entered_limit: InFlightLimit,
     outgoing: VecDeque<Outgoing>,
     /// The number of values that this node has recalled as the leader.
@@ -129,7 +129,7 @@ impl Spreading {
         Self {
             replicator: Replicator::new(now, settings),
             buffer: Buffer::default(),
-            entered: entry::Entered::default(),
+            entered: entry::Entered::new(settings.window()),
             entered_limit: settings.entered.clone(),
             outgoing: VecDeque::new(),
             recalled_count: 0,
@@ -191,7 +191,7 @@ impl Spreading {
         id: DispersalId,
         proposal: Announced,
     ) {
-        self.entered.note_proposed(id);
+        self.entered.note_proposed(now, id, proposal.meta().slot());
         let bounds = self.bounds(context.view, context.health.links.has_far_member());
         self.buffer.note_proposed(id, proposal, context.kept_until(now), bounds);
     }

@@ -10,13 +10,14 @@ use super::offers::Offers;
 use super::recall::Dispersed;
 use crate::config::policies::PolicyInput;
 use crate::config::policies::delay_model::DelayModel;
-use crate::config::{InFlightLimit, Limits, Settings, Timeouts, Timing};
+use crate::config::{AdmissionWindow, InFlightLimit, Limits, Permit, Settings, Timeouts, Timing};
 use crate::paxos::assignment::grown;
+use crate::paxos::health::Health;
 use crate::paxos::health::followers::Followers;
-use crate::paxos::health::{Health, Links};
 use crate::paxos::leader::Leader;
 use crate::paxos::leader::proposal::{Proposal, Proposed};
 use crate::paxos::slot_window::SlotWindow;
+use crate::paxos::view::View;
 use crate::time::{Duration, Instant};
 use crate::types::{NODES_MAX, NodeSet, Slot};
 use std::collections::BTreeMap;
@@ -27,8 +28,12 @@ pub(in crate::paxos) struct Replicator {
     pub(super) open: SlotWindow<Sending>,
     /// By node id, as far as the highest one needs.
     outboxes: Vec<Outbox>,
-    /// The bytes that may be in flight.
+    /// The upper limit of the bytes in flight.
     limit: InFlightLimit,
+    /// Admits the values whose shards the leader sends itself.
+    pub(super) window: AdmissionWindow,
+    /// True while the leader's own link is saturated. More shards would only lower the throughput.
+    is_saturated: bool,
     /// The time at which the value of the last chosen slot was proposed.
     chosen_at: Instant,
     pub(super) delays: DelayModel,
@@ -47,6 +52,8 @@ pub(super) struct Sending {
     /// The number of shards that each node is sent. It only grows.
     pub(super) c: u8,
     pub(super) dispersed: Option<Box<Dispersed>>,
+    /// Its room in the window, until it is chosen. A dispersed value needs none.
+    pub(super) permit: Option<Permit>,
     pub(super) proposed_at: Instant,
     /// The time of its last acknowledgement.
     pub(super) acked_at: Instant,
@@ -87,6 +94,8 @@ impl Replicator {
             open: SlotWindow::default(),
             outboxes: Vec::new(),
             limit: settings.in_flight.clone(),
+            window: settings.window(),
+            is_saturated: false,
             chosen_at: now,
             delays: DelayModel::new(NODES_MAX.into()),
             chain: Chain::default(),
@@ -104,12 +113,13 @@ impl Replicator {
         followers: &Followers,
     ) -> PolicyInput<'a> {
         let able = followers.able().intersection(leader.configuration.ids());
+        let has_no_room = self.is_saturated || followers.is_any_pressed();
         PolicyInput {
             epoch: leader.rules(),
             quorums: leader.rules().quorums(),
             alive: able.without(followers.lateness.late),
             in_flight_bytes: leader.in_flight.bytes(),
-            delays: if followers.is_any_pressed() { DelayModel::NONE } else { &self.delays },
+            delays: if has_no_room { DelayModel::NONE } else { &self.delays },
         }
     }
 
@@ -127,6 +137,13 @@ impl Replicator {
         let has_bytes =
             count == 0 || leader.in_flight.bytes() + payload_bytes <= self.limit.bytes();
         (count < slots || may_grow) && has_bytes
+    }
+
+    /// True if the leader's link has room for another value (rule 31).
+    pub(in crate::paxos) fn is_window_open(&self, view: View<'_>) -> bool {
+        // A relayed value is in flight until it has passed a quorum, one link after another.
+        let hops = if view.policy().is_relayed() { view.epoch().quorums().prepare } else { 1 };
+        self.window.is_open(hops as usize + 1)
     }
 
     /// Enlarges the assignments in flight as far as the nodes alive need it. True if some member now
@@ -172,6 +189,7 @@ impl Replicator {
             self.open.iter().map(|(slot, _)| slot).eq(proposed),
             "other slots sent than proposed"
         );
+        self.window.check_invariants(self.open.iter().filter_map(|(_, one)| one.permit.as_ref()));
     }
 }
 
@@ -188,6 +206,9 @@ impl Replicator {
         let Some(sending) = self.open.get_mut(proposal.meta.slot()) else { return };
         sending.acked_at = now;
         if proposal.is_chosen {
+            if let Some(permit) = sending.permit.take() {
+                self.window.complete(now, permit);
+            }
             self.limit.note_ended(
                 now,
                 0,
@@ -201,21 +222,32 @@ impl Replicator {
     pub(in crate::paxos) fn note_chosen(&mut self, slot: Slot) {
         if let Some((_, sending)) = self.open.pop_first_if(|first, _| first == slot) {
             self.chosen_at = sending.proposed_at;
+            if let Some(permit) = sending.permit {
+                self.window.release(permit);
+            }
         }
         self.delays.handle_chosen(slot);
     }
 
-    pub(in crate::paxos) fn note_round_trips(&mut self, links: &Links) {
+    pub(in crate::paxos) fn note_links(&mut self, health: &Health, timeouts: &Timeouts) {
+        let links = &health.links;
+        self.is_saturated = health.is_saturated;
         self.delays.handle_round_trips(links.round_trips.iter().map(|(time, _)| *time));
         self.limit.note_round_trip(0, links.shortest_round_trip());
+        self.window.set_round_trip(links.loaded_round_trip());
+        self.window.set_queueing_time(if self.has_offers() {
+            timeouts.admitted_queue_dispersed
+        } else {
+            timeouts.admitted_queue
+        });
     }
 
     pub(in crate::paxos) const fn chosen_at(&self) -> Instant {
         self.chosen_at
     }
 
-    /// The bytes that may be in flight.
-    pub(in crate::paxos) fn window_bytes(&self) -> usize {
+    /// The upper limit of the bytes in flight.
+    pub(in crate::paxos) fn limit_bytes(&self) -> usize {
         self.limit.bytes()
     }
 

@@ -169,8 +169,11 @@ impl Replicator {
                 .handle_load(leader.in_flight.bytes() - proposal.meta.payload_bytes as usize);
             self.delays.handle_proposed(now, slot, shard_bytes * usize::from(plan.c));
         }
+        let payload_bytes = proposal.meta.payload_bytes as usize;
+        let is_sent_from_here = plan.dispersed.is_none() && payload_bytes > 0;
         let sending = Sending {
             c: plan.c,
+            permit: is_sent_from_here.then(|| self.window.admit(now, payload_bytes)),
             dispersed: plan.dispersed.map(Box::new),
             proposed_at: now,
             acked_at: now,

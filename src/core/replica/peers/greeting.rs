@@ -138,9 +138,11 @@ impl Greeting {
             to.u32(self.features.0);
             to.u8(u8::from(self.is_doubting));
             let has_policies = !self.policies.is_empty();
+            let fetched_value_bytes = self.link.and_then(|link| link.fetched_value_bytes);
             let follows = u8::from(self.full_after.is_some()) * IS_FULL
                 + u8::from(has_policies) * ADDS
-                + u8::from(self.link.is_some()) * HAS_LINK;
+                + u8::from(self.link.is_some()) * HAS_LINK
+                + u8::from(fetched_value_bytes.is_some()) * FETCHES;
             to.u8(follows);
             self.full_after.into_iter().for_each(|slot| to.u64(slot.0));
             if has_policies {
@@ -152,6 +154,7 @@ impl Greeting {
                 to.u8(u8::from(link.is_catching_up));
                 to.u8(u8::from(link.is_link_full));
             }
+            fetched_value_bytes.into_iter().for_each(|bytes| to.u32(bytes));
         }
     }
 
@@ -194,6 +197,9 @@ impl Greeting {
                     state_bytes: from.counter("state_bytes")?,
                     is_catching_up: from.u8("is_catching_up")? != 0,
                     is_link_full: from.u8("is_link_full")? != 0,
+                    fetched_value_bytes: (follows & FETCHES != 0)
+                        .then(|| from.u32("fetched_value_bytes"))
+                        .transpose()?,
                 });
             }
         }
@@ -454,6 +460,7 @@ const FLAGS_OF_OLDER: [u8; 2] = [1, 1];
 const IS_FULL: u8 = 1;
 const ADDS: u8 = 2;
 const HAS_LINK: u8 = 4;
+const FETCHES: u8 = 8;
 /// Interval between reports. Peers may not know of the progress since the last one.
 const TELL_INTERVAL: Duration = Duration::from_millis(250);
 /// A slot above all others, for a log with a damaged record that may be of any slot.
@@ -487,7 +494,7 @@ pub(super) mod tests {
     /// A greeting with every optional field.
     pub(in crate::replica::peers) fn full_greeting() -> Greeting {
         let link =
-            LinkReport { intake: 5, state_bytes: 6, is_catching_up: true, is_link_full: false };
+            LinkReport { intake: 5, state_bytes: 6, is_catching_up: true, ..LinkReport::default() };
         Greeting {
             reach: LogReach { promised: Ballot { round: 2, node: 1 }, last: Slot(6) },
             settings: Bytes::from_static(b"settings"),
@@ -532,7 +539,9 @@ pub(super) mod tests {
 
     #[test]
     fn a_greeting_survives_what_later_programs_append() {
-        for sent in [greeting(), full_greeting()] {
+        let mut fetching = full_greeting();
+        fetching.link.as_mut().unwrap().fetched_value_bytes = Some(16_384);
+        for sent in [greeting(), full_greeting(), fetching] {
             let bytes = [&bytes_of(&sent)[..], &[7; 9]].concat();
             assert_eq!(Greeting::read(&mut Reader::new(bytes.into())), Ok(sent));
         }

@@ -52,7 +52,7 @@ impl Replica {
             PeerMessage::Relayed { route, accept } => {
                 self.handle_relayed(now, node, &route, accept)
             }
-            PeerMessage::ReadIndex(message) => self.handle_read_index(node, message),
+            PeerMessage::ReadIndex(message) => self.handle_read_index(now, node, message),
             PeerMessage::Dispersal(id, message) => self.handle_dispersal(now, node, id, message),
         }
         true

@@ -44,7 +44,7 @@ impl Replica {
     pub(in crate::replica) fn tell_links(&mut self, now: Instant) {
         let (mut senders, mut receivers, mut lags) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
         let (mut answerers, mut index_senders) = (NodeSet::EMPTY, NodeSet::EMPTY);
-        let mut round_trips = Vec::new();
+        let (mut round_trips, mut congested) = (Vec::new(), NodeSet::EMPTY);
         for node in self.paxos.contacts().iter() {
             let Some(address) = self.paxos.address(node) else { continue };
             let lag = self.transport.lag(now, address);
@@ -59,15 +59,18 @@ impl Replica {
                 receivers.insert(node);
             }
             lags.push(lag);
+            congested.set(node, self.transport.standing_queue(address) >= Links::FULL_QUEUE);
             round_trips.extend(self.transport.base_rtt(address).map(|time| (time, node)));
         }
         lags.sort_unstable();
         round_trips.sort_unstable();
         let [lag, common_lag] =
             [lags.last(), lags.get(lags.len() / 2)].map(|lag| lag.copied().unwrap_or_default());
+        let up = self.paxos.health().reports.recent(now);
         self.paxos.handle_links(Links {
             lag,
             common_lag,
+            is_congested: 2 * congested.intersection(up).count() > up.count(),
             receivers,
             answerers,
             index_senders,

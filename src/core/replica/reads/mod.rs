@@ -121,6 +121,10 @@ impl Replica {
         if self.reads.count() >= self.config.cluster.limits.waiting_requests.max(1) {
             return self.refuse(now, caller, Refusal::Busy);
         }
+        // Others answer these reads sooner, and this node needs its link to catch up (rule 29).
+        if route.is_for_any_node && self.is_behind() && !self.is_leader() {
+            return self.refuse(now, caller, Refusal::Behind);
+        }
         // A node that has lost its index snapshot has applied less than its own floor.
         let is_recent = self.state.applied() >= read.at_least.max(self.paxos.floor());
         match read.mode {

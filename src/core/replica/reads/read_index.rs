@@ -63,7 +63,7 @@ impl Replica {
         let patience = self.timeouts().read_index + self.paxos.grace();
         let give_up_at = now + patience + self.paxos.health().links.longest_round_trip() * 2;
         let question = Some(Awaited { number: self.reads.indexes.asked + 1, give_up_at });
-        let (early, slot) = (self.open_early(now, caller, &op), Slot(u64::MAX));
+        let (early, slot) = (self.open_early(now, caller, &op), UNKNOWN);
         self.reads.unconfirmed.push_back(Unconfirmed {
             caller,
             op,
@@ -95,6 +95,7 @@ impl Replica {
     /// Handles a question or an answer of the node `from`.
     pub(in crate::replica) fn handle_read_index(
         &mut self,
+        now: Instant,
         from: NodeId,
         message: ReadIndexMessage,
     ) {
@@ -112,7 +113,12 @@ impl Replica {
                 let is_covered = |read: &&mut Unconfirmed| {
                     read.question.is_some_and(|awaited| awaited.number <= number)
                 };
+                // Under load, the values up to the index may still queue on their way here.
+                let give_up_at = now + self.timeouts().read + self.paxos.grace() * 2;
                 for read in self.reads.unconfirmed.iter_mut().take_while(is_covered) {
+                    if let (Some(awaited), UNKNOWN) = (&mut read.question, read.slot) {
+                        awaited.give_up_at = give_up_at;
+                    }
                     read.slot = read.slot.min(if skips { applied } else { slot });
                 }
             }
@@ -139,5 +145,7 @@ impl Replica {
     }
 }
 
+/// The read index of a read whose question is not answered yet.
+const UNKNOWN: Slot = Slot(u64::MAX);
 /// Further questions are dropped. The answer to a later one covers their reads.
 const OWED_MAX: usize = 4096;

@@ -3,18 +3,29 @@
 //! The follower answers its client when it has applied the request. The leader answers too if it knows
 //! that client, which saves half a round trip.
 
+use super::queue::{Waiting, WriteQueue};
 use super::{Caller, Replica, command_of, outcome_of};
-use crate::kv::{Command, Execution, GIVEN_UP, Outcome, Refusal, Request};
+use crate::config::Limits;
+use crate::kv::{Command, Execution, GIVEN_UP, Outcome, Refusal, Request, Route};
 use crate::paxos::{DispersalId, DispersalMessage, Ended, Ending, Feature, Put, RequestId};
 use crate::replica::peers::message::PeerMessage;
 use crate::time::Instant;
 use crate::transport::MessageId;
-use crate::types::{Bytes, Content, Epoch, NodeId, NodeSet, ValueMeta};
+use crate::types::{Bytes, Content, Epoch, NodeId, NodeSet, Slot, ValueMeta};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Entry {
+    /// The puts that wait for room on this node's link, or for a new leader.
+    pub(super) waiting: WriteQueue,
+    /// The puts whose leader has changed. They come before any that are `waiting`, in the order of
+    /// their slots.
+    interrupted: VecDeque<Interrupted>,
+    /// The applied slot, and the last time at which it grew or no leader was known.
+    recovery: (Slot, Instant),
+    /// The last time at which this node followed a leader.
+    followed_at: Option<Instant>,
     /// The puts that this node has taken.
     taken: BTreeMap<RequestId, Taken>,
     /// The shards of applied puts that were not sent yet, with the time of that, the oldest first.
@@ -22,48 +33,159 @@ pub(in crate::replica) struct Entry {
     /// The number of puts taken since the start, and of those that ended without being applied.
     pub(in crate::replica) taken_count: u64,
     pub(in crate::replica) returned_count: u64,
+    /// The number of dispersals since the start, which gives each its name.
+    dispersal_count: u64,
     /// The time of the next look; `None` while this node has no part in any dispersal.
     pub(in crate::replica) look_at: Option<Instant>,
 }
 
 #[derive(Debug)]
+struct Interrupted {
+    caller: Caller,
+    request: Request,
+    /// The slot in which the last leader had proposed it.
+    slot: Option<Slot>,
+}
+
+#[derive(Debug)]
 struct Taken {
     caller: Caller,
+    request: Request,
+    /// True if an earlier dispersal may still take effect, so that the put must not be refused.
+    is_repeated: bool,
     /// The epoch by which it was coded.
     epoch: Epoch,
     /// The messages with its shards, and their receivers.
     sent: Vec<(u8, SocketAddr, MessageId)>,
 }
 
+impl Entry {
+    fn interrupt(&mut self, now: Instant, put: Interrupted) {
+        let order = |put: &Interrupted| (put.slot.is_none(), put.slot);
+        let place = self.interrupted.partition_point(|earlier| order(earlier) <= order(&put));
+        self.interrupted.insert(place, put);
+        self.recovery.1 = now;
+    }
+
+    pub(in crate::replica) fn has_waiting(&self) -> bool {
+        !self.interrupted.is_empty() || !self.waiting.is_empty()
+    }
+
+    pub(in crate::replica) fn check_invariants(&self, limits: &Limits) {
+        self.waiting.check_invariants(limits);
+    }
+}
+
 impl Replica {
-    /// Takes a put as its entry node, or refers the client to the leader.
+    /// Handles a put that has come to this follower as its entry node.
     pub(super) fn enter(&mut self, now: Instant, caller: Caller, request: Request) {
+        let value_bytes = request.op.value_bytes();
+        if !self.entry.has_waiting() && !self.must_wait_at_entry(now, value_bytes) {
+            return self.take_put(now, caller, request, false);
+        }
+        let waiting = Waiting { arrived: now, caller, write: request };
+        if !self.entry.waiting.push(waiting, &self.config.cluster.limits) {
+            self.refuse(now, caller, Refusal::Busy);
+        }
+    }
+
+    /// Takes the waiting puts for which there is room. A node that has become the leader proposes them.
+    pub(super) fn enter_waiting(&mut self, now: Instant) {
+        if self.paxos.leader().is_some() {
+            self.entry.followed_at = Some(now);
+        }
+        while let Some(first) = self.entry.interrupted.front() {
+            let (slot, value_bytes) = (first.slot, first.request.op.value_bytes());
+            if self.awaits_recovery(now, slot) || self.must_wait_at_entry(now, value_bytes) {
+                return;
+            }
+            if let Some(Interrupted { caller, request, .. }) = self.entry.interrupted.pop_front() {
+                self.take_put(now, caller, request, true);
+            }
+        }
+        while let Some(first) = self.entry.waiting.front()
+            && !self.must_wait_at_entry(now, first.write.op.value_bytes())
+            && let Some(Waiting { caller, write, .. }) = self.entry.waiting.pop()
+        {
+            if self.is_leader() {
+                self.handle_write_request(now, caller, write, Route::ANY_NODE);
+            } else {
+                self.take_put(now, caller, write, false);
+            }
+        }
+    }
+
+    /// True while a new leader is choosing the slots up to `slot` again. A put that was proposed there
+    /// is probably among them, and further shards would only delay it.
+    fn awaits_recovery(&mut self, now: Instant, slot: Option<Slot>) -> bool {
+        let (applied, has_leader) = (self.state.applied(), self.paxos.leader().is_some());
+        if applied != self.entry.recovery.0 || !has_leader {
+            self.entry.recovery = (applied, now);
+        }
+        let patience = self.timeouts().dispersal_overdue + self.paxos.grace();
+        has_leader && slot > Some(applied) && now < self.entry.recovery.1 + patience
+    }
+
+    /// True if a put of `value_bytes` has to wait for room, or for the end of an election. Its client
+    /// would otherwise send it again, and then to the leader.
+    fn must_wait_at_entry(&self, now: Instant, value_bytes: usize) -> bool {
+        if self.is_leader() || self.is_behind() {
+            return false;
+        }
+        if self.paxos.leader().is_none() {
+            let patience = self.timeouts().dispersal + self.paxos.grace();
+            return self.entry.followed_at.is_some_and(|at| now < at + patience);
+        }
+        !self.paxos.has_room_to_disperse(value_bytes)
+    }
+
+    /// Disperses a put, or refers its client to another node.
+    fn take_put(&mut self, now: Instant, caller: Caller, request: Request, is_repeated: bool) {
         let name = RequestId { session: caller.session, sequence: caller.sequence };
+        // The request may have been applied while it waited.
+        if let Some((slot, applied)) = self.state.result(name.session, name.sequence) {
+            return self.reply(now, caller, slot, outcome_of(applied));
+        }
         if let Some(taken) = self.entry.taken.get_mut(&name) {
             taken.caller = caller;
+            taken.is_repeated |= is_repeated;
             return;
         }
+        // A put that this node has taken before, and cannot take again, goes back to its client.
+        let returned_count = u64::from(is_repeated);
         if self.is_behind() {
-            return self.refuse(now, caller, Refusal::Behind);
+            self.entry.returned_count += returned_count;
+            return self.turn_away(now, caller, Refusal::Behind, is_repeated);
         }
         let reached = self.reached(now);
-        let Some((command, payload)) = command_of(request, self.session_bounds())
+        let Some((command, payload)) = command_of(request.clone(), self.session_bounds())
             .filter(|(_, payload)| !payload.is_empty() && self.paxos.can_disperse(reached))
             .filter(|_| !self.state.has_passed(name.session, name.sequence))
         else {
-            return self.refer_to_leader(now, caller);
+            self.entry.returned_count += returned_count;
+            return self.turn_away(now, caller, self.not_leader(), is_repeated);
         };
-        if !self.paxos.has_room_to_disperse(payload.len()) {
-            return self.refuse(now, caller, Refusal::Busy);
-        }
-        self.entry.taken_count += 1;
-        let number = self.greetings.life.wrapping_add(self.entry.taken_count);
+        self.entry.taken_count += u64::from(!is_repeated);
+        self.entry.dispersal_count += 1;
+        let number = self.greetings.life.wrapping_add(self.entry.dispersal_count);
         let id = DispersalId { request: name, entry: self.config.node.0, number };
         let epoch = self.paxos.epoch().epoch;
-        self.entry.taken.insert(name, Taken { caller, epoch, sent: Vec::new() });
+        self.entry
+            .taken
+            .insert(name, Taken { caller, request, is_repeated, epoch, sent: Vec::new() });
         self.writes.proposed_bytes += payload.len();
         let put = Put { id, client: caller.address, header: command.encode(), payload };
         self.paxos.disperse(now, put, reached);
+    }
+
+    /// Refuses a put, unless it `may_take_effect`: a refusal promises that nothing has changed.
+    fn turn_away(&mut self, now: Instant, caller: Caller, refusal: Refusal, may_take_effect: bool) {
+        if may_take_effect {
+            let outcome = Outcome::Controlled { answer: Bytes::from_static(GIVEN_UP) };
+            self.reply(now, caller, self.state.applied(), outcome);
+        } else {
+            self.refuse(now, caller, refusal);
+        }
     }
 
     /// This node, its leader, and the others that take shards from it and are not silent. Silence
@@ -115,30 +237,29 @@ impl Replica {
     /// Answers the clients whose puts have ended otherwise, and makes sure that a look follows.
     pub(in crate::replica) fn advance_entry(&mut self, now: Instant) {
         while let Some(Ended { id, ending }) = self.paxos.poll_ended() {
-            let Some(Taken { caller, epoch, sent }) = self.entry.taken.remove(&id.request) else {
-                continue;
-            };
-            self.entry.returned_count += 1;
-            self.trace(|| format!("returns {:?} to its client: {ending:?}", id.request));
+            let Some(taken) = self.entry.taken.remove(&id.request) else { continue };
+            let Taken { caller, request, is_repeated, epoch, sent } = taken;
+            self.trace(|| format!("ends the dispersal of {:?}: {ending:?}", id.request));
             for (_, address, message) in sent {
                 self.transport.cancel(address, message);
             }
-            match ending {
+            let refusal = match ending {
+                Ending::Interrupted { slot } => {
+                    self.entry.interrupt(now, Interrupted { caller, request, slot });
+                    continue;
+                }
                 // A new epoch declines the puts of all entry nodes at once, which would fill the
                 // leader's link. Here they need only be coded anew.
-                Ending::Declined if epoch != self.paxos.epoch().epoch => {
-                    self.refuse(now, caller, Refusal::Busy);
-                }
-                Ending::Declined => self.refer_to_leader(now, caller),
-                Ending::GivenUp => {
-                    let outcome = Outcome::Controlled { answer: Bytes::from_static(GIVEN_UP) };
-                    self.reply(now, caller, self.state.applied(), outcome);
-                }
-            }
+                Ending::Declined if epoch != self.paxos.epoch().epoch => Refusal::Busy,
+                Ending::Declined | Ending::GivenUp => self.not_leader(),
+            };
+            self.entry.returned_count += 1;
+            self.turn_away(now, caller, refusal, is_repeated || ending == Ending::GivenUp);
         }
-        if self.entry.look_at.is_none()
-            && (self.paxos.spreading().has_dispersals() || !self.entry.lingering.is_empty())
-        {
+        let is_busy = self.paxos.spreading().has_dispersals()
+            || !self.entry.lingering.is_empty()
+            || self.entry.has_waiting();
+        if self.entry.look_at.is_none() && is_busy {
             self.entry.look_at = Some(now + self.timeouts().dispersal_look);
         }
     }

@@ -2,6 +2,7 @@
 
 mod changes;
 pub(super) mod entry;
+mod queue;
 #[cfg(test)]
 mod tests;
 
@@ -13,9 +14,9 @@ use crate::kv::{
 };
 use crate::paxos::{Offered, RequestId, RoleName, Room, SlotWindow};
 use crate::time::{Duration, Instant};
-use crate::transport::HEAD_BYTES;
 use crate::types::{Bytes, Slot, ValueId, ValueMeta, pack};
 use hashbrown::HashMap;
+use queue::{Waiting, WriteQueue};
 use rustc_hash::FxBuildHasher;
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -58,51 +59,15 @@ pub(super) struct Writes {
     /// order.
     known: HashMap<Name, Option<Slot>, FxBuildHasher>,
     /// Accepted writes that are not yet proposed, because the window is full.
-    waiting: VecDeque<Waiting>,
-    waiting_bytes: usize,
-    /// The bytes of the waiting values that needed a send grant. Only these hold back further grants.
-    long_bytes: usize,
+    waiting: WriteQueue,
+    /// The same for puts whose shards the members hold. Such a put counts as `known` only once it is
+    /// proposed, so that a client that turns to the leader does not depend on it.
+    offered: VecDeque<Waiting<Offered>>,
     /// The operator's change that waits for its roll call.
     change: Option<changes::Asked>,
     /// Payload proposed, and writes answered, since the driver last took an output.
     pub(super) proposed_bytes: usize,
     pub(super) answered_count: usize,
-}
-
-#[derive(Debug)]
-struct Waiting {
-    arrived: Instant,
-    caller: Caller,
-    write: Write,
-}
-
-#[derive(Debug)]
-enum Write {
-    Whole(Request),
-    /// A put whose shards the members hold. It counts as `known` only once it is proposed, so that a
-    /// client that turns to the leader does not depend on it.
-    Dispersed(Offered),
-}
-
-impl Write {
-    fn value_bytes(&self) -> usize {
-        match self {
-            Self::Whole(request) => request.op.value_bytes(),
-            Self::Dispersed(offered) => offered.payload_bytes,
-        }
-    }
-
-    /// The bytes that it takes in the queue.
-    fn queued_bytes(&self) -> usize {
-        if matches!(self, Self::Whole(_)) { self.value_bytes() } else { 0 }
-    }
-
-    const fn is_put(&self) -> bool {
-        match self {
-            Self::Whole(request) => is_put(&request.op),
-            Self::Dispersed(_) => true,
-        }
-    }
 }
 
 #[derive(Debug)]
@@ -217,40 +182,37 @@ impl Replica {
             return self.refuse(now, caller, refusal);
         }
         let value_bytes = request.op.value_bytes();
-        let waiting = Waiting { arrived: now, caller, write: Write::Whole(request) };
-        if self.writes.waiting.is_empty() && self.paxos.can_propose(value_bytes) {
-            return self.propose(now, waiting);
+        // The first write of a session would otherwise wait twice.
+        let is_next = !self.writes.has_waiting() || request.op == Op::OpenSession;
+        let waiting = Waiting { arrived: now, caller, write: request };
+        if is_next && self.paxos.can_propose(value_bytes) {
+            return self.propose_whole(now, waiting);
         }
-        let limits = &self.config.cluster.limits;
-        let writes = &mut self.writes;
-        let is_full = writes.waiting.len() >= limits.waiting_requests
-            || writes.waiting_bytes + value_bytes > limits.waiting_bytes;
-        if is_full {
+        if !self.writes.waiting.push(waiting, &self.config.cluster.limits) {
             return self.refuse(now, caller, Refusal::Busy);
         }
-        writes.known.insert(name, None);
-        writes.waiting_bytes += value_bytes;
-        writes.long_bytes += long_bytes(value_bytes);
-        writes.waiting.push_back(waiting);
+        self.writes.known.insert(name, None);
     }
 
     fn refer_to_leader(&mut self, now: Instant, caller: Caller) {
-        let leader = self.paxos.leader().map(|node| node.0);
-        self.refuse(now, caller, Refusal::NotLeader { leader });
+        self.refuse(now, caller, self.not_leader());
     }
 
-    /// Lets the dispersed puts that enough members hold wait behind the other writes.
+    fn not_leader(&self) -> Refusal {
+        Refusal::NotLeader { leader: self.paxos.leader().map(|node| node.0) }
+    }
+
+    /// Lets the dispersed puts that enough members hold wait for their slots.
     fn queue_offered(&mut self, now: Instant) {
         while let Some(offered) = self.paxos.poll_offered() {
             let RequestId { session, sequence } = offered.id.request;
             let caller = Caller::new(offered.client, session, sequence);
-            if self.writes.waiting.len() >= self.config.cluster.limits.waiting_requests
+            if self.writes.offered.len() >= self.config.cluster.limits.waiting_requests
                 || self.state.is_anothers(session, sequence)
             {
                 self.paxos.decline_offer(offered.id);
             } else {
-                let write = Write::Dispersed(offered);
-                self.writes.waiting.push_back(Waiting { arrived: now, caller, write });
+                self.writes.offered.push_back(Waiting { arrived: now, caller, write: offered });
             }
         }
     }
@@ -264,26 +226,25 @@ impl Replica {
         }
     }
 
-    fn propose(&mut self, now: Instant, waiting: Waiting) {
+    fn propose_whole(&mut self, now: Instant, waiting: Waiting<Request>) {
         let Waiting { arrived, caller, write } = waiting;
-        let (encoded, value_bytes) = (self.paxos.coding_times().encode_nanos, write.value_bytes());
-        let (id, payload) = match write {
-            Write::Whole(request) => {
-                let Some((command, payload)) = command_of(request, self.session_bounds()) else {
-                    return;
-                };
-                (self.paxos.propose(now, command.encode(), &payload), Some(payload))
-            }
-            // The entry node answers when another attempt of the request is applied.
-            Write::Dispersed(_) if self.writes.known.contains_key(&caller.name()) => return,
-            Write::Dispersed(offered) => (self.paxos.propose_offer(now, offered.id), None),
-        };
-        let Some(id) = id else { return };
+        let Some((command, payload)) = command_of(write, self.session_bounds()) else { return };
+        let encoded = self.paxos.coding_times().encode_nanos;
+        let Some(id) = self.paxos.propose(now, command.encode(), &payload) else { return };
         let encode = Duration::from_nanos(self.paxos.coding_times().encode_nanos - encoded);
         self.stages.proposed(id.slot, (arrived, now), encode);
-        self.writes.proposed_bytes += value_bytes;
-        self.writes.known.insert(caller.name(), Some(id.slot));
-        self.writes.proposed.insert(id.slot, Proposed { id, caller, payload });
+        self.writes.note_proposed(payload.len(), Proposed { id, caller, payload: Some(payload) });
+    }
+
+    fn propose_dispersed(&mut self, now: Instant, waiting: Waiting<Offered>) {
+        let Waiting { arrived, caller, write } = waiting;
+        // The entry node answers when another attempt of the request is applied.
+        if self.writes.known.contains_key(&caller.name()) {
+            return;
+        }
+        let Some(id) = self.paxos.propose_offer(now, write.id) else { return };
+        self.stages.proposed(id.slot, (arrived, now), Duration::ZERO);
+        self.writes.note_proposed(write.payload_bytes, Proposed { id, caller, payload: None });
     }
 
     /// The limits of the leader that opens a session. The log carries them to the other nodes.
@@ -293,34 +254,60 @@ impl Replica {
         Bounds { sessions: fitted(limits.sessions), session_window: fitted(limits.session_window) }
     }
 
-    /// Proposes waiting writes while there is room, and lets clients send more.
-    pub(super) fn propose_waiting(&mut self, now: Instant) {
+    /// Proposes or disperses waiting writes while there is room, and lets clients send more.
+    pub(super) fn admit_waiting(&mut self, now: Instant) {
+        self.enter_waiting(now);
         self.queue_offered(now);
-        let lack_of_room = self.writes.waiting.front().and_then(|_| self.lack_of_room());
-        while let Some(Waiting { write, .. }) = self.writes.waiting.front() {
-            let refusal = lack_of_room.filter(|_| write.is_put());
-            if refusal.is_none() && !self.paxos.can_propose(write.value_bytes()) {
-                break;
+        if self.writes.has_waiting() {
+            let lack_of_room = self.lack_of_room();
+            while self.propose_oldest(now, lack_of_room) {}
+        }
+        let long_bytes = self.writes.waiting.long_bytes() + self.entry.waiting.long_bytes();
+        let room = self.paxos.waiting_room().saturating_sub(long_bytes);
+        let health = self.paxos.health();
+        self.transport.set_link_full(health.links.is_congested || health.is_saturated);
+        self.transport.admit(now, room);
+    }
+
+    /// Proposes or refuses the oldest waiting write, and returns false if it has to wait. A dispersed
+    /// put passes the writes that wait only for the leader's link.
+    fn propose_oldest(&mut self, now: Instant, lack_of_room: Option<Refusal>) -> bool {
+        let offered_at = self.writes.offered.front().map(|offered| offered.arrived);
+        let whole = self.writes.waiting.front();
+        if let Some(whole) = whole.filter(|whole| offered_at.is_none_or(|at| whole.arrived <= at)) {
+            let (caller, value_bytes) = (whole.caller, whole.write.op.value_bytes());
+            if let Some(refusal) = lack_of_room.filter(|_| is_put(&whole.write.op)) {
+                self.writes.waiting.pop();
+                self.writes.known.remove(&caller.name());
+                self.refuse(now, caller, refusal);
+                return true;
             }
-            let Some(waiting) = self.writes.waiting.pop_front() else { break };
-            self.writes.waiting_bytes -= waiting.write.queued_bytes();
-            self.writes.long_bytes -= long_bytes(waiting.write.queued_bytes());
-            match (refusal, &waiting.write) {
-                (None, _) => self.propose(now, waiting),
-                (Some(_), Write::Dispersed(offered)) => self.paxos.decline_offer(offered.id),
-                (Some(refusal), Write::Whole(_)) => {
-                    self.writes.known.remove(&waiting.caller.name());
-                    self.refuse(now, waiting.caller, refusal);
-                }
+            if self.paxos.can_propose(value_bytes)
+                && let Some(whole) = self.writes.waiting.pop()
+            {
+                self.propose_whole(now, whole);
+                return true;
+            }
+            if !self.paxos.can_order(value_bytes) {
+                return false;
             }
         }
-        // The other half is for short values, the last grant, and what comes without a grant.
-        let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
-        let room = match self.paxos.spreading().entered_count() {
-            0 => half.saturating_sub(self.writes.long_bytes),
-            _ => self.paxos.room_to_disperse(),
+        let is_due = |offered: &mut Waiting<Offered>| {
+            lack_of_room.is_some() || self.paxos.can_order(offered.write.payload_bytes)
         };
-        self.transport.admit(now, room);
+        let Some(offered) = self.writes.offered.pop_front_if(is_due) else { return false };
+        match lack_of_room {
+            Some(_) => self.paxos.decline_offer(offered.write.id),
+            None => self.propose_dispersed(now, offered),
+        }
+        true
+    }
+
+    /// True if a write waits for something else than the leader's link.
+    pub(super) fn is_write_at_limit(&self) -> bool {
+        let first = self.writes.waiting.front();
+        first.is_some_and(|first| !self.paxos.can_order(first.write.op.value_bytes()))
+            || !self.writes.offered.is_empty()
     }
 
     /// Executes the chosen slots and answers the clients that wait here.
@@ -369,11 +356,11 @@ impl Replica {
     /// Handles the loss of leadership. Proposed writes may still be chosen, so their clients get no
     /// answer and ask again. Waiting writes are refused.
     pub(super) fn drop_writes(&mut self, now: Instant) {
-        let writes = std::mem::take(&mut self.writes);
+        let mut writes = std::mem::take(&mut self.writes);
         self.stages.clear();
         // Entry nodes notice the change by themselves.
-        let whole = writes.waiting.iter().filter(|w| matches!(w.write, Write::Whole(_)));
-        for caller in whole.map(|w| w.caller).chain(writes.change.map(|asked| asked.caller)) {
+        let whole = std::iter::from_fn(|| writes.waiting.pop()).map(|waiting| waiting.caller);
+        for caller in whole.chain(writes.change.map(|asked| asked.caller)) {
             self.refer_to_leader(now, caller);
         }
     }
@@ -410,17 +397,19 @@ impl Replica {
 
 impl Writes {
     /// True if a write waits for room among the slots in flight.
-    pub(super) fn has_waiting(&self) -> bool {
-        !self.waiting.is_empty()
+    fn has_waiting(&self) -> bool {
+        !self.waiting.is_empty() || !self.offered.is_empty()
+    }
+
+    fn note_proposed(&mut self, value_bytes: usize, proposed: Proposed) {
+        self.proposed_bytes += value_bytes;
+        self.known.insert(proposed.caller.name(), Some(proposed.id.slot));
+        self.proposed.insert(proposed.id.slot, proposed);
     }
 
     pub(super) fn check_invariants(&self, limits: &Limits) {
-        assert!(self.waiting.len() <= limits.waiting_requests, "too many waiting requests");
-        assert!(self.waiting_bytes <= limits.waiting_bytes, "waiting requests over their bytes");
-        let bytes: usize = self.waiting.iter().map(|w| w.write.queued_bytes()).sum();
-        assert_eq!(bytes, self.waiting_bytes, "bytes of waiting requests");
-        let long: usize = self.waiting.iter().map(|w| long_bytes(w.write.queued_bytes())).sum();
-        assert_eq!(long, self.long_bytes, "bytes of long values");
+        self.waiting.check_invariants(limits);
+        assert!(self.offered.len() <= limits.waiting_requests, "too many waiting offers");
         for (slot, proposed) in self.proposed.iter() {
             assert_eq!(slot, proposed.id.slot, "misfiled write");
         }
@@ -456,10 +445,6 @@ fn command_of(request: Request, bounds: Bounds) -> Option<(Command, Bytes)> {
 
 const fn is_put(op: &Op) -> bool {
     matches!(op, Op::Put { .. } | Op::CompareAndSet { .. })
-}
-
-const fn long_bytes(value_bytes: usize) -> usize {
-    if value_bytes > HEAD_BYTES as usize { value_bytes } else { 0 }
 }
 
 fn outcome_of(applied: Applied) -> Outcome {

@@ -10,8 +10,45 @@ use crate::replica::{BATCH_ANSWERS, BATCH_BYTES, Output};
 impl Writes {
     /// Breaks an invariant, to test that it is checked.
     pub(in crate::replica) fn miscount(&mut self) {
-        self.waiting_bytes += 1;
+        self.waiting.bytes += 1;
     }
+}
+
+fn put(sequence: u64, bytes: usize) -> Request {
+    let op = Op::Put { key: key_of(1), value: vec![7; bytes].into() };
+    Request { session: 1, sequence, answered_below: 0, read: Read::default(), op }
+}
+
+/// Lets everything that the leader has proposed become durable at `now`.
+fn persist(replica: &mut Replica, now: Instant) {
+    while let Some(output) = replica.poll_output(now) {
+        if let Output::Persist { ticket, .. } = output {
+            replica.handle_persisted(now, ticket);
+        }
+    }
+}
+
+/// A leader that has chosen a long value at once, so that only the limits bound what it admits.
+fn fast_leader() -> (Instant, Replica) {
+    let (now, mut replica) = leader_alone();
+    replica.handle_request(now, address(8), put(1, 4 << 20), Default::default());
+    persist(&mut replica, now);
+    (now, replica)
+}
+
+#[test]
+fn a_leader_proposes_one_window_in_order_and_only_new_sessions_pass_the_rest() {
+    let (now, mut replica) = leader_alone();
+    for sequence in 1..=100 {
+        replica.handle_request(now, address(9), put(sequence, 10_000), Default::default());
+    }
+    let open = Request { session: 0, op: Op::OpenSession, ..put(200, 0) };
+    replica.handle_request(now, address(9), open, Default::default());
+    let proposed = replica.writes.proposed.iter().map(|(_, write)| write.caller.sequence);
+    // Before its first measurement, the window has 400 kB.
+    assert_eq!(Vec::from_iter(proposed), Vec::from_iter((1..=40).chain([200])));
+    persist(&mut replica, now);
+    assert!(!replica.writes.has_waiting() && replica.writes.known.is_empty());
 }
 
 #[test]
@@ -65,7 +102,7 @@ fn a_batch_is_full_after_many_answers_until_the_driver_has_taken_them() {
 
 #[test]
 fn a_batch_is_full_after_a_few_large_values_until_the_driver_has_taken_them() {
-    let (now, mut replica) = leader_alone();
+    let (now, mut replica) = fast_leader();
     for sequence in 1..=4 {
         assert!(!replica.is_batch_full());
         let op = Op::Put { key: key_of(1), value: vec![7; BATCH_BYTES / 4].into() };
@@ -129,16 +166,12 @@ fn a_session_that_is_asked_for_again_is_opened_once() {
 
 #[test]
 fn long_values_arrive_while_they_fill_less_than_half_of_the_queue_whatever_short_ones_fill() {
-    let (now, mut replica) = leader_alone();
+    let (now, mut replica) = fast_leader();
     set_limits(&mut replica, |limits| limits.waiting_bytes = 12 << 20);
-    let put = |sequence: u64, bytes: usize| {
-        let op = Op::Put { key: key_of(1), value: vec![7; bytes].into() };
-        Request { session: 1, sequence, answered_below: 0, read: Read::default(), op }
-    };
     // Nothing is persisted, so the window fills and stays full.
     for sequence in 100.. {
         replica.handle_request(now, address(9), put(sequence, 8000), Default::default());
-        if replica.writes.waiting_bytes > 7 << 20 {
+        if replica.writes.waiting.bytes > 7 << 20 {
             break;
         }
     }

@@ -108,6 +108,22 @@ fn a_dead_client_holds_up_the_line_for_one_grant_or_not_at_all_if_it_has_stopped
 }
 
 #[test]
+fn a_grant_lasts_while_its_message_arrives_over_the_nodes_own_full_link() {
+    for (is_link_full, expected) in [(true, vec![0, 1]), (false, vec![0, 1, 2, 3])] {
+        // Each message takes 2.4 s, and here the clients do not share a link.
+        let link = LinkConfig { rate_mbit: 1.0, ..lan() };
+        let mut network = crowd(4, link, &TransportConfig::for_ethernet(), 1);
+        line_up(&mut network, 4);
+        network.run_for(Duration::from_millis(300));
+        network.node(A).set_link_full(is_link_full);
+        admit(&mut network, LONG + 1, Duration::from_millis(3500));
+        let mut arrived = arrived(&network);
+        arrived.sort_unstable();
+        assert_eq!(arrived, expected);
+    }
+}
+
+#[test]
 fn a_waiting_client_learns_of_a_grant_that_was_lost_and_of_a_dead_node() {
     let mut network = crowd_nearby(2);
     line_up(&mut network, 2);

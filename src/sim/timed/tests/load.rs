@@ -1,23 +1,59 @@
-//! Clients that put one value after another, on duplex links, while a test disturbs the cluster.
+//! Closed-loop clients on duplex links, for the tests that overload or disturb a cluster.
 
 use super::*;
 use crate::timed::TimedNode;
 use crate::timed::machine::Machine;
 use crate::world::node::{NodeConfig, SimNode};
 use distkv_core::config::NamedPolicy;
-use distkv_core::kv::Outcome;
+use distkv_core::kv::{Admin, Lag, Outcome};
 use distkv_core::netem::{LinkModel, Topology};
 use distkv_core::rng::Rng;
-use distkv_core::types::{ReadFrom, Slot};
+use distkv_core::types::{ReadFrom, Slot, WriteTo};
 use std::fmt;
+
+/// Every built-in policy with its code, a wide code, and one for an even number of nodes.
+pub(super) const POLICIES: [(&str, (u8, u8)); 9] = [
+    ("replicate", (1, 4)),
+    ("chain", (1, 4)),
+    ("rs-paxos", (3, 2)),
+    ("craft", (3, 2)),
+    ("flexraft", (3, 2)),
+    ("crossword", (3, 2)),
+    ("hybrid", (3, 2)),
+    ("hybrid", (6, 3)),
+    ("craft", (4, 2)),
+];
+
+/// Runs the cases whose names have all `words` and those of `DISTKV_CASE`, two at a time, and fails
+/// with all that `shortfalls` returns.
+pub(super) fn check_cases<Case: Send>(
+    cases: Vec<(String, Case)>,
+    words: &str,
+    shortfalls: impl Fn(&str, Case) -> Vec<String> + Sync,
+) {
+    let words = format!("{words} {}", std::env::var("DISTKV_CASE").unwrap_or_default());
+    let is_wanted =
+        |name: &str| words.split_whitespace().all(|word| name.split(' ').any(|own| own == word));
+    let waiting = std::sync::Mutex::new(cases.into_iter().filter(|(name, _)| is_wanted(name)));
+    let work = || {
+        let next = || waiting.lock().unwrap().next();
+        let each = std::iter::from_fn(next).map(|(name, case)| shortfalls(&name, case));
+        each.flatten().collect::<Vec<_>>()
+    };
+    let missed = std::thread::scope(|scope| {
+        let other = scope.spawn(work);
+        [work(), other.join().unwrap()].concat()
+    });
+    assert!(missed.is_empty(), "{}", missed.join("\n"));
+}
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Setup {
     pub policy: &'static str,
     pub code: (u8, u8),
     pub write_to: WriteTo,
-    /// True if every second client reads, directly and without a cache.
-    pub has_direct_reads: bool,
+    /// If set, every second client reads by this route, and the nodes have no cache.
+    pub read_from: Option<ReadFrom>,
     pub rate_mbit: f64,
     pub value_bytes: usize,
     pub key_count: u64,
@@ -30,7 +66,7 @@ impl Setup {
             policy,
             code: (3, 2),
             write_to,
-            has_direct_reads: false,
+            read_from: None,
             rate_mbit: 20.0,
             value_bytes: 64 << 10,
             key_count: 300,
@@ -49,7 +85,12 @@ impl fmt::Display for Setup {
         let Self { policy, code: (k, m), write_to, rate_mbit, value_bytes, key_count, .. } = self;
         let kib = value_bytes >> 10;
         let route = if *write_to == WriteTo::Any { "any" } else { "leader" };
-        let reads = if self.has_direct_reads { " direct" } else { "" };
+        let reads = match self.read_from {
+            None => "",
+            Some(ReadFrom::Leader) => " leader-reads",
+            Some(ReadFrom::Shards) => " direct",
+            Some(_) => " any-node-reads",
+        };
         write!(to, "{policy} {k}+{m} {route}{reads} {rate_mbit}Mbit/s {kib}KiB {key_count}keys")
     }
 }
@@ -57,42 +98,64 @@ impl fmt::Display for Setup {
 pub(super) struct Load {
     pub cluster: TimedCluster,
     pub setup: Setup,
-    pub failed_count: usize,
+    /// The outcomes of the operations that have not succeeded.
+    pub failures: Vec<ClientOutcome>,
+    /// The sizes from which each put draws its own.
+    pub value_sizes: Vec<usize>,
+    /// The percentage of reads. If it is set, every client draws its operations by it.
+    pub read_percent: Option<u64>,
     client_count: usize,
     /// Whether each session has an operation open. The last one is the operator's.
     is_busy: Vec<bool>,
     ended_at: Vec<Instant>,
     read_at: Vec<Instant>,
+    /// The end of each successful operation, and the length of its value.
+    moved: Vec<(Instant, usize)>,
+    /// The length of each session's last put.
+    put_bytes: Vec<usize>,
+    /// The longest value. The others are its prefixes.
     value: Bytes,
     rng: Rng,
 }
 
 impl Load {
     pub fn start(setup: Setup) -> Self {
+        let mut load = Self::idle(setup, |_| {});
+        load.set_clients(setup.client_count());
+        load
+    }
+
+    /// A cluster with a leader and no clients yet, whose configuration has passed `adjust`.
+    pub fn idle(setup: Setup, adjust: impl FnOnce(&mut TimedConfig)) -> Self {
         let (policy, (k, m)) = (setup.policy.parse::<NamedPolicy>().unwrap(), setup.code);
         let (rate_mbit, sessions) = (setup.rate_mbit, 4 * setup.client_count() + 1);
         let mut config = TimedConfig { rate_mbit, sessions, ..config(policy.family(), k, k + m) };
         let file = Arc::make_mut(&mut config.cluster);
         file.tables.insert("policy".to_owned(), policy.name().into());
         Topology { model: LinkModel::Duplex, ..Topology::default() }.write_to(file);
-        if setup.has_direct_reads {
+        if setup.read_from.is_some() {
             file.limits.cache_bytes = 0;
         }
+        adjust(&mut config);
+        let sessions = config.sessions;
         let mut load = Self {
             cluster: TimedCluster::start(config).unwrap(),
             setup,
-            failed_count: 0,
+            failures: Vec::new(),
+            value_sizes: vec![setup.value_bytes],
+            read_percent: None,
             client_count: 0,
             is_busy: vec![false; sessions],
             ended_at: Vec::new(),
             read_at: Vec::new(),
+            moved: Vec::new(),
+            put_bytes: vec![0; sessions],
             value: Bytes::from(vec![7; setup.value_bytes]),
             rng: Rng::new(1),
         };
         load.cluster.set_write_to(setup.write_to);
-        load.cluster.set_read_from(ReadFrom::Shards);
+        load.cluster.set_read_from(setup.read_from.unwrap_or_default());
         load.run(Duration::from_secs(2));
-        load.set_clients(setup.client_count());
         load
     }
 
@@ -104,10 +167,34 @@ impl Load {
     fn submit(&mut self, session: usize) {
         if session < self.client_count && !std::mem::replace(&mut self.is_busy[session], true) {
             let key = Bytes::from(format!("key-{}", self.rng.below(self.setup.key_count)));
-            let is_read = self.setup.has_direct_reads && session % 2 == 1;
+            let is_read = match self.read_percent {
+                Some(percent) => self.rng.below(100) < percent,
+                None => self.setup.read_from.is_some() && session % 2 == 1,
+            };
             let op =
-                if is_read { Op::Get { key } } else { Op::Put { key, value: self.value.clone() } };
+                if is_read { Op::Get { key } } else { Op::Put { key, value: self.draw_value() } };
+            if let Op::Put { value, .. } = &op {
+                self.put_bytes[session] = value.len();
+            }
             self.cluster.submit(session, op, ReadMode::default()).unwrap();
+        }
+    }
+
+    fn draw_value(&mut self) -> Bytes {
+        let index = match self.value_sizes.len() {
+            1 => 0,
+            count => usize::try_from(self.rng.below(count as u64)).unwrap(),
+        };
+        self.value.slice(..self.value_sizes[index])
+    }
+
+    /// Writes every key once, one after another.
+    pub fn fill(&mut self) {
+        for key in 0..self.setup.key_count {
+            let op = Op::Put { key: format!("key-{key}").into(), value: self.draw_value() };
+            self.cluster.submit(0, op, ReadMode::default()).unwrap();
+            let ended = self.cluster.run_until(self.cluster.now() + Duration::from_secs(60));
+            assert!(matches!(ended.unwrap().unwrap().outcome, ClientOutcome::Done(_)));
         }
     }
 
@@ -121,12 +208,20 @@ impl Load {
         while let Some(ended) = self.cluster.run_until(end).unwrap() {
             match ended.outcome {
                 ClientOutcome::Done(Outcome::Value { value, .. }) => {
-                    assert!(value == self.value, "a read has returned other bytes");
+                    let is_written = self.value_sizes.contains(&value.len())
+                        && value == self.value[..value.len()];
+                    assert!(is_written, "a read has returned other bytes");
                     self.read_at.push(self.cluster.now());
+                    self.moved.push((self.cluster.now(), value.len()));
                 }
                 ClientOutcome::Done(Outcome::NotFound) => {}
-                ClientOutcome::Done(_) => self.ended_at.push(self.cluster.now()),
-                ClientOutcome::Failed(_) | ClientOutcome::Unknown => self.failed_count += 1,
+                ClientOutcome::Done(_) => {
+                    self.ended_at.push(self.cluster.now());
+                    self.moved.push((self.cluster.now(), self.put_bytes[ended.session_index]));
+                }
+                outcome @ (ClientOutcome::Failed(_) | ClientOutcome::Unknown) => {
+                    self.failures.push(outcome);
+                }
             }
             self.is_busy[ended.session_index] = false;
             self.submit(ended.session_index);
@@ -164,6 +259,29 @@ impl Load {
         times.windows(2).map(|pair| pair[1].since(pair[0])).max().unwrap()
     }
 
+    /// The operations a second in the last `span`.
+    pub fn throughput_over(&self, span: Duration) -> f64 {
+        self.rate_over(span) + self.read_count(span) as f64 / span.as_secs_f64()
+    }
+
+    /// The bytes a second that were written or read in the last `span`.
+    pub fn goodput_over(&self, span: Duration) -> f64 {
+        let now = self.cluster.now();
+        let within = self.moved.iter().rev().take_while(|(at, _)| now.since(*at) < span);
+        within.map(|(_, bytes)| *bytes as f64).sum::<f64>() / span.as_secs_f64()
+    }
+
+    /// The attempts that the client has given up or seen refused.
+    pub fn retry_count(&self) -> u64 {
+        let stats = self.cluster.client.machine.stats();
+        stats.attempts_lost + stats.refusals
+    }
+
+    /// The sum of a counter over the running nodes.
+    pub fn total(&self, name: &str) -> u64 {
+        self.cluster.resources().iter().map(|node| node.counts[name]).sum()
+    }
+
     /// A counter of `node`.
     pub fn count(&self, node: NodeId, name: &str) -> u64 {
         self.cluster.nodes[usize::from(node.0)].node.resources().unwrap().counts[name]
@@ -190,6 +308,13 @@ impl Load {
     pub fn lags(&self) -> Vec<(NodeId, Lag)> {
         let nodes = self.cluster.nodes.iter().map(|timed| &timed.node);
         nodes.filter_map(|node| Some((node.id, node.replica()?.lag()?))).collect()
+    }
+
+    /// The nodes that say that their link is the bottleneck.
+    pub fn bottlenecks(&self) -> Vec<NodeId> {
+        let replicas = self.cluster.nodes.iter().filter_map(|timed| timed.node.replica());
+        let named = replicas.filter(|replica| replica.bottleneck(self.cluster.now()).is_some());
+        named.map(|replica| replica.node()).collect()
     }
 
     /// True if a node has more than one shard of a live value up to `until`.

@@ -3,12 +3,10 @@
 //! Each case prints one row of a table. `DISTKV_CASE` selects the cases whose names have all its words:
 //! `DISTKV_CASE='chain any' cargo test -p distkv-sim recovery -- --include-ignored --nocapture`.
 
-mod load;
-
+use super::load::{Load, POLICIES, Setup, check_cases};
 use super::*;
 use distkv_core::kv::{Admin, Lag};
-use distkv_core::types::WriteTo;
-use load::{Load, Setup};
+use distkv_core::types::{ReadFrom, WriteTo};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Disturbance {
@@ -28,18 +26,6 @@ const DISTURBANCES: [Disturbance; 6] = [
     Disturbance::NewLeader,
     Disturbance::Replacement,
     Disturbance::Burst,
-];
-
-const POLICIES: [(&str, (u8, u8)); 9] = [
-    ("replicate", (1, 4)),
-    ("chain", (1, 4)),
-    ("rs-paxos", (3, 2)),
-    ("craft", (3, 2)),
-    ("flexraft", (3, 2)),
-    ("crossword", (3, 2)),
-    ("hybrid", (3, 2)),
-    ("hybrid", (6, 3)),
-    ("craft", (4, 2)),
 ];
 
 /// Mbit/s, the length of a value, and the number of keys. With few keys the member that was away
@@ -68,7 +54,7 @@ fn cases() -> Vec<(Setup, Disturbance)> {
                 policy,
                 code,
                 write_to,
-                has_direct_reads: false,
+                read_from: None,
                 rate_mbit,
                 value_bytes,
                 key_count,
@@ -79,7 +65,8 @@ fn cases() -> Vec<(Setup, Disturbance)> {
             if column == 1
                 && [("craft", 3), ("hybrid", 3), ("craft", 4)].contains(&(policy, code.0))
             {
-                let reading = Setup { has_direct_reads: true, ..setup((20.0, 64 << 10, 100)) };
+                let reading =
+                    Setup { read_from: Some(ReadFrom::Shards), ..setup((20.0, 64 << 10, 100)) };
                 cases.extend(DISTURBANCES.map(|disturbance| (reading, disturbance)));
             }
             // RS-Paxos 3+2 takes no puts while two are away.
@@ -156,30 +143,17 @@ fn shortfalls(name: &str, setup: Setup, disturbance: Disturbance) -> Vec<String>
         (after >= 0.9 * healthy, "the throughput stays low"),
         (!load.has_surplus(chosen), "surplus shards stay"),
         (10 * load.read_count(SPAN) >= 8 * healthy_reads, "the reads stay few"),
-        (load.failed_count == 0, "operations fail"),
+        (load.failures.is_empty(), "operations fail"),
     ];
     let missed = aims.into_iter().filter(|(is_met, _)| !is_met);
     missed.map(|(_, what)| format!("{name}: {what}")).collect()
 }
 
-/// Runs the cases whose names have all `words`, two at a time.
+/// Runs the cases whose names have all `words`.
 fn recover(words: &str) {
-    let words = format!("{words} {}", std::env::var("DISTKV_CASE").unwrap_or_default());
     let named = cases().into_iter().map(|case| (format!("{} {:?}", case.0, case.1), case));
-    let is_wanted =
-        |name: &str| words.split_whitespace().all(|word| name.split(' ').any(|own| own == word));
-    let waiting = std::sync::Mutex::new(named.filter(|(name, _)| is_wanted(name)));
     println!("{:62} healthy  outage  behind   after  stop  level", "puts a second, and seconds");
-    let work = || {
-        let next = || waiting.lock().unwrap().next();
-        let each = std::iter::from_fn(next).map(|(name, case)| shortfalls(&name, case.0, case.1));
-        each.flatten().collect::<Vec<_>>()
-    };
-    let missed = std::thread::scope(|scope| {
-        let other = scope.spawn(work);
-        [work(), other.join().unwrap()].concat()
-    });
-    assert!(missed.is_empty(), "{}", missed.join("\n"));
+    check_cases(named.collect(), words, |name, case| shortfalls(name, case.0, case.1));
 }
 
 #[test]
@@ -196,17 +170,23 @@ fn every_policy_recovers_on_both_routes() {
 #[test]
 fn a_chain_has_its_rate_at_once_after_a_pause() {
     let second = Duration::from_secs(1);
-    let mut load = Load::start(Setup { rate_mbit: 50.0, ..Setup::of("chain", WriteTo::Leader) });
-    load.run(3 * second);
-    let usual = load.rate_over(second);
+    let setup = Setup { rate_mbit: 50.0, ..Setup::of("chain", WriteTo::Leader) };
+    // The rate of a single second varies by 5 % with the seed.
+    let mut loads = [1, 2, 3, 4].map(|seed| Load::idle(setup, |config| config.seed = seed));
+    let mut rate_after = |clients: usize, span: Duration| {
+        let rates = loads.iter_mut().map(|load| {
+            load.set_clients(clients);
+            load.run(span);
+            load.rate_over(second)
+        });
+        rates.sum::<f64>() / 4.0
+    };
+    let usual = rate_after(setup.client_count(), 3 * second);
     for pause in [second, 3 * second, 20 * second] {
-        load.set_clients(0);
-        load.run(pause);
-        load.set_clients(load.setup.client_count());
+        rate_after(0, pause);
         // In the first second, the values of all clients must first reach the leader.
         for least in [0.6, 0.95] {
-            load.run(second);
-            let rate = load.rate_over(second);
+            let rate = rate_after(setup.client_count(), second);
             assert!(rate >= least * usual, "{rate} after {pause:?}, and usually {usual}");
         }
     }
@@ -258,7 +238,7 @@ fn a_node_is_added_under_full_load() {
     let (joins, began) = (Some(load.start_newcomer()), load.cluster.now());
     load.ask(Admin::Change { joins, leaves: None, k: 3, m: 3 });
     load.run_while(RECOVERY_MAX, |load| !load.is_level());
-    assert!(load.is_level() && load.failed_count == 0, "{:?}", load.cluster.statuses());
+    assert!(load.is_level() && load.failures.is_empty(), "{:?}", load.cluster.statuses());
     assert!(load.longest_stop(began) < Duration::from_secs(2), "{:?}", load.longest_stop(began));
 }
 

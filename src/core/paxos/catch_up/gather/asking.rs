@@ -119,6 +119,10 @@ impl CatchUp {
             // one.
             order.sort_by_key(|id| health.links.distance(*id));
         }
+        if gather.wants_payload {
+            // A lagging peer may lack the value, and its link is full.
+            order.sort_by_key(|id| health.reports.is_catching_up(*id));
+        }
         // A repair asks the leader last, because clients depend on the leader. So does catching up
         // under load: a full link of the leader would bring old values no faster than new ones.
         let can_wait =

@@ -1,0 +1,298 @@
+//! The admission window: the bytes that a leader, an entry node or a client may have in flight
+//! (rule 31).
+//!
+//! The window is the measured delivery rate times a target latency, which is the latency without
+//! queues plus a fixed queueing time, or half as much again on a long path. By Little's law, admitted work then takes about
+//! that latency on any link. While operations meet the target, the window does not shrink, because
+//! their rate then shows only the offered load.
+//!
+//! Invariant: work is admitted only while the bytes in flight are below the window, or while fewer
+//! operations are in flight than keep a pipeline busy. So a value of any size passes. The settings
+//! remain upper limits, which [`super::InFlightLimit`] enforces beside this.
+//!
+//! Source: the window update of FAST TCP (Wei et al., 2006), with the rounds of BBR.
+
+use crate::time::{Duration, Instant};
+
+/// The window of one sender, and the work that it has admitted.
+#[derive(Clone, Debug)]
+pub(crate) struct AdmissionWindow {
+    bytes: usize,
+    queueing_time: Duration,
+    /// The shortest latency so far, and the present round trip of the path.
+    shortest: Option<Duration>,
+    round_trip: Duration,
+    round: Round,
+    admitted_bytes: usize,
+    admitted_count: usize,
+}
+
+/// An operation's share of a window. It must be returned to that window.
+#[derive(Debug)]
+#[must_use]
+pub(crate) struct Permit {
+    bytes: usize,
+    admitted_at: Instant,
+    round: u64,
+}
+
+/// One measurement of the delivery rate. It lasts until all work that was in flight at its start has
+/// ended, or for the target latency if that is shorter.
+#[derive(Clone, Copy, Debug, Default)]
+struct Round {
+    number: u64,
+    began: Instant,
+    /// The operations of earlier rounds that are still in flight.
+    earlier_count: usize,
+    /// The operations that have completed, weighted by their permits and by their real lengths.
+    by_permit: Latencies,
+    by_length: Latencies,
+}
+
+/// The sum of some weights, and that of each weight times a latency in nanoseconds.
+#[derive(Clone, Copy, Debug, Default)]
+struct Latencies {
+    weight: u128,
+    weighted_sum: u128,
+}
+
+impl Permit {
+    pub(crate) const fn admitted_at(&self) -> Instant {
+        self.admitted_at
+    }
+
+    /// The time since the operation was admitted.
+    pub(crate) const fn age(&self, now: Instant) -> Duration {
+        now.since(self.admitted_at)
+    }
+}
+
+impl Latencies {
+    const fn add(&mut self, weight: usize, latency: Duration) {
+        self.weight += weight as u128;
+        self.weighted_sum += weight as u128 * latency.as_nanos();
+    }
+
+    fn mean_nanos(self) -> u128 {
+        self.weighted_sum / self.weight.max(1)
+    }
+}
+
+impl AdmissionWindow {
+    /// A window that lets admitted work queue for `queueing_time`.
+    pub(crate) fn new(queueing_time: Duration) -> Self {
+        let millis = usize::try_from(queueing_time.as_millis()).unwrap_or(usize::MAX);
+        Self {
+            bytes: millis.saturating_mul(INITIAL_BYTES_PER_MS).max(LEAST_BYTES),
+            queueing_time,
+            shortest: None,
+            round_trip: Duration::ZERO,
+            round: Round::default(),
+            admitted_bytes: 0,
+            admitted_count: 0,
+        }
+    }
+
+    /// The bytes that are delivered in `span`, at the rate that the window assumes.
+    pub(crate) fn bytes_in(&self, span: Duration) -> usize {
+        let bytes = self.bytes as u128 * span.as_nanos() / self.target().as_nanos().max(1);
+        usize::try_from(bytes).unwrap_or(usize::MAX).max(self.bytes)
+    }
+
+    pub(crate) const fn admitted_bytes(&self) -> usize {
+        self.admitted_bytes
+    }
+
+    pub(crate) const fn admitted_count(&self) -> usize {
+        self.admitted_count
+    }
+
+    /// True if another operation may begin. `pipeline_depth` operations always may.
+    pub(crate) const fn is_open(&self, pipeline_depth: usize) -> bool {
+        self.admitted_bytes < self.bytes || self.admitted_count < pipeline_depth
+    }
+
+    /// Counts an operation on `bytes` as in flight.
+    pub(crate) fn admit(&mut self, now: Instant, bytes: usize) -> Permit {
+        if self.admitted_count == 0 {
+            // Idle time says nothing about the delivery rate.
+            self.begin_round(now);
+        }
+        self.admitted_bytes += bytes;
+        self.admitted_count += 1;
+        Permit { bytes, admitted_at: now, round: self.round.number }
+    }
+
+    /// Ends an operation that says nothing about the path.
+    pub(crate) const fn release(&mut self, permit: Permit) {
+        self.admitted_bytes -= permit.bytes;
+        self.admitted_count -= 1;
+        if permit.round != self.round.number {
+            self.round.earlier_count -= 1;
+        }
+    }
+
+    /// Ends an operation that has missed its deadline.
+    pub(crate) fn expire(&mut self, permit: Permit) {
+        self.bytes = (self.bytes.min(self.admitted_bytes) / 2).max(LEAST_BYTES);
+        self.release(permit);
+    }
+
+    /// Ends an operation whose bytes have been delivered.
+    pub(crate) fn complete(&mut self, now: Instant, permit: Permit) {
+        let length = permit.bytes;
+        self.complete_with_length(now, permit, length);
+    }
+
+    /// The same for an operation whose `length` was unknown at its admission.
+    pub(crate) fn complete_with_length(&mut self, now: Instant, permit: Permit, length: usize) {
+        let (latency, in_flight_bytes) = (permit.age(now), self.admitted_bytes);
+        self.shortest = Some(self.shortest.map_or(latency, |shortest| shortest.min(latency)));
+        self.round.by_permit.add(permit.bytes, latency);
+        self.round.by_length.add(length.max(1), latency);
+        self.release(permit);
+        if self.round.earlier_count == 0 || now.since(self.round.began) >= self.target() {
+            self.adjust(now, in_flight_bytes);
+            self.begin_round(now);
+        }
+    }
+
+    pub(crate) const fn set_queueing_time(&mut self, queueing_time: Duration) {
+        self.queueing_time = queueing_time;
+    }
+
+    /// Follows a path that has become longer than the shortest latency so far.
+    pub(crate) const fn set_round_trip(&mut self, round_trip: Duration) {
+        self.round_trip = round_trip;
+    }
+
+    fn target(&self) -> Duration {
+        let base = self.shortest.unwrap_or_default().max(self.round_trip);
+        base + self.queueing_time.max(base / 2)
+    }
+
+    fn begin_round(&mut self, now: Instant) {
+        let (number, earlier_count) = (self.round.number + 1, self.admitted_count);
+        self.round = Round { number, began: now, earlier_count, ..Round::default() };
+    }
+
+    fn adjust(&mut self, now: Instant, in_flight_bytes: usize) {
+        let Round { began, earlier_count, by_permit, by_length, .. } = self.round;
+        let (target, latency) = (self.target().as_nanos(), by_length.mean_nanos());
+        // Short answers overtake long ones, and must not hide the queue in which those wait. If the
+        // permits have the real lengths, the two means are equal.
+        let allowed =
+            by_permit.weighted_sum.max(by_permit.weight).saturating_mul(target) / latency.max(1);
+        let product = allowed / now.since(began).as_nanos().max(1);
+        let wanted = product.min(by_permit.weight * GROWTH_MAX);
+        let wanted = usize::try_from(wanted).unwrap_or(usize::MAX);
+        if latency > target {
+            // A single stall, such as a slow sync, halves the work in flight at most.
+            self.bytes = wanted.max(in_flight_bytes / 2).min(self.bytes).max(LEAST_BYTES);
+        } else if earlier_count == 0 {
+            self.bytes = wanted.max(self.bytes);
+        }
+    }
+
+    /// Panics unless `permits` are exactly those that are out.
+    pub(crate) fn check_invariants<'a>(&self, permits: impl Iterator<Item = &'a Permit>) {
+        let sum = |(count, bytes), permit: &Permit| (count + 1, bytes + permit.bytes);
+        let counted = (self.admitted_count, self.admitted_bytes);
+        assert_eq!(permits.fold((0, 0), sum), counted, "operations and bytes in the window");
+    }
+}
+
+/// The delivery rate that is assumed before the first measurement: 8 Mbit/s.
+const INITIAL_BYTES_PER_MS: usize = 1000;
+/// Below this, a window would only hold back short values, whose latency is not that of their bytes.
+const LEAST_BYTES: usize = 16 << 10;
+/// The window is at most so many times the bytes of a round, since a short burst overstates a rate.
+const GROWTH_MAX: u128 = 8;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::VecDeque;
+
+    const QUEUEING_TIME: Duration = Duration::from_millis(400);
+
+    /// A sender with unlimited work, in front of a link that serves one value after another.
+    struct Path {
+        window: AdmissionWindow,
+        now: Instant,
+        link_free_at: Instant,
+        in_flight: VecDeque<(Instant, Permit)>,
+    }
+
+    impl Path {
+        fn new() -> Self {
+            let (window, now) = (AdmissionWindow::new(QUEUEING_TIME), Instant::ZERO);
+            Self { window, now, link_free_at: now, in_flight: VecDeque::new() }
+        }
+
+        /// Runs for 40 seconds. Returns the utilisation and the longest latency of the last 20.
+        fn run(&mut self, mbit: f64, round_trip_ms: u64, bytes: usize) -> (f64, Duration) {
+            let service = Duration::from_secs_f64(bytes as f64 * 8e-6 / mbit);
+            let round_trip = Duration::from_millis(round_trip_ms);
+            self.window.set_round_trip(round_trip);
+            let [from, end] = [20, 40].map(|seconds| self.now + Duration::from_secs(seconds));
+            let (mut busy, mut longest) = (Duration::ZERO, Duration::ZERO);
+            while self.now < end {
+                while self.window.is_open(2) {
+                    self.link_free_at = self.link_free_at.max(self.now) + service;
+                    let permit = self.window.admit(self.now, bytes);
+                    self.in_flight.push_back((self.link_free_at + round_trip, permit));
+                }
+                let (ends_at, permit) = self.in_flight.pop_front().unwrap();
+                self.now = self.now.max(ends_at);
+                if self.now > from {
+                    (busy, longest) = (busy + service, longest.max(permit.age(self.now)));
+                }
+                self.window.complete(self.now, permit);
+            }
+            self.window.check_invariants(self.in_flight.iter().map(|(_, permit)| permit));
+            (busy.div_duration_f64(self.now.since(from)), longest)
+        }
+    }
+
+    #[test]
+    fn any_link_is_kept_busy_at_about_the_target_latency() {
+        for mbit in [1.0, 10.0, 1000.0] {
+            for round_trip_ms in [0, 20, 200] {
+                for bytes in [8000, 64_000, 1_000_000] {
+                    let (utilisation, longest) = Path::new().run(mbit, round_trip_ms, bytes);
+                    let service = Duration::from_secs_f64(bytes as f64 * 8e-6 / mbit);
+                    let base = service + Duration::from_millis(round_trip_ms);
+                    let most = (base + QUEUEING_TIME.max(base / 2)).mul_f64(1.1) + service;
+                    let case = format!("{mbit} Mbit/s, {round_trip_ms} ms, {bytes} B");
+                    assert!(utilisation > 0.97, "{case}: {utilisation}");
+                    assert!(longest <= most, "{case}: {longest:?}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_window_follows_a_link_that_becomes_slower_longer_or_faster() {
+        let mut path = Path::new();
+        for (mbit, round_trip_ms) in [(100.0, 1), (10.0, 1), (10.0, 600), (1000.0, 600)] {
+            let (utilisation, longest) = path.run(mbit, round_trip_ms, 64_000);
+            let most = Duration::from_millis(round_trip_ms + 550);
+            assert!(utilisation > 0.97 && longest < most, "{mbit}: {utilisation}, {longest:?}");
+        }
+    }
+
+    #[test]
+    fn a_light_load_does_not_shrink_the_window_and_a_missed_deadline_does() {
+        let mut window = AdmissionWindow::new(QUEUEING_TIME);
+        let at = |millis| Instant::ZERO + Duration::from_millis(millis);
+        for second in 0..10 {
+            let permit = window.admit(at(second * 1000), 1000);
+            window.complete(at(second * 1000 + 1), permit);
+        }
+        assert_eq!(window.bytes, 400_000);
+        let permit = window.admit(at(10_000), 300_000);
+        window.expire(permit);
+        assert_eq!((window.bytes, window.admitted_count()), (150_000, 0));
+    }
+}
