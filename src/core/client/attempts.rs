@@ -269,11 +269,12 @@ impl ClientMachine {
 
     /// Follows a new leader: an earlier one will hardly answer the requests that it has.
     pub(super) fn follow(&mut self, now: Instant, leader: usize) {
+        let was_leaderless = std::mem::take(&mut self.is_leaderless);
+        self.guess = leader;
         if self.leader.replace(leader) != Some(leader) {
             self.redirect_attempts(now, leader);
         }
-        self.guess = leader;
-        if std::mem::take(&mut self.is_leaderless) {
+        if was_leaderless {
             let waiting = self.operations.iter().filter(|(_, operation)| {
                 operation.state == OperationState::Waiting && operation.is_long_write_to_leader()
             });

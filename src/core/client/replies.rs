@@ -51,7 +51,10 @@ impl ClientMachine {
                 self.start_attempt(now, token);
             }
             // The node has given the put up, or is too old to know of puts for any node.
-            Outcome::Controlled { answer } if operation.is_spread && is_current => {
+            Outcome::Controlled { answer }
+                if is_current
+                    && (operation.is_spread || operation.is_write() && answer == GIVEN_UP) =>
+            {
                 operation.is_uncertain |= answer == GIVEN_UP;
                 operation.is_spread = false;
                 self.take_attempt(token);
@@ -256,7 +259,11 @@ impl ClientMachine {
                 return self.start_attempt(now, token);
             }
         } else {
-            self.is_leaderless |= operation.fixed_member.is_none();
+            // A single follower may only be cut off from a leader that still answers.
+            let has_leader = self.leader.is_some_and(|leader| {
+                leader != member && now < self.health[leader].heard + self.timeouts.client_silence
+            });
+            self.is_leaderless |= operation.fixed_member.is_none() && !has_leader;
             self.move_on_from(now, member);
         }
         self.back_off(now, token);

@@ -108,7 +108,8 @@ timeouts! { |election, resend|
     straggler_silence = election / 4,
     /// Nor do they wait for one that has got nothing for so long, beside the time of the next value.
     straggler_stall = election,
-    /// A follower holds up values if one has waited for it alone for so long. A full window waits longer.
+    /// A follower holds up values if one has waited for it alone for so long, which is less than
+    /// `admitted_queue`.
     held_up_value = election / 2,
     /// Dispersed shards count as lost after this time and four round trips, if later ones have come or
     /// their entry node is slow.

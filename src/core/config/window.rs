@@ -2,9 +2,9 @@
 //! (rule 31).
 //!
 //! The window is the measured delivery rate times a target latency, which is the latency without
-//! queues plus a fixed queueing time, or half as much again on a long path. By Little's law, admitted work then takes about
-//! that latency on any link. While operations meet the target, the window does not shrink, because
-//! their rate then shows only the offered load.
+//! queues plus a fixed queueing time, or half as much again on a long path. By Little's law, admitted
+//! work then takes about that latency on any link. While operations meet the target, the window does
+//! not shrink, because their rate then shows only the offered load.
 //!
 //! Invariant: work is admitted only while the bytes in flight are below the window, or while fewer
 //! operations are in flight than keep a pipeline busy. So a value of any size passes. The settings
@@ -19,7 +19,7 @@ use crate::time::{Duration, Instant};
 pub(crate) struct AdmissionWindow {
     bytes: usize,
     queueing_time: Duration,
-    /// The shortest latency so far, and the present round trip of the path.
+    /// The latency without queues as far as it is known, and the present round trip of the path.
     shortest: Option<Duration>,
     round_trip: Duration,
     round: Round,
@@ -34,6 +34,8 @@ pub(crate) struct Permit {
     bytes: usize,
     admitted_at: Instant,
     round: u64,
+    /// The operations in flight at its admission, itself included. Short ones count as one together.
+    depth: usize,
 }
 
 /// One measurement of the delivery rate. It lasts until all work that was in flight at its start has
@@ -120,7 +122,8 @@ impl AdmissionWindow {
         }
         self.admitted_bytes += bytes;
         self.admitted_count += 1;
-        Permit { bytes, admitted_at: now, round: self.round.number }
+        let depth = self.admitted_count.min(self.admitted_bytes.div_ceil(LEAST_BYTES));
+        Permit { bytes, admitted_at: now, round: self.round.number, depth }
     }
 
     /// Ends an operation that says nothing about the path.
@@ -148,6 +151,16 @@ impl AdmissionWindow {
     pub(crate) fn complete_with_length(&mut self, now: Instant, permit: Permit, length: usize) {
         let (latency, in_flight_bytes) = (permit.age(now), self.admitted_bytes);
         self.shortest = Some(self.shortest.map_or(latency, |shortest| shortest.min(latency)));
+        if latency > self.target() {
+            // So little work explains only its share of the latency. The rest is a slower disk or a
+            // longer path, which a smaller window would not shorten.
+            let unqueued = match permit.depth {
+                0 | 1 => latency,
+                2 => latency / 2,
+                _ => Duration::ZERO,
+            };
+            self.shortest = self.shortest.max(Some(unqueued));
+        }
         self.round.by_permit.add(permit.bytes, latency);
         self.round.by_length.add(length.max(1), latency);
         self.release(permit);
@@ -221,13 +234,15 @@ mod tests {
         window: AdmissionWindow,
         now: Instant,
         link_free_at: Instant,
+        hidden_delay: Duration,
         in_flight: VecDeque<(Instant, Permit)>,
     }
 
     impl Path {
         fn new() -> Self {
             let (window, now) = (AdmissionWindow::new(QUEUEING_TIME), Instant::ZERO);
-            Self { window, now, link_free_at: now, in_flight: VecDeque::new() }
+            let (hidden_delay, in_flight) = (Duration::ZERO, VecDeque::new());
+            Self { window, now, link_free_at: now, hidden_delay, in_flight }
         }
 
         /// Runs for 40 seconds. Returns the utilisation and the longest latency of the last 20.
@@ -241,7 +256,8 @@ mod tests {
                 while self.window.is_open(2) {
                     self.link_free_at = self.link_free_at.max(self.now) + service;
                     let permit = self.window.admit(self.now, bytes);
-                    self.in_flight.push_back((self.link_free_at + round_trip, permit));
+                    self.in_flight
+                        .push_back((self.link_free_at + round_trip + self.hidden_delay, permit));
                 }
                 let (ends_at, permit) = self.in_flight.pop_front().unwrap();
                 self.now = self.now.max(ends_at);
@@ -279,6 +295,19 @@ mod tests {
             let (utilisation, longest) = path.run(mbit, round_trip_ms, 64_000);
             let most = Duration::from_millis(round_trip_ms + 550);
             assert!(utilisation > 0.97 && longest < most, "{mbit}: {utilisation}, {longest:?}");
+        }
+    }
+
+    #[test]
+    fn the_window_recovers_when_the_latency_rises_without_a_queue() {
+        for bytes in [1000, 64_000] {
+            let mut path = Path::new();
+            path.run(100.0, 1, bytes);
+            // Such as a slow disk, which the round trip does not show.
+            path.hidden_delay = Duration::from_millis(600);
+            path.run(100.0, 1, bytes);
+            let (utilisation, _) = path.run(100.0, 1, bytes);
+            assert!(utilisation > 0.97, "{bytes} B: {utilisation}");
         }
     }
 

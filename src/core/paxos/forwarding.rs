@@ -91,11 +91,9 @@ impl Paxos {
         self.spreading.has_room_for_put(self.spreading_context(), payload_bytes)
     }
 
-    /// The bytes of long values that may wait at this node for admission.
-    pub(crate) fn waiting_room(&self) -> usize {
-        // The other half is for short values, the last grant, and what comes without a grant.
-        let half = (self.limits().waiting_bytes / 2).max(1);
-        half.min(self.spreading.bytes_admitted_soon(self.view()))
+    /// The bytes that this node admits within `waiting_queue`.
+    pub(crate) fn bytes_admitted_soon(&self) -> usize {
+        self.spreading.bytes_admitted_soon(self.view())
     }
 
     /// Codes a put and sends its shards, if [`Self::can_disperse`].

@@ -131,7 +131,7 @@ impl Replica {
             intake: look.intake,
             state_bytes: self.state.live_bytes() + self.index_bytes(),
             is_catching_up,
-            is_link_full: self.paxos.health().is_saturated,
+            is_saturated: self.paxos.health().is_saturated,
             fetched_value_bytes: is_catching_up.then(|| self.paxos.usual_value_bytes()),
         }
     }
@@ -142,7 +142,7 @@ impl Replica {
     pub fn bottleneck(&self, now: Instant) -> Option<String> {
         let reports = &self.paxos.health().reports;
         let followers = reports.recent(now);
-        let has_room = |node: &u8| reports.of(*node).is_some_and(|report| !report.is_link_full);
+        let has_room = |node: &u8| reports.of(*node).is_some_and(|report| !report.is_saturated);
         // The bursts of entry nodes saturate their own links too, but at a higher rate.
         let most_intake = self.looks.0.iter().map(|look| look.intake).max().unwrap_or(0);
         let others_have_room = 2 * followers.iter().filter(has_room).count()

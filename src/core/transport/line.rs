@@ -7,8 +7,9 @@
 //!
 //! Invariant: grants are given in the order of the line, and only while the active grants leave
 //! room. A grant counts as active for a short time, so slow or dead senders hold nobody up for
-//! long. It is renewed while its message keeps arriving over the node's own full link. A lost acknowledgement costs only time, because a paused sender keeps asking. Bytes that
-//! are sent without a grant are accepted.
+//! long. It is renewed, for some seconds, while its message keeps arriving over the node's own full
+//! link. A lost acknowledgement costs only time, because a paused sender keeps asking. Bytes that are
+//! sent without a grant are accepted.
 
 use super::Transport;
 use crate::time::{Duration, Instant};
@@ -18,8 +19,10 @@ use std::collections::VecDeque;
 pub(crate) const HEAD_BYTES: u32 = 16_000;
 /// After so long, a paused sender sends a few more bytes, to learn whether it must still wait.
 pub(super) const ASK_INTERVAL: Duration = Duration::from_millis(400);
-/// A grant counts for so long at most. Its sender may then go on beside the others.
+/// A grant counts for so long, unless it is renewed. Its sender may then continue beside the others.
 pub(super) const GRANT_TIME: Duration = Duration::from_millis(100);
+/// No grant is renewed after so long, because its sender's own link may be the slow one.
+const GRANT_TIME_MAX: Duration = Duration::from_secs(8);
 /// The first windows of so many clients fill a socket of 8 MiB.
 const CROWD_CLIENTS: usize = 16;
 /// One sender begins while another ends.
@@ -45,6 +48,7 @@ pub(super) enum Standing {
 struct Grant {
     peer: usize,
     bytes: usize,
+    given_at: Instant,
     counts_until: Instant,
 }
 
@@ -127,7 +131,8 @@ impl Transport {
             let sender = self.peers[at].as_deref();
             let is_arriving =
                 sender.is_some_and(|peer| now.since(peer.last_part) <= 2 * ASK_INTERVAL);
-            if self.line.is_link_full && is_arriving {
+            let is_recent = now.since(self.line.grants[0].given_at) < GRANT_TIME_MAX;
+            if self.line.is_link_full && is_arriving && is_recent {
                 self.line.grants[0].counts_until = now + GRANT_TIME;
                 self.line.grants.rotate_left(1);
             } else {
@@ -148,6 +153,7 @@ impl Transport {
                 self.line.grants.push_back(Grant {
                     peer: at,
                     bytes,
+                    given_at: now,
                     counts_until: now + GRANT_TIME,
                 });
                 self.line.grant_bytes += bytes;

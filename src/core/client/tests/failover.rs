@@ -90,3 +90,16 @@ fn a_leader_in_whose_line_a_write_waits_is_not_doubted() {
         assert_eq!((cluster.applied, cluster.client.stats().attempts), (applied, attempts));
     }
 }
+
+#[test]
+fn a_large_value_is_sent_to_one_follower_at_most_during_an_election() {
+    let mut cluster = with_large_put();
+    (cluster.leader, cluster.hint) = (usize::MAX, None);
+    cluster.run_for(Duration::from_secs(3));
+    (cluster.leader, cluster.hint) = (2, Some(2));
+    cluster.run_for(Duration::from_millis(600));
+    assert_eq!((cluster.completions.len(), cluster.applied), (1, 2));
+    let nodes = cluster.nodes.iter().flatten();
+    let received: u64 = nodes.map(|node| node.stats().bytes_received).sum();
+    assert!(received < 5 << 19, "{received} B");
+}

@@ -159,7 +159,7 @@ impl Flow {
     /// True if a follower that was left out `since` so long is sent values again.
     fn may_return(&self, since: Duration, look: &Look, timeouts: &Timeouts) -> bool {
         // A follower whose own link has room was slow for another reason, which only a trial shows.
-        let may_be_well = !look.report.is_link_full || !look.report.is_catching_up;
+        let may_be_well = !look.report.is_saturated || !look.report.is_catching_up;
         let rest = timeouts.straggler_rest * (1 << self.left_count.min(REST_DOUBLINGS_MAX));
         let is_fast = look.is_fast && since >= rest / 8;
         !look.can_be_spared || is_fast || may_be_well && since >= rest
@@ -183,7 +183,7 @@ mod tests {
     const STEP: Duration = Duration::from_millis(10);
 
     fn late(is_fast: bool) -> Look {
-        let report = LinkReport { is_catching_up: true, is_link_full: true, ..Default::default() };
+        let report = LinkReport { is_catching_up: true, is_saturated: true, ..Default::default() };
         let delay = Delay::Late;
         Look { report, delay, is_fast, is_there: true, can_be_spared: true, ..Look::default() }
     }

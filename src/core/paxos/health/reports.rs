@@ -18,7 +18,7 @@ pub(crate) struct LinkReport {
     /// True while it fetches missed slots or repairs shards.
     pub(crate) is_catching_up: bool,
     /// True if packets have queued on its link for most of the last seconds.
-    pub(crate) is_link_full: bool,
+    pub(crate) is_saturated: bool,
     /// While it catches up, the mean length of the values that it has lately fetched.
     pub(crate) fetched_value_bytes: Option<u32>,
 }

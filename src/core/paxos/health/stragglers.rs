@@ -100,7 +100,7 @@ impl Health {
             // A chain passes a late follower over. Slowed for it, the others would never seem faster.
             delay = delay.min(Delay::Trailing);
         }
-        let holds_up_values = is_awaited && follower.is_able() && report.is_link_full;
+        let holds_up_values = is_awaited && follower.is_able() && report.is_saturated;
         let is_too_far = follower.progress == Progress::TooFar;
         let change = leader.configuration.change;
         let is_needed = change.is_some_and(|change| change.leaves.is_none_or(|id| id.0 != node));
@@ -109,7 +109,7 @@ impl Health {
             delay == Delay::Usual && !holds_up_values && !is_too_far && follower.flow.is_plain();
         let usual = if is_needed || is_plain { Some(0) } else { self.reports.usual_intake(node) };
         // Where all links are saturated, the shares of equal followers vary widely.
-        let is_far_slower = report.is_link_full && report.intake < usual.unwrap_or(0) / 2;
+        let is_far_slower = report.is_saturated && report.intake < usual.unwrap_or(0) / 2;
         let with_room = self.followers.able().without(self.followers.low());
         Some(Look {
             report,

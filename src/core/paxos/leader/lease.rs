@@ -1,4 +1,4 @@
-//! Leases, and the hand-over of leadership.
+//! Leases, and leadership transfers.
 //!
 //! Rule: a node that answers a heartbeat refuses every Prepare for one lease, unless the leader
 //! that it granted to has released it. The leader counts from sending that heartbeat, less the
@@ -41,7 +41,7 @@ impl Granted {
 /// A leadership transfer.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::paxos) struct Transfer {
-    to: u8,
+    pub(in crate::paxos) to: u8,
     /// The time at which it is given up, unless the values in flight make progress before.
     until: Instant,
     /// The commit at the last such progress.
@@ -142,7 +142,7 @@ impl Paxos {
         }
     }
 
-    /// Completes a hand-over when the other node has everything, or gives it up when time is up.
+    /// Completes a transfer when the other node has everything, or gives it up when time is up.
     pub(in crate::paxos) fn advance_transfer(&mut self, now: Instant) {
         if self.view().leading().is_none_or(|leader| leader.transfer.is_none()) {
             return;

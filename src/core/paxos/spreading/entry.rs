@@ -1,7 +1,9 @@
 //! A follower that takes a put: it codes the value by the policy, and gives each member its shards.
 //!
-//! It keeps all shards until the put has ended, to send more of them in place of silent members. A dispersal
-//! is offered to one leader only. Invariant: the kept values are within their bounds, or only one.
+//! It keeps all shards until the put has ended, to send more of them in place of silent members. A
+//! dispersal is offered to one leader only.
+//!
+//! Invariant: the kept values are within their bounds, or there is only one.
 
 use super::{Action, Bounds, Context, Spreading, take_request};
 use crate::config::policies::delay_model::DelayModel;

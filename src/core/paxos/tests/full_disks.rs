@@ -4,7 +4,7 @@ use super::cluster::{Cluster, Flight};
 use crate::config::Policy;
 use crate::paxos::candidate::promises::Withdrawal;
 use crate::paxos::{Message, Role, Room};
-use crate::types::Slot;
+use crate::types::{NodeSet, Slot};
 
 const MIB: usize = 1 << 20;
 
@@ -119,4 +119,29 @@ fn a_leader_with_a_full_disk_refuses_no_put_for_good_while_the_others_have_room(
     assert_eq!((next, cluster.paxos(next).room()), ((full + 1) % 5, Room::Soon));
     cluster.pass(100, |_| false);
     assert_eq!(cluster.paxos(next).room(), Room::Enough);
+}
+
+#[test]
+fn a_leader_with_a_full_disk_tries_each_successor_in_turn() {
+    let mut cluster = Cluster::new(Policy::Replicate, 1, 5);
+    let full = cluster.elect();
+    cluster.pass(300, |_| false);
+    cluster.propose(full, "put", 90);
+    cluster.paxos_mut(full).handle_space(true);
+    // The put reaches nobody, so all followers stay equally good, and every transfer times out.
+    let is_accept = |flight: &Flight| matches!(flight.message, Message::Accept { .. });
+    let mut successors = Vec::new();
+    for _ in 0..120 {
+        cluster.pass(25, is_accept);
+        let leader = cluster.paxos(full).view().leading().unwrap();
+        successors.extend(leader.transfer.map(|transfer| transfer.to));
+    }
+    successors.dedup();
+    let distinct = NodeSet::from_iter(successors.iter().copied());
+    assert!(
+        successors.len() >= 3 && distinct.count() as usize == successors.len(),
+        "{successors:?}"
+    );
+    cluster.pass(10_000, |_| false);
+    assert!(cluster.leader().is_some_and(|leader| leader != full));
 }

@@ -152,7 +152,7 @@ impl Greeting {
                 to.u64(link.intake);
                 to.u64(link.state_bytes);
                 to.u8(u8::from(link.is_catching_up));
-                to.u8(u8::from(link.is_link_full));
+                to.u8(u8::from(link.is_saturated));
             }
             fetched_value_bytes.into_iter().for_each(|bytes| to.u32(bytes));
         }
@@ -196,7 +196,7 @@ impl Greeting {
                     intake: from.counter("intake")?,
                     state_bytes: from.counter("state_bytes")?,
                     is_catching_up: from.u8("is_catching_up")? != 0,
-                    is_link_full: from.u8("is_link_full")? != 0,
+                    is_saturated: from.u8("is_saturated")? != 0,
                     fetched_value_bytes: (follows & FETCHES != 0)
                         .then(|| from.u32("fetched_value_bytes"))
                         .transpose()?,

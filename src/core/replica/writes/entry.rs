@@ -13,14 +13,17 @@ use crate::time::Instant;
 use crate::transport::MessageId;
 use crate::types::{Bytes, Content, Epoch, NodeId, NodeSet, Slot, ValueMeta};
 use std::collections::{BTreeMap, VecDeque};
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+/// An address that no leader knows.
+const NO_CLIENT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Entry {
     /// The puts that wait for room on this node's link, or for a new leader.
     pub(super) waiting: WriteQueue,
     /// The puts whose leader has changed. They come before any that are `waiting`, in the order of
-    /// their slots.
+    /// their slots. No new put is taken meanwhile, so they stay within the bounds of `taken`.
     interrupted: VecDeque<Interrupted>,
     /// The applied slot, and the last time at which it grew or no leader was known.
     recovery: (Slot, Instant),
@@ -80,7 +83,8 @@ impl Replica {
     /// Handles a put that has come to this follower as its entry node.
     pub(super) fn enter(&mut self, now: Instant, caller: Caller, request: Request) {
         let value_bytes = request.op.value_bytes();
-        if !self.entry.has_waiting() && !self.must_wait_at_entry(now, value_bytes) {
+        let is_next = !self.entry.has_waiting() && !self.must_wait_at_entry(now, value_bytes);
+        if is_next || self.is_behind() {
             return self.take_put(now, caller, request, false);
         }
         let waiting = Waiting { arrived: now, caller, write: request };
@@ -89,7 +93,8 @@ impl Replica {
         }
     }
 
-    /// Takes the waiting puts for which there is room. A node that has become the leader proposes them.
+    /// Takes the waiting puts for which there is room. A node that has become the leader proposes
+    /// those that it has never dispersed.
     pub(super) fn enter_waiting(&mut self, now: Instant) {
         if self.paxos.leader().is_some() {
             self.entry.followed_at = Some(now);
@@ -174,18 +179,25 @@ impl Replica {
             .taken
             .insert(name, Taken { caller, request, is_repeated, epoch, sent: Vec::new() });
         self.writes.proposed_bytes += payload.len();
-        let put = Put { id, client: caller.address, header: command.encode(), payload };
+        // The leader must not answer a repeated put, because it might refuse it.
+        let client = if is_repeated { NO_CLIENT } else { caller.address };
+        let put = Put { id, client, header: command.encode(), payload };
         self.paxos.disperse(now, put, reached);
     }
 
     /// Refuses a put, unless it `may_take_effect`: a refusal promises that nothing has changed.
     fn turn_away(&mut self, now: Instant, caller: Caller, refusal: Refusal, may_take_effect: bool) {
         if may_take_effect {
-            let outcome = Outcome::Controlled { answer: Bytes::from_static(GIVEN_UP) };
-            self.reply(now, caller, self.state.applied(), outcome);
+            self.give_up(now, caller);
         } else {
             self.refuse(now, caller, refusal);
         }
+    }
+
+    /// Tells a client that its put may or may not take effect, and that no answer will follow.
+    pub(super) fn give_up(&mut self, now: Instant, caller: Caller) {
+        let outcome = Outcome::Controlled { answer: Bytes::from_static(GIVEN_UP) };
+        self.reply(now, caller, self.state.applied(), outcome);
     }
 
     /// This node, its leader, and the others that take shards from it and are not silent. Silence
@@ -214,7 +226,9 @@ impl Replica {
         meta: &ValueMeta,
         execution: Option<Execution>,
     ) {
-        if !self.paxos.spreading().has_dispersals() || meta.payload_bytes == 0 {
+        let has_puts =
+            self.paxos.spreading().has_dispersals() || !self.entry.interrupted.is_empty();
+        if !has_puts || meta.payload_bytes == 0 {
             return;
         }
         let (Content::Command, Ok(command), Some(execution)) =
@@ -230,7 +244,31 @@ impl Replica {
                     self.entry.lingering.push_back((now, address, message));
                 }
             }
-            self.reply(now, taken.caller, execution.slot, outcome_of(execution.applied));
+            self.answer_put(now, taken.caller, execution, taken.is_repeated);
+        }
+        let is_applied = |put: &Interrupted| {
+            (put.caller.session, put.caller.sequence) == (name.session, name.sequence)
+        };
+        if let Some(place) = self.entry.interrupted.iter().position(is_applied)
+            && let Some(put) = self.entry.interrupted.remove(place)
+        {
+            self.answer_put(now, put.caller, execution, true);
+        }
+    }
+
+    /// A repeated put may be refused only because its session has ended since it took effect.
+    fn answer_put(
+        &mut self,
+        now: Instant,
+        caller: Caller,
+        execution: Execution,
+        is_repeated: bool,
+    ) {
+        let outcome = outcome_of(execution.applied);
+        if is_repeated && matches!(outcome, Outcome::Refused(_)) {
+            self.give_up(now, caller);
+        } else {
+            self.reply(now, caller, execution.slot, outcome);
         }
     }
 
@@ -346,5 +384,58 @@ impl Replica {
     #[must_use]
     pub fn entered_puts(&self) -> usize {
         self.paxos.spreading().entered_count()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::replica::testing::{address, answers, client_side, first_of_five_coded, value_of};
+    use crate::replica::writes::tests::put;
+    use crate::types::Code;
+
+    const NOW: Instant = Instant::ZERO;
+
+    fn caller(sequence: u64) -> Caller {
+        Caller::new(address(9), 1, sequence)
+    }
+
+    /// A follower without a leader, whose put with the sequence 1 was interrupted.
+    fn with_interrupted_put() -> Replica {
+        let mut replica = first_of_five_coded();
+        let interrupted = Interrupted { caller: caller(1), request: put(1, 9000), slot: None };
+        replica.entry.interrupt(NOW, interrupted);
+        replica
+    }
+
+    fn outcomes(replica: &mut Replica) -> Vec<Outcome> {
+        let answers = answers(replica, NOW, &mut client_side(), address(9));
+        answers.into_iter().map(|answer| answer.outcome).collect()
+    }
+
+    fn given_up() -> Outcome {
+        Outcome::Controlled { answer: Bytes::from_static(GIVEN_UP) }
+    }
+
+    #[test]
+    fn a_put_that_an_earlier_leader_may_have_chosen_is_never_refused() {
+        let mut replica = with_interrupted_put();
+        replica.enter(NOW, caller(2), put(2, 9000));
+        replica.enter_waiting(NOW);
+        let refused = Outcome::Refused(Refusal::NotLeader { leader: None });
+        assert_eq!(outcomes(&mut replica), [given_up(), refused]);
+    }
+
+    #[test]
+    fn an_interrupted_put_whose_session_has_ended_is_not_refused_either() {
+        let mut replica = with_interrupted_put();
+        let (command, _) = command_of(put(1, 9000), replica.session_bounds()).unwrap();
+        let value = value_of(1, Code::new(3, 2).unwrap(), 9000);
+        let meta = ValueMeta { header: command.encode(), ..value };
+        let execution = replica.state.apply(&meta).unwrap();
+        assert_eq!(execution.unwrap().applied, crate::kv::Applied::SessionUnknown);
+        replica.answer_entered(NOW, &meta, execution);
+        assert_eq!(outcomes(&mut replica), [given_up()]);
+        assert!(!replica.entry.has_waiting());
     }
 }

@@ -29,6 +29,8 @@ pub(super) struct Caller {
     pub(super) sequence: u64,
     /// What it wants of a get.
     pub(super) wanted: Wanted,
+    /// True if it has sent a put for any node, and so waits as long as it hears this one.
+    pub(super) is_patient: bool,
 }
 
 /// Identifies a repeated request by session and sequence, and by address while the session is not
@@ -38,7 +40,7 @@ type Name = (u64, u64, Option<SocketAddr>);
 
 impl Caller {
     pub(super) const fn new(address: SocketAddr, session: u64, sequence: u64) -> Self {
-        Self { address, session, sequence, wanted: Wanted::Value }
+        Self { address, session, sequence, wanted: Wanted::Value, is_patient: false }
     }
 
     fn name(&self) -> Name {
@@ -87,7 +89,7 @@ impl Replica {
         route: Route,
     ) {
         let (session, sequence, wanted) = (request.session, request.sequence, route.wanted);
-        let caller = Caller { address, session, sequence, wanted };
+        let caller = Caller { wanted, ..Caller::new(address, session, sequence) };
         if let Some(refusal) = self.refusal(&request) {
             return self.refuse(now, caller, refusal);
         }
@@ -167,6 +169,7 @@ impl Replica {
             }
             return self.refer_to_leader(now, caller);
         }
+        let caller = Caller { is_patient: route.is_for_any_node, ..caller };
         // The request is already in progress: the answer goes to the address that sent it last.
         if let Some(slot) = self.writes.known.get(&name) {
             if let Some(proposed) = slot.and_then(|slot| self.writes.proposed.get_mut(slot)) {
@@ -263,7 +266,9 @@ impl Replica {
             while self.propose_oldest(now, lack_of_room) {}
         }
         let long_bytes = self.writes.waiting.long_bytes() + self.entry.waiting.long_bytes();
-        let room = self.paxos.waiting_room().saturating_sub(long_bytes);
+        // The other half is for short values, the last grant, and what comes without a grant.
+        let half = (self.config.cluster.limits.waiting_bytes / 2).max(1);
+        let room = half.min(self.paxos.bytes_admitted_soon()).saturating_sub(long_bytes);
         let health = self.paxos.health();
         self.transport.set_link_full(health.links.is_congested || health.is_saturated);
         self.transport.admit(now, room);
@@ -303,7 +308,7 @@ impl Replica {
         true
     }
 
-    /// True if a write waits for something else than the leader's link.
+    /// True if a write waits for anything but the leader's link.
     pub(super) fn is_write_at_limit(&self) -> bool {
         let first = self.writes.waiting.front();
         first.is_some_and(|first| !self.paxos.can_order(first.write.op.value_bytes()))
@@ -354,10 +359,13 @@ impl Replica {
     }
 
     /// Handles the loss of leadership. Proposed writes may still be chosen, so their clients get no
-    /// answer and ask again. Waiting writes are refused.
+    /// answer and ask again, or are told so if they would not. Waiting writes are refused.
     pub(super) fn drop_writes(&mut self, now: Instant) {
         let mut writes = std::mem::take(&mut self.writes);
         self.stages.clear();
+        for (_, proposed) in writes.proposed.iter().filter(|(_, put)| put.caller.is_patient) {
+            self.give_up(now, proposed.caller);
+        }
         // Entry nodes notice the change by themselves.
         let whole = std::iter::from_fn(|| writes.waiting.pop()).map(|waiting| waiting.caller);
         for caller in whole.chain(writes.change.map(|asked| asked.caller)) {

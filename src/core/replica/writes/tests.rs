@@ -14,7 +14,7 @@ impl Writes {
     }
 }
 
-fn put(sequence: u64, bytes: usize) -> Request {
+pub(super) fn put(sequence: u64, bytes: usize) -> Request {
     let op = Op::Put { key: key_of(1), value: vec![7; bytes].into() };
     Request { session: 1, sequence, answered_below: 0, read: Read::default(), op }
 }
@@ -45,10 +45,22 @@ fn a_leader_proposes_one_window_in_order_and_only_new_sessions_pass_the_rest() {
     let open = Request { session: 0, op: Op::OpenSession, ..put(200, 0) };
     replica.handle_request(now, address(9), open, Default::default());
     let proposed = replica.writes.proposed.iter().map(|(_, write)| write.caller.sequence);
-    // Before its first measurement, the window has 400 kB.
-    assert_eq!(Vec::from_iter(proposed), Vec::from_iter((1..=40).chain([200])));
+    // Before its first measurement, the window has 600 kB.
+    assert_eq!(Vec::from_iter(proposed), Vec::from_iter((1..=60).chain([200])));
     persist(&mut replica, now);
     assert!(!replica.writes.has_waiting() && replica.writes.known.is_empty());
+}
+
+#[test]
+fn a_deposed_leader_gives_up_the_puts_whose_clients_would_wait_for_it() {
+    let (now, mut replica) = leader_alone();
+    replica.handle_request(now, address(9), put(1, 9000), Route::default());
+    replica.handle_request(now, address(9), put(2, 9000), Route::ANY_NODE);
+    replica.drop_writes(now);
+    let answers = answers(&mut replica, now, &mut client_side(), address(9));
+    let given_up = Outcome::Controlled { answer: Bytes::from_static(crate::kv::GIVEN_UP) };
+    let told = Vec::from_iter(answers.into_iter().map(|answer| (answer.sequence, answer.outcome)));
+    assert_eq!(told, [(2, given_up)]);
 }
 
 #[test]
