@@ -59,7 +59,7 @@ impl Backlog {
         queueing_time: Duration,
         timeout: Duration,
     ) -> Self {
-        let window = AdmissionWindow::new(queueing_time);
+        let window = AdmissionWindow::new(queueing_time).starting_at(INITIAL_BYTES);
         Self { class, held: BTreeSet::new(), window, limit, latency: Duration::ZERO, timeout }
     }
 
@@ -137,5 +137,6 @@ impl Backlog {
 
 /// By default, the leader's queue has so many bytes for each of its places.
 pub(super) const SMALL_BYTES_MAX: usize = 8 << 10;
-/// By default, 19 reads start before the first answer.
 const READ_WEIGHT: usize = 64 << 10;
+/// A client's first window is small, because many clients may start at once. It holds two reads.
+const INITIAL_BYTES: usize = 2 * READ_WEIGHT;

@@ -95,6 +95,11 @@ impl AdmissionWindow {
         }
     }
 
+    /// The same window, but with `bytes` until the first measurement.
+    pub(crate) const fn starting_at(self, bytes: usize) -> Self {
+        Self { bytes, ..self }
+    }
+
     /// The bytes that are delivered in `span`, at the rate that the window assumes.
     pub(crate) fn bytes_in(&self, span: Duration) -> usize {
         let bytes = self.bytes as u128 * span.as_nanos() / self.target().as_nanos().max(1);

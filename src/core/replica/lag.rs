@@ -18,10 +18,11 @@ pub(super) struct Looks(VecDeque<Look>);
 #[derive(Clone, Copy, Debug, Default)]
 struct Look {
     at: Instant,
-    /// The bytes received, and those sent to members: since the start, and in the last second.
-    totals: [u64; 2],
+    /// The bytes received, sent to members, and sent in all: since the start, and in the last second.
+    totals: [u64; 3],
     intake: u64,
     output: u64,
+    total_output: u64,
     missed_until: Slot,
     commit: Slot,
     lacking_values: u64,
@@ -57,9 +58,9 @@ impl Looks {
     }
 
     /// The bytes a second by which the `totals` have grown in the last second.
-    fn rates(&self, now: Instant, totals: [u64; 2]) -> [u64; 2] {
-        let Some(earlier) = self.before(now, SECOND).or(self.0.front()) else { return [0; 2] };
-        [0, 1].map(|at| per_second(totals[at] - earlier.totals[at], now.since(earlier.at)))
+    fn rates(&self, now: Instant, totals: [u64; 3]) -> [u64; 3] {
+        let Some(earlier) = self.before(now, SECOND).or(self.0.front()) else { return [0; 3] };
+        [0, 1, 2].map(|at| per_second(totals[at] - earlier.totals[at], now.since(earlier.at)))
     }
 
     /// The values a second by which the lack has shrunk; `None` in the first seconds of lagging.
@@ -95,13 +96,15 @@ impl Replica {
         // A value beyond repair would make this node seem to catch up for ever.
         let unrepaired = if self.has_values_beyond_repair() { 0 } else { self.unrepaired_count() };
         let mean_bytes = self.state.live_bytes() / self.state.key_count().max(1);
-        let totals = [self.transport.stats().bytes_received, self.transport.member_bytes()];
-        let [intake, output] = self.looks.rates(now, totals);
+        let stats = self.transport.stats();
+        let totals = [stats.bytes_received, self.transport.member_bytes(), stats.bytes_sent];
+        let [intake, output, total_output] = self.looks.rates(now, totals);
         self.looks.0.push_back(Look {
             at: now,
             totals,
             intake,
             output,
+            total_output,
             is_congested: self.paxos.health().links.is_congested,
             missed_until,
             commit: self.paxos.commit(),
@@ -156,11 +159,12 @@ impl Replica {
         };
         Some(format!(
             "{} is the bottleneck: packets queue at this leader, which receives {:.1} Mbit/s and \
-             sends its followers {:.1} Mbit/s, while their links have room. If one of them has a \
-             faster link, make it the leader with 'distkv admin transfer'",
+             sends {:.1} Mbit/s, while most followers' links have room. Spread the load with \
+             --write-to any and --read-from any, or, if a follower has a faster link, make it the \
+             leader with 'distkv admin transfer'",
             self.config.node,
             mbit(|look| look.intake),
-            mbit(|look| look.output),
+            mbit(|look| look.total_output),
         ))
     }
 

@@ -10,10 +10,13 @@ fn narrow() -> ScriptedCluster {
     })
 }
 
-/// Lets operations queue for so long that the window is above the limits from the start.
-fn patient(config: &mut ClientConfig) {
-    config.operation_timeout = Duration::from_secs(600);
-    Arc::make_mut(&mut config.cluster).timing.election_ms = 40_000;
+/// Lets short reads open the window of reads, so that only the limits bound those that follow.
+fn warmed_up(mut cluster: ScriptedCluster) -> ScriptedCluster {
+    for _ in 0..3 {
+        read(&mut cluster, &Op::Get { key: "absent".into() });
+        cluster.finish();
+    }
+    cluster
 }
 
 fn with_client(change: impl Fn(&mut ClientConfig)) -> ScriptedCluster {
@@ -112,12 +115,11 @@ fn read(cluster: &mut ScriptedCluster, op: &Op) -> u64 {
 
 #[test]
 fn reads_wait_for_room_while_answers_are_large() {
-    let gathering = with_client(|config| {
-        patient(config);
-        Arc::make_mut(&mut config.cluster).limits.reading_bytes = 25 << 20;
-    });
+    let gathering =
+        with_client(|config| Arc::make_mut(&mut config.cluster).limits.reading_bytes = 25 << 20);
     let (get, scan) = (Op::Get { key: "k".into() }, Op::Scan { start: "k".into(), limit: 1 });
-    for (mut cluster, op, count) in [(with_client(patient), get, 8), (gathering, scan, 6)] {
+    for (cluster, op, count) in [(narrow(), get, 8), (gathering, scan, 6)] {
+        let mut cluster = warmed_up(cluster);
         put(&mut cluster, 1, 4 << 20);
         cluster.finish();
         assert_eq!((read(&mut cluster, &op), order(&mut cluster).len()), (10, 10));
@@ -135,7 +137,7 @@ fn held_count(cluster: &ScriptedCluster) -> usize {
 
 #[test]
 fn large_reads_wait_for_room_at_a_busy_node_but_not_behind_unavailable_values() {
-    let mut cluster = with_client(patient);
+    let mut cluster = warmed_up(narrow());
     read(&mut cluster, &Op::Get { key: "k".into() });
     cluster.client.read_bytes = 10 << 20;
     for (refusal, count) in [(Refusal::Busy, 7), (Refusal::Unavailable, 0)] {
@@ -149,9 +151,16 @@ fn large_reads_wait_for_room_at_a_busy_node_but_not_behind_unavailable_values() 
 
 #[test]
 fn one_large_answer_delays_many_small_ones_by_a_few_round_trips() {
-    let mut cluster = with_client(patient);
+    let mut cluster = warmed_up(narrow());
     cluster.client.note_read_bytes(&Outcome::Value { version: 1, value: vec![0; 16 << 20].into() });
     let sent: u64 = (0..50).map(|_| read(&mut cluster, &Op::Get { key: "k".into() })).sum();
     cluster.run_for(Duration::from_millis(3));
     assert_eq!((sent, held_count(&cluster)), (8, 0));
+}
+
+#[test]
+fn a_new_client_starts_with_a_small_window_and_opens_it_within_a_round_trip() {
+    let (mut cluster, get) = (narrow(), Op::Get { key: "k".into() });
+    assert_eq!((read(&mut cluster, &get), order(&mut cluster).len()), (2, 10));
+    assert_eq!(read(&mut cluster, &get), 10);
 }
