@@ -59,7 +59,7 @@ impl Backlog {
         queueing_time: Duration,
         timeout: Duration,
     ) -> Self {
-        let window = AdmissionWindow::new(queueing_time).starting_at(INITIAL_BYTES);
+        let window = AdmissionWindow::shared(queueing_time, INITIAL_BYTES, timeout / 2);
         Self { class, held: BTreeSet::new(), window, limit, latency: Duration::ZERO, timeout }
     }
 

@@ -19,6 +19,7 @@ use crate::time::{Duration, Instant};
 pub(crate) struct AdmissionWindow {
     bytes: usize,
     queueing_time: Duration,
+    target_max: Duration,
     /// The latency without queues as far as it is known, and the present round trip of the path.
     shortest: Option<Duration>,
     round_trip: Duration,
@@ -87,6 +88,7 @@ impl AdmissionWindow {
         Self {
             bytes: millis.saturating_mul(INITIAL_BYTES_PER_MS).max(LEAST_BYTES),
             queueing_time,
+            target_max: Duration::MAX,
             shortest: None,
             round_trip: Duration::ZERO,
             round: Round::default(),
@@ -95,9 +97,10 @@ impl AdmissionWindow {
         }
     }
 
-    /// The same window, but with `bytes` until the first measurement.
-    pub(crate) const fn starting_at(self, bytes: usize) -> Self {
-        Self { bytes, ..self }
+    /// The window of a sender that shares its path with many others. It has `bytes` until the first
+    /// measurement, and never aims above `target_max`, since it mistakes their queue for the path.
+    pub(crate) fn shared(queueing_time: Duration, bytes: usize, target_max: Duration) -> Self {
+        Self { bytes, target_max, ..Self::new(queueing_time) }
     }
 
     /// The bytes that are delivered in `span`, at the rate that the window assumes.
@@ -186,7 +189,7 @@ impl AdmissionWindow {
 
     fn target(&self) -> Duration {
         let base = self.shortest.unwrap_or_default().max(self.round_trip);
-        base + self.queueing_time.max(base / 2)
+        (base + self.queueing_time.max(base / 2)).min(self.target_max)
     }
 
     fn begin_round(&mut self, now: Instant) {
@@ -314,6 +317,14 @@ mod tests {
             let (utilisation, _) = path.run(100.0, 1, bytes);
             assert!(utilisation > 0.97, "{bytes} B: {utilisation}");
         }
+    }
+
+    #[test]
+    fn a_shared_window_does_not_add_to_a_queue_that_is_too_long_already() {
+        let window = AdmissionWindow::shared(QUEUEING_TIME, 128_000, Duration::from_millis(1500));
+        let mut path = Path { window, hidden_delay: Duration::from_secs(2), ..Path::new() };
+        path.run(20.0, 1, 64_000);
+        assert_eq!(path.window.admitted_count(), 1);
     }
 
     #[test]
