@@ -59,7 +59,9 @@ impl Backlog {
         queueing_time: Duration,
         timeout: Duration,
     ) -> Self {
-        let window = AdmissionWindow::shared(queueing_time, INITIAL_BYTES, timeout / 2);
+        let initial_bytes =
+            if class == Class::Read { 2 * READ_WEIGHT } else { INITIAL_WRITE_BYTES };
+        let window = AdmissionWindow::shared(queueing_time, initial_bytes, timeout / 2);
         Self { class, held: BTreeSet::new(), window, limit, latency: Duration::ZERO, timeout }
     }
 
@@ -138,5 +140,6 @@ impl Backlog {
 /// By default, the leader's queue has so many bytes for each of its places.
 pub(super) const SMALL_BYTES_MAX: usize = 8 << 10;
 const READ_WEIGHT: usize = 64 << 10;
-/// A client's first window is small, because many clients may start at once. It holds two reads.
-const INITIAL_BYTES: usize = 2 * READ_WEIGHT;
+/// A client's first windows are small, because many clients may start at once. That of reads holds
+/// only two, since their lengths are unknown.
+const INITIAL_WRITE_BYTES: usize = 512 << 10;

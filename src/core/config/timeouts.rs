@@ -51,7 +51,8 @@ timeouts! { |election, resend|
     /// The same for a leader that also orders dispersed values. These wait in the log behind its own,
     /// and the next leader would have to recover them all.
     admitted_queue_dispersed = election / 4,
-    /// It lets clients send the long values that it can admit in this time. Others wait at their clients.
+    /// It lets clients send the long values that it can admit in this time. The others stay with
+    /// their clients.
     waiting_queue = election * 16,
     /// A leadership transfer is given up after so long without progress. A follower that is not late
     /// has every value by then.

@@ -9,8 +9,8 @@
 //! - **So is loss that takes only the ends of bursts.** A queue may be too short to measure, but once
 //!   it is full, it drops the rest of a burst. Random loss leaves holes within bursts. One such hole
 //!   ends the suspicion, as does a long time without loss. Until then, bursts are kept short.
-//! - **Many losses in short runs** shrink the window down to `min_window_datagrams`. So do nearly as many
-//!   gaps as one acknowledgement can name, since the packets before these would count as lost.
+//! - **Many losses in short runs** shrink the window down to `min_window_datagrams`. So do nearly as
+//!   many gaps as one acknowledgement can name, since the packets before these would count as lost.
 //! - **Other loss is random**, however heavy it is. A smaller window would lose the same share.
 //!
 //! Source: TCP Vegas and Swift for the first rule, TCP Westwood and RFC 9002 for the second.
@@ -274,6 +274,6 @@ const CLIENT_SHARES: u64 = 4;
 const OVERFLOW_RUN: usize = 6;
 /// Nor are so many losses at the ends of bursts, without one within a burst.
 const OVERFLOW_TAILS: usize = 8;
-/// Loss is heavy if a few datagrams more than one in so many follow another loss in a round. Random loss
-/// of a tenth does that to one in a hundred.
+/// Loss is heavy if a few datagrams more than one in so many follow another loss in a round. Random
+/// loss of a tenth does that to one in a hundred.
 const HEAVY_LOSS_IN: usize = 32;

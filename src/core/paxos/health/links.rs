@@ -78,8 +78,9 @@ impl Links {
         self.common_lag >= Self::FULL_QUEUE
     }
 
-    /// The time by which a leader's silence may exceed the election timeout before a follower campaigns.
-    /// It is shorter than other graces, because all writes wait for it, and a majority must agree.
+    /// The time by which a leader's silence may exceed the election timeout before a follower
+    /// campaigns. It is shorter than other graces, because all writes wait for it, and a majority must
+    /// agree.
     pub(in crate::paxos) fn election_grace(&self, timeouts: &Timeouts) -> Duration {
         (self.lag * LAGS_PER_ELECTION / 2).saturating_sub(timeouts.election).min(timeouts.grace_max)
     }

@@ -179,6 +179,8 @@ fn small_copied_and_cached_values_and_scans_come_whole() {
 #[test]
 fn reads_beyond_the_clients_memory_are_gathered() {
     let cluster = &mut start(Policy::Craft, 3, |file| file.limits.reading_bytes = 70_000);
+    // The first answer opens the client's window for all eight reads.
+    ask(cluster, Op::Get { key: KEY });
     cluster.client.machine.stretch_direct_reads(ReadFrom::LEAST_BYTES, INTERLUDE);
     for session in 0..8 {
         cluster.submit(session, Op::Get { key: KEY }, ReadMode::Eventual).unwrap();

@@ -104,13 +104,18 @@ fn a_client_that_only_waits_neither_retries_nor_changes_its_route() {
 
 #[test]
 fn writes_that_cannot_meet_their_deadline_fail_for_certain_and_leave_the_link_to_the_others() {
-    let mut load = loaded(slow("craft", WriteTo::Leader), 512, &[1 << 20]);
-    load.run(MINUTE);
-    // The leader sends four thirds of each value.
-    let utilisation = load.goodput_over(MINUTE) * 8e-6 * 4.0 / 3.0 / 10.0;
-    assert!(utilisation > 0.85, "{utilisation}");
+    // A minute has only 45 such writes, and differs from the next by a tenth.
+    let span = 5 * MINUTE;
+    let [saturated, overloaded] = [8, 512].map(|clients| {
+        let mut load = loaded(slow("craft", WriteTo::Leader), clients, &[1 << 20]);
+        load.run(span);
+        load
+    });
+    let (peak, rate) = (saturated.rate_over(span), overloaded.rate_over(span));
+    assert!(rate > 0.9 * peak, "{rate} writes/s, and {peak} with eight clients");
     let busy = ClientOutcome::Failed(Refusal::Busy);
-    assert!(load.failures.len() > 900 && load.failures.iter().all(|outcome| *outcome == busy));
+    let unclear = overloaded.failures.iter().filter(|outcome| **outcome != busy).count();
+    assert!(overloaded.failures.len() > 4500 && unclear == 0, "{unclear} outcomes are unknown");
 }
 
 #[test]
