@@ -59,9 +59,11 @@ impl Backlog {
         queueing_time: Duration,
         timeout: Duration,
     ) -> Self {
-        let initial_bytes =
-            if class == Class::Read { 2 * READ_WEIGHT } else { INITIAL_WRITE_BYTES };
-        let window = AdmissionWindow::shared(queueing_time, initial_bytes, timeout / 2);
+        let mut window = AdmissionWindow::new(queueing_time).with_target_max(timeout / 2);
+        if class == Class::Read {
+            // The lengths of the answers are unknown, and many clients may start at once.
+            window = window.starting_at(2 * READ_WEIGHT);
+        }
         Self { class, held: BTreeSet::new(), window, limit, latency: Duration::ZERO, timeout }
     }
 
@@ -140,6 +142,3 @@ impl Backlog {
 /// By default, the leader's queue has so many bytes for each of its places.
 pub(super) const SMALL_BYTES_MAX: usize = 8 << 10;
 const READ_WEIGHT: usize = 64 << 10;
-/// A client's first windows are small, because many clients may start at once. That of reads holds
-/// only two, since their lengths are unknown.
-const INITIAL_WRITE_BYTES: usize = 512 << 10;

@@ -97,10 +97,14 @@ impl AdmissionWindow {
         }
     }
 
-    /// The window of a sender that shares its path with many others. It has `bytes` until the first
-    /// measurement, and never aims above `target_max`, since it mistakes their queue for the path.
-    pub(crate) fn shared(queueing_time: Duration, bytes: usize, target_max: Duration) -> Self {
-        Self { bytes, target_max, ..Self::new(queueing_time) }
+    /// The same window, but with `bytes` until the first measurement.
+    pub(crate) const fn starting_at(self, bytes: usize) -> Self {
+        Self { bytes, ..self }
+    }
+
+    /// The same window for a sender that may mistake the queue of others for a long path.
+    pub(crate) const fn with_target_max(self, target_max: Duration) -> Self {
+        Self { target_max, ..self }
     }
 
     /// The bytes that are delivered in `span`, at the rate that the window assumes.
@@ -320,8 +324,9 @@ mod tests {
     }
 
     #[test]
-    fn a_shared_window_does_not_add_to_a_queue_that_is_too_long_already() {
-        let window = AdmissionWindow::shared(QUEUEING_TIME, 128_000, Duration::from_millis(1500));
+    fn a_window_does_not_add_to_a_queue_that_is_too_long_already() {
+        let window =
+            AdmissionWindow::new(QUEUEING_TIME).with_target_max(Duration::from_millis(1500));
         let mut path = Path { window, hidden_delay: Duration::from_secs(2), ..Path::new() };
         path.run(20.0, 1, 64_000);
         assert_eq!(path.window.admitted_count(), 1);

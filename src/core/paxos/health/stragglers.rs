@@ -109,7 +109,7 @@ impl Health {
             delay == Delay::Usual && !holds_up_values && !is_too_far && follower.flow.is_plain();
         let usual = if is_needed || is_plain { Some(0) } else { self.reports.usual_intake(node) };
         // Where all links are saturated, the shares of equal followers vary widely.
-        let is_far_slower = report.is_saturated && report.intake < usual.unwrap_or(0) / 2;
+        let is_far_slower = report.is_saturated && report.intake < usual.unwrap_or(0) / 3 * 2;
         let with_room = self.followers.able().without(self.followers.low());
         Some(Look {
             report,

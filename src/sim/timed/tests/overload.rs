@@ -46,20 +46,23 @@ fn cases() -> Vec<(String, Setup)> {
 /// Runs a case with 32 and with 512 clients, prints its row, and returns what falls short.
 fn shortfalls(name: &str, setup: Setup) -> Vec<String> {
     let mut missed = Vec::new();
+    // A minute has few writes at the leader, and its bytes differ from the next one's by a tenth.
+    let has_few = setup.write_to == WriteTo::Leader && setup.read_from.is_none();
+    let span = if has_few { 4 * MINUTE } else { MINUTE };
     let [saturated, overloaded] = [32, 512].map(|clients| {
         let mut load = loaded(setup, clients, &MIXED_SIZES);
         let campaigns = load.total("campaigns");
-        load.run(MINUTE);
+        load.run(span);
         let busy = ClientOutcome::Failed(Refusal::Busy);
         let unclear = load.failures.iter().filter(|outcome| **outcome != busy).count();
         let aims = [
             (load.total("campaigns") == campaigns, "the leader changes"),
             (clients > 32 || load.failures.is_empty(), "operations fail that had time enough"),
-            ((unclear as f64) < load.throughput_over(MINUTE), "over a second's work is in doubt"),
+            ((unclear as f64) < load.throughput_over(span), "over a second's work is in doubt"),
         ];
         let unmet = aims.into_iter().filter(|(is_met, _)| !is_met);
         missed.extend(unmet.map(|(_, what)| format!("{name}, {clients} clients: {what}")));
-        load.goodput_over(MINUTE) * 8e-6
+        load.goodput_over(span) * 8e-6
     });
     println!("{name:62} {saturated:7.2} {overloaded:7.2}");
     if overloaded < 0.9 * saturated {
