@@ -55,10 +55,11 @@ fn shortfalls(name: &str, setup: Setup) -> Vec<String> {
         load.run(span);
         let busy = ClientOutcome::Failed(Refusal::Busy);
         let unclear = load.failures.iter().filter(|outcome| **outcome != busy).count();
+        let unclear_a_minute = unclear as f64 / span.div_duration_f64(MINUTE);
         let aims = [
             (load.total("campaigns") == campaigns, "the leader changes"),
             (clients > 32 || load.failures.is_empty(), "operations fail that had time enough"),
-            ((unclear as f64) < load.throughput_over(span), "over a second's work is in doubt"),
+            (unclear_a_minute < load.throughput_over(span), "over a second's work is in doubt"),
         ];
         let unmet = aims.into_iter().filter(|(is_met, _)| !is_met);
         missed.extend(unmet.map(|(_, what)| format!("{name}, {clients} clients: {what}")));
