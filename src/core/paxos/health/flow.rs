@@ -66,6 +66,8 @@ pub(super) struct Look {
     pub(super) is_fast: bool,
     /// True if the leader's own link is the limit: it sends as much as ever, or packets queue there.
     pub(super) is_leader_limiting: bool,
+    /// True if it is up to date while others catch up. Their fetches then load its link.
+    pub(super) is_serving: bool,
     /// True if the other members can choose values.
     pub(super) can_be_spared: bool,
     /// The time that its link may need for the next value.
@@ -139,7 +141,8 @@ impl Flow {
             }
             Stage::Free | Stage::Awaited { .. } | Stage::LeftOut { .. } => self.stage = Stage::Free,
         }
-        let is_slow = !look.is_fast && (look.is_too_far || !look.is_leader_limiting);
+        let is_excused = look.is_leader_limiting || look.is_serving;
+        let is_slow = !look.is_fast && (look.is_too_far || !is_excused);
         if is_slow && (self.is_awaited() || look.holds_up_values) {
             let most = timeouts.straggler_doubt + timeouts.straggler_stall;
             self.doubt = (self.doubt + passed).min(most);
@@ -246,9 +249,12 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_is_not_blamed_for_the_leaders_full_link() {
-        let mut flow = Flow::default();
-        proposed(&mut flow, &Look { is_leader_limiting: true, ..late(false) }, 1);
-        assert!(flow.is_awaited());
+    fn a_follower_is_not_blamed_for_the_leaders_full_link_or_for_the_fetches_of_others() {
+        let slow = late(false);
+        for look in [Look { is_leader_limiting: true, ..slow }, Look { is_serving: true, ..slow }] {
+            let mut flow = Flow::default();
+            proposed(&mut flow, &look, 1);
+            assert!(flow.is_awaited());
+        }
     }
 }

@@ -21,6 +21,8 @@ struct Allowance {
     lingering: Duration,
     /// The bytes a second that one sender can count on, if all others send too.
     rate: u64,
+    /// True if the follower has reported that it receives next to nothing.
+    is_idle: bool,
 }
 
 impl Allowance {
@@ -92,12 +94,19 @@ impl Health {
             patience: timeouts.overtaken_shards + of_path,
             lingering: self.links.lingering(timeouts),
             rate: report.intake / leader.peers.len() as u64,
+            is_idle: report.intake < IDLE_INTAKE && !report.is_saturated,
         };
         self.followers.end_deliveries(now, leader, replicator, node, allowed);
         let follower = self.followers.get(node).filter(|follower| follower.is_alive())?;
         let mut delay = delay_of(follower, leader, replicator, timeouts.straggler_slack + of_path);
-        if view.policy().is_relayed() && follower.deliveries.is_from_leader() {
+        let is_fast_and_catching_up = || {
+            report.is_catching_up
+                && is_near_rate(report.intake, self.reports.usual_intake(node).unwrap_or(0))
+        };
+        let is_chained = view.policy().is_relayed() && follower.deliveries.is_from_leader();
+        if is_chained && !is_fast_and_catching_up() {
             // A chain passes a late follower over. Slowed for it, the others would never seem faster.
+            // But a chain at full rate leaves an equal follower no bandwidth for catching up.
             delay = delay.min(Delay::Trailing);
         }
         let holds_up_values = is_awaited && follower.is_able() && report.is_saturated;
@@ -110,6 +119,7 @@ impl Health {
         let usual = if is_needed || is_plain { Some(0) } else { self.reports.usual_intake(node) };
         // Where all links are saturated, the shares of equal followers vary widely.
         let is_far_slower = report.is_saturated && report.intake < usual.unwrap_or(0) / 3 * 2;
+        let fetching = self.followers.select(|other| other.is_able() && other.flow.is_catching_up);
         let with_room = self.followers.able().without(self.followers.low());
         Some(Look {
             report,
@@ -122,6 +132,7 @@ impl Health {
             holds_up_values,
             is_fast: is_near_rate(report.intake, usual.unwrap_or(0)),
             is_leader_limiting: self.is_sending_fully || self.is_saturated && !is_far_slower,
+            is_serving: !report.is_catching_up && !fetching.is_empty(),
             can_be_spared: leader.can_work_with(with_room.without(NodeSet::one(node))),
             transfer: allowed.transfer(follower.deliveries.first_bytes()),
         })
@@ -151,9 +162,13 @@ impl Followers {
                     || follower.under_way_since.is_some_and(|since| since <= handed_over_at)
                     || replicator.awaiting_relay(value.slot).contains(node);
             };
+            let age = now.since(value.proposed_at);
+            if allowed.is_idle && age > allowed.patience + REPORT_DELAY {
+                return false;
+            }
             let is_unlikely = is_overtaken || slow.contains(entry);
             let wait = if is_unlikely { allowed.patience } else { allowed.lingering };
-            now.since(value.proposed_at) < wait + allowed.transfer(value.payload_bytes)
+            age < wait + allowed.transfer(value.payload_bytes)
         };
         let weight = follower.deliveries.expire(answers.applied, is_coming);
         follower.flow.note_arrived(now, weight);
@@ -185,3 +200,7 @@ fn delay_of(
 const SLACK_WINDOWS: usize = 4;
 /// Shorter values take less than a tenth of a second, even at 10 Mbit/s.
 const SKEWED_BYTES: u64 = 100_000;
+/// The bytes a second that heartbeats and greetings alone do not reach.
+const IDLE_INTAKE: u64 = 8000;
+/// A report covers the last second, and comes once a second.
+const REPORT_DELAY: Duration = Duration::from_secs(2);

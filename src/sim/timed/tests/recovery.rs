@@ -232,6 +232,21 @@ fn two_members_that_return_together_leave_the_leaders_link_to_the_clients() {
 }
 
 #[test]
+fn two_members_catch_up_with_a_chain_that_could_fill_their_links() {
+    let setup =
+        Setup { rate_mbit: 10.0, value_bytes: 8 << 10, ..Setup::of("chain", WriteTo::Leader) };
+    for seed in [2, 4] {
+        let mut load =
+            Load::idle(Setup { key_count: 1 << 20, ..setup }, |config| config.seed = seed);
+        load.set_clients(setup.client_count());
+        load.run(SPAN / 2 + SPAN);
+        disturb(&mut load, Disturbance::TwoRestarts);
+        load.run_while(RECOVERY_MAX, |load| !load.is_level());
+        assert!(load.is_level(), "seed {seed}: {:?}", load.lags());
+    }
+}
+
+#[test]
 fn a_node_is_added_under_full_load() {
     let mut load = Load::start(Setup { rate_mbit: 10.0, ..Setup::of("hybrid", WriteTo::Any) });
     load.run(SPAN);
