@@ -93,10 +93,13 @@ fn puts_at_far_entry_nodes_are_limited_by_the_round_trips() {
 fn gathered_reads_and_the_peak_of_puts_at_any_node_come_near_their_bounds() {
     let links = "rate_mbit = 50\nvalue_bytes = 65536\nwarmup_ms = 200\nrecords = 128";
     let reads = "read_share = 1.0\nread_from = 'any'\ncache_bytes = 262144\nclients = 64";
-    let reads = result("craft", &format!("{links}\n{reads}"));
+    // The share of a single trial varies by 0.03 with the seed.
+    let reads =
+        [1, 2, 3, 4].map(|seed| result("craft", &format!("{links}\n{reads}\nseed = {seed}")));
     let puts = result("craft", &format!("{links}\nwrite_to = 'any'\npeak = true"));
     let reached = |one: &TrialResult| number(one, "throughput") / number(one, "bound_ops_per_s");
-    let shares = [&reads, &puts.at_peak().unwrap(), &puts].map(reached);
+    let of_reads = reads.iter().map(reached).sum::<f64>() / 4.0;
+    let shares = [of_reads, reached(&puts.at_peak().unwrap()), reached(&puts)];
     assert!(
         shares[..2].iter().all(|share| (0.75..1.0).contains(share)) && shares[2] < 0.7,
         "{shares:?}"
