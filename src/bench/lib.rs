@@ -23,6 +23,8 @@ pub use engine::run_phase_in_detail;
 pub use engine::warmup::{warm_up_until_steady, warm_up_until_stopped};
 pub use engine::{run_phase, run_phase_after, run_phase_until};
 pub use metrics::details::PhaseDetails;
+#[doc(hidden)]
+pub use metrics::latencies::value_at_percentile;
 pub use metrics::latencies::{
     HistogramError, Latencies, LatencySummary, decode_histogram, encode_histogram,
 };

@@ -118,19 +118,32 @@ impl LatencySummary {
             return Self::default();
         }
         let micros = |nanos: u64| nanos as f64 / 1e3;
-        let at = |quantile| micros(histogram.value_at_quantile(quantile));
+        let at = |percent| micros(value_at_percentile(histogram, percent));
         Self {
             count: histogram.len(),
             mean_us: histogram.mean() / 1e3,
             min_us: micros(histogram.min()),
-            p50_us: at(0.5),
-            p90_us: at(0.9),
-            p95_us: at(0.95),
-            p99_us: at(0.99),
-            p999_us: at(0.999),
+            p50_us: at(50.0),
+            p90_us: at(90.0),
+            p95_us: at(95.0),
+            p99_us: at(99.0),
+            p999_us: at(99.9),
             max_us: micros(histogram.max()),
         }
     }
+}
+
+/// The value of rank ⌈percent × count / 100⌉, as in HdrHistogram's reference implementation.
+///
+/// The Rust library rounds that product up even if only a floating-point error lifts it above a whole
+/// number. It would return the slowest of 1,000 operations as their p99.9.
+pub fn value_at_percentile(histogram: &Histogram<u64>, percent: f64) -> u64 {
+    if percent <= 0.0 {
+        return histogram.value_at_quantile(0.0);
+    }
+    let count = histogram.len().max(1) as f64;
+    let rank = (percent * count / 100.0 * (1.0 - 4.0 * f64::EPSILON)).ceil();
+    histogram.value_at_quantile((rank - 0.5) / count)
 }
 
 /// A text that is not a valid histogram.
@@ -165,6 +178,22 @@ const LATENCY_MAX_NS: u64 = 60_000_000_000;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_percentile_has_the_rank_of_exact_arithmetic() {
+        let mut histogram = Histogram::<u64>::new(5).unwrap();
+        for count in 1..=10_000_u64 {
+            histogram.record(count).unwrap();
+            if count % 100 > 1 && count > 200 {
+                continue;
+            }
+            for basis_points in [1, 700, 5000, 5500, 9000, 9900, 9980, 9990, 9999, 10_000] {
+                let found = value_at_percentile(&histogram, basis_points as f64 / 100.0);
+                let rank = (basis_points * count).div_ceil(10_000);
+                assert_eq!(found, rank, "{basis_points} of {count}");
+            }
+        }
+    }
 
     #[test]
     fn latencies_of_minutes_are_recorded_in_full() {

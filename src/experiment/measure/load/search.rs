@@ -5,7 +5,9 @@ use crate::measure::capacity::{self, CapacitySearch};
 use crate::model::error::TrialError;
 use crate::model::quantity;
 use crate::model::result::Probe;
-use distkv_bench::{Measurement, OfferedLoad, Phase, PhaseConfig, nearest_count};
+use distkv_bench::{
+    Measurement, OfferedLoad, Phase, PhaseConfig, nearest_count, value_at_percentile,
+};
 
 impl PlainTrial<'_> {
     /// The smallest number of clients that reaches nine tenths of the highest throughput found.
@@ -78,7 +80,7 @@ impl PlainTrial<'_> {
             let offered = Some(OfferedLoad::Constant(load));
             let config = PhaseConfig { seed, offered, ..config.clone() };
             let run = self.with_resources(Phase::Run, &config, false)?;
-            let p99s = run.wholes(run.user_timing()).map(|(_, all)| all.value_at_quantile(0.99));
+            let p99s = run.wholes(run.user_timing()).map(|(_, all)| value_at_percentile(all, 99.0));
             let p99_us = nearest_count(p99s.max().unwrap_or(0) as f64 / 1e3);
             let why_over = capacity::why_over(&run, load, p99_us, self.trial.p99_objective_ms);
             let (held, reason) = (why_over.is_none(), why_over.unwrap_or_default());

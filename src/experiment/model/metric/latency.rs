@@ -5,7 +5,7 @@ use super::Metric;
 use crate::model::quantity::{ALL_KINDS, OPERATION_KINDS};
 use crate::model::result::TrialResult;
 use crate::model::stats::Estimate;
-use distkv_bench::Phase;
+use distkv_bench::{Phase, value_at_percentile};
 use hdrhistogram::Histogram;
 
 /// What a metric takes from a histogram.
@@ -99,9 +99,9 @@ impl Statistic {
     /// The statistic of a histogram of microseconds, in milliseconds.
     pub fn of(self, histogram: &Histogram<u64>) -> f64 {
         let us = match self {
-            Self::Percentile(percent) => histogram.value_at_percentile(percent) as f64,
+            Self::Percentile(percent) => value_at_percentile(histogram, percent) as f64,
             Self::Mean => histogram.mean(),
-            Self::Whole => histogram.value_at_quantile(0.5) as f64,
+            Self::Whole => value_at_percentile(histogram, 50.0) as f64,
         };
         us / 1000.0
     }
