@@ -2,7 +2,7 @@
 
 use super::cells::millis;
 use super::site_name;
-use super::table::{self, Entry};
+use super::table::{self, Contents, Doubt, Entry};
 use crate::model::spelling::suggestion;
 use crate::model::stats::median;
 use distkv_store::system::distance::ROUND_TRIP_MS_MAX;
@@ -32,7 +32,10 @@ const NAMED_MAX: usize = 12;
 /// Milliseconds by pairs of sites in alphabetical order, or the reason why a pair cannot be used. As
 /// text, it is `berlin/paris=20 paris/rome=25`.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct RoundTrips(Arc<BTreeMap<[String; 2], Result<f64, String>>>);
+pub struct RoundTrips {
+    times: Arc<BTreeMap<[String; 2], Result<f64, String>>>,
+    doubts: Arc<Vec<Doubt>>,
+}
 
 impl RoundTrips {
     /// The table that `text` spells out; the built-in one if it is empty.
@@ -45,7 +48,7 @@ impl RoundTrips {
                 let others = REGIONS[at + 1..].iter().zip(*times);
                 others.map(move |((other, _), ms)| (pair(one, other), Ok(*ms)))
             });
-            return Ok(Self(Arc::new(entries.collect())));
+            return Ok(Self::of_times(entries.collect()));
         }
         let entry = |word: &str| {
             let (sites, time) = word.split_once('=')?;
@@ -81,8 +84,41 @@ impl RoundTrips {
     }
 
     pub(super) fn of_table(file: &str, text: &str) -> Result<Self, String> {
-        let entries = table::entries(text).map_err(|why| format!("{file}: {why}"))?;
-        Ok(Self::of_entries(entries, file))
+        let Contents { entries, mut doubts } =
+            table::contents(text).map_err(|why| format!("{file}: {why}"))?;
+        for doubt in &mut doubts {
+            doubt.problem = format!("{file}: {}", doubt.problem);
+        }
+        Ok(Self { doubts: Arc::new(doubts), ..Self::of_entries(entries, file) })
+    }
+
+    fn of_times(times: BTreeMap<[String; 2], Result<f64, String>>) -> Self {
+        Self { times: Arc::new(times), doubts: Arc::default() }
+    }
+
+    /// The round trip of a pair or its problem; None if the table leaves it open.
+    fn given(&self, one: &str, other: &str) -> Option<Result<f64, String>> {
+        let names = pair(one, other);
+        let concerns = |doubt: &&Doubt| {
+            let has = |site: &String, other| doubt.site == *site && doubt.others.contains(other);
+            has(&names[0], &names[1]) || has(&names[1], &names[0])
+        };
+        let doubt = self.doubts.iter().find(concerns).map(|doubt| Err(doubt.problem.clone()));
+        doubt.or_else(|| self.times.get(&names).cloned())
+    }
+
+    /// All sites that the table names.
+    fn sites(&self) -> BTreeSet<&str> {
+        let mut sites = BTreeSet::from_iter(self.times.keys().flatten());
+        let mut last = None;
+        for Doubt { site, others, .. } in self.doubts.iter() {
+            sites.insert(site);
+            // The doubts of one matrix share their other sites.
+            if last.replace(others).is_none_or(|last| !Arc::ptr_eq(last, others)) {
+                sites.extend(others.iter());
+            }
+        }
+        sites.into_iter().map(String::as_str).filter(|site| !site.is_empty()).collect()
     }
 
     fn of_entries(entries: Vec<Entry>, source: &str) -> Self {
@@ -98,18 +134,18 @@ impl RoundTrips {
             let time = times.and_then(|times| one_time(&pair, times));
             (pair, time.map_err(|why| format!("{source}: {why}")))
         });
-        Self(Arc::new(judged.collect()))
+        Self::of_times(judged.collect())
     }
 
     /// The round trip between two sites. Within one, it is 0 unless the table has it.
     pub(super) fn between(&self, one: &str, other: &str) -> Option<f64> {
-        let known = self.0.get(&pair(one, other)).and_then(|time| time.clone().ok());
+        let known = self.given(one, other).and_then(Result::ok);
         known.or((one == other).then_some(0.0))
     }
 
     /// The pairs that can be used.
     pub(super) fn pairs(&self) -> impl Iterator<Item = (&[String; 2], f64)> {
-        self.0.iter().filter_map(|(pair, ms)| Some((pair, *ms.as_ref().ok()?)))
+        self.times.iter().filter_map(|(pair, ms)| Some((pair, *ms.as_ref().ok()?)))
     }
 
     /// A warning for each pair of different sites that are 0 ms apart.
@@ -125,25 +161,22 @@ impl RoundTrips {
 
     /// The table with the pairs of `other` too.
     pub(crate) fn and(mut self, other: &Self) -> Self {
-        Arc::make_mut(&mut self.0).extend(other.0.as_ref().clone());
+        Arc::make_mut(&mut self.times).extend(other.times.as_ref().clone());
         self
     }
 
     /// The part of the table that `sites` need, all of which can be used. It still names a site that
     /// is alone.
     pub(super) fn among(&self, sites: &BTreeSet<&str>) -> Result<Self, String> {
-        for site in sites {
-            let is_known = sites.iter().any(|other| self.0.contains_key(&pair(site, other)))
-                || self.0.keys().flatten().any(|known| known == site);
-            if !is_known {
-                return Err(self.unknown(site));
-            }
+        let known = self.sites();
+        if let Some(site) = sites.iter().find(|site| !known.contains(&*site_name(site))) {
+            return Err(unknown(site, &known));
         }
         let pairs =
             sites.iter().flat_map(|one| sites.range(*one..).map(move |other| (*one, *other)));
         let (mut part, mut missing) = (BTreeMap::new(), Vec::new());
         for (one, other) in pairs {
-            let given = self.0.get(&pair(one, other)).cloned().transpose()?;
+            let given = self.given(one, other).transpose()?;
             match given.or((one == other).then_some(0.0)) {
                 Some(ms) if one == other && ms == 0.0 && sites.len() > 1 => {}
                 Some(ms) => drop(part.insert(pair(one, other), Ok(ms))),
@@ -151,23 +184,22 @@ impl RoundTrips {
             }
         }
         if missing.is_empty() {
-            return Ok(Self(Arc::new(part)));
+            return Ok(Self::of_times(part));
         }
         Err(format!(
             "the table has no round trip between {}: add it",
             missing.join(", nor between ")
         ))
     }
+}
 
-    fn unknown(&self, site: &str) -> String {
-        let known = BTreeSet::from_iter(self.0.keys().flatten().map(String::as_str));
-        let mut all = Vec::from_iter(known.iter().copied().take(NAMED_MAX)).join(", ");
-        if known.len() > NAMED_MAX {
-            all += &format!(" and {} more", known.len() - NAMED_MAX);
-        }
-        let own = "--round-trips (round_trips) reads a table of other sites";
-        format!("the site '{site}' is none of {all}; {own}{}", suggestion(site, &known))
+fn unknown(site: &str, known: &BTreeSet<&str>) -> String {
+    let mut all = Vec::from_iter(known.iter().copied().take(NAMED_MAX)).join(", ");
+    if known.len() > NAMED_MAX {
+        all += &format!(" and {} more", known.len() - NAMED_MAX);
     }
+    let own = "--round-trips (round_trips) reads a table of other sites";
+    format!("the site '{site}' is none of {all}; {own}{}", suggestion(site, known))
 }
 
 impl fmt::Display for RoundTrips {

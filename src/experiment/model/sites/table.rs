@@ -9,32 +9,58 @@ use super::cells::{
 use super::site_name;
 use distkv_store::system::distance::ROUND_TRIP_MS_MAX;
 use distkv_store::system::quoting::one_line;
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// Two sites, and the milliseconds that one cell gives them or its problem.
 pub(super) type Entry = ([String; 2], Result<f64, String>);
 
-/// The entries of all tables in `text`. Of several tables, those without round trips are passed over,
+/// What a table says. Its size is linear in that of the table's text.
+#[derive(Debug, Default)]
+pub(super) struct Contents {
+    pub entries: Vec<Entry>,
+    pub doubts: Vec<Doubt>,
+}
+
+/// The problem of a whole row or column of a matrix, which concerns all its pairs.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Doubt {
+    pub site: String,
+    /// The sites along the other side of the matrix.
+    pub others: Arc<BTreeSet<String>>,
+    pub problem: String,
+}
+
+/// The contents of all tables in `text`. Of several tables, those without round trips are passed over,
 /// and the first that has a way from one site to another counts for it.
-pub(super) fn entries(text: &str) -> Result<Vec<Entry>, String> {
-    let (mut all, mut known, mut first_problem) = (Vec::new(), BTreeSet::new(), None);
+pub(super) fn contents(text: &str) -> Result<Contents, String> {
+    let (mut all, mut known, mut first_problem) = (Contents::default(), BTreeSet::new(), None);
     let tables = tables(text)?;
     for rows in &tables {
         let is_wanted = |table: &Table| {
             tables.len() == 1 || !table.titles.iter().any(|title| is_of_other(title))
         };
-        let entries = Table::of(rows)
-            .and_then(|table| if is_wanted(&table) { table.entries() } else { Ok(Vec::new()) });
-        match entries {
-            Ok(mut entries) => {
+        let contents = Table::of(rows).and_then(|table| {
+            if is_wanted(&table) { table.contents() } else { Ok(Contents::default()) }
+        });
+        match contents {
+            Ok(Contents { mut entries, mut doubts }) => {
                 entries.retain(|(way, _)| !known.contains(way));
+                // An earlier table has given these sites their rows.
+                let given = BTreeSet::from_iter(known.iter().map(|[from, _]: &[String; 2]| from));
+                doubts.retain(|doubt| !given.contains(&doubt.site));
                 known.extend(entries.iter().map(|(way, _)| way.clone()));
-                all.extend(entries);
+                all.entries.extend(entries);
+                all.doubts.extend(doubts);
             }
             Err(problem) => drop(first_problem.get_or_insert(problem)),
         }
     }
-    if all.is_empty() { Err(first_problem.unwrap_or(FORMS.to_owned())) } else { Ok(all) }
+    if all.entries.is_empty() && all.doubts.is_empty() {
+        return Err(first_problem.unwrap_or(FORMS.to_owned()));
+    }
+    Ok(all)
 }
 
 struct Table<'a> {
@@ -81,10 +107,22 @@ impl<'a> Table<'a> {
         };
         let widest = rows_from(first).iter().map(|row| row.cells.len()).max().unwrap_or(0);
         let above = &all[..first];
-        let plain = above.iter().rposition(|row| !row.is_comment && is_header(row));
+        let is_untimed = untimed_pairs(&rows_from(first));
+        let is_plain = |row: &Row| !row.is_comment && is_header(row) && !is_untimed(row);
+        // A pair of sites that occur nowhere else may seem to be a header, but names fewer columns.
+        let alike =
+            (0..first).filter(|at| is_plain(&all[*at]) && all[*at].width == all[first].width);
+        let named = alike.min_by_key(|at| Reverse(named_columns(&all[*at])));
+        let named = named.filter(|at| is_list(&all[first]) && named_columns(&all[*at]) > 0);
+        let plain = named.or_else(|| above.iter().rposition(is_plain));
         let fits = |row: &Row| row.is_comment && (widest - 1..=widest + 1).contains(&row.width);
         let header = plain.or_else(|| above.iter().rposition(|row| is_header(row) && fits(row)));
-        let titles = above.iter().enumerate().filter(|(at, _)| Some(*at) != header);
+        let is_title = |(at, row): &(usize, &Row)| {
+            let is_below_header = header.is_some_and(|header| *at > header);
+            let is_data = is_below_header && !row.is_comment && row.cells.len() > 1;
+            Some(*at) != header && !is_data
+        };
+        let titles = above.iter().enumerate().filter(is_title);
         Ok(Self {
             header: header.map(|at| &all[at]),
             rows: rows_from(first),
@@ -93,9 +131,8 @@ impl<'a> Table<'a> {
         })
     }
 
-    fn entries(&self) -> Result<Vec<Entry>, String> {
-        let second = self.rows[0].cell(1);
-        let has_pairs = !is_number(second) && !is_open(second);
+    fn contents(&self) -> Result<Contents, String> {
+        let has_pairs = is_list(self.rows[0]);
         let Some(header) = self.header else {
             return if has_pairs { self.of_list() } else { Err(FORMS.to_owned()) };
         };
@@ -107,7 +144,7 @@ impl<'a> Table<'a> {
         }
         // The header may have no cell above the names of the rows.
         let (corner, names) = header.cells.split_at(usize::from(!is_beside(&header.cells[0])));
-        self.of_matrix(names, self.scale(&corner.concat())?)
+        Ok(self.of_matrix(names, self.scale(&corner.concat())?))
     }
 
     /// The scale that a `heading` gives its cells, or else the titles.
@@ -132,36 +169,48 @@ impl<'a> Table<'a> {
         })
     }
 
-    fn of_matrix(&self, headings: &[String], scale: Scale) -> Result<Vec<Entry>, String> {
-        let names = Vec::from_iter(headings.iter().map(|heading| site_name(heading)));
-        let twice = |at: usize| names.iter().filter(|name| **name == names[at]).count() > 1;
-        let is_twice = Vec::from_iter((0..names.len()).map(twice));
+    fn of_matrix(&self, headings: &[String], scale: Scale) -> Contents {
+        let names = Vec::from_iter(headings.iter().map(|heading| name_of(heading)));
+        let mut columns: BTreeMap<&String, Vec<usize>> = BTreeMap::new();
+        for (at, name) in names.iter().enumerate() {
+            columns.entry(name).or_default().push(at);
+        }
         // Only in a lower triangle do the cells of a short row have certain columns.
         let is_short = |row: &Row| row.width <= names.len();
         let ends_at_diagonal = |row: &Row| {
-            let own = names.iter().position(|name| *name == site_name(row.cell(0)));
-            own.is_some_and(|own| (own + 1..=own + 2).contains(&row.width))
+            let own = columns.get(&name_of(row.cell(0)));
+            own.is_some_and(|own| (own[0] + 1..=own[0] + 2).contains(&row.width))
         };
         let is_triangle = self.rows.iter().all(|row| !is_short(row) || ends_at_diagonal(row));
-        let mut entries = Vec::new();
+        let above = Arc::new(BTreeSet::from_iter(names.iter().cloned()));
+        let mut contents = Contents::default();
         for row in &self.rows {
-            let site = site_name(row.cell(0));
+            let site = name_of(row.cell(0));
             let fits = row.cells.len() <= names.len() + 1 && (is_triangle || !is_short(row));
-            for (at, other) in names.iter().enumerate() {
-                let time = if !fits {
-                    Some(Err(in_doubt(row, names.len() + 1)))
-                } else if is_twice[at] {
-                    Some(Err(format!("two columns have the name {other}: rename one")))
-                } else {
-                    time(row, at + 1, scale)
-                };
-                entries.extend(time.map(|time| ([site.clone(), other.clone()], time)));
+            if !fits {
+                let problem = in_doubt(row, names.len() + 1);
+                contents.doubts.push(Doubt { site, others: Arc::clone(&above), problem });
+                continue;
+            }
+            for (at, other) in names.iter().enumerate().take(row.cells.len() - 1) {
+                let entry = |time| ([site.clone(), other.clone()], time);
+                contents.entries.extend(time(row, at + 1, scale).map(entry));
             }
         }
-        Ok(entries)
+        let beside =
+            Arc::new(BTreeSet::from_iter(self.rows.iter().map(|row| name_of(row.cell(0)))));
+        for (name, _) in columns.into_iter().filter(|(_, places)| places.len() > 1) {
+            let problem = format!("two columns have the name {name}: rename one");
+            contents.doubts.push(Doubt {
+                site: name.clone(),
+                others: Arc::clone(&beside),
+                problem,
+            });
+        }
+        contents
     }
 
-    fn of_list(&self) -> Result<Vec<Entry>, String> {
+    fn of_list(&self) -> Result<Contents, String> {
         let widest = self.rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
         // Neither a pair without a time is a header, nor a comment that does not fit the columns.
         let least = |header: &Row| if header.is_comment { widest } else { 3 };
@@ -198,14 +247,47 @@ impl<'a> Table<'a> {
                 true => time(row, column, Scale { unit_ms, ..scale }),
                 false => Some(Err(in_doubt(row, width))),
             };
-            entries.extend(time.map(|time| (ends.map(|at| site_name(row.cell(at))), time)));
+            entries.extend(time.map(|time| (ends.map(|at| name_of(row.cell(at))), time)));
         }
-        Ok(entries)
+        Ok(Contents { entries, doubts: Vec::new() })
     }
 
     /// The first column whose heading has one of these words.
     fn column(&self, known: &[&str]) -> Option<usize> {
         self.header?.cells.iter().position(|heading| has_word(heading, known))
+    }
+}
+
+/// The site that a cell names; empty if the text is too long for a name, which every entry would copy.
+fn name_of(cell: &str) -> String {
+    if cell.len() <= NAME_BYTES_MAX { site_name(cell) } else { String::new() }
+}
+
+/// True if a row with a time belongs to a list of pairs, and not to a matrix.
+fn is_list(row: &Row) -> bool {
+    !is_number(row.cell(1)) && !is_open(row.cell(1))
+}
+
+/// The number of cells that have words of headings.
+fn named_columns(row: &Row) -> usize {
+    let known = [&FROM[..], &TO, &TIME_WORDS, TYPICAL[0], TYPICAL[1]].concat();
+    row.cells.iter().filter(|cell| has_word(cell, &known) || named_unit(cell).is_some()).count()
+}
+
+/// A test for the lines of a list that have a pair without a time, and so no number that tells them
+/// from a header. Such a line is empty where the first of the other `rows` has numbers, or it has two
+/// of their texts.
+fn untimed_pairs(rows: &[&Row]) -> impl Fn(&Row) -> bool + use<> {
+    let first = rows.first().filter(|first| is_list(first));
+    let cells = first.iter().flat_map(|first| first.cells.iter().enumerate());
+    let numeric = Vec::from_iter(cells.filter(|(_, cell)| is_number(cell)).map(|(at, _)| at));
+    let timed = rows.iter().filter(|row| row.cells.iter().any(|cell| is_number(cell)));
+    let texts = timed.flat_map(|row| &row.cells).filter(|cell| !is_open(cell) && !is_number(cell));
+    let texts = BTreeSet::from_iter(texts.cloned());
+    move |row| {
+        let is_empty = numeric.iter().all(|at| is_open(row.cell(*at)));
+        let is_alike = row.cells.iter().filter(|cell| texts.contains(*cell)).count() >= 2;
+        !numeric.is_empty() && (is_empty || is_alike && named_columns(row) == 0)
     }
 }
 
@@ -277,6 +359,7 @@ fn in_doubt(row: &Row, width: usize) -> String {
     )
 }
 
+const NAME_BYTES_MAX: usize = 200;
 const FORMS: &str = "a table of round trips has the sites in its first row and column, or lines \
     such as oslo,rome,45, and one number in each cell";
 const NAME_IT: &str = "give the right column the heading 'median'";

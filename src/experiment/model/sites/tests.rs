@@ -59,6 +59,46 @@ fn a_table_is_read_as_it_is_published() {
 }
 
 #[test]
+fn a_list_keeps_its_header_when_its_first_pairs_have_no_time() {
+    let timed = "oslo,new york,0.09\noslo,rome,0.0455\nrome,new york,0.1\n";
+    for untimed in [
+        "oslo,oslo,",
+        "oslo,oslo,-\noslo,riga",
+        "oslo,rome,timeout",
+        "lima,riga,timeout",
+        "oslo,riga,Destination Host Unreachable",
+        "lima,riga,100 % loss",
+    ] {
+        for header in ["from,to,rtt_s", "a,b,seconds"] {
+            let text = format!("{header}\n{untimed}\n{timed}");
+            assert_eq!(used(&text, "Oslo,New York,Rome").as_deref(), Ok(THREE), "{text}");
+        }
+    }
+    for text in [
+        "from,to,min,avg\noslo,oslo,,\noslo,rome,40,45.5\n",
+        "day,from,to,rtt\n2026-03-02,oslo,oslo,\n2026-03-02,oslo,rome,45.5\n",
+        "from,to,rtt_s,state\noslo,riga,,timeout\noslo,rome,0.0455,ok\n",
+        "# from to rtt_s\noslo oslo\noslo rome 0.0455\n",
+    ] {
+        assert_eq!(used(text, "Oslo,Rome").as_deref(), Ok("oslo/rome=45.5"), "{text}");
+    }
+}
+
+#[test]
+fn what_is_kept_of_a_matrix_grows_with_its_cells() {
+    let names = Vec::from_iter((0..500).map(|number| format!("s{number}")));
+    let short_rows = String::from_iter(names.iter().map(|name| format!("{name},10\n")));
+    let twice = format!(",{}\n{}", vec!["s0"; 500].join(","), "s0,10\n".repeat(500));
+    let long_name = format!(",{}\n{}{}", names.join(","), "x".repeat(5000), ",10".repeat(500));
+    for text in [format!(",{}\n{short_rows}", names.join(",")), twice, long_name] {
+        let table::Contents { entries, doubts } = table::contents(&text).unwrap();
+        let names = entries.iter().flat_map(|entry| &entry.0);
+        assert!(entries.len() + doubts.len() <= 1001, "{} entries", entries.len());
+        assert!(names.map(String::len).sum::<usize>() < text.len());
+    }
+}
+
+#[test]
 fn a_site_may_have_any_name_in_any_form() {
     let spelt = Ok("s\u{e3}o-paulo/\u{6771}\u{4eac}1=260".to_owned());
     let table = "Sa\u{303}o Paulo,\u{6771}\u{4eac}\u{ff11},260";
