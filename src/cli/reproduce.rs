@@ -9,7 +9,7 @@ use super::quantity;
 use crate::experiment::effort::budget_text;
 use crate::experiment::guard::Alone;
 use crate::experiment::hosts::in_user_namespace;
-use crate::experiment::runner::{self, RunError, RunTally};
+use crate::experiment::runner::{self, RunTally};
 use crate::experiment::share::Share;
 use crate::experiment::trial::Shaper;
 use crate::experiment::{CancelFlag, Experiment, Plan, Request, Trial, TrialLauncher};
@@ -55,7 +55,7 @@ pub struct ReproduceArgs {
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
     /// Time for all trials, such as 30m; the same command with a larger budget goes on from there
-    /// [default: 11m with quick, 2h with paper]
+    /// [default: 12m with quick, 2h with paper]
     #[arg(long, value_name = "TIME", value_parser = quantity::budget, conflicts_with = "share")]
     pub budget: Option<Duration>,
     /// Repeats are added until intervals reach at most so far from their estimates, such as 5%
@@ -91,7 +91,7 @@ pub struct ReproduceArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ProfileName {
-    /// Nine questions in twelve minutes
+    /// Nine questions in thirteen minutes
     Quick,
     /// All questions in two hours, for results to publish
     Paper,
@@ -160,19 +160,12 @@ pub(super) fn reserve(
     waits: bool,
     cancel: &CancelFlag,
 ) -> Result<Vec<Alone>, CliError> {
-    let mut has_said = false;
-    loop {
-        match plan.reserve() {
-            Err(RunError::Guard(error)) if waits && error.is_busy() => {}
-            reserved => return Ok(reserved?),
-        }
-        if !std::mem::replace(&mut has_said, true) {
-            notice("waiting for the end of another run");
-        }
-        if cancel.is_cancelled() {
-            bail!("stopped while waiting; nothing was run");
-        }
-        std::thread::sleep(Duration::from_millis(200));
+    if !waits {
+        return Ok(plan.reserve()?);
+    }
+    match plan.reserve_in_turn(cancel, || notice("waiting for the end of another run"))? {
+        Some(locks) => Ok(locks),
+        None => bail!("stopped while waiting; nothing was run"),
     }
 }
 

@@ -58,15 +58,38 @@ pub(crate) fn among_simulations() -> Result<Alone, GuardError> {
     take(&lock_file()?, File::try_lock_shared)
 }
 
-/// Makes a folder of results, and reserves it as far as its file system has locks.
+/// Makes a folder of results, and reserves it as far as its file system has locks. Containers may
+/// share a folder without sharing the machine's lock.
 pub(crate) fn alone_in(out: &Path) -> Result<Alone, GuardError> {
+    take_folder(out, File::try_lock)
+}
+
+/// The same for a share of a run, which writes beside the other shares.
+pub(crate) fn among_shares(out: &Path) -> Result<Alone, GuardError> {
+    take_folder(out, File::try_lock_shared)
+}
+
+fn take_folder(
+    out: &Path,
+    lock: fn(&File) -> Result<(), TryLockError>,
+) -> Result<Alone, GuardError> {
     let io = |source| GuardError::Io { path: out.to_owned(), source };
     let folder = std::fs::create_dir_all(out).and_then(|()| File::open(out)).map_err(io)?;
-    if matches!(folder.try_lock(), Err(TryLockError::WouldBlock)) {
+    if matches!(lock(&folder), Err(TryLockError::WouldBlock)) {
         let busy = "another run writes here: add --wait, or give another --out";
         return Err(io(io::Error::new(ErrorKind::WouldBlock, busy)));
     }
     Ok(Alone(folder))
+}
+
+/// Refuses a run that would overtake one which waits to have the machine for itself.
+pub(crate) fn check_queue() -> Result<(), GuardError> {
+    let Some(waiter) = super::queue::exclusive_waiter(&std::env::temp_dir()) else { return Ok(()) };
+    let busy = format!(
+        "another run waits to measure on this machine (process {waiter}): add --wait to run after \
+         it"
+    );
+    Err(GuardError::Io { path: lock_file()?, source: io::Error::new(ErrorKind::WouldBlock, busy) })
 }
 
 /// Checks that the machine's lock can be used, whether or not it is free now.

@@ -2,10 +2,13 @@
 
 use super::RunError;
 use super::plan::Plan;
-use crate::machine::guard::{self, Alone};
+use crate::machine::guard::{self, Alone, GuardError};
+use crate::machine::queue::Ticket;
 use crate::model::trial::TrialTarget;
 use crate::results::atomic_file::check_writable;
+use distkv_bench::CancelFlag;
 use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 impl Plan {
     /// Refuses all that the run would refuse of this machine and its folder, and changes nothing.
@@ -28,15 +31,55 @@ impl Plan {
 
     /// Takes the locks of the run. Simulated runs share the machine with each other, but no folder.
     pub fn reserve(&self) -> Result<Vec<Alone>, RunError> {
-        if self.trials.iter().any(|trial| trial.parameters().target != TrialTarget::Sim) {
-            return Ok(vec![guard::alone()?]);
+        let locks = self.take_locks()?;
+        guard::check_queue()?;
+        Ok(locks)
+    }
+
+    /// Takes the locks of the run when the runs that have them, and those that have waited longer,
+    /// have ended. Calls `on_wait` once if it must wait. Returns None if `cancel` is set meanwhile.
+    #[doc(hidden)]
+    pub fn reserve_in_turn(
+        &self,
+        cancel: &CancelFlag,
+        on_wait: impl FnOnce(),
+    ) -> Result<Option<Vec<Alone>>, RunError> {
+        let (arrival, mut on_wait) = (SystemTime::now(), Some(on_wait));
+        let mut tickets = vec![Ticket::take(&std::env::temp_dir(), arrival, self.is_exclusive())?];
+        if self.out.is_dir() {
+            tickets.push(Ticket::take(&self.out, arrival, false)?);
         }
-        let machine = guard::among_simulations()?;
-        let folder =
-            self.request.share.is_none().then(|| guard::alone_in(&self.out)).transpose()?;
-        Ok([machine].into_iter().chain(folder).collect())
+        while !cancel.is_cancelled() {
+            if tickets.iter().all(Ticket::is_first) {
+                match self.take_locks() {
+                    Err(error) if error.is_busy() => {}
+                    taken => return Ok(Some(taken?)),
+                }
+            }
+            if let Some(on_wait) = on_wait.take() {
+                on_wait();
+            }
+            std::thread::sleep(RETRY_INTERVAL);
+        }
+        Ok(None)
+    }
+
+    fn is_exclusive(&self) -> bool {
+        self.trials.iter().any(|trial| trial.parameters().target != TrialTarget::Sim)
+    }
+
+    fn take_locks(&self) -> Result<Vec<Alone>, GuardError> {
+        let machine =
+            if self.is_exclusive() { guard::alone() } else { guard::among_simulations() }?;
+        let folder = match self.request.share {
+            Some(_) => guard::among_shares(&self.out)?,
+            None => guard::alone_in(&self.out)?,
+        };
+        Ok(vec![machine, folder])
     }
 }
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 fn is_there(path: &Path) -> bool {
     path.exists() || path.as_os_str().is_empty()
