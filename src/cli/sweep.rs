@@ -190,7 +190,7 @@ pub fn run(
     let out = args.out.unwrap_or_else(|| Sweep::usual_folder(&text, args.hosts.as_deref()));
     let mut request = Request::new("quick");
     (request.out, request.hosts) = (Some(out.clone()), args.hosts);
-    // The search for the peak about doubles a trial's time.
+    // The load curve and the peak about double a trial's time.
     let minutes = if args.clients.is_empty() { 10 } else { 5 };
     let usual = Duration::from_secs(60 * if args.data.is_empty() { minutes } else { 20 });
     (request.budget, request.precision) = (args.budget.or(Some(usual)), args.precision);

@@ -4,7 +4,8 @@
 //! The table with all columns, which programs read, is [`super::table`].
 
 use super::caption::{number_text, with_unit, y_words};
-use super::data::{Distribution, FigureData, Plot, Points, StackedBars, Surface};
+use super::data::{AxisValues, Distribution, FigureData, Plot, Points, StackedBars, Surface};
+use super::load_curve;
 use super::stats::Estimate;
 use super::table::{Field, Table, tex_comment};
 
@@ -33,6 +34,10 @@ impl Across {
         let (what, unit) = y_words(data);
         let mut table = Self { what: with_unit(&what, unit), ..Self::default() };
         match &data.plot {
+            Plot::Points(points) if points.x_key == load_curve::X_KEY => {
+                table.what = format!("throughput (op/s) at {}", table.what);
+                table.add_curves(points, &data.axes[0]);
+            }
             Plot::Points(points) => table.add_points(points),
             Plot::Stacked(bars) => {
                 let what = data.adjusted.y.label.as_ref().unwrap_or(&bars.y_what);
@@ -163,14 +168,28 @@ impl Across {
             for line in &points.series {
                 let is_here = |other: &&super::data::Point| other.x_text == point.x_text;
                 let Some(own) = line.points.iter().find(is_here) else { continue };
-                let mark = if own.hollow { HOLLOW } else { "" };
-                let field = format!("{}{mark}", estimate(&own.y));
+                let mark = if own.flaws().is_empty() || !own.hollow { "" } else { HOLLOW };
+                let field = format!("{}{}{mark}", own.bound_sign(), estimate(&own.y));
                 self.put(vec![point.x_text.clone()], &line.name, field);
             }
             for bound in &points.bounds {
                 let here = bound.points.iter().find(|at| (at.0 - point.x).abs() < 1e-9);
                 if let Some((_, y)) = here {
                     self.put(vec![point.x_text.clone()], &bound.name, number_text(*y));
+                }
+            }
+        }
+    }
+
+    fn add_curves(&mut self, points: &Points, clients: &AxisValues) {
+        self.places = vec![points.x_label.clone()];
+        self.series = points.series.iter().map(|line| line.name.clone()).collect();
+        for (count, _) in &clients.values {
+            for line in &points.series {
+                if let Some(point) = line.points.iter().find(|point| point.x_text == *count) {
+                    let [rate, latency] = [point.x, point.y.value()].map(number_text);
+                    let mark = if point.hollow { HOLLOW } else { "" };
+                    self.put(vec![count.clone()], &line.name, format!("{rate} at {latency}{mark}"));
                 }
             }
         }

@@ -7,7 +7,7 @@ use super::data::{
     EXACT, FigureData, HOLLOW, IN_TURNS, Origin, POOLED, Plot, Point, Points, TOO_FEW, Timeline,
 };
 use super::metric::{Metric, Unit};
-use super::remarks::{BEHIND, BEYOND_BOUND, NOT_JUDGED, NOT_STARTED};
+use super::remarks::{BEHIND, BEYOND_BOUND, NOT_JUDGED, NOT_STARTED, STORED_BEFORE_FAILURES};
 use super::stats::{RANGE_BELOW, TRIALS_MIN};
 use distkv_experiment::Parameter;
 use distkv_experiment::conditions::is_distortion;
@@ -216,7 +216,7 @@ pub(crate) fn footnote(data: &FigureData) -> String {
 }
 
 fn is_in_footnote(remark: &str) -> bool {
-    is_distortion(remark) || [BEYOND_BOUND, TOO_FEW].contains(&remark)
+    is_distortion(remark) || [BEYOND_BOUND, TOO_FEW, STORED_BEFORE_FAILURES].contains(&remark)
 }
 
 /// The end of a sentence about a figure with trials that cannot be right; else empty.

@@ -95,6 +95,9 @@ pub(crate) fn listed_data(
                 all.extend(FigureData::of(experiment, &twin, &rows).map_err(mixed)?);
             }
             all.extend(panelled.or(plain));
+            if entry.is_some_and(|entry| !entry.has_figures) {
+                all.extend(crate::load_curve::figure(experiment, spec, &rows).map_err(mixed)?);
+            }
         }
         if let Some(tolerance) = entry.and_then(|entry| entry.tolerance) {
             all[first..].iter_mut().for_each(|figure| figure.set_tolerance(tolerance));

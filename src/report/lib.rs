@@ -24,6 +24,7 @@ pub mod figure;
 pub mod findings;
 pub mod folder;
 pub mod hlog;
+mod load_curve;
 mod markdown;
 mod model_error;
 mod noise_floor;

@@ -5,11 +5,17 @@ use crate::data::Row;
 use crate::figure_spec::{FigureKind, FigureSpec};
 use crate::metric::Metric;
 use crate::quantity::{PEAK_CLIENTS_COUNT, PEAK_OPS_PER_S};
+use crate::remarks;
 use crate::result::TrialResult;
 use std::borrow::Cow;
 
 /// It ends the id of a twin.
 pub(crate) const ENDING: &str = "-peak";
+
+/// The note at a peak that the harness has limited.
+pub(crate) const LOWER_BOUND: &str = "peak is a lower bound";
+/// The note at a peak whose baseline is such a one, so that their ratio is an upper bound.
+pub(crate) const OVER_LOWER_BOUND: &str = "baseline's peak is a lower bound";
 
 pub(crate) fn metric() -> Metric {
     Metric::Quantity(PEAK_OPS_PER_S.to_owned())
@@ -38,6 +44,28 @@ pub(crate) fn twin(spec: &FigureSpec) -> Option<FigureSpec> {
 pub(crate) fn during<'a>(shown: &Metric, result: &'a TrialResult) -> Cow<'a, TrialResult> {
     let at_peak = (*shown == metric()).then(|| result.at_peak()).flatten();
     at_peak.map_or(Cow::Borrowed(result), Cow::Owned)
+}
+
+/// True if `shown` is the peak, and the harness has limited it in at least half of the `trials`.
+pub(crate) fn is_lower_bound<'a>(
+    shown: &Metric,
+    trials: impl IntoIterator<Item = &'a TrialResult>,
+) -> bool {
+    if *shown != metric() {
+        return false;
+    }
+    let peaks = Vec::from_iter(trials.into_iter().filter_map(TrialResult::at_peak));
+    let count = peaks.iter().filter(|peak| remarks::is_lower_bound(peak)).count();
+    count > 0 && 2 * count >= peaks.len()
+}
+
+/// The sign before a number that is only a lower or an upper bound.
+pub(crate) const fn sign(is_lower: bool, is_upper: bool) -> &'static str {
+    match (is_lower, is_upper) {
+        (true, _) => "\u{2265}",
+        (false, true) => "\u{2264}",
+        (false, false) => "",
+    }
 }
 
 /// The clients at the peak in the middle one of `trials`.

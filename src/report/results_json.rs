@@ -1,13 +1,15 @@
 //! `results.json`: every point of a run with its numbers, in a form that needs no library to read.
 
-use crate::choices::{passing_overhead, storage_overhead};
+use crate::choices::{is_stored_before_failures, passing_overhead, storage_overhead};
 use crate::data::{notes_during, notes_of};
 use crate::metric::{Metric, Statistic};
-use crate::peak;
-use crate::quantity::OPERATION_KINDS;
-use crate::result::{ResultError, TrialResult, write_atomically};
+use crate::quantity::{ALL_KINDS, OPERATION_KINDS};
+use crate::remarks::STORED_BEFORE_FAILURES;
+use crate::result::{PhaseResult, ResultError, TrialResult, write_atomically};
 use crate::stats::Estimate;
 use crate::table::metric_name;
+use crate::{load_curve, peak};
+use distkv_bench::Phase;
 use distkv_experiment::Experiment;
 use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::panel::Content;
@@ -28,8 +30,11 @@ struct Point<'a> {
     invalid_trials: usize,
     notes: Vec<&'static str>,
     throughput_ops_per_s: Option<Number>,
-    /// None unless its trials have searched for their peak.
+    operations: Option<Operations>,
+    /// None unless its trials have measured their peak.
     peak: Option<Peak>,
+    /// By ascending client count; empty without a curve.
+    load_curve: Vec<Step>,
     storage_overhead: Option<Number>,
     /// The overhead before surplus shards were dropped; None if there were none to wait for.
     storage_overhead_passing: Option<Number>,
@@ -44,7 +49,36 @@ struct Peak {
     ops_per_s: Number,
     /// The median over the trials.
     clients: Option<f64>,
+    /// True if the harness has limited it, and not the store.
+    is_lower_bound: bool,
+    operations: Option<Operations>,
     notes: Vec<&'static str>,
+}
+
+/// One client count of a load curve.
+#[derive(Serialize)]
+struct Step {
+    clients: u32,
+    records: u64,
+    ops_per_s: f64,
+    /// The latencies of all kinds of operation together.
+    mean_ms: Option<f64>,
+    p50_ms: Option<f64>,
+    p99_ms: Option<f64>,
+    operations: Option<Operations>,
+    notes: Vec<&'static str>,
+}
+
+/// How the operations of all trials together have ended.
+#[derive(Serialize)]
+struct Operations {
+    succeeded: u64,
+    /// With those that timed out.
+    failed: u64,
+    timed_out: u64,
+    not_started: u64,
+    /// The failed ones among those that were sent.
+    failed_share: f64,
 }
 
 /// An estimate with its 95 % interval.
@@ -115,6 +149,11 @@ impl<'a> Point<'a> {
         let others =
             metrics.iter().filter(|one| one.latency().is_none() && ***one != Metric::Throughput);
         let other = |metric: &&Metric| Some((metric_name(metric), metric.estimate(&valid)?.into()));
+        let mut notes = notes_of(&valid);
+        if is_stored_before_failures(&valid) {
+            notes.insert(0, STORED_BEFORE_FAILURES);
+        }
+        let at_peak = Vec::from_iter(valid.iter().filter_map(|result| result.at_peak()));
         Self {
             experiment: experiment.name(),
             experiment_id: &experiment.id,
@@ -122,18 +161,60 @@ impl<'a> Point<'a> {
             simulated: all[0].provenance.simulated,
             trials: valid.len(),
             invalid_trials: all.len() - valid.len(),
-            notes: notes_of(&valid),
+            notes,
+            operations: Operations::of(valid.iter().copied()),
+            load_curve: load_curve::steps(&valid)
+                .values()
+                .filter_map(|all| Step::of(all))
+                .collect(),
             throughput_ops_per_s: Metric::Throughput.estimate(&valid).map(Number::from),
             storage_overhead: storage_overhead(&valid).map(Number::from),
             storage_overhead_passing: passing_overhead(&valid).map(Number::from),
             peak: peak::metric().estimate(&valid).map(|rate| Peak {
                 ops_per_s: rate.into(),
                 clients: peak::clients(&valid),
+                is_lower_bound: peak::is_lower_bound(&peak::metric(), valid.iter().copied()),
+                operations: Operations::of(&at_peak),
                 notes: notes_during(&peak::metric(), &valid),
             }),
             latency: OPERATION_KINDS.into_iter().filter_map(latency).collect(),
             metrics: others.filter_map(other).collect(),
         }
+    }
+}
+
+impl Step {
+    /// The step that these `trials` have measured, each as its run.
+    fn of(trials: &[TrialResult]) -> Option<Self> {
+        let (parameters, all) = (trials.first()?.trial.parameters(), Vec::from_iter(trials));
+        let value = |metric: Metric| Some(metric.estimate(&all)?.value());
+        Some(Self {
+            clients: parameters.clients,
+            records: parameters.records,
+            ops_per_s: value(Metric::Throughput)?,
+            mean_ms: value(Metric::Quantity(format!("{ALL_KINDS}_mean"))),
+            p50_ms: value(Metric::percentile(ALL_KINDS, 50.0)),
+            p99_ms: value(Metric::percentile(ALL_KINDS, 99.0)),
+            operations: Operations::of(trials),
+            notes: notes_of(&all),
+        })
+    }
+}
+
+impl Operations {
+    /// None unless the `trials` have put a store under load.
+    fn of<'a>(trials: impl IntoIterator<Item = &'a TrialResult>) -> Option<Self> {
+        let loaded = trials.into_iter().filter(|trial| Metric::Throughput.of(trial).is_some());
+        let runs = Vec::from_iter(loaded.filter_map(|trial| trial.phase(Phase::Run)));
+        let sum = |count: fn(&PhaseResult) -> u64| runs.iter().map(|run| count(run)).sum::<u64>();
+        let (succeeded, failed) = (sum(|run| run.operations), sum(|run| run.errors + run.timeouts));
+        (!runs.is_empty()).then(|| Self {
+            succeeded,
+            failed,
+            timed_out: sum(|run| run.timeouts),
+            not_started: sum(|run| run.not_started),
+            failed_share: failed as f64 / (succeeded + failed).max(1) as f64,
+        })
     }
 }
 
@@ -202,6 +283,7 @@ mod tests {
         let experiment = Experiment::parse("x.toml", "id = 'X'\naxes.clients = [8]").unwrap();
         let trial = |(repeat, us)| sample("X", repeat, TrialConfig::default(), us);
         let mut results = [(0, 900), (1, 2000), (2, 50_000)].map(trial);
+        (results[0].phases[1].errors, results[1].phases[1].timeouts) = (300, 200);
         results[2].invalid_reasons.push("late".to_owned());
         let out = tempfile::tempdir().unwrap();
         let path = write(out.path(), (&[experiment], &Catalogue::default()), &results).unwrap();
@@ -211,6 +293,9 @@ mod tests {
             [&point["trials"], &point["invalid_trials"], &point["parameters"]["k"]],
             [2, 1, 3]
         );
+        let counts = ["succeeded", "failed", "timed_out"].map(|name| &point["operations"][name]);
+        assert_eq!(counts, [2000, 500, 200]);
+        assert_eq!(point["operations"]["failed_share"], 0.2);
         let stored = Metric::RecordsAfterLoad.of(&results[0]).unwrap();
         assert_eq!(point["storage_overhead"]["value"], stored);
         let buckets = point["latency"]["put"]["histogram"].as_array().unwrap();

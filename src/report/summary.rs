@@ -121,8 +121,9 @@ fn method(
         data.tolerance().is_none() || findings::agreement::gains(data).is_empty()
     };
     let ratios = figures().filter(has_ratios).flat_map(|data| {
-        data.ratios.iter().map(|ratio| {
-            let (measured, value) = (label(&data.metric), ratio_text(&ratio.ratio) + &doubt(data));
+        data.ratios.iter().zip(data.ratio_signs()).map(|(ratio, sign)| {
+            let measured = label(&data.metric);
+            let value = format!("{sign}{}{}", ratio_text(&ratio.ratio), doubt(data));
             let cells =
                 [&data.title, &measured, &ratio.x_text, &ratio.series, baseline(data), &value];
             Vec::from(cells.map(Field::plain))

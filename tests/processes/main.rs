@@ -21,6 +21,7 @@ mod faults;
 mod hosts;
 mod links;
 mod load;
+mod load_curves;
 mod manual;
 mod membership;
 mod numbers;

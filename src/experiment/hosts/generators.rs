@@ -121,8 +121,14 @@ impl Generators {
         Self::of_trial(Vec::new(), count, trial, sessions)
     }
 
-    fn count(&self) -> usize {
+    /// The number of generators, with that of the calling thread.
+    pub(crate) fn count(&self) -> usize {
         self.own + self.places.len()
+    }
+
+    /// Lets the generators take their records anew from the workload of the next run.
+    pub(crate) fn forget_workloads(&mut self) {
+        self.workloads.clear();
     }
 
     /// Starts a run on all generators at the same time.

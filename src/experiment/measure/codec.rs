@@ -242,7 +242,7 @@ mod tests {
     #[test]
     fn libraries_take_turns_and_are_also_timed_alone() {
         let backends = ["rusty-erasure", "reed-solomon-simd"];
-        let outcomes = super::super::time_slices::side_by_side(2, 1, 1, |index, seat| {
+        let outcomes = super::super::time_slices::side_by_side(2, 1, |index, seat| {
             let (code, backend) = ("2+3".to_owned(), backends[index].to_owned());
             let trial = Parameters { code, backend, value_bytes: 101, ..trial().typed() };
             CodecPlan::of(&trial)?.run(Some(&seat), &CancelFlag::default())

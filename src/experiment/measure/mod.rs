@@ -122,15 +122,14 @@ impl TrialLauncher for ProcessLauncher {
     ) -> Vec<Result<TrialOutcome, TrialError>> {
         let can = |trial: &TrialConfig| {
             let parameters = trial.typed();
-            parameters.can_be_interleaved()
+            (parameters.can_be_interleaved() || parameters.is_simulated_with_peak())
                 && parameters.problem().or_else(|| self.skips(trial)).is_none()
         };
         if trials.len() < 2 || !trials.iter().all(|(trial, _)| can(trial)) {
             return trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect();
         }
         let sites = self.site.for_clusters(trials.len());
-        let series = 1 + u32::from(trials.iter().any(|(trial, _)| trial.typed().has_peak()));
-        time_slices::side_by_side(trials.len(), trials[0].0.seed, series, |index, seat| {
+        time_slices::side_by_side(trials.len(), trials[0].0.seed, |index, seat| {
             let (trial, dir) = trials[index];
             let trial = &trial.typed();
             if trial.kind == TrialKind::Codec {

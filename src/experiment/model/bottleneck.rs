@@ -1,6 +1,6 @@
 //! What limited a trial, by the use of links, cores, disks and windows that it measured.
 
-use super::facts::HostFacts;
+use super::facts::{HostFacts, LinkFacts};
 use super::quantity;
 use super::remarks::fell_behind;
 use super::result::{NodeResources, PhaseResult, TrialResult};
@@ -37,6 +37,7 @@ pub fn limit(result: &TrialResult) -> Option<&'static str> {
         () if is_served => "limited by the offered load",
         () if link >= FULL && cores >= FULL => LINKS_AND_CORES,
         () if link >= FULL => of_link,
+        () if has_full_load_link(result) => "limited by the load host's link",
         () if cores >= FULL => CORES,
         // Other stores tell nothing of their waiting.
         () if !trial.measures_distkv() => NOT_IDENTIFIED,
@@ -187,7 +188,38 @@ pub(super) fn has_full_generator(result: &TrialResult) -> bool {
         return false;
     };
     let mut generators = run.nodes.iter().filter(|process| process.role == quantity::GENERATOR);
-    limit(result) == Some(CORES) && generators.any(|one| one.cpu_seconds >= FULL * run.seconds)
+    let trial = result.trial.parameters();
+    limit(result) == Some(CORES) && generators.any(|one| core_use(&trial, one, run) >= FULL)
+}
+
+/// True if the values have filled the links of the load hosts, and no node's link was full.
+pub(super) fn has_full_load_link(result: &TrialResult) -> bool {
+    let hosts = &result.provenance.hosts;
+    let loading = Vec::from_iter(hosts.iter().filter(|host| host.has_load));
+    // The link of a host with nodes counts as theirs.
+    let is_apart = !loading.is_empty() && loading.iter().all(|host| !host.has_nodes);
+    let Some(run) = steady_run(result).filter(|_| is_apart && !result.provenance.simulated) else {
+        return false;
+    };
+    let trial = result.trial.parameters();
+    let fastest = |links: &mut dyn Iterator<Item = &LinkFacts>| {
+        links.map(|link| link.mbit_per_s).fold(0.0, f64::max)
+    };
+    let sending = loading.iter().map(|host| fastest(&mut host.links.values()));
+    let receiving = loading
+        .iter()
+        .map(|host| fastest(&mut hosts.iter().filter_map(|other| other.links.get(&host.name))));
+    // The hosts have equal parts of the clients, and so the slowest link fills first.
+    let used = if trial.is_load_divisible() { loading.len().min(trial.sessions()) } else { 1 };
+    let share = |values: f64, rates: &mut dyn Iterator<Item = f64>| {
+        let slowest = rates.take(used).fold(f64::INFINITY, f64::min);
+        let mbit = values * run.throughput_ops_per_s * trial.value_bytes as f64 / 125e3;
+        if slowest > 0.0 { mbit / used as f64 / slowest } else { 0.0 }
+    };
+    let puts = trial.put_share();
+    let gets = 1.0 - puts * (1.0 - trial.reading_write_share());
+    let fuller = share(puts, &mut { sending }).max(share(gets, &mut { receiving }));
+    (FULL..=MEASURED_WITHIN).contains(&fuller) && link_share(result).is_none_or(|link| link < FULL)
 }
 
 /// The run, if it served a load under conditions that stayed the same.
@@ -258,7 +290,14 @@ fn cores_share(result: &TrialResult, run: &PhaseResult) -> Option<f64> {
     let together =
         together.or((is_shared && cores > 0).then(|| all / run.seconds / f64::from(cores)));
     let own = run.nodes.iter().filter(|process| process.role != quantity::STORE);
-    own.map(|process| process.cpu_seconds / run.seconds).chain(together).reduce(f64::max)
+    own.map(|process| core_use(config, process, run)).chain(together).reduce(f64::max)
+}
+
+/// The use of one core by a process. That of the first generator has a thread for each of `generators`.
+fn core_use(trial: &Parameters, process: &NodeResources, run: &PhaseResult) -> f64 {
+    let is_threaded = process.role == quantity::GENERATOR && process.node == 0;
+    let threads = if is_threaded { trial.generators.max(1) } else { 1 };
+    process.cpu_seconds / run.seconds / f64::from(threads)
 }
 
 /// The share of the clients' waiting that the leader's syncs account for.
@@ -274,7 +313,6 @@ fn disk_share(run: &PhaseResult) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::facts::LinkFacts;
     use crate::model::sample::sample;
 
     /// The limit of `puts` of 64 KiB in a second, in which the leader has counted four seconds in each
@@ -339,6 +377,30 @@ mod tests {
         assert_eq!(judged(100.0), ("the leader's link", Some(763.0)));
         assert_eq!(judged(1000.0), ("not identified", Some(7629.0)));
         assert_eq!(judged(50.0), ("not identified", None));
+    }
+
+    #[test]
+    fn the_link_of_a_load_host_is_named_if_it_fills_before_those_of_the_nodes() {
+        let judged = |load_mbit: &[f64], leader_bytes: u64| {
+            let mut result = sample("X", 0, Parameters::default().into(), 900);
+            let host = |has_load: bool, mbit_per_s| HostFacts {
+                has_load,
+                has_nodes: !has_load,
+                links: [("other".to_owned(), LinkFacts { round_trip_us: 100.0, mbit_per_s })]
+                    .into(),
+                ..HostFacts::default()
+            };
+            result.provenance.hosts = vec![host(false, 100.0); 5];
+            result.provenance.hosts.extend(load_mbit.iter().map(|mbit| host(true, *mbit)));
+            // The clients send 1,000 values of 4 KiB in 1.5 s, which is 22 Mbit/s.
+            result.phases[1].throughput_ops_per_s = 1000.0 / 1.5;
+            let nodes = result.phases[1].nodes.iter_mut();
+            nodes.for_each(|node| node.bytes_sent = if node.leader { leader_bytes } else { 0 });
+            limit_words(limit(&result).unwrap()).unwrap()
+        };
+        assert_eq!(judged(&[25.0], 0), "the load host's link");
+        assert_eq!(judged(&[25.0], 4000 * 4096), "the leader's link");
+        assert_eq!([judged(&[50.0], 0), judged(&[25.0, 25.0], 0)], ["not identified"; 2]);
     }
 
     #[test]

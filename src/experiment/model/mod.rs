@@ -3,6 +3,7 @@
 pub(super) mod bottleneck;
 pub(super) mod calibration;
 pub mod conditions;
+pub(crate) mod curve;
 pub(super) mod error;
 pub mod facts;
 pub mod metric;

@@ -2,7 +2,7 @@
 
 pub use super::bottleneck::{LIMITED_BY, limit, limit_words};
 use super::bottleneck::{
-    bound_ops_per_s, has_full_generator, has_full_shared_cores, rests_on_costs,
+    bound_ops_per_s, has_full_generator, has_full_load_link, has_full_shared_cores, rests_on_costs,
 };
 use super::conditions::{self, Distortion};
 use super::quantity;
@@ -37,6 +37,18 @@ pub const PEAK_OF_CORES: &str = "search ended by the shared cores";
 /// At the peak, a load generator was full. The store may reach more.
 #[doc(hidden)]
 pub const PEAK_OF_GENERATOR: &str = "search ended by the generator";
+/// At the peak, the link of a host that makes the load was full. The store may reach more.
+#[doc(hidden)]
+pub const PEAK_OF_LOAD_LINK: &str = "search ended by the load host's link";
+/// More clients would have needed more records than the trial may have.
+#[doc(hidden)]
+pub const PEAK_OF_RECORDS: &str = "search ended by the number of records";
+/// An update of the workload is a get and then a put, and its latency is that of both.
+#[doc(hidden)]
+pub const READING_UPDATES: &str = "updates read the record first";
+/// The storage is that after the load, which the trial's failures follow.
+#[doc(hidden)]
+pub const STORED_BEFORE_FAILURES: &str = "storage measured before the failures";
 /// The nodes had not dropped all surplus shards when the storage was measured.
 const SURPLUS_LEFT: &str = "surplus shards were not dropped";
 
@@ -118,6 +130,7 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         result.phase(Phase::Load).and_then(|load| load.numbers.get(quantity::SURPLUS_LEFT_COUNT));
     let is_peak = config.peak && config.clients_max == 0 && found > 0.0;
     let is_of_generator = is_peak && has_full_generator(result);
+    let lacks_records = has(quantity::RECORDS_CUT_COUNT);
     let all = [
         (is_beyond && !config.has_unequal_nodes(), BEYOND_BOUND),
         (is_beyond && config.has_unequal_nodes(), LAGGING_NODE),
@@ -129,7 +142,9 @@ pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
         (is_behind, BEHIND),
         (run.steady == Some(false) || has(quantity::UNSETTLED_COUNT), UNSTEADY),
         (config.has_slow_disks(), SLOW_DISKS),
-        (is_at_limit || has(quantity::SEARCH_CUT_COUNT), MOST_CLIENTS),
+        (is_at_limit || has(quantity::SEARCH_CUT_COUNT) && !lacks_records, MOST_CLIENTS),
+        (lacks_records, PEAK_OF_RECORDS),
+        (is_peak && has_full_load_link(result), PEAK_OF_LOAD_LINK),
         (is_of_generator, PEAK_OF_GENERATOR),
         (is_peak && !is_of_generator && has_full_shared_cores(result), PEAK_OF_CORES),
         (surplus_left.is_some_and(|count| *count > 0.0), SURPLUS_LEFT),
@@ -147,7 +162,19 @@ pub fn notes(result: &TrialResult) -> Vec<&'static str> {
     let is_unknown = result.phase(Phase::Run).is_some_and(|run| run.steady.is_none());
     let drift =
         (is_unknown && super::steady::is_tested(&result.trial.parameters())).then_some(NOT_JUDGED);
-    remarks(result).into_iter().chain(limit(result)).chain(drift).collect()
+    let updates = result.trial.parameters().updates_read_first().then_some(READING_UPDATES);
+    remarks(result).into_iter().chain(updates).chain(limit(result)).chain(drift).collect()
+}
+
+/// True if the harness, and not the store, has limited a trial [at its peak](TrialResult::at_peak), so
+/// that the peak is a lower bound. The searches of version 0.1.1 also stopped at a calculated limit
+/// where nothing was left to gain, so their peaks never count as such.
+#[doc(hidden)]
+pub fn is_lower_bound(at_peak: &TrialResult) -> bool {
+    let run = at_peak.phase(Phase::Run);
+    let limits = [MOST_CLIENTS, PEAK_OF_RECORDS, PEAK_OF_GENERATOR, PEAK_OF_LOAD_LINK];
+    run.is_some_and(|run| run.numbers.contains_key(quantity::CURVE_RECORDS_COUNT))
+        && remarks(at_peak).iter().any(|remark| limits.contains(remark))
 }
 
 /// The conditions of its machine that distort a trial. None affects virtual time.

@@ -5,7 +5,9 @@
 use super::facts::HostFacts;
 use super::quantity;
 use super::trial::Trial;
-use distkv_bench::{Latencies, Phase, decode_histogram, encode_histogram, nearest_count};
+use distkv_bench::{
+    Latencies, Phase, decode_histogram, encode_histogram, nearest_count, value_at_percentile,
+};
 use distkv_core::resources::is_zero;
 pub use distkv_core::resources::{Leadership, NodeResources};
 use hdrhistogram::Histogram;
@@ -30,6 +32,9 @@ pub(crate) const LIBRARY_PHASE: &str = "library";
 /// The name of the phase in which a trial with `peak` measures its highest throughput.
 pub(crate) const PEAK_PHASE: &str = "peak";
 
+/// The name of the phases that are the steps of a load curve.
+pub(crate) const STEP_PHASE: &str = "step";
+
 /// The whole result of one trial.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -46,7 +51,8 @@ pub struct TrialResult {
     pub trial: Trial,
     /// Program, machine and time of the measurement.
     pub provenance: Provenance,
-    /// The phases: `load`, `run`, and then `peak` if the trial has that. Trials of kind `failover`,
+    /// The phases: `load`, `run`, and then `peak` if the trial has that. The first trial of such a
+    /// point ends with a `step` for each client count of its load curve. Trials of kind `failover`,
     /// `rejoin` and `replace`, and those of the store `command`, have only `run`. Trials of kind
     /// `codec` have at most `library`, with the speeds of the library alone. Those that ended with an
     /// error have none.
@@ -116,7 +122,7 @@ pub struct Provenance {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhaseResult {
-    /// `load`, `run`, `peak` or `library`.
+    /// `load`, `run`, `peak`, `step` or `library`.
     pub name: String,
     /// Seconds: measured time, without the warm-up, and with the time for what followers still owed.
     pub seconds: f64,
@@ -300,12 +306,34 @@ impl TrialResult {
     /// The result as if the trial had run with the clients of its peak; None if it has no peak.
     #[doc(hidden)]
     pub fn at_peak(&self) -> Option<Self> {
-        let peak = PhaseResult { name: Phase::Run.to_string(), ..self.phase(PEAK_PHASE)?.clone() };
+        self.as_run(self.phase(PEAK_PHASE)?)
+    }
+
+    /// The same for each step of the load curve that the trial has measured, if any.
+    #[doc(hidden)]
+    pub fn load_curve(&self) -> Vec<Self> {
+        let steps = self.phases.iter().filter(|phase| phase.name == STEP_PHASE);
+        steps.filter_map(|step| self.as_run(step)).collect()
+    }
+
+    fn as_run(&self, phase: &PhaseResult) -> Option<Self> {
         let mut parameters = self.trial.parameters();
-        let clients = nearest_count(*peak.numbers.get(quantity::CLIENTS_COUNT)?);
-        parameters.clients = u32::try_from(clients).ok()?;
-        let trial = Trial { config: parameters.into(), ..self.trial.clone() };
-        Some(Self { trial, phases: vec![peak], ..self.clone() })
+        parameters.clients = phase.clients()?;
+        // Only the peak itself is a peak.
+        parameters.peak &= phase.name == PEAK_PHASE;
+        if let Some(records) = phase.numbers.get(quantity::CURVE_RECORDS_COUNT) {
+            parameters.records = nearest_count(*records);
+        }
+        Some(Self {
+            schema_version: self.schema_version,
+            id: self.id.clone(),
+            trial: Trial { config: parameters.into(), ..self.trial.clone() },
+            provenance: self.provenance.clone(),
+            phases: vec![PhaseResult { name: Phase::Run.to_string(), ..phase.clone() }],
+            codec: None,
+            invalid_reasons: self.invalid_reasons.clone(),
+            shared_with: self.shared_with.clone(),
+        })
     }
 
     /// The parameters by which the trial's bounds are computed, with the measured rates of hosts.
@@ -326,6 +354,11 @@ impl PhaseResult {
     /// The phase that `name` stands for; None if no phase has this name.
     pub fn phase(&self) -> Option<Phase> {
         [Phase::Load, Phase::Run].into_iter().find(|phase| phase.to_string() == self.name)
+    }
+
+    /// The clients of a peak or of a step.
+    pub(crate) fn clients(&self) -> Option<u32> {
+        u32::try_from(nearest_count(*self.numbers.get(quantity::CLIENTS_COUNT)?)).ok()
     }
 
     /// All processes but the generators: nodes, load balancers, and servers of another store.
@@ -366,10 +399,10 @@ impl StoredLatency {
             mean_us: histogram.mean(),
             min_us: histogram.min(),
             max_us: histogram.max(),
-            p50_us: histogram.value_at_quantile(0.5),
-            p90_us: histogram.value_at_quantile(0.9),
-            p99_us: histogram.value_at_quantile(0.99),
-            p999_us: histogram.value_at_quantile(0.999),
+            p50_us: value_at_percentile(histogram, 50.0),
+            p90_us: value_at_percentile(histogram, 90.0),
+            p99_us: value_at_percentile(histogram, 99.0),
+            p999_us: value_at_percentile(histogram, 99.9),
             histogram_v2_base64: encode_histogram(histogram),
         })
     }

@@ -102,6 +102,10 @@ impl Plan {
         let reuse = if self.request.fresh { Reuse::Own } else { Reuse::All };
         let mut runner = Runner::new(reuse, &self.trials, launcher, &self.out, cancel)?;
         let left = self.request.allowed_time().saturating_sub(self.spent(&self.efforts));
+        for experiment in &self.experiments {
+            let fixed = experiment.points_with_fixed_records().into_iter();
+            runner.curves.with_fixed_records.extend(fixed.map(|key| (experiment.id.clone(), key)));
+        }
         runner.progress.questions.clone_from(&self.questions);
         runner.progress.allowed = Some(left).filter(|_| !self.open.is_empty());
         let (efforts, counted) = (self.efforts.clone(), Duration::ZERO);
@@ -146,9 +150,14 @@ impl PlanRun<'_> {
         let points: Vec<Parameters> = points.map(Trial::parameters).collect();
         let way = Way { may_share, interleaved: self.plan.is_interleaved(experiment, &points) };
         let (run_before, mut results) = (self.runner.tally.run, Vec::new());
-        // Virtual time is the same at any moment, so a simulated trial needs no partner beside it.
-        let together =
-            if trials[0].parameters().target == TrialTarget::Sim { 1 } else { trials.len() };
+        // Virtual time is the same at any moment, so a simulated trial needs its partners only for
+        // their common ladder.
+        let is_alone = trials[0].parameters().target == TrialTarget::Sim
+            && !self
+                .runner
+                .curves
+                .lacks_any(trials.iter().filter(|trial| !self.runner.skips(trial)));
+        let together = if is_alone { 1 } else { trials.len() };
         for some in trials.chunks(together) {
             results.extend(self.runner.compare(some, way)?);
         }

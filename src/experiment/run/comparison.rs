@@ -3,6 +3,7 @@
 //! Invariant: the trials of a comparison are measured together. If one of them lacks a valid result,
 //! all are run again, and their earlier results are set aside.
 
+use super::curves::Curves;
 use super::progress::Progress;
 use super::{Reuse, RunError, RunTally, is_of_same_build};
 use crate::machine::restrictions::{OtherPrograms, withheld};
@@ -34,6 +35,7 @@ pub(super) struct Runner<'a> {
     packed: BTreeMap<String, TrialResult>,
     /// The valid results of this run, by [`Trial::content`].
     had: BTreeMap<String, TrialResult>,
+    pub curves: Curves,
     pub progress: Progress,
     pub tally: RunTally,
 }
@@ -65,6 +67,7 @@ impl<'a> Runner<'a> {
             machine: launcher.provenance(provenance::collect(&out.join("work"))),
             packed: TrialResult::read_packs(&out.join("trials"))?.0,
             had: BTreeMap::new(),
+            curves: Curves::default(),
             progress: Progress::new(planned),
             tally: RunTally::default(),
             launcher,
@@ -114,6 +117,7 @@ impl<'a> Runner<'a> {
                 self.tally.foreign += usize::from(self.is_foreign(&result));
                 self.tally.reused += 1;
                 self.progress.advance(&result.trial, "reused");
+                self.curves.note(&result);
                 self.had.entry(result.trial.content()).or_insert(result);
             }
             return Ok(Vec::new());
@@ -127,7 +131,10 @@ impl<'a> Runner<'a> {
                 .collect();
         }
         wanted.retain(|trial| !self.skips(trial));
-        let together = if way.interleaved && self.has_room_for(&wanted) { wanted.len() } else { 1 };
+        self.curves.begin_comparison(&wanted);
+        let is_simulated = wanted.iter().all(|trial| trial.parameters().is_simulated_with_peak());
+        let is_side_by_side = is_simulated || way.interleaved && self.has_room_for(&wanted);
+        let together = if is_side_by_side { wanted.len() } else { 1 };
         let mut results = Vec::new();
         for (index, some) in wanted.chunks(together.max(1)).enumerate() {
             let Some(ends) = self.measure_unsuspended(some)? else { break };
@@ -160,6 +167,7 @@ impl<'a> Runner<'a> {
         result.write(&self.out.join("trials"))?;
         self.tally.foreign += usize::from(self.is_foreign(other));
         self.tally.shared += 1;
+        self.curves.note(&result);
         self.progress.advance(trial, &format!("as in {}", other.trial.experiment));
         Ok(result)
     }
@@ -191,6 +199,7 @@ impl<'a> Runner<'a> {
         self.tally.invalid += usize::from(!result.is_valid());
         if result.is_valid() {
             self.had.insert(trial.content(), result.clone());
+            self.curves.note(&result);
         }
         self.progress.advance(trial, &outcome_text(&result));
         Ok(Some(result))
@@ -233,7 +242,8 @@ impl<'a> Runner<'a> {
         if self.is_cancelled() {
             return Ok(None);
         }
-        let configs = || trials.iter().map(|trial| &trial.config);
+        let configs =
+            Vec::from_iter(self.curves.launched(trials, self.out).into_iter().map(Into::into));
         // Nodes refuse puts on a disk that is nearly full, and the trial would measure that.
         guard::check_space(
             self.out,
@@ -242,7 +252,7 @@ impl<'a> Runner<'a> {
         let dirs: Vec<PathBuf> =
             trials.iter().map(|trial| self.out.join("work").join(trial.id())).collect();
         dirs.iter().try_for_each(|dir| remove_dir(dir).and_then(|()| make_dir(dir)))?;
-        let placed: Vec<_> = configs().zip(dirs.iter().map(PathBuf::as_path)).collect();
+        let placed: Vec<_> = configs.iter().zip(dirs.iter().map(PathBuf::as_path)).collect();
         let (started_at, others) = (provenance::now_rfc3339(), OtherPrograms::now());
         let (outcomes, suspended) = watched(|| match placed[..] {
             [(config, dir)] => vec![self.launcher.run(config, dir, self.cancel)],

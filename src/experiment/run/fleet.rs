@@ -214,6 +214,11 @@ impl TrialLauncher for Fleet {
         trials: &[(&TrialConfig, &Path)],
         cancel: &CancelFlag,
     ) -> Vec<Result<TrialOutcome, TrialError>> {
+        if trials.iter().all(|(trial, _)| trial.target == TrialTarget::Sim)
+            && let Ok(mut here) = ProcessLauncher::of_this_program()
+        {
+            return here.run_in_turns(trials, cancel);
+        }
         if !trials.iter().all(|(trial, _)| trial.can_take_turns()) {
             return trials.iter().map(|(trial, dir)| self.run(trial, dir, cancel)).collect();
         }

@@ -13,6 +13,7 @@ pub mod agent;
 pub(super) mod budget;
 pub mod calibrate;
 mod comparison;
+mod curves;
 pub(super) mod fleet;
 pub(super) mod plan;
 pub(super) mod progress;

@@ -90,7 +90,7 @@ impl Request {
         self.budget.unwrap_or(Duration::from_secs(match self.profile.as_str() {
             "paper" => 7200,
             "thesis" => 1200,
-            _ => 660,
+            _ => 720,
         }))
     }
 

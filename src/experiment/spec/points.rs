@@ -95,6 +95,24 @@ impl Experiment {
         Ok(points)
     }
 
+    /// The keys of the points with a peak whose number of records the user has set: directly, by a
+    /// workload file, or by a bound on the command line.
+    pub(crate) fn points_with_fixed_records(&self) -> Vec<String> {
+        let is_bound = |set: &String| {
+            [DATA_BYTES, RECORDS_MAX].iter().any(|key| set.trim_start().starts_with(key))
+        };
+        let is_overridden = self.overridden.iter().any(is_bound);
+        let fixed = self.combinations().unwrap_or_default().into_iter().filter_map(|table| {
+            let is_given = is_overridden
+                || table.contains_key("records")
+                || super::sweep::has_own_bounds(&self.id, &table);
+            let point = self.point(table).ok().filter(Parameters::has_peak)?;
+            let of_file = point.workload_file.as_ref().map(|workload| workload.record_count);
+            (is_given || of_file == Some(point.records)).then(|| point.point_key())
+        });
+        fixed.collect()
+    }
+
     /// The trial of one combination, which may still be impossible.
     pub(super) fn point(&self, mut table: Values) -> Result<Parameters, String> {
         complete_cluster(&mut table);

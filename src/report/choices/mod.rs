@@ -12,11 +12,15 @@ use crate::cost::{Cost, Prices};
 use crate::data::words;
 use crate::data::{
     ERROR_SHARE_BOUND, ERRORS, legend, notes_during, notes_of, paired_ratio, parameter_text,
+    precedes_failures,
 };
 use crate::metric::{Metric, error_share};
 use crate::peak;
 use crate::quantity::{ALL_KINDS, LINK_USE_SHARE, PASSING_RECORD_BYTES, RECORDS_PASSING_PEAK};
-use crate::remarks::{BEYOND_BOUND, NO_PREDICTION, NOT_JUDGED, limit_words};
+use crate::remarks::{
+    BEYOND_BOUND, MOST_CLIENTS, NO_PREDICTION, NOT_JUDGED, PEAK_OF_GENERATOR, PEAK_OF_LOAD_LINK,
+    PEAK_OF_RECORDS, READING_UPDATES, STORED_BEFORE_FAILURES, limit_words,
+};
 use crate::result::TrialResult;
 use crate::stats::Estimate;
 use crate::table::{Column, Field, Table};
@@ -79,13 +83,23 @@ const REPORTED: [(&str, &str); 4] = [
 ];
 
 /// The peak, and the disk before surplus shards are dropped.
-const PEAKS: [(&str, &str); 6] = [
+const PEAKS: [(&str, &str); 8] = [
     ("peak_ops_per_s", "peak op/s"),
     ("peak_within_percent", "peak within %"),
     ("peak_gain", "peak gain"),
     ("peak_clients", "peak clients"),
     ("peak_limited_by", "peak limited by"),
     ("passing_disk_per_user_byte", "disk at first"),
+    ("peak_is_lower_bound", ""),
+    ("peak_gain_is_upper_bound", ""),
+];
+
+/// The remarks for which a peak is a lower bound, with their words in the column of its limit.
+const HARNESS_LIMITS: [(&str, &str); 4] = [
+    (PEAK_OF_LOAD_LINK, "the load host's link"),
+    (PEAK_OF_GENERATOR, "the load generator"),
+    (PEAK_OF_RECORDS, "the number of records"),
+    (MOST_CLIENTS, "the limit on clients"),
 ];
 
 /// One configuration under one set of conditions.
@@ -127,10 +141,25 @@ fn notes_on_trials(rows: &[Row<'_>]) -> Vec<(&'static str, String)> {
         let note = "'disk at first' includes the surplus shards, which nodes drop after seconds.";
         notes.push(("passing_disk_per_user_byte", note.to_owned()));
     }
+    if rows.iter().any(|row| is_stored_before_failures(&row.trials)) {
+        let note =
+            "Disk is measured before the nodes fail; values written afterwards may take more.";
+        notes.push(("disk_per_user_byte", note.to_owned()));
+    }
+    let updating = points.iter().filter(|point| point.updates_read_first());
+    let updating = Vec::from_iter(BTreeSet::from_iter(updating.map(|point| &point.workload)));
+    if !updating.is_empty() {
+        let note = format!(
+            "In YCSB {}, a put is an update that reads its record first, and its latency \
+             includes that read.",
+            crate::sentences::listed(&updating)
+        );
+        notes.push(("configuration", note));
+    }
     let marks = BTreeSet::from_iter(rows.iter().flat_map(|row| notes_of(&row.trials)));
-    let marks = Vec::from_iter(
-        marks.into_iter().filter(|mark| limit_words(mark).is_none() && *mark != NOT_JUDGED),
-    );
+    let marks = Vec::from_iter(marks.into_iter().filter(|mark| {
+        limit_words(mark).is_none() && ![NOT_JUDGED, READING_UPDATES].contains(mark)
+    }));
     notes.extend(
         (!marks.is_empty())
             .then(|| ("configuration", format!("Trials have these notes: {}.", marks.join("; ")))),
@@ -265,6 +294,14 @@ pub(crate) fn storage_overhead(trials: &[&TrialResult]) -> Option<Estimate> {
     known(if is_allocated { Metric::AllocatedAfterRun } else { Metric::RecordsAfterLoad })
 }
 
+/// True if the [`storage_overhead`] is not measured under the failures of the trials.
+pub(crate) fn is_stored_before_failures(trials: &[&TrialResult]) -> bool {
+    let is_earlier = |trial: &&TrialResult| {
+        !is_disk_allocated(trial) && precedes_failures(&Metric::RecordsAfterLoad, trial)
+    };
+    trials.first().is_some_and(is_earlier)
+}
+
 /// True in a steady state, and for another store, of whose records nothing is known.
 fn is_disk_allocated(result: &TrialResult) -> bool {
     let point = result.trial.parameters();
@@ -311,15 +348,26 @@ impl Row<'_> {
     /// Its [`PEAKS`].
     fn peaks(&self, base: Option<&Self>) -> [Field; PEAKS.len()] {
         let notes = self.peak.map(|_| notes_during(&peak::metric(), &self.trials));
-        let limit = notes.iter().flatten().find_map(|note| limit_words(note));
+        let has_note = |wanted| notes.iter().flatten().any(|note| *note == wanted);
+        let is_lower = has_note(peak::LOWER_BOUND);
+        let of_harness = HARNESS_LIMITS.iter().find(|(note, _)| is_lower && has_note(note));
+        let of_store = notes.iter().flatten().find_map(|note| limit_words(note));
+        let is_upper = base.is_some_and(Self::is_peak_lower_bound);
+        let gain = self.gain(&peak::metric(), base);
         [
-            number(self.peak.map(|rate| rate.value())),
+            signed(number(self.peak.map(|rate| rate.value())), peak::sign(is_lower, false)),
             number(self.peak.and_then(within_percent)),
-            self.gain(&peak::metric(), base).map_or(Field::Empty, Field::Number),
+            signed(gain.map_or(Field::Empty, Field::Number), peak::sign(is_lower, is_upper)),
             number(peak::clients(&self.trials)),
-            limit.map_or(Field::Empty, Field::plain),
+            of_harness.map(|(_, words)| *words).or(of_store).map_or(Field::Empty, Field::plain),
             number(passing_overhead(&self.trials).map(|overhead| overhead.value())),
+            self.peak.map_or(Field::Empty, |_| Field::Named(is_lower.into(), String::new())),
+            gain.map_or(Field::Empty, |_| Field::Named(is_upper.into(), String::new())),
         ]
+    }
+
+    fn is_peak_lower_bound(&self) -> bool {
+        peak::is_lower_bound(&peak::metric(), self.trials.iter().copied())
     }
 
     /// True if it is nowhere worse than `other` and somewhere better, as far as the table has digits.
@@ -327,7 +375,7 @@ impl Row<'_> {
         let peaks = [self, other].map(|row| row.peak.map(|rate| rate.value()));
         let is_apart =
             matches!(peaks, [Some(own), Some(others)] if number_text(own) != number_text(others));
-        if is_apart && peaks[0] < peaks[1] {
+        if is_apart && peaks[0] < peaks[1] || other.is_peak_lower_bound() {
             return false;
         }
         let mut is_better = is_apart;
@@ -411,6 +459,7 @@ fn table(
         let mut fields = Vec::from_iter(conditions.iter().zip(&row.conditions).map(named));
         let mut notes = notes_of(&row.trials);
         let limit = notes.pop_if(|last| limit_words(last).is_some());
+        notes.extend(is_stored_before_failures(&row.trials).then_some(STORED_BEFORE_FAILURES));
         let marks = [
             (notes.contains(&ERRORS), ERRORS),
             (is_lacking && !notes.contains(&ERRORS), "overloaded"),
@@ -461,6 +510,16 @@ fn number(number: Option<f64>) -> Field {
         Some(whole) if whole.fract() == 0.0 => Field::Named(whole.into(), whole.to_string()),
         Some(number) if number.is_finite() => Field::Number(number),
         Some(_) | None => Field::Empty,
+    }
+}
+
+/// A number that people read with `sign` before it.
+fn signed(field: Field, sign: &str) -> Field {
+    let text = format!("{sign}{}", field.text());
+    match field {
+        Field::Number(number) if !sign.is_empty() => Field::Named(number.into(), text),
+        Field::Named(value, _) => Field::Named(value, text),
+        Field::Number(_) | Field::Text(_) | Field::Empty => field,
     }
 }
 

@@ -1,10 +1,11 @@
 //! Ratios of series to the baseline, from paired trials.
 
 use super::grid::{Grid, Group, Row};
-use super::{AxisValues, BASELINES, Points, Ratio};
+use super::{AxisValues, BASELINES, Points, Ratio, UPPER_BOUND};
 use crate::baseline::{self, Found, ParameterValues};
 use crate::bound::{Bound, gains};
 use crate::paired::stand_together;
+use crate::peak::{self, OVER_LOWER_BOUND};
 use distkv_experiment::Parameters;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::metric::Metric;
@@ -110,9 +111,8 @@ impl<'g, 'a> Comparison<'g, 'a> {
 
     /// Marks the ratios whose baseline is beyond its bound.
     pub fn mark(&self, spec: &FigureSpec, grid: &Grid<'_>, points: &mut Points) {
-        let is_beyond = |result: &&TrialResult| {
-            remarks(&crate::peak::during(&spec.y, result)).contains(&BEYOND_BOUND)
-        };
+        let is_beyond =
+            |result: &&TrialResult| remarks(&peak::during(&spec.y, result)).contains(&BEYOND_BOUND);
         for [own, _] in self.pairs.iter().filter(|[_, base]| base.trials.values().any(is_beyond)) {
             let at = grid.x_text(spec, own.x_index);
             let series =
@@ -124,6 +124,24 @@ impl<'g, 'a> Comparison<'g, 'a> {
                     point.hollow = true;
                     point.notes.push(BEYOND_BOUND);
                 }
+            }
+        }
+    }
+
+    /// Marks the peaks, or their ratios, whose baseline is a lower bound.
+    pub fn mark_bounded_baselines(&self, spec: &FigureSpec, grid: &Grid<'_>, points: &mut Points) {
+        for [own, base] in &self.pairs {
+            if !peak::is_lower_bound(&spec.y, base.trials.values().copied()) {
+                continue;
+            }
+            let (name, at) = (own.group.legend_name(), grid.x_text(spec, own.x_index));
+            let series = points.series.iter_mut().filter(|line| line.name == name);
+            for point in series.flat_map(|line| &mut line.points).filter(|point| point.x_text == at)
+            {
+                point
+                    .notes
+                    .insert(0, if spec.adjusted.ratio { UPPER_BOUND } else { OVER_LOWER_BOUND });
+                point.hollow |= spec.adjusted.ratio;
             }
         }
     }
@@ -232,6 +250,10 @@ fn ratio_and_systematic_error(
     // The latency in a growing queue depends on the length of the run, so its ratio means nothing.
     let is_timed = metric.latency().is_some();
     if is_timed && cell.values().chain(base.values()).any(|result| is_overrun(result)) {
+        return None;
+    }
+    // Two lower bounds say nothing about the ratio.
+    if [cell, base].iter().all(|trials| peak::is_lower_bound(metric, trials.values().copied())) {
         return None;
     }
     let mut systematic_error: f64 = 0.0;

@@ -1,7 +1,7 @@
 //! The trials of a figure: selected, and grouped by series, then by place on the axes.
 
 use super::words::{legend, legend_name, place_text, shown_value, store_name};
-use super::{IN_TURNS, Origin, Ratio, SeriesKey, TOO_FEW};
+use super::{IN_TURNS, Origin, Ratio, SeriesKey, TOO_FEW, precedes_failures};
 use distkv_bench::Phase;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
@@ -10,7 +10,7 @@ use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::hosts::facts::machines;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::TURNS_COUNT;
-use distkv_experiment::remarks::notes;
+use distkv_experiment::remarks::{STORED_BEFORE_FAILURES, notes};
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::spec::Experiment;
 use distkv_experiment::trial::TrialKind;
@@ -240,7 +240,15 @@ impl<'a> Grid<'a> {
         origin.remarks.extend((self.too_few_count > 0).then_some((TOO_FEW, self.too_few_count)));
         let sources = self.trials().map(|result| &result.provenance.source);
         origin.builds = sources.collect::<BTreeSet<_>>().len();
+        for cell in
+            cells().filter(|cell| crate::peak::is_lower_bound(metric, cell.values().copied()))
+        {
+            *origin.remarks.entry(crate::peak::LOWER_BOUND).or_default() += cell.len();
+        }
         for result in self.trials() {
+            if precedes_failures(metric, result) {
+                *origin.remarks.entry(STORED_BEFORE_FAILURES).or_default() += 1;
+            }
             let result = &*crate::peak::during(metric, result);
             let machine = &result.provenance;
             origin.simulated |= machine.simulated;

@@ -17,7 +17,9 @@ pub use facets::Facet;
 pub(crate) use grid::is_wanted;
 pub use grid::{Mixed, Row, parameter_text};
 pub use points::{BarPart, Point, Points, Series, Stack, StackedBars};
-pub(crate) use points::{CALCULATED, HOLLOW, notes_during, notes_of};
+pub(crate) use points::{
+    CALCULATED, HOLLOW, UPPER_BOUND, notes_during, notes_of, precedes_failures,
+};
 pub use problems::unmatched;
 pub(crate) use problems::{PlanProblem, plan_problem};
 pub use surface::{Cell, Level, Surface};
@@ -29,6 +31,7 @@ pub use crate::old_names::data::*;
 use super::caption::number_text;
 use super::figure_spec::{Adjusted, FigureKind, FigureSpec, PERCENTILE};
 use super::metric::Metric;
+use super::peak;
 use super::stats::Estimate;
 use compare::Comparison;
 use distkv_experiment::spec::Experiment;
@@ -229,6 +232,7 @@ impl FigureData {
             if spec.adjusted.ratio {
                 compared.mark(spec, &grid, points);
             }
+            compared.mark_bounded_baselines(spec, &grid, points);
             if spec.adjusted.ratio && !compared.missing.is_empty() {
                 // The theoretical gain would be taken against the wrong baseline, too.
                 points.bounds.clear();
@@ -270,6 +274,20 @@ impl FigureData {
     /// The parameters that all its trials have in common, in words.
     pub fn set_up(&self) -> Vec<&str> {
         self.common().filter_map(|axis| Some(axis.values.first()?.0.as_str())).collect()
+    }
+
+    /// For each of its `ratios`, the sign that stands before it if it is only a bound.
+    pub(crate) fn ratio_signs(&self) -> Vec<&'static str> {
+        let sign = |panel: &Self, ratio: &Ratio| {
+            let Plot::Points(points) = &panel.plot else { return "" };
+            let lines = points.series.iter().filter(|line| line.name == ratio.series);
+            let mut own = lines.flat_map(|line| &line.points);
+            let own = own.find(|point| point.x_text == ratio.x_text);
+            let has = |note| own.is_some_and(|point| point.notes.contains(&note));
+            peak::sign(has(peak::LOWER_BOUND), has(peak::OVER_LOWER_BOUND) || has(UPPER_BOUND))
+        };
+        let panels = crate::caption::panels(self).into_iter();
+        panels.flat_map(|panel| panel.ratios.iter().map(move |ratio| sign(panel, ratio))).collect()
     }
 
     /// The number of [`Self::axes`] that are drawn.
@@ -363,7 +381,7 @@ fn axes(spec: &FigureSpec, grid: &Grid<'_>) -> Vec<AxisValues> {
     }
     let mut set_up = words::set_up(&Vec::from_iter(grid.trials()));
     // Each peak has its own number of clients.
-    set_up.retain(|one| one.key != "clients" || spec.y != crate::peak::metric());
+    set_up.retain(|one| one.key != "clients" || spec.y != peak::metric());
     set_up.retain(|one| axes.iter().all(|axis| axis.key != one.key));
     axes.extend(set_up);
     axes

@@ -3,11 +3,12 @@
 use super::grid::{Grid, Group};
 use super::{ERROR_SHARE_BOUND, ERRORS, POOLED};
 use crate::bound::{Bound, bounds};
-use crate::peak;
+use crate::peak::{self, LOWER_BOUND};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::{Metric, Statistic, Unit, failed_share};
+use distkv_experiment::quantity::RECORDS_PASSING_PEAK;
 use distkv_experiment::remarks::{
-    BEHIND, BEYOND_BOUND, NO_PREDICTION, NOT_STARTED, limit_words, notes,
+    BEHIND, BEYOND_BOUND, NO_PREDICTION, NOT_STARTED, STORED_BEFORE_FAILURES, limit_words, notes,
 };
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::stats::Estimate;
@@ -168,8 +169,18 @@ const STOPPED: &str = "calculated: too many nodes are away";
 pub(crate) const CALCULATED: &str = "calculated";
 
 /// The notes for which a point is drawn hollow.
-pub(crate) const HOLLOW: [&str; 6] =
-    [ERRORS, NOT_STARTED, BEHIND, BEYOND_BOUND, NO_PREDICTION, SIMULATED_TAIL];
+pub(crate) const HOLLOW: [&str; 8] = [
+    ERRORS,
+    NOT_STARTED,
+    BEHIND,
+    BEYOND_BOUND,
+    NO_PREDICTION,
+    SIMULATED_TAIL,
+    LOWER_BOUND,
+    UPPER_BOUND,
+];
+/// The note at a ratio whose baseline is a lower bound.
+pub(crate) const UPPER_BOUND: &str = "ratio is an upper bound";
 /// Virtual time has none of the stalls that make the tail of a real machine.
 pub(crate) const SIMULATED_TAIL: &str = "simulated tail, which is no prediction";
 
@@ -184,7 +195,13 @@ impl Point {
             .iter()
             .copied()
             .filter(|note| self.hollow && HOLLOW.contains(note) || *note == STOPPED)
+            .filter(|note| ![LOWER_BOUND, UPPER_BOUND].contains(note))
             .collect()
+    }
+
+    /// The sign that stands before its value if that is only a bound.
+    pub(crate) fn bound_sign(&self) -> &'static str {
+        peak::sign(self.notes.contains(&LOWER_BOUND), self.notes.contains(&UPPER_BOUND))
     }
 
     /// False if operations failed or fell behind, or the numbers cannot be right.
@@ -211,7 +228,24 @@ pub(crate) fn notes_of(trials: &[&TrialResult]) -> Vec<&'static str> {
 /// The notes of a point while `metric` was measured.
 pub(crate) fn notes_during(metric: &Metric, trials: &[&TrialResult]) -> Vec<&'static str> {
     let all = Vec::from_iter(trials.iter().map(|result| peak::during(metric, result)));
-    notes_of(&Vec::from_iter(all.iter().map(|result| &**result)))
+    let mut notes = notes_of(&Vec::from_iter(all.iter().map(|result| &**result)));
+    if peak::is_lower_bound(metric, trials.iter().copied()) {
+        notes.insert(0, LOWER_BOUND);
+    }
+    if trials.iter().any(|result| precedes_failures(metric, result)) {
+        notes.insert(0, STORED_BEFORE_FAILURES);
+    }
+    notes
+}
+
+/// True if `metric` is the storage after the load, in a trial whose nodes fail later.
+pub(crate) fn precedes_failures(metric: &Metric, result: &TrialResult) -> bool {
+    let name = metric.to_string();
+    let is_of_load = name.ends_with("_after_load") || name == RECORDS_PASSING_PEAK;
+    is_of_load && {
+        let trial = result.trial.parameters();
+        trial.failed_nodes > 0 || !trial.faults.is_empty()
+    }
 }
 
 impl StackedBars {

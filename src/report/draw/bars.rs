@@ -49,15 +49,16 @@ pub(super) fn part<'a>(
     let width = FILLED / all().map(|at| count_at(&points.series, at)).fold(1.0, f64::max);
     let unit = crate::caption::y_words(data).1;
     let factor = larger_unit(unit, shared.most).map_or(1.0, |larger| larger.0);
-    let value = move |point: &Point| match point.y.value() / factor {
+    let number = move |point: &Point| match point.y.value() / factor {
         whole if whole.fract() == 0.0 => whole.to_string(),
         ratio if data.adjusted.ratio => times(ratio),
         value => number_text(value),
     };
+    let value = move |point: &Point| format!("{}{}", point.bound_sign(), number(point));
     // Values above narrow bars stand upright, and so need more room above the highest one.
     let places = points.categories.as_ref().map_or(1, Vec::len).max(1) as f64;
     let bar = marks::to_units(f64::from(shared.room) * width / places);
-    let longest = all().map(|point| value(point).len()).fold(4, usize::max);
+    let longest = all().map(|point| value(point).chars().count()).fold(4, usize::max);
     let longest = text_width(&"0".repeat(longest), VALUE);
     let is_upright = longest > bar;
     let lanes = if is_upright { (longest + 30) / LANE } else { 0 };

@@ -9,6 +9,7 @@ use super::style::{Look, NOTE, text_style};
 use super::{Area, Drawn, inline_svg};
 use crate::caption::y_words;
 use crate::data::{CALCULATED, FigureData, Point, Points};
+use crate::load_curve;
 use crate::metric::Unit;
 use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::{AxisSpec, PERCENTILE, ScaleKind};
@@ -88,6 +89,11 @@ pub(super) fn x_axis(data: &FigureData, points: &Points, shared: &Shared) -> Axi
         return Axis { scale: Scale::names(names.len()), ticks, label, is_named: true };
     }
     let mut all: Vec<&Point> = points.series.iter().flat_map(|line| &line.points).collect();
+    if points.x_key == load_curve::X_KEY {
+        let rates = Vec::from_iter(all.iter().map(|point| point.x));
+        let scale = Scale::linear(&rates, true);
+        return Axis::of_amounts(scale, "throughput", Unit::OperationsPerSecond, 0.0);
+    }
     all.sort_by(|one, other| one.x.total_cmp(&other.x));
     all.dedup_by(|one, other| one.x.total_cmp(&other.x).is_eq());
     let xs = Vec::from_iter(all.iter().map(|point| point.x).chain(shared.xs.iter().copied()));
@@ -140,6 +146,7 @@ fn hint(data: &FigureData, points: &Points) -> Option<&'static str> {
         _ if all.all(|point| point.notes.contains(&CALCULATED)) => {
             Some("calculated; more is better")
         }
+        _ if points.x_key == load_curve::X_KEY => Some("lower right is better"),
         _ if data.adjusted.ratio && data.tolerance().is_some() => Some("nearer to 1 is better"),
         Some(true) => Some("more is better"),
         Some(false) => Some("less is better"),

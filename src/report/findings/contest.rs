@@ -4,8 +4,9 @@
 //! whether they stand on an axis, over a panel or in the legend.
 
 use crate::data::words::{place_text, system_name};
-use crate::data::{FigureData, Plot, Point, Points, SeriesKey, Surface, Timeline};
+use crate::data::{FigureData, Plot, Point, Points, SeriesKey, Surface, Timeline, UPPER_BOUND};
 use crate::figure_spec::PERCENTILE;
+use crate::peak::{LOWER_BOUND, OVER_LOWER_BOUND};
 use crate::published::is_published;
 use crate::stats::Estimate;
 use distkv_experiment::{Parameter, Parameters};
@@ -74,6 +75,9 @@ pub(crate) struct Entry {
     pub ratio: Option<Estimate>,
     /// The reasons for which it is no plain measurement.
     pub flaws: Vec<&'static str>,
+    /// True if its value is only a lower bound, and if that of its baseline is.
+    pub is_lower_bound: bool,
+    pub has_bounded_baseline: bool,
 }
 
 impl<'a> Contest<'a> {
@@ -235,6 +239,9 @@ impl Reader<'_, '_> {
             };
             if let Some(entry) = entry {
                 (entry.ratio, entry.flaws) = (ratio, point.flaws());
+                entry.is_lower_bound = point.notes.contains(&LOWER_BOUND);
+                entry.has_bounded_baseline =
+                    [OVER_LOWER_BOUND, UPPER_BOUND].iter().any(|note| point.notes.contains(note));
             }
         }
     }
@@ -314,7 +321,16 @@ impl Reader<'_, '_> {
         let rival = Rival { name, parameters, is_simulated: key.simulated };
         let Contest { rivals, places, entries, .. } = &mut *self.contest;
         let (rival, place) = (index_of(rivals, rival), index_of(places, place));
-        entries.push(Entry { rival, place, series, value, ratio: None, flaws: Vec::new() });
+        entries.push(Entry {
+            rival,
+            place,
+            series,
+            value,
+            ratio: None,
+            flaws: Vec::new(),
+            is_lower_bound: false,
+            has_bounded_baseline: false,
+        });
         entries.last_mut()
     }
 }

@@ -23,6 +23,8 @@ pub(crate) struct Round<'a> {
     /// The logarithm of the ratio, with the sign that makes more better.
     pub gain: f64,
     pub lead: Lead,
+    /// True if the other side is only a lower bound, so that the ratio is an upper bound.
+    pub is_upper_bound: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,9 +98,19 @@ impl<'a> Duel<'a> {
                 let is_open = over.is_some() || !contest.is_paired || has_zero;
                 quotient(&entry.value, &other.value).filter(|_| is_open)
             };
+            let is_other_bounded = match over {
+                Some(over) => {
+                    contest.entry(over, entry.place).is_some_and(|one| one.is_lower_bound)
+                }
+                None => entry.has_bounded_baseline,
+            };
+            if entry.is_lower_bound && is_other_bounded {
+                continue;
+            }
             if let Some(ratio) = paired.or_else(unpaired).filter(|_| contest.is_at(entry.place, at))
             {
-                rounds.push(Round::of(entry, ratio, contest.is_more_better() != Some(false)));
+                let round = Round::of(entry, ratio, contest.is_more_better() != Some(false));
+                rounds.push(round.against_bound(is_other_bounded));
             }
         }
         (!rounds.is_empty()).then_some(Self { contest, of, over, rounds })
@@ -223,7 +235,14 @@ impl<'a> Round<'a> {
         } else {
             Lead::Unsure
         };
-        Self { entry, ratio, gain, lead }
+        Self { entry, ratio, gain, lead, is_upper_bound: false }
+    }
+
+    /// A side that is only a lower bound can win, but neither lose nor tie.
+    fn against_bound(self, is_upper_bound: bool) -> Self {
+        let is_open = self.entry.is_lower_bound && self.lead != Lead::Ahead
+            || is_upper_bound && self.lead != Lead::Behind;
+        Self { lead: if is_open { Lead::Unsure } else { self.lead }, is_upper_bound, ..self }
     }
 }
 

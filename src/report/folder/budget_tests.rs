@@ -160,7 +160,7 @@ fn a_claim_is_undecided_only_until_a_larger_budget_goes_on() {
     assert_eq!(first.unwrap().0.run, 18, "the number of repeats is fixed");
     // The first round is said to have taken the whole of the usual budget.
     let mut efforts = Efforts::read(&bench.out()).unwrap();
-    efforts.0.get_mut("X").unwrap().seconds = 660.0;
+    efforts.0.get_mut("X").unwrap().seconds = 720.0;
     efforts.write(&bench.out()).unwrap();
     let (tally, text) = bench.run(&mut launcher, |_| ()).unwrap();
     assert_eq!((tally.run, bench.outcomes()), (0, vec![("undecided".to_owned(), 3); 3]));

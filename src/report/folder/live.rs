@@ -90,6 +90,8 @@ impl<'a> LiveReport<'a> {
     fn draw_page(&self) -> Result<(), FolderError> {
         let folder = RunFolder::read(&self.plan.out, None, self.plan.drawn(), &|_| ())?;
         folder.decide()?;
+        let defined = (&folder.defined.experiments[..], &folder.defined.catalogue);
+        crate::results_json::write(&self.plan.out, defined, &folder.results)?;
         let listed = (&folder.wanted_experiments()[..], &folder.defined.catalogue);
         let figures = figure::listed_data(listed, &folder.results)?;
         Ok(folder.write_page(&self.plan.out, &figures).map(drop)?)

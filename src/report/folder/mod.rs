@@ -20,8 +20,9 @@ use crate::figure::{self, FigureError};
 use crate::page::{self, PageError};
 use crate::paper::{self, PaperError};
 use crate::result::{ResultError, SET_ASIDE, TrialResult, write_atomically};
-use crate::{hlog, predictions, results_json, summary};
+use crate::{hlog, load_curve, predictions, results_json, summary};
 use distkv_core::config::NamedPolicy;
+use distkv_experiment::Sweep;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
 use distkv_experiment::spec::recorded::RecordedWorkloads;
@@ -155,6 +156,10 @@ impl<'a> RunFolder<'a> {
             folder.keep_former_defaults();
             folder.remove_stale();
         });
+        if folder.results.is_empty() {
+            let problem = "its sweep has no results yet; run the sweep again to resume it";
+            return Err(FolderError::Other(format!("{}: {problem}", dir.display())));
+        }
         folder.remove_other_seeds()?;
         folder.check_known(given.is_some())?;
         Ok(folder)
@@ -177,7 +182,8 @@ impl<'a> RunFolder<'a> {
             selected(experiments, &wanted.only)?
         };
         let chosen = &if is_new { self.with_asked_figures(chosen, wanted)? } else { chosen };
-        let figures = figure::listed_data((chosen, catalogue), results)?;
+        let mut figures = figure::listed_data((chosen, catalogue), results)?;
+        figures.retain(|figure| load_curve::is_named(figure, &wanted.only));
         // A part of the figures keeps the looks of the whole.
         let whole = is_part
             .then(|| figure::listed_data((&self.wanted_experiments(), catalogue), results).ok())
@@ -348,13 +354,14 @@ impl<'a> RunFolder<'a> {
 
     /// Removes trials whose parameters are no longer in the file of their experiment, if other trials
     /// match the file. The file was changed after they ran, and figures would show both in the same
-    /// points.
+    /// points. The trials of an earlier sweep never stand for those of the present one.
     fn remove_stale(&mut self) {
         for experiment in &self.defined.experiments {
             let (id, known) = (&experiment.id, experiment.all_points());
             let is_own = |result: &TrialResult| result.trial.experiment == *id;
             let is_known = |result: &TrialResult| known.contains(&result.trial.point_key());
-            if self.results.iter().any(|result| is_own(result) && is_known(result)) {
+            let has_known = self.results.iter().any(|result| is_own(result) && is_known(result));
+            if has_known || Sweep::has_replaced_one(self.dir, experiment) {
                 let left = self.results.extract_if(.., |one| is_own(one) && !is_known(one)).count();
                 if left > 0 {
                     let what = "trials of other parameters than in its file are left out";
@@ -414,12 +421,16 @@ impl<'a> RunFolder<'a> {
 
 /// The experiments with only the figures that `only` names, directly or by their experiment.
 fn selected(all: &[Experiment], only: &[String]) -> Result<Vec<Experiment>, FolderError> {
-    // A figure at the peak is drawn with the one whose twin it is.
-    let has_figure = |id: &&str| all.iter().any(|one| one.has_figure(id));
-    let only = || {
-        let names = only.iter().map(|name| name.trim());
-        names.map(|name| name.strip_suffix(crate::peak::ENDING).filter(has_figure).unwrap_or(name))
+    // A figure at the peak, and a load curve, are drawn with the figure that they belong to.
+    let plain = |name: &str| {
+        let of_twin = name.strip_suffix(crate::peak::ENDING).map(str::to_owned);
+        let id = of_twin.or_else(|| load_curve::plain_id(name));
+        let has_figure = |id: &str| all.iter().any(|one| one.has_figure(id));
+        let is_own = has_figure(name) && !name.ends_with(crate::peak::ENDING);
+        id.filter(|id| has_figure(id) && !is_own).unwrap_or_else(|| name.to_owned())
     };
+    let names = Vec::from_iter(only.iter().map(|name| plain(name.trim())));
+    let only = || names.iter().map(String::as_str);
     let is_known =
         |name: &&str| all.iter().any(|one| !one.figures.is_empty() && one.is_selected(all, name));
     if let Some(name) = only().find(|name| !is_known(name)) {
@@ -450,5 +461,7 @@ fn main_figures(figures: &[FigureData]) -> impl Iterator<Item = &str> {
     let is_drawn = |id: &str| figures.iter().any(|one| one.id == id);
     let twin = own.clone().next().map(crate::peak::twin_id).filter(|twin| is_drawn(twin));
     let first = twin.or(own.clone().next().map(str::to_owned)).unwrap_or_default();
-    own.filter(move |id| [&first, "sweep-latency-distribution", "sweep-storage"].contains(id))
+    own.filter(move |id| {
+        [&first, "sweep-load-curve", "sweep-latency-distribution", "sweep-storage"].contains(id)
+    })
 }

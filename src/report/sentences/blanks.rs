@@ -4,9 +4,10 @@ use super::listed;
 use crate::caption::{self, amount_text, number_text};
 use crate::data::words::condition;
 use crate::figure_spec::PERCENTILE;
-use crate::findings::contest::{Condition, Contest, Quantity, STRETCH};
+use crate::findings::contest::{Condition, Contest, Entry, Quantity, STRETCH};
 use crate::findings::duel::{Duel, Lead, Round};
 use crate::metric::Unit;
+use crate::peak;
 
 /// The sentence `form` about a duel. Besides the blanks of experiment files, the fixed forms have some
 /// of their own.
@@ -42,22 +43,23 @@ fn blank(name: &str, duel: &Duel<'_>) -> String {
             if each.len() > 3 { format!("{} points", each.len()) } else { each.join(" and at ") }
         }
         "losses" => duel.with(Lead::Behind).count().to_string(),
-        "ratio" => range(duel.deciding().into_iter().map(ratio)),
-        "range" => range(duel.rounds.iter().map(ratio)),
-        "best" => times(ratio(best)),
-        "worst" => times(ratio(worst)),
+        "ratio" => bounded_range(&duel.deciding()),
+        "range" => bounded_range(&Vec::from_iter(&duel.rounds)),
+        "best" => bounded_range(&[best]),
+        "worst" => bounded_range(&[worst]),
         "best_at" => place_in(duel, best),
         "worst_at" => place_in(duel, worst),
         "from" => {
             let first = &contest.places[duel.deciding()[0].entry.place];
             first.first().map_or_else(|| place(contest, &[]), |x| words(contest, x))
         }
-        "value" => value(contest, best.entry.value.value()),
+        "value" => entry_value(contest, best.entry),
         "over_value" => {
             let other = duel.over.or(contest.baseline());
             let other = other.and_then(|other| contest.entry(other, best.entry.place));
             let implied = best.entry.value.value() / ratio(best);
-            value(contest, other.map_or(implied, |other| other.value.value()))
+            let value = value(contest, other.map_or(implied, |other| other.value.value()));
+            format!("{}{value}", peak::sign(best.is_upper_bound, false))
         }
         "what" => what(contest),
         "panel" => contest.panel.map_or_else(|| what(contest), str::to_owned),
@@ -65,6 +67,23 @@ fn blank(name: &str, duel: &Duel<'_>) -> String {
         "points" => duel.rounds.len().to_string(),
         _ => format!("{{{name}}}"),
     }
+}
+
+/// The range of the ratios of `rounds`, which says so if all are bounds on the same side.
+fn bounded_range(rounds: &[&Round<'_>]) -> String {
+    let range = range(rounds.iter().map(|round| round.ratio.value()));
+    if rounds.iter().all(|round| round.entry.is_lower_bound) {
+        format!("at least {range}")
+    } else if rounds.iter().all(|round| round.is_upper_bound) {
+        format!("at most {range}")
+    } else {
+        range
+    }
+}
+
+/// The value of an entry with its unit, and with its sign if it is a lower bound.
+pub(super) fn entry_value(contest: &Contest<'_>, entry: &Entry) -> String {
+    format!("{}{}", peak::sign(entry.is_lower_bound, false), value(contest, entry.value.value()))
 }
 
 /// The name of a rival. If all are simulated, the sentence says so once.

@@ -18,11 +18,14 @@ use crate::findings::catch::{self, Catch};
 use crate::findings::contest::Contest;
 use crate::findings::duel::{Duel, Lead, Outcome};
 use crate::findings::largest_part;
-use crate::peak;
-use crate::remarks::{BEYOND_BOUND, MOST_CLIENTS, PEAK_OF_CORES, PEAK_OF_GENERATOR};
+use crate::remarks::{
+    BEYOND_BOUND, MOST_CLIENTS, PEAK_OF_CORES, PEAK_OF_GENERATOR, PEAK_OF_LOAD_LINK,
+    PEAK_OF_RECORDS,
+};
 use crate::result::TrialResult;
 use crate::table::Table;
-use blanks::{filled, place, value, what};
+use crate::{load_curve, peak};
+use blanks::{entry_value, filled, place, what};
 use distkv_experiment::Experiment;
 use distkv_experiment::spec::catalogue::Entry;
 use distkv_experiment::spec::wording::Wording;
@@ -39,6 +42,11 @@ pub(crate) struct Said {
 
 /// What a figure shows, with its catch.
 pub(crate) fn finding(figure: &FigureData) -> String {
+    if load_curve::is_figure(figure) {
+        let sentence =
+            "Each line joins the client counts of one system, which double from point to point.";
+        return marked(figure, vec![sentence.to_owned()]).join(" ");
+    }
     if figure.tolerance().is_some() {
         let sentences = agreement::finding(figure).map(|sentences| marked(figure, sentences));
         return sentences.unwrap_or_default().join(" ");
@@ -69,7 +77,8 @@ pub(crate) fn answer(
     figures: &[&FigureData],
     results: &[TrialResult],
 ) -> Said {
-    let contests = Vec::from_iter(figures.iter().flat_map(|figure| Contest::all(figure)));
+    let compared = figures.iter().filter(|figure| !load_curve::is_figure(figure));
+    let contests = Vec::from_iter(compared.flat_map(|figure| Contest::all(figure)));
     // The sentences of a file speak of its own set-up.
     let is_as_written = experiment.overridden.iter().all(|set| set.trim().starts_with("repeats"));
     let [answers, catches] = match entry.filter(|_| is_as_written) {
@@ -121,6 +130,7 @@ pub(crate) fn answer(
         Said { sentences: [vec![first], catches].concat(), table, notes }
     };
     said.sentences = marked(figures[0], said.sentences);
+    said.sentences.extend(remedy_for_peaks(figures[0]));
     // A narrow profile may lack the series of one answer, and then takes another.
     let is_known = |name: &&String| {
         contests.iter().any(|one| one.rival_named(name).is_some())
@@ -309,7 +319,7 @@ fn without_rival(contest: &Contest<'_>) -> String {
     let what = what(contest);
     let ends = entries.first().zip(entries.last());
     let Some((least, most)) = ends else { return format!("No {what} was measured.") };
-    let [from, to] = [least, most].map(|entry| value(contest, entry.value.value()));
+    let [from, to] = [least, most].map(|entry| entry_value(contest, entry));
     if from == to {
         format!("The {what} is {from}.")
     } else if contest.rivals.len() == 1 {
@@ -332,7 +342,7 @@ fn marked(figure: &FigureData, mut sentences: Vec<String>) -> Vec<String> {
     if !marks.is_empty() {
         sentences[0] = format!("{} ({marks}).", sentences[0].trim_end_matches('.'));
     }
-    sentences.extend(end_of_search(figure));
+    sentences.extend(limits_of_peaks(figure));
     if let Some(count) = figure.origin.remarks.get(BEYOND_BOUND) {
         let trials = trials_text(*count);
         sentences.push(format!("Do not rely on it: the throughput is {BEYOND_BOUND} in {trials}."));
@@ -340,22 +350,56 @@ fn marked(figure: &FigureData, mut sentences: Vec<String>) -> Vec<String> {
     sentences
 }
 
-/// Says if the harness or its machine has ended the search for some peaks, and not the store.
-fn end_of_search(figure: &FigureData) -> Option<String> {
-    let causes = [
-        (PEAK_OF_CORES, "the cores that all nodes share"),
-        (PEAK_OF_GENERATOR, "the load generator"),
-        (MOST_CLIENTS, "the limit on clients"),
-    ];
-    let mut found = Vec::new();
-    for (remark, cause) in causes {
-        if let Some(count) = figure.origin.remarks.get(remark) {
-            found.push(format!("by {cause} in {}", trials_text(*count)));
-        }
-    }
+/// The remarks on peaks that are not the store's own, each with its cause and the way to lift it.
+const PEAK_LIMITS: [(&str, &str, Option<&str>); 5] = [
+    (PEAK_OF_CORES, "the cores that all nodes share", None),
+    (PEAK_OF_GENERATOR, "the load generator", Some("add generators with --set generators=2")),
+    (
+        PEAK_OF_LOAD_LINK,
+        "the link of the load host",
+        Some("add a host with the role 'load' to the hosts file"),
+    ),
+    (
+        MOST_CLIENTS,
+        "the number of clients",
+        Some(
+            "give --set clients=N --set peak=true, which allows four times N clients (with reads, \
+             also --set records= eight times N)",
+        ),
+    ),
+    (
+        PEAK_OF_RECORDS,
+        "the number of records",
+        Some("give --set records=N, with eight records for each client that reads"),
+    ),
+];
+
+/// Says if the harness or its machine has limited some peaks.
+fn limits_of_peaks(figure: &FigureData) -> Vec<String> {
+    let cause = |(remark, cause, _): &(&str, &str, _)| {
+        Some(format!("by {cause} in {}", trials_text(*figure.origin.remarks.get(remark)?)))
+    };
+    let causes = Vec::from_iter(PEAK_LIMITS.iter().filter_map(cause));
     let has_peaks = caption::panels(figure).iter().any(|panel| panel.metric == peak::metric());
-    (has_peaks && !found.is_empty())
-        .then(|| format!("The search for the peak was ended {}.", listed(&found)))
+    if !has_peaks || causes.is_empty() {
+        return Vec::new();
+    }
+    let mut sentences = vec![format!("The peak was limited {}.", listed(&causes))];
+    if figure.origin.remarks.contains_key(peak::LOWER_BOUND) {
+        let rest =
+            if figure.baseline.is_some() { ", and two such peaks have no ratio" } else { "" };
+        sentences.push(format!("A peak with \u{2265} is a lower bound{rest}."));
+    }
+    sentences
+}
+
+/// Tells how to lift the limits for which peaks of `figure` are lower bounds.
+fn remedy_for_peaks(figure: &FigureData) -> Option<String> {
+    let remarks = &figure.origin.remarks;
+    let applying = PEAK_LIMITS.iter().filter(|(remark, ..)| remarks.contains_key(remark));
+    let remedies = Vec::from_iter(applying.filter_map(|(.., remedy)| *remedy));
+    let sentence = format!("To lift the limit, {}.", remedies.join(", and "));
+    remarks.contains_key(peak::LOWER_BOUND).then_some(sentence)
 }
 
 /// `a`, `a and b`, or `a, b and c`.

@@ -5,6 +5,7 @@ use crate::caption::{self, larger_unit, number_text, with_unit};
 use crate::data::{FigureData, Plot, legend_name, short};
 use crate::findings::contest::{Contest, Entry, Quantity, STRETCH, index_of};
 use crate::findings::duel::Duel;
+use crate::peak;
 use crate::table::{Field, Table};
 use distkv_experiment::spec::wording::Wording;
 use serde_json::Value;
@@ -90,8 +91,10 @@ impl Cells {
                 Duel::of(contest, Some(of), None, &[]).filter(|one| one.over.is_none())
             {
                 let heading = format!("over {}", baseline(contest));
-                let ratio = duel.best().ratio.value();
-                self.put(rival(contest, of), heading, Field::Named(ratio.into(), short(ratio)));
+                let (best, ratio) = (duel.best(), duel.best().ratio.value());
+                let sign = peak::sign(best.entry.is_lower_bound, best.is_upper_bound);
+                let text = format!("{sign}{}", short(ratio));
+                self.put(rival(contest, of), heading, Field::Named(ratio.into(), text));
             }
         }
     }
@@ -130,7 +133,9 @@ impl Cells {
             index_of(&mut self.flaws, flaw);
         }
         let mark = if entry.flaws.is_empty() { "" } else { MARK };
-        self.put(row, column, Field::Named(value.into(), format!("{mark}{text}")));
+        let is_upper = contest.quantity == Quantity::Ratio && entry.has_bounded_baseline;
+        let sign = peak::sign(entry.is_lower_bound, is_upper);
+        self.put(row, column, Field::Named(value.into(), format!("{mark}{sign}{text}")));
     }
 
     fn put(&mut self, row: String, column: String, field: Field) {

@@ -2,6 +2,8 @@
 
 use super::*;
 use crate::findings::tests::Run;
+use crate::quantity::{CLIENTS_COUNT, CURVE_RECORDS_COUNT, SEARCH_CUT_COUNT};
+use crate::result::PhaseResult;
 use distkv_experiment::spec::catalogue::Catalogue;
 use std::path::Path;
 
@@ -66,6 +68,36 @@ fn answers_of_the_published_runs() {
         }
     }
     insta::assert_snapshot!(all);
+}
+
+#[test]
+fn a_limited_peak_is_a_lower_bound_that_can_win_but_neither_lose_nor_tie() {
+    let said = |gain: f64, limited: &[&str]| {
+        let Run { experiment, mut results, .. } =
+            Run::with("peak = true", 1.02, &[("craft", &[gain])]);
+        for result in &mut results {
+            let mut peak = PhaseResult { name: "peak".to_owned(), ..result.phases[1].clone() };
+            let is_limited = limited.contains(&result.trial.parameters().policy.as_str());
+            let numbers = [
+                (CLIENTS_COUNT, 64.0),
+                (CURVE_RECORDS_COUNT, 100.0),
+                (SEARCH_CUT_COUNT, is_limited.into()),
+            ];
+            peak.numbers.extend(numbers.map(|(name, number)| (name.to_owned(), number)));
+            result.phases.push(peak);
+        }
+        let figures = crate::figure::data_of(std::slice::from_ref(&experiment), &results).unwrap();
+        let signs = figures[0].ratio_signs().concat();
+        text(&answer(&experiment, None, &Vec::from_iter(&figures), &results)) + &signs + "\n\n"
+    };
+    let cases: [(f64, &[&str]); 5] = [
+        (2.0, &["craft"]),
+        (0.7, &["craft"]),
+        (2.0, &["replicate"]),
+        (0.7, &["replicate"]),
+        (2.0, &["craft", "replicate"]),
+    ];
+    insta::assert_snapshot!(cases.map(|(gain, limited)| said(gain, limited)).concat());
 }
 
 #[test]

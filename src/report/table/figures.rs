@@ -141,6 +141,10 @@ fn of_points(data: &FigureData, points: &Points) -> Table {
     let x = axis_name(data, 0);
     let mut columns = series_columns(data, "series", x);
     columns.push(column(x, &points.x_label));
+    let is_curve = points.x_key == crate::load_curve::X_KEY;
+    let rate = Metric::Throughput;
+    columns.extend(is_curve.then(|| column(&metric_name(&rate), &label(&rate))));
+    let rate_at = columns.len() - 1;
     let (what, unit) = y_words(data);
     let name = match data.adjusted.ratio {
         true => format!("{}_ratio", data.metric),
@@ -161,7 +165,11 @@ fn of_points(data: &FigureData, points: &Points) -> Table {
                 notes.push("simulated");
             }
             let notes = text(&notes.join("; "));
-            rows.push(row(&line.name, &point.x_text, estimate(data, &point.y), notes));
+            let mut fields = row(&line.name, &point.x_text, estimate(data, &point.y), notes);
+            if is_curve {
+                fields.insert(rate_at, Field::Number(point.x));
+            }
+            rows.push(fields);
         }
     }
     for bound in &points.bounds {

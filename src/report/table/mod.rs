@@ -182,6 +182,8 @@ pub fn tex_escaped(text: &str) -> String {
             '<' => escaped.push_str("$<$"),
             '>' => escaped.push_str("$>$"),
             '\u{b5}' => escaped.push_str("$\\mu$"),
+            '\u{2264}' => escaped.push_str("$\\leq$"),
+            '\u{2265}' => escaped.push_str("$\\geq$"),
             '\u{2020}' => escaped.push_str("\\dag{}"),
             other => escaped.push(other),
         }

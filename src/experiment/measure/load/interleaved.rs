@@ -12,7 +12,7 @@ use distkv_store::system::process::usage;
 use std::time::Duration;
 
 /// The shortest time slice. The speed of a shared machine hardly changes within it.
-const SLICE: Duration = Duration::from_millis(250);
+pub(super) const SLICE: Duration = Duration::from_millis(250);
 const SLICE_ROUNDS: u32 = 50;
 
 /// The number of slices that the trial's time has room for, by the time of a `round`. A slice does
@@ -24,22 +24,22 @@ pub(super) fn most_slices(trial: &Parameters, round: Duration) -> u32 {
 }
 
 impl PlainTrial<'_> {
-    /// Measures the run in `count` time slices, of which the first is due now. The store's resources
+    /// Measures `count` times the `slice`, of which the first is due now. The store's resources
     /// are those of the whole time, so that work which it puts off until a pause counts.
     pub(super) fn run_interleaved(
         &mut self,
         seat: &Seat,
+        slice: &PhaseConfig,
         count: u32,
     ) -> Result<Measurement, TrialError> {
-        let slice = Duration::from_millis(self.trial.duration_ms) / count;
         let before = self.tested.used()?;
         let (mut slices, mut times, mut own_cpu) = (Vec::new(), MachineTimes::default(), 0.0);
         for index in 0..u64::from(count) {
-            let seed = self.trial.seed.wrapping_add(index << 16);
             let config = PhaseConfig {
-                seed,
-                series_interval: slice + self.trial.operation_timeout() * 2,
-                ..self.config(slice)
+                seed: slice.seed.wrapping_add(index << 16),
+                series_interval: slice.duration.unwrap_or_default()
+                    + self.trial.operation_timeout() * 2,
+                ..slice.clone()
             };
             let (times_before, cpu_before) = (self.tested.machine_times(), usage(None).cpu_seconds);
             slices.push(self.followed_phase(Phase::Run, &config, false)?);

@@ -8,6 +8,7 @@ mod owed;
 mod peak;
 mod phase;
 mod preconditioning;
+mod records;
 mod search;
 mod surplus;
 #[cfg(test)]
@@ -19,7 +20,7 @@ use super::time_slices::Seat;
 use crate::hosts::Site;
 use crate::model::error::{TrialError, failed};
 use crate::model::quantity;
-use crate::model::result::{Leadership, PEAK_PHASE, PhaseResult, Probe, TrialOutcome};
+use crate::model::result::{Leadership, Probe, TrialOutcome};
 use crate::model::trial::faults::{Fault, FaultAction};
 use crate::model::trial::store::MeasuredStore;
 use crate::model::trial::workload::workload;
@@ -81,6 +82,7 @@ pub(crate) fn run(
         cancel,
         workload,
         records,
+        loaded_records: records,
         probes,
         invalid,
         received_bytes: 0,
@@ -88,10 +90,11 @@ pub(crate) fn run(
     let measured = plain.phases(seat)?;
     // The peak may insert further records.
     let records = plain.records;
-    let peak = match measured.last().filter(|_| plain.trial.has_peak()) {
-        Some(run) => Some(plain.peak(run, seat)?),
-        None => None,
+    let of_peak = match measured.last().filter(|_| plain.trial.has_peak()) {
+        Some(run) => plain.peak(run, seat)?,
+        None => Vec::new(),
     };
+    seat.inspect(|seat| seat.wait_for_the_end());
     let at_rest = plain.allocated_at_rest()?;
     if let Some(recorder) = &mut plain.recorder {
         recorder.read_back(plain.tested.target());
@@ -110,10 +113,7 @@ pub(crate) fn run(
         let per_byte = at_rest.map(|bytes| bytes as f64 / run.live_user_bytes.max(1) as f64);
         run.numbers.extend(per_byte.map(|ratio| (quantity::ALLOCATED_AT_REST.to_owned(), ratio)));
     }
-    if let Some(peak) = peak {
-        let peak = phase_result(peak, &plain.trial, &plain.workload, plain.records);
-        phases.push(PhaseResult { name: PEAK_PHASE.to_owned(), timeline: Vec::new(), ..peak });
-    }
+    phases.extend(of_peak);
     let mut outcome = TrialOutcome { phases, invalid: plain.invalid, ..TrialOutcome::default() };
     if let Some(recorder) = plain.recorder {
         recorder.judge(plain.trial.read_mode, &mut outcome);
@@ -130,6 +130,8 @@ struct PlainTrial<'a> {
     workload: Workload,
     /// Number of records, with those that all generators have inserted.
     records: u64,
+    /// The records without those inserts. They grow with the clients of a load curve.
+    loaded_records: u64,
     /// The loads that a search for a capacity has offered.
     probes: Vec<Probe>,
     invalid: Vec<String>,
@@ -153,14 +155,9 @@ impl PlainTrial<'_> {
         self.await_surplus(&mut loaded)?;
         phases.push(loaded);
         self.restore_leader()?;
-        for _ in 0..self.trial.failed_nodes {
-            self.tested.inject(Fault::Action(FaultAction::KillFollower)).map_err(failed)?;
-        }
+        self.fail_nodes()?;
         if self.trial.failed_nodes_return {
             self.bring_back(&load)?;
-        } else if self.trial.failed_nodes > 0 {
-            // The trial is about absent nodes, and not about the time until the leader misses them.
-            self.tested.rest(self.tested.election_timeout() * 3 / 2)?;
         }
         let preconditioned = self.precondition()?;
         if is_unlimited {
@@ -203,6 +200,18 @@ impl PlainTrial<'_> {
         Ok(phases)
     }
 
+    /// Kills the trial's `failed_nodes`.
+    fn fail_nodes(&mut self) -> Result<(), TrialError> {
+        for _ in 0..self.trial.failed_nodes {
+            self.tested.inject(Fault::Action(FaultAction::KillFollower)).map_err(failed)?;
+        }
+        if self.trial.failed_nodes > 0 && !self.trial.failed_nodes_return {
+            // The trial is about absent nodes, and not about the time until the leader misses them.
+            self.tested.rest(self.tested.election_timeout() * 3 / 2)?;
+        }
+        Ok(())
+    }
+
     /// Measures for the trial's time, which is stretched if the pace of `ops_per_s` needs that.
     fn timed_run(
         &mut self,
@@ -211,10 +220,12 @@ impl PlainTrial<'_> {
     ) -> Result<Measurement, TrialError> {
         let round = round_time(&self.trial, ops_per_s);
         let config = self.config(self.trial.window(round));
-        let most = interleaved::most_slices(&self.trial, round);
+        let is_virtual = self.tested.has_virtual_time();
+        let most = if is_virtual { 1 } else { interleaved::most_slices(&self.trial, round) };
         let slices = seat.map(|seat| (seat, seat.wait_for_first_slice(most)));
         if let Some((seat, count @ 2..)) = slices {
-            return self.run_interleaved(seat, count);
+            let slice = self.config(Duration::from_millis(self.trial.duration_ms) / count);
+            return self.run_interleaved(seat, &slice, count);
         }
         let run = match self.trial.kind == TrialKind::Capacity {
             true => self.capacity(&config)?,
@@ -279,6 +290,11 @@ impl PlainTrial<'_> {
     /// Collects the reasons why the trial does not count. A run without any completed operation
     /// does count: the store failed, and its throughput is 0.
     fn check(&mut self, load: &Measurement) {
+        self.check_load(load);
+        self.invalid.extend(self.tested.broken());
+    }
+
+    fn check_load(&mut self, load: &Measurement) {
         let (errors, timeouts) = load.errors_and_timeouts();
         let (bad, loaded) = (errors + timeouts, load.count(counter::OPERATIONS));
         let texts = self.tested.target().take_error_texts().into_values();
@@ -296,7 +312,6 @@ impl PlainTrial<'_> {
                 self.trial.policy
             );
         }
-        self.invalid.extend(self.tested.broken());
     }
 }
 

@@ -2,10 +2,12 @@
 
 use super::*;
 use crate::machine::times::MachineTimes;
+use crate::model::curve::Curve;
 use crate::model::remarks;
-use crate::model::result::{Leadership, NodeResources};
+use crate::model::result::{Leadership, NodeResources, TrialResult};
 use crate::model::sample::sample;
 use crate::model::trial::faults::FaultStep;
+use crate::model::trial::peak::{BestStep, PeakPlan};
 use distkv_bench::{MemoryTarget, Target, TargetCompletion, TargetError, TargetOp, TargetOutcome};
 use std::time::Instant;
 
@@ -289,26 +291,84 @@ fn a_run_has_as_many_clients_as_its_store_can_use() {
     }
 }
 
+/// The result of `trial` on a store that answers so many operations `at_once`, every millisecond.
+fn with_curve(trial: &Parameters, at_once: usize, seat: Option<&Seat>) -> TrialResult {
+    let mut tested = FakeStore::new([false, false], &[(0, 1)]);
+    tested.target.at_once = at_once;
+    let outcome = run(&mut tested, trial, seat, &CancelFlag::default()).unwrap();
+    assert_eq!(outcome.invalid, [""; 0]);
+    let mut result = sample("X", 0, Parameters { peak_plan: None, ..trial.clone() }.into(), 900);
+    result.phases = outcome.phases;
+    result
+}
+
+fn client_counts(result: &TrialResult) -> Vec<u32> {
+    result.load_curve().iter().map(|step| step.trial.parameters().clients).collect()
+}
+
 #[test]
-fn the_peak_is_measured_anew_where_the_throughput_stops_growing_and_leaves_the_run_as_it_is() {
-    for (at_once, clients) in [(2, 2), (128, 128), (100_000, 2048)] {
-        let measured = |peak| {
-            let mut tested = FakeStore::new([false, false], &[(0, 1)]);
-            tested.target.at_once = at_once;
-            let trial = Parameters { peak, ..trial(&[]) };
-            let mut result = sample("X", 0, trial.clone().into(), 900);
-            result.phases = outcome(&mut tested, &trial).phases;
-            result
-        };
-        let [plain, result] = [false, true].map(measured);
+fn the_peak_is_measured_anew_where_the_curve_levels_off_and_leaves_the_run_as_it_is() {
+    for (at_once, clients, top) in [(2, 2, 256), (128, 128, 512), (100_000, 2048, 2048)] {
+        let [plain, result] =
+            [false, true].map(|peak| with_curve(&Parameters { peak, ..trial(&[]) }, at_once, None));
         assert_eq!(plain.phases[1].latency, result.phases[1].latency);
-        assert!(plain.at_peak().is_none());
+        assert!(plain.at_peak().is_none() && plain.load_curve().is_empty());
+        assert_eq!(client_counts(&result), Vec::from_iter((0..=u32::ilog2(top)).map(|n| 1 << n)));
+        for step in result.load_curve() {
+            let expected = 1000.0 * f64::from(step.trial.parameters().clients.min(clients));
+            let measured = step.phases[0].throughput_ops_per_s;
+            assert!((measured / expected - 1.0).abs() < 0.011, "{measured}, not {expected}");
+        }
         let peak = result.at_peak().unwrap();
         assert_eq!(peak.trial.parameters().clients, clients);
         let expected = 1000.0 * f64::from(clients);
-        assert!((peak.phases[0].throughput_ops_per_s / expected - 1.0).abs() < 0.11, "{peak:?}");
+        assert!((peak.phases[0].throughput_ops_per_s / expected - 1.0).abs() < 0.011, "{peak:?}");
         assert_eq!(remarks::remarks(&peak).contains(&remarks::MOST_CLIENTS), clients == 2048);
+        assert_eq!(remarks::is_lower_bound(&peak), clients == 2048);
     }
+}
+
+#[test]
+fn compared_stores_climb_one_ladder_and_each_has_its_own_best_step() {
+    let trial = Parameters { peak: true, ..trial(&[]) };
+    let results = crate::measure::time_slices::side_by_side(2, 1, |index, seat| {
+        with_curve(&trial, [4, 128][index], Some(&seat))
+    });
+    for (result, best) in results.iter().zip([4, 128]) {
+        assert_eq!(client_counts(result), [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]);
+        assert_eq!(Curve::of(result).unwrap().1.clients, best);
+        assert_eq!(result.at_peak().unwrap().trial.parameters().clients, best);
+    }
+}
+
+#[test]
+fn a_later_repeat_measures_only_the_best_step_and_its_peak_is_not_below_its_run() {
+    let peak_with = |clients| {
+        let best = Some(BestStep { clients, round_us: 1000, cut: None });
+        let peak_plan = Some(PeakPlan { best, ..PeakPlan::default() });
+        let result = with_curve(&Parameters { peak: true, peak_plan, ..trial(&[]) }, 64, None);
+        assert!(result.load_curve().is_empty());
+        result.at_peak().unwrap().trial.parameters().clients
+    };
+    assert_eq!([16, 1].map(peak_with), [16, 2]);
+}
+
+#[test]
+fn the_records_grow_with_the_readers_and_a_fixed_number_ends_the_curve() {
+    let peak_with = |grown_bytes_max| {
+        let peak_plan = Some(PeakPlan { grown_bytes_max, ..PeakPlan::default() });
+        let (read_share, cache_bytes, records) = (1.0, 0, 64);
+        let trial =
+            Parameters { peak: true, peak_plan, read_share, cache_bytes, records, ..trial(&[]) };
+        let result = with_curve(&trial, 32, None);
+        assert_eq!(result.phases[1].live_user_bytes, 64 * 64, "the run keeps its records");
+        let peak = result.at_peak().unwrap();
+        assert_eq!(peak.phases[0].errors, 0, "a read has missed its record");
+        let parameters = peak.trial.parameters();
+        let is_cut = remarks::remarks(&peak).contains(&remarks::PEAK_OF_RECORDS);
+        (parameters.clients, parameters.records, is_cut)
+    };
+    assert_eq!([1 << 20, 0].map(peak_with), [(32, 256, false), (8, 64, true)]);
 }
 
 #[test]
@@ -499,7 +559,7 @@ fn time_slices_add_up_to_the_whole_run_and_are_long_against_the_slowest_store() 
     let trial = Parameters { warmup_ms: 200, duration_ms: 2000, ..trial(&[]) };
     // A time slice has a quarter of a second, or 50 rounds of the slower store.
     for (slower_ms, slices) in [(2, Some(8.0)), (12, Some(3.0)), (30, None)] {
-        let runs = crate::measure::time_slices::side_by_side(2, 1, 1, |index, seat| {
+        let runs = crate::measure::time_slices::side_by_side(2, 1, |index, seat| {
             let mut tested = FakeStore::new([false, false], &[(0, 1)]);
             tested.target.answers_after = Duration::from_millis([1, slower_ms][index]);
             run(&mut tested, &trial, Some(&seat), &CancelFlag::default()).unwrap().phases.remove(1)

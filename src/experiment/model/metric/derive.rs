@@ -1,7 +1,7 @@
 //! Computes the values of metrics from a result.
 
 use crate::model::quantity::{self, GET};
-use crate::model::result::{LIBRARY_PHASE, PEAK_PHASE};
+use crate::model::result::{LIBRARY_PHASE, PEAK_PHASE, STEP_PHASE};
 use crate::model::result::{NodeResources, PhaseResult, StoredLatency, TimelinePoint, TrialResult};
 use crate::model::stats::median;
 use crate::model::trial::TrialKind;
@@ -180,7 +180,8 @@ pub(super) fn quantity(result: &TrialResult, name: &str) -> Option<f64> {
         phase.numbers.get(name).copied().or_else(samples)
     };
     let recorded = result.phase(Phase::Run).and_then(in_phase);
-    let mut others = result.phases.iter().filter(|phase| phase.name != PEAK_PHASE);
+    let mut others =
+        result.phases.iter().filter(|phase| ![PEAK_PHASE, STEP_PHASE].contains(&&*phase.name));
     recorded.or_else(|| others.find_map(in_phase)).or_else(|| counted(result, name))
 }
 

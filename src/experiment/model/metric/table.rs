@@ -268,8 +268,16 @@ metrics! {
     "peak_clients_count" as PEAK_CLIENTS_COUNT, number(Parameters::has_peak)
         .derived(|result| result.phase(PEAK_PHASE)?.numbers.get(names::CLIENTS_COUNT).copied())
         .column(34, "peak_clients_count", 1.0);
-    /// Number: 1 if the search for the peak ended at the most clients that it may try.
+    /// Number: 1 if a limit on the clients or on the records ended the load curve.
     "search_cut_count" as SEARCH_CUT_COUNT, number(Parameters::has_peak);
+    /// Number: 1 if that limit was the number of records.
+    "records_cut_count" as RECORDS_CUT_COUNT, number(Parameters::has_peak);
+    /// Derived: 1 if the harness has limited the peak, so that it is a lower bound, and else 0.
+    "peak_is_lower_bound" as PEAK_IS_LOWER_BOUND, number(Parameters::has_peak)
+        .derived(|result| Some(crate::model::remarks::is_lower_bound(&result.at_peak()?).into()))
+        .column(37, "peak_is_lower_bound", 1.0);
+    /// Number: the records at the peak or at a step of the load curve.
+    "curve_records_count" as CURVE_RECORDS_COUNT, number(Parameters::has_peak);
     /// Derived: records over live user bytes right after the load, before surplus shards are dropped.
     "records_passing_peak" as RECORDS_PASSING_PEAK, number(has_load)
         .words("records stored per user byte for a while").unit(Unit::PerByte)

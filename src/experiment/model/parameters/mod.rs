@@ -18,6 +18,7 @@ impl Parameters {
         let mut all = self.fields();
         all.remove("workload_file");
         all.remove("trace");
+        all.remove("peak_plan");
         all
     }
 

@@ -6,6 +6,7 @@
 
 use super::{Parameter, of, scope};
 use crate::model::trial::faults::FaultStep;
+use crate::model::trial::peak::PeakPlan;
 use crate::model::trial::{
     BaselineBy, ClientSide, CommandLine, DISTKV, Front, PlacementKind, Shaper, TransportKind,
     TrialKind, TrialTarget,
@@ -38,11 +39,21 @@ macro_rules! parameters {
             #[serde(skip_serializing_if = "Option::is_none")]
             #[cfg_attr(test, schemars(with = "Option<serde_json::Map<String, serde_json::Value>>"))]
             pub(crate) trace: Option<TraceFacts>,
+            /// It is set only on the way from the runner to a launcher.
+            #[serde(skip_serializing_if = "Option::is_none")]
+            #[cfg_attr(test, schemars(skip))]
+            pub(crate) peak_plan: Option<PeakPlan>,
         }
 
         impl Default for Parameters {
             fn default() -> Self {
-                Self { $($name: $default,)+ costs: None, workload_file: None, trace: None }
+                Self {
+                    $($name: $default,)+
+                    costs: None,
+                    workload_file: None,
+                    trace: None,
+                    peak_plan: None,
+                }
             }
         }
 
@@ -77,8 +88,8 @@ parameters! {
     /// If above `clients`, the trial searches for the number of clients between the two: the
     /// smallest one that reaches nine tenths of the highest throughput.
     clients_max: u32 = 0, of(scope::LOAD).most(CLIENTS_MAX);
-    /// If true, the trial adds clients after its run until the throughput stops growing, and measures
-    /// `peak_ops_per_s` there. All other numbers are those of the run with `clients`.
+    /// If true, the point gets a load curve, and each trial measures `peak_ops_per_s` at the best
+    /// client count of that curve. All other numbers are those of the run with `clients`.
     peak: bool = false, of(scope::PEAKS).unsaid().column_group(32);
     /// Share of reads, 0 to 1; the rest are puts of whole records.
     read_share: f64 = 0.0, of(scope::MIXED).least(0).most(1).axis("share of reads").unit("0 to 1");

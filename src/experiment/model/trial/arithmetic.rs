@@ -4,7 +4,7 @@
 //! It counts only payload and added delays, and never asks the store's policies, which it judges.
 
 use super::Parameters;
-use distkv_bench::{LengthDistribution, nearest_count};
+use distkv_bench::{LengthDistribution, UpdateMode, nearest_count};
 use distkv_core::config::{NamedPolicy, Policy, Quorums};
 use distkv_core::netem::LinkModel;
 use distkv_core::transport::TransportConfig;
@@ -109,6 +109,18 @@ impl Parameters {
     /// The lowest mean latency of a put, or else of a get; None if the links add none.
     #[doc(hidden)]
     pub fn least_latency_ms(&self, is_put: bool) -> Option<f64> {
+        let puts = f64::from(u8::from(is_put));
+        let first_read =
+            if is_put && self.updates_read_first() { self.unqueued_seconds(false)? } else { 0.0 };
+        let alone = first_read + self.unqueued_seconds(is_put)?;
+        // By Little's law, the clients of a closed loop wait for each other's bytes.
+        let is_queue = self.offered_ops_per_s <= 0.0 && (self.put_share() - puts).abs() < 1e-9;
+        let queued = if is_queue { f64::from(self.clients) } else { 0.0 };
+        Some(1e3 * alone.max(queued * self.link_seconds(puts, 1.0 - puts))).filter(|ms| *ms > 0.0)
+    }
+
+    /// The least time of a plain put, or else of a get, on idle links.
+    fn unqueued_seconds(&self, is_put: bool) -> Option<f64> {
         let (Spread { share, awaited, .. }, puts) = (self.spread()?, f64::from(u8::from(is_put)));
         let incoming = f64::from(u8::from(self.links != LinkModel::Egress));
         let values = if is_put {
@@ -120,21 +132,27 @@ impl Parameters {
         } else {
             1.0 + incoming * self.fetched_share()
         };
-        let alone = values * self.value_seconds() + self.round_trip_seconds(puts);
-        // By Little's law, the clients of a closed loop wait for each other's bytes.
-        let is_queue = self.offered_ops_per_s <= 0.0 && (self.put_share() - puts).abs() < 1e-9;
-        let queued = if is_queue { f64::from(self.clients) } else { 0.0 };
-        Some(1e3 * alone.max(queued * self.link_seconds(puts, 1.0 - puts))).filter(|ms| *ms > 0.0)
+        Some(values * self.value_seconds() + self.round_trip_seconds(puts))
     }
 
-    /// The least time that so many puts and gets take, by the rates and the delays.
+    /// The least time that so many writes and reads of the workload take, by the rates and the delays.
     pub(crate) fn least_seconds(&self, puts: f64, gets: f64) -> f64 {
-        let waited = (puts + gets) * self.round_trip_seconds(puts / (puts + gets).max(1e-9));
-        self.link_seconds(puts, gets).max(waited / self.sessions() as f64)
+        self.least_request_seconds(puts, gets + puts * self.reading_write_share())
     }
 
-    /// The time for which so many puts and gets occupy the busiest link.
-    pub(crate) fn link_seconds(&self, puts: f64, gets: f64) -> f64 {
+    /// The same for plain puts and gets.
+    pub(crate) fn least_request_seconds(&self, puts: f64, gets: f64) -> f64 {
+        let waited = (puts + gets) * self.round_trip_seconds(puts / (puts + gets).max(1e-9));
+        self.request_seconds(puts, gets).max(waited / self.sessions() as f64)
+    }
+
+    /// The time for which so many writes and reads of the workload occupy the busiest link.
+    pub(crate) fn link_seconds(&self, writes: f64, reads: f64) -> f64 {
+        self.request_seconds(writes, reads + writes * self.reading_write_share())
+    }
+
+    /// The same for plain puts and gets.
+    pub(crate) fn request_seconds(&self, puts: f64, gets: f64) -> f64 {
         let Some(Spread { share, followers, .. }) = self.spread() else { return 0.0 };
         let (spread, fetched) = (puts * share * followers, gets * self.fetched_share());
         let values = if self.links == LinkModel::Shared {
@@ -174,14 +192,17 @@ impl Parameters {
     /// The lowest latency that the round trips allow a put, or else a get.
     #[doc(hidden)]
     pub fn least_round_trips_ms(&self, is_put: bool) -> f64 {
-        1e3 * self.round_trip_seconds(f64::from(u8::from(is_put)))
+        let first_read =
+            if is_put && self.updates_read_first() { self.round_trip_seconds(0.0) } else { 0.0 };
+        1e3 * (first_read + self.round_trip_seconds(f64::from(u8::from(is_put))))
     }
 
     /// The mean time that delays add to an operation if all nodes that may take it have equal parts.
     pub(crate) fn usual_round_trip_seconds(&self, puts: f64) -> f64 {
         let [put, get] = [1.0, 0.0].map(|puts| self.round_trip_seconds(puts));
+        let gets = 1.0 - puts * (1.0 - self.reading_write_share());
         puts * put.max(self.entered_put_seconds())
-            + (1.0 - puts) * (get + self.further_get_seconds() + self.second_step_seconds())
+            + gets * (get + self.further_get_seconds() + self.second_step_seconds())
     }
 
     /// The mean time of a put at any node; 0 without these. Its shards travel from its entry node to
@@ -284,6 +305,27 @@ impl Parameters {
         };
         let puts = shares.update + shares.insert + shares.read_modify_write;
         puts / (puts + shares.read + shares.scan)
+    }
+
+    /// True if the workload has updates that read their record before they write it, as YCSB's do.
+    #[doc(hidden)]
+    pub fn updates_read_first(&self) -> bool {
+        self.trace.is_none()
+            && self.named_workload().is_some_and(|workload| {
+                workload.proportions.update > 0.0
+                    && workload.update == UpdateMode::Ycsb
+                    && !workload.write_all_fields
+            })
+    }
+
+    /// The share of the writes that read their record first.
+    pub(crate) fn reading_write_share(&self) -> f64 {
+        let Some(shares) = self.named_workload().map(|workload| workload.proportions) else {
+            return 0.0;
+        };
+        let updates = if self.updates_read_first() { shares.update } else { 0.0 };
+        let writes = shares.update + shares.insert + shares.read_modify_write;
+        if writes > 0.0 { (updates + shares.read_modify_write) / writes } else { 0.0 }
     }
 
     /// True if the model holds for a whole run: its conditions stay, and its values have one size.
@@ -400,6 +442,22 @@ mod tests {
             let least = [true, false].map(|is_put| trial(&lines).least_round_trips_ms(is_put));
             assert_eq!(least.map(f64::round), put_and_get, "{lines}");
         }
+    }
+
+    #[test]
+    fn the_bound_of_an_update_or_a_read_modify_write_counts_its_read() {
+        // The leader sends four copies of each write, and answers every operation's read.
+        for (letter, values) in [("a", 3.0), ("f", 3.0), ("b", 1.2), ("c", 1.0), ("d", 1.15)] {
+            let trial = trial(&format!("policy = 'replicate', workload = '{letter}'"));
+            let seconds = values * trial.value_seconds();
+            assert!((trial.link_ops_per_s().unwrap() * seconds - 1.0).abs() < 1e-9, "{letter}");
+            assert_eq!(trial.updates_read_first(), ["a", "b"].contains(&letter));
+        }
+        let far = trial("policy = 'replicate', workload = 'a', delay_ms = 10");
+        assert_eq!(
+            [true, false].map(|is_put| far.least_round_trips_ms(is_put).round()),
+            [40.0, 20.0]
+        );
     }
 
     #[test]

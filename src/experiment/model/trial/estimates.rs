@@ -2,6 +2,7 @@
 
 use super::store::KEPT_BYTES;
 use super::{Parameters, StoreKind, TrialKind, TrialTarget};
+use crate::model::curve::QUEUED_ROUND;
 use std::time::Duration;
 
 impl Parameters {
@@ -21,13 +22,18 @@ impl Parameters {
             return KEPT_BYTES * u64::from(self.nodes);
         }
         let osds = if self.is_ceph() { OSD_BYTES * u64::from(self.nodes) } else { 0 };
-        let code = self.parsed_code().ok();
-        let overhead = code.map_or(1.0, |code| f64::from(code.n()) / f64::from(code.k()));
-        let data = self.records as f64 * self.value_bytes as f64 * overhead * 3.0;
+        let data = self.stored_record_bytes() * 3.0;
         let segments = f64::from(self.segment_bytes) * f64::from(self.nodes);
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
         let bytes = (data + segments) as u64;
         bytes.saturating_add(osds)
+    }
+
+    /// The bytes of the loaded records on all nodes together.
+    pub(crate) fn stored_record_bytes(&self) -> f64 {
+        let code = self.parsed_code().ok();
+        let overhead = code.map_or(1.0, |code| f64::from(code.n()) / f64::from(code.k()));
+        self.records as f64 * self.value_bytes as f64 * overhead
     }
 
     /// Expected time of the measurement itself, without start-up, load and warm-up.
@@ -52,26 +58,34 @@ impl Parameters {
         }
     }
 
-    /// Expected time of the search for the peak and of its measurement. Both are saved if the clients
-    /// of the run keep a link busy.
+    /// Expected time of the peak, with a third of that of the load curve, which only one of the usual
+    /// three repeats measures.
     fn peak_time(&self) -> Duration {
+        if !self.has_peak() {
+            return Duration::ZERO;
+        }
+        let round = self.round_time();
+        if self.is_saturated() {
+            return (LOW_STEPS_TIME + (round * HIGH_STEPS_ROUNDS).min(QUEUED_ROUND * 6)) / 3;
+        }
+        (LOW_STEPS_TIME + HIGH_STEPS_TIME) / 3 + self.window(round)
+    }
+
+    /// True if the clients of the run are expected to keep a link busy, so that the run is the peak.
+    fn is_saturated(&self) -> bool {
         let (clients, puts) = (f64::from(self.clients), self.put_share());
         let busy = self.link_seconds(clients * puts, clients * (1.0 - puts));
         // Clients that choose among the nodes leave some links idle, until they are many.
         let has_choice = self.has_entry_nodes() || puts < 1.0 && !self.reads_at_leader();
-        let is_saturated = (!has_choice || self.clients >= CLIENTS_FOR_ALL_LINKS)
-            && busy >= SATURATED_SECONDS + 2.0 * self.round_trip_seconds(puts);
-        if !self.has_peak() || is_saturated {
-            return Duration::ZERO;
-        }
-        self.window(self.round_time()) + SEARCH_TIME
+        (!has_choice || self.clients >= CLIENTS_FOR_ALL_LINKS)
+            && busy >= SATURATED_SECONDS + 2.0 * self.round_trip_seconds(puts)
     }
 
     /// Expected time to write all records once.
     fn writing_time(&self) -> Duration {
         let records = self.records as f64;
         let rate_mbit = if self.loads_unlimited() { 0.0 } else { self.rate_mbit };
-        let links = Self { rate_mbit, ..self.clone() }.least_seconds(records, 0.0);
+        let links = Self { rate_mbit, ..self.clone() }.least_request_seconds(records, 0.0);
         let seconds = links.max(records * self.disk_seconds()) + records / SMALL_PUTS_PER_S;
         Duration::from_secs_f64(seconds.min(ROUND_SECONDS_MAX))
     }
@@ -169,9 +183,9 @@ impl Parameters {
             }
             None => rate * (warmup + run),
         };
-        if !self.peak_time().is_zero() {
+        if self.has_peak() {
             let round = f64::from(self.clients) / rate;
-            let clients = (PEAK_OVERSHOOT * at_peak * round).min(self.peak_clients_max().into());
+            let clients = (PEAK_OVERSHOOT * at_peak * round).min(self.opened_sessions() as f64);
             operations += rate * run + PEAK_ROUNDS * clients;
         }
         operations +=
@@ -249,10 +263,13 @@ const OSD_START_TIME: Duration = Duration::from_secs(2);
 const OSD_BYTES: u64 = 450_000_000;
 const SIMULATED_TIME_MIN: Duration = Duration::from_millis(500);
 const CLIENTS_FOR_ALL_LINKS: u32 = 32;
-/// Three short probes for a peak.
-const SEARCH_TIME: Duration = Duration::from_millis(900);
-/// A search for the peak ends with about so many times the clients that reach it. Its probes and its
-/// measurement have so many operations for each of them.
+/// The steps of a load curve below the clients of the run, and those above.
+const LOW_STEPS_TIME: Duration = Duration::from_millis(350);
+const HIGH_STEPS_TIME: Duration = Duration::from_millis(1400);
+/// Where the run fills a link, the steps above take so many of its rounds instead.
+const HIGH_STEPS_ROUNDS: u32 = 16;
+/// A load curve ends with about so many times the clients that reach the peak. Its steps and the peak
+/// have so many operations for each of them.
 const PEAK_OVERSHOOT: f64 = 4.0;
 const PEAK_ROUNDS: f64 = 20.0;
 /// Clients keep a link busy if their values occupy it for so much longer than they wait otherwise.

@@ -39,12 +39,16 @@ impl Parameters {
 
     /// True if the records are loaded before the links get their rate, because that saves time.
     pub(crate) fn loads_unlimited(&self) -> bool {
-        let can_lift = self.shaper == Shaper::Emulator
+        let puts = self.records + self.preconditioning_puts();
+        self.can_lift_rate() && self.request_seconds(puts as f64, 0.0) > 0.25
+    }
+
+    /// True if the rate of the links can be lifted for a load.
+    pub(crate) fn can_lift_rate(&self) -> bool {
+        self.shaper == Shaper::Emulator
             && self.node_rate_shares.is_empty()
             && self.front == Front::Direct
-            && self.kind != TrialKind::Failover;
-        can_lift
-            && self.link_seconds((self.records + self.preconditioning_puts()) as f64, 0.0) > 0.25
+            && self.kind != TrialKind::Failover
     }
 
     /// The link from one node to another.

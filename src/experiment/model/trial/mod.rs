@@ -11,7 +11,7 @@ pub mod faults;
 pub(crate) mod front;
 pub(crate) mod kinds;
 mod links;
-mod peak;
+pub(crate) mod peak;
 mod sites;
 pub(crate) mod store;
 pub(crate) mod trace;

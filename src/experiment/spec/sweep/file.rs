@@ -66,6 +66,14 @@ impl Sweep {
             .into()
     }
 
+    /// True if `experiment` is the sweep of the folder `out`, and has replaced an earlier one there.
+    #[doc(hidden)]
+    pub fn has_replaced_one(out: &Path, experiment: &Experiment) -> bool {
+        let mut replaced = fs::read_dir(out.join(REPLACED)).into_iter().flatten().flatten();
+        Path::new(&experiment.file).file_name().is_some_and(|name| name == FILE)
+            && replaced.any(|entry| entry.file_name().to_string_lossy().ends_with(FILE))
+    }
+
     /// Like [`Self::write`] into the empty folder `draft`, with the calibration that `out` has.
     #[doc(hidden)]
     pub fn draft(text: &str, draft: &Path, out: &Path) -> Result<PathBuf, SpecError> {
@@ -82,7 +90,8 @@ impl Sweep {
     }
 
     /// Writes an [experiment](Self::experiment) into the folder `out`, with the user's calibration and
-    /// prices, and returns its path. A file with other contents is kept in `out/replaced`.
+    /// prices, and returns its path. A file with other contents is kept in `out/replaced`. The
+    /// summaries of its trials are removed, because they would seem to be those of the new sweep.
     pub fn write(text: &str, out: &Path) -> Result<PathBuf, ResultError> {
         let write = |name: &str, bytes: &[u8]| write_within(out, name, bytes);
         for name in [CALIBRATION_FILE, "claims/prices.toml"] {
@@ -94,7 +103,22 @@ impl Sweep {
         }
         if let Some(old) = fs::read(out.join(FILE)).ok().filter(|old| old != text.as_bytes()) {
             write(&format!("{REPLACED}/{:08x}-{FILE}", xxh3_64(&old) >> 32), &old)?;
+            for path in DERIVED.map(|name| out.join(name)).into_iter().filter(|path| path.is_file())
+            {
+                fs::remove_file(&path).map_err(|source| ResultError::Io { path, source })?;
+            }
         }
         write(FILE, text.as_bytes())
     }
 }
+
+/// The files that sum up the trials of a sweep. `distkv plot` writes them anew.
+const DERIVED: [&str; 7] = [
+    "results.json",
+    "summary.md",
+    "report.html",
+    "trials.csv",
+    "sweep-table.csv",
+    "sweep-table.json",
+    "sweep-table.tex",
+];

@@ -9,7 +9,7 @@ mod tests;
 
 use super::catalogue::DiskFailures;
 use super::ignored::ignored;
-use super::points::{read_workload, with};
+use super::points::{DATA_BYTES, RECORDS_MAX, read_workload, with};
 use super::sites::ROUND_TRIPS;
 use super::{Experiment, SpecError, Values};
 use crate::model::spelling::suggestion;
@@ -283,7 +283,14 @@ impl Sweep {
     }
 }
 
-/// Lets all trials search for their peaks, unless the user has chosen their load, or some cannot.
+/// True if `table` belongs to a sweep, and has other bounds on its records than the usual ones.
+pub(super) fn has_own_bounds(id: &str, table: &Values) -> bool {
+    let Ok(usual) = toml::from_str::<Experiment>(USUAL) else { return false };
+    id == usual.id
+        && [DATA_BYTES, RECORDS_MAX].iter().any(|key| table.get(*key) != usual.fixed.get(*key))
+}
+
+/// Lets all trials measure their peaks, unless the user has chosen their load, or some cannot.
 fn ask_for_peaks(asked: &mut Experiment, possible: &[(Values, Parameters)]) {
     let is_free = |(table, point): &(Values, Parameters)| {
         let has_clients = table.contains_key("clients") || table.contains_key("peak");
