@@ -2,7 +2,7 @@
 //! throughput.
 
 use crate::data::{FigureData, Mixed, Plot, Points, Row};
-use crate::figure_spec::{Adjusted, AxisSpec, FigureKind, FigureSpec, Width};
+use crate::figure_spec::{Adjusted, AxisSpec, FigureKind, FigureSpec, ScaleKind, Width};
 use crate::metric::Metric;
 use crate::peak;
 use crate::quantity::ALL_KINDS;
@@ -88,7 +88,7 @@ fn spec(plain: &FigureSpec) -> Option<FigureSpec> {
     }
     let adjusted = Adjusted {
         width: if facet.is_some() { Width::Text } else { Width::Column },
-        y: AxisSpec { label: Some("median latency".to_owned()), ..AxisSpec::default() },
+        y: AxisSpec { scale: Some(ScaleKind::Log), ..AxisSpec::default() },
         facet,
         own_y: true,
         ..Adjusted::default()
@@ -97,7 +97,8 @@ fn spec(plain: &FigureSpec) -> Option<FigureSpec> {
         id,
         title: "Latency over throughput".to_owned(),
         x: "clients".to_owned(),
-        y: Metric::percentile(ALL_KINDS, 50.0),
+        // The median of a mixed load would jump between its kinds of operation.
+        y: Metric::Quantity(format!("{ALL_KINDS}_mean")),
         series,
         only: BTreeMap::new(),
         bound: None,
@@ -178,7 +179,7 @@ mod tests {
         assert_eq!(lines, [[100.0, 150.0, 150.0], [100.0, 200.0, 300.0]]);
         let csv = Table::of(&data).csv();
         assert!(
-            csv.starts_with("value_bytes,policy,code,clients,throughput_ops_per_s,all_p50_ms,"),
+            csv.starts_with("value_bytes,policy,code,clients,throughput_ops_per_s,all_mean_ms,"),
             "{csv}"
         );
         let across = Across::of(&data);
