@@ -126,7 +126,7 @@ impl Generators {
         self.own + self.places.len()
     }
 
-    /// Lets the generators take their records anew from the workload of the next run.
+    /// Lets the generators take their records again from the workload of the next run.
     pub(crate) fn forget_workloads(&mut self) {
         self.workloads.clear();
     }

@@ -1,6 +1,6 @@
 //! Measures the load curve of a store, and its peak at the best client count of that curve.
 //!
-//! The peak is measured anew, because the best of several noisy steps would overstate it.
+//! The peak is measured again, because the best of several noisy steps would overstate it.
 //!
 //! Invariant: a trial's peak is never below its run, or below a step between the two.
 

@@ -112,7 +112,7 @@ impl Sweep {
     }
 }
 
-/// The files that sum up the trials of a sweep. `distkv plot` writes them anew.
+/// The summary files of a sweep. `distkv plot` regenerates them.
 const DERIVED: [&str; 7] = [
     "results.json",
     "summary.md",
