@@ -23,10 +23,14 @@ pub mod draw;
 pub mod figure;
 pub mod findings;
 pub mod folder;
+#[allow(dead_code, unused_imports)]
+mod format;
 pub mod hlog;
 mod load_curve;
 mod markdown;
 mod model_error;
+#[allow(dead_code, unused_imports)]
+mod names;
 mod noise_floor;
 mod old_names;
 pub mod page;
@@ -42,6 +46,8 @@ mod sentences;
 mod sequential;
 pub mod summary;
 pub mod table;
+#[allow(dead_code, unused_imports)]
+mod trials;
 
 pub use distkv_experiment::result::{SCHEMA_VERSION, TrialResult};
 pub use distkv_experiment::{figure_spec, metric, phase_parts, quantity, remarks, result, stats};

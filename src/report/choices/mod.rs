@@ -1,7 +1,7 @@
 //! The table that tells which configuration to deploy: what each tolerates, stores, achieves, costs and
 //! risks, and whether another one beats it under the same conditions.
 
-pub(crate) mod durability;
+pub(crate) use crate::trials::durability;
 mod formats;
 mod panels;
 pub(crate) mod sites;

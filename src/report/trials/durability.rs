@@ -5,13 +5,14 @@ use distkv_core::types::Code;
 use distkv_experiment::spec::catalogue::DiskFailures;
 
 /// The probability that, at some moment of a year, a disk of the code fails while m others are lost.
-pub(crate) fn yearly_loss(code: Code, disks: DiskFailures) -> f64 {
+pub fn yearly_loss(code: Code, disks: DiskFailures) -> f64 {
     // The probabilities are so small that 1 - x would lose all their digits.
-    let is_lost = -(-disks.failure_rate * disks.replacement_days / 365.0).exp_m1();
-    let (n, m) = (i32::from(code.n()), i32::from(code.m()));
+    let lost_share = -(-disks.failure_rate * disks.replacement_days / 365.0).exp_m1();
+    let n = i32::from(code.n());
+    let m = i32::from(code.m());
     let others_lost = |count: i32| {
         let ways: f64 = (1..=count).map(|i| f64::from(n - i) / f64::from(i)).product();
-        ways * is_lost.powi(count) * (1.0 - is_lost).powi(n - 1 - count)
+        ways * lost_share.powi(count) * (1.0 - lost_share).powi(n - 1 - count)
     };
     let fatal_share: f64 = (m..n).map(others_lost).sum();
     -(-f64::from(n) * disks.failure_rate * fatal_share).exp_m1()
@@ -36,9 +37,13 @@ mod tests {
     #[test]
     fn drawn_years_lose_data_as_often_as_the_formula_says() {
         let mut disks = DiskFailures::default();
-        (disks.failure_rate, disks.replacement_days) = (1.0, 4.0);
-        let (mut rng, years) = (Rng::new(1), 400_000.0);
-        let (mut day, mut failed_on, mut losses) = (0.0, [f64::MIN; 5], 0.0);
+        disks.failure_rate = 1.0;
+        disks.replacement_days = 4.0;
+        let years = 400_000.0;
+        let mut rng = Rng::new(1);
+        let mut day = 0.0;
+        let mut failed_on = [f64::MIN; 5];
+        let mut losses = 0.0;
         while day < 365.0 * years {
             day -= (1.0 - rng.unit()).ln() * 365.0 / 5.0;
             failed_on[rng.below(5) as usize] = day;

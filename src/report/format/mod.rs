@@ -1,0 +1,12 @@
+//! Formatting that knows nothing of experiments: numbers, lists, escaping and tables.
+
+pub mod escape;
+mod numbers;
+pub mod table;
+mod words;
+
+pub use numbers::{
+    Bounded, LargerUnit, amount_text, factor_range, factor_text, number_text, ratio_number,
+    ratio_text, unit_symbol, with_unit,
+};
+pub use words::{capitalised, listed, trials_text, wrapped};

@@ -1,0 +1,155 @@
+//! Numbers, units and ratios as text.
+
+use distkv_experiment::metric::Unit;
+use distkv_experiment::stats::Estimate;
+
+/// Whether a number is exact, or only a bound on the true value.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Bounded {
+    #[default]
+    Exact,
+    AtLeast,
+    AtMost,
+}
+
+impl Bounded {
+    /// A number that is both a lower and an upper bound counts as a lower bound.
+    pub const fn new(is_lower: bool, is_upper: bool) -> Self {
+        match (is_lower, is_upper) {
+            (true, _) => Self::AtLeast,
+            (false, true) => Self::AtMost,
+            (false, false) => Self::Exact,
+        }
+    }
+
+    /// The sign that precedes the number.
+    pub const fn sign(self) -> &'static str {
+        match self {
+            Self::Exact => "",
+            Self::AtLeast => "\u{2265}",
+            Self::AtMost => "\u{2264}",
+        }
+    }
+}
+
+/// A multiple of a unit, in which large amounts have fewer digits.
+#[derive(Clone, Copy, Debug)]
+pub struct LargerUnit {
+    base: Unit,
+    pub factor: f64,
+    pub symbol: &'static str,
+}
+
+impl LargerUnit {
+    /// The largest multiple of `unit` that suits `amount`, if any does.
+    pub fn for_amount(unit: Unit, amount: f64) -> Option<Self> {
+        LARGER_UNITS.into_iter().find(|larger| larger.base == unit && amount >= 1.5 * larger.factor)
+    }
+}
+
+const LARGER_UNITS: [LargerUnit; 5] = [
+    LargerUnit { base: Unit::Bytes, factor: 1e9, symbol: "GB" },
+    LargerUnit { base: Unit::Bytes, factor: 1e6, symbol: "MB" },
+    LargerUnit { base: Unit::Bytes, factor: 1e3, symbol: "kB" },
+    LargerUnit { base: Unit::Microseconds, factor: 1e6, symbol: "s" },
+    LargerUnit { base: Unit::Microseconds, factor: 1e3, symbol: "ms" },
+];
+
+/// A number with about three significant digits; NaN stands for an unknown one.
+pub fn number_text(value: f64) -> String {
+    let size = value.abs();
+    if value.is_nan() {
+        "unknown".to_owned()
+    } else if size >= 100.0 || size == 0.0 {
+        format!("{value:.0}")
+    } else if size >= 10.0 {
+        format!("{value:.1}")
+    } else if size >= 1.0 {
+        format!("{value:.2}")
+    } else if size >= 0.001 {
+        format!("{value:.3}")
+    } else {
+        format!("{value:.2e}")
+    }
+}
+
+/// An amount with its unit, or with a larger one.
+pub fn amount_text(amount: f64, unit: Unit) -> String {
+    match LargerUnit::for_amount(unit, amount) {
+        Some(larger) => format!("{} {}", number_text(amount / larger.factor), larger.symbol),
+        None if matches!(unit, Unit::Share | Unit::Count) => number_text(amount),
+        None => format!("{} {unit}", number_text(amount)),
+    }
+}
+
+/// The symbol of a unit, unless the name of a metric implies it.
+pub fn unit_symbol(unit: Unit) -> Option<&'static str> {
+    if matches!(unit, Unit::Count | Unit::PerByte | Unit::Times) {
+        return None;
+    }
+    Some(unit.symbol())
+}
+
+/// Words with their unit in brackets. The units `B/B` and `x` are left out: the words imply them.
+pub fn with_unit(what: &str, unit: Unit) -> String {
+    match unit_symbol(unit) {
+        Some(symbol) => format!("{what} ({symbol})"),
+        None => what.to_owned(),
+    }
+}
+
+/// A ratio for a table: with two decimals, or below 0.1 as [`number_text`] writes it.
+pub fn ratio_number(ratio: f64) -> String {
+    if ratio.abs() >= 0.1 { format!("{ratio:.2}") } else { number_text(ratio) }
+}
+
+/// A ratio as text: `2.10x (1.90-2.30)`, or `2.10x (one trial)`.
+pub fn ratio_text(ratio: &Estimate) -> String {
+    let value = ratio_number(ratio.value());
+    match ratio.low.zip(ratio.high) {
+        Some((low, high)) => format!("{value}x ({}-{})", ratio_number(low), ratio_number(high)),
+        None if ratio.trials > 1 => format!("{value}x (too few pairs)"),
+        None => format!("{value}x (one trial)"),
+    }
+}
+
+/// A ratio for a sentence: with two significant digits, and three near 1.
+pub fn factor_text(ratio: f64) -> String {
+    match ratio.abs() {
+        0.0 => "0".to_owned(),
+        f64::INFINITY => "infinitely many".to_owned(),
+        ..0.1 => number_text(ratio),
+        ..1.195 => format!("{ratio:.2}"),
+        ..9.95 => format!("{ratio:.1}"),
+        _ => format!("{ratio:.0}"),
+    }
+}
+
+/// The least and the greatest of some ratios, or a single one if both read the same.
+pub fn factor_range(ratios: impl IntoIterator<Item = f64>) -> String {
+    let mut least = f64::INFINITY;
+    let mut greatest = f64::NEG_INFINITY;
+    for ratio in ratios {
+        least = least.min(ratio);
+        greatest = greatest.max(ratio);
+    }
+    let least = factor_text(least);
+    let greatest = factor_text(greatest);
+    if least == greatest { least } else { format!("{least} to {greatest}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_amounts_have_the_units_of_axes() {
+        for (amount, unit, text) in [
+            (178_442_240.0, Unit::Bytes, "178 MB"),
+            (1400.0, Unit::Bytes, "1400 B"),
+            (2500.0, Unit::Microseconds, "2.50 ms"),
+        ] {
+            assert_eq!(amount_text(amount, unit), text);
+        }
+    }
+}

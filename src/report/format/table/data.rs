@@ -1,0 +1,56 @@
+//! Writes a table for programs: as CSV and as JSON.
+
+use super::{Column, Field, Table};
+use distkv_experiment::trials_csv::csv_text;
+use serde_json::{Map, Value, json};
+
+impl Table {
+    /// The table as CSV, with fields quoted where needed. No text starts like a formula.
+    pub fn csv(&self) -> String {
+        let exported = self.columns.iter().filter(|column| column.is_exported());
+        let names: Vec<String> = exported.map(|column| csv_text(&column.name)).collect();
+        let mut text = names.join(",") + "\n";
+        for row in &self.rows {
+            let fields = self.select(row, Column::is_exported);
+            let fields: Vec<String> = fields.into_iter().map(Field::csv).collect();
+            text.push_str(&fields.join(","));
+            text.push('\n');
+        }
+        text
+    }
+
+    /// An object for each row, with the names of the columns as its keys.
+    pub(crate) fn json(&self) -> Value {
+        let mut objects = Vec::new();
+        for row in &self.rows {
+            let cells = self.columns.iter().zip(row);
+            let object: Map<String, Value> =
+                cells.map(|(column, field)| (column.name.clone(), field.json())).collect();
+            objects.push(Value::Object(object));
+        }
+        Value::Array(objects)
+    }
+}
+
+impl Field {
+    pub(super) fn csv(&self) -> String {
+        match self {
+            Self::Text(text) | Self::Named(Value::String(text), _) => csv_text(text),
+            Self::Number(number) => number.to_string(),
+            Self::Named(Value::Null, _) | Self::Empty => String::new(),
+            Self::Named(value, _) => match value.as_f64() {
+                Some(number) => number.to_string(),
+                None => csv_text(&value.to_string()),
+            },
+        }
+    }
+
+    fn json(&self) -> Value {
+        match self {
+            Self::Text(text) => json!(text),
+            Self::Number(number) => json!(number),
+            Self::Named(value, _) => value.clone(),
+            Self::Empty => Value::Null,
+        }
+    }
+}

@@ -1,0 +1,18 @@
+//! The trials of a run, each parsed once, and what follows from those of one point: estimates, notes,
+//! baselines and paired ratios.
+
+pub mod baseline;
+pub mod durability;
+mod group;
+mod note;
+mod parameters;
+pub mod sites;
+mod trial;
+
+pub use group::{PairedRatio, TrialGroup};
+pub use note::Note;
+pub use parameters::{ParameterList, ParameterValues, matches, same};
+pub use trial::{Trial, peak_metric};
+
+/// Above this share of failed operations a point is drawn hollow.
+pub const ERROR_SHARE_BOUND: f64 = 0.01;
