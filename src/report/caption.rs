@@ -75,55 +75,12 @@ pub fn note(data: &FigureData) -> String {
 
 /// The [`note`] without the footnote.
 pub(crate) fn method(data: &FigureData) -> String {
-    let origin = &data.origin;
-    let mut parts = vec![data.set_up().join(", ")];
-    if !origin.durability.is_empty() {
-        let modes = origin.durability.iter().map(String::as_str).collect::<Vec<_>>();
-        parts.push(format!("durability {}", modes.join(", ")));
-    }
-    parts.extend(origin.remarks.get(IN_TURNS).map(|_| IN_TURNS.to_owned()));
-    parts.push(statistics(data));
-    let all = all_points(data);
-    match all.iter().filter(|point| point.y.is_exact()).count() {
-        0 => {}
-        count if count == all.len() => parts.push(EXACT.to_owned()),
-        count => parts.push(format!("{count} of {} points are {EXACT}", all.len())),
-    }
-    let pooled = all.iter().filter(|point| point.notes.contains(&POOLED));
-    if let Some(first) = pooled.clone().next() {
-        let more = pooled.count() - 1;
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        parts.push(format!("at {}{more}: {POOLED}", first.x_text));
-    }
-    let is_elsewhere = |remark: &str| {
-        [NOT_STARTED, BEHIND, IN_TURNS, NOT_JUDGED].contains(&remark) || is_in_footnote(remark)
-    };
-    for (remark, count) in origin.remarks.iter().filter(|(remark, _)| !is_elsewhere(remark)) {
-        parts.push(format!("{remark} in {}", trials_text(*count)));
-    }
-    if origin.builds > 1 {
-        parts.push(format!("trials of {} builds, ratios within one", origin.builds));
-    }
-    parts.retain(|part| !part.is_empty());
-    parts.join("; ")
+    crate::text::caption::method(&data.to_figure())
 }
 
 /// The set-up in one sentence for a caption, without the settings that only tune the trials.
 pub(crate) fn set_up(data: &FigureData) -> String {
-    let main = data.common().filter(|axis| !TUNING.contains(&axis.key.as_str()));
-    let main = Vec::from_iter(main.filter_map(|axis| Some(axis.values.first()?.0.as_str())));
-    // So is the only place on x.
-    let x = data.axes.first().filter(|x| x.values.len() == 1);
-    let x = x.and_then(|x| Parameter::named(&x.key).caption_text(&x.values[0].1));
-    let main = Vec::from_iter(x.as_deref().into_iter().chain(main));
-    let modes = Vec::from_iter(data.origin.durability.iter().map(String::as_str));
-    let unsynced = modes
-        .iter()
-        .any(|mode| *mode != "sync")
-        .then(|| format!("durability {}", modes.join(" or ")));
-    let parts = [main.join(", "), unsynced.unwrap_or_default(), statistics(data), footnote(data)];
-    let parts = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty()));
-    format!("Set-up: {}.", parts.join("; "))
+    crate::text::caption::setup_sentence(&data.to_figure())
 }
 
 const TUNING: [&str; 10] = [
@@ -166,53 +123,7 @@ fn statistics(data: &FigureData) -> String {
 /// What a reader needs even without the caption: the meaning of marks, what is missing, and where the
 /// machine was no cluster or distorted the trials.
 pub(crate) fn footnote(data: &FigureData) -> String {
-    let (origin, inner) = (&data.origin, panels(data)[0]);
-    let mut parts = Vec::new();
-    if let Plot::Timeline(timelines) = &inner.plot {
-        let events = events(timelines).iter().zip(1..);
-        parts.push(
-            Vec::from_iter(events.map(|(event, at)| format!("{at}: {}", event.1))).join(", "),
-        );
-    }
-    let all = all_points(data);
-    let notes =
-        Vec::from_iter(all.iter().filter(|point| point.hollow).flat_map(|point| &point.notes));
-    let why = Vec::from_iter(HOLLOW.into_iter().filter(|note| notes.contains(&note)));
-    if !why.is_empty() {
-        parts.push(format!("hollow: {}", why.join(" or ")));
-    }
-    if matches!(inner.plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
-        parts.push("in brackets: the 95 % CI holds 1".to_owned());
-    }
-    if data.adjusted.ratio && !data.baseline_sizes().is_empty() {
-        let each = data.baseline_sizes().iter().map(|(name, nodes)| format!("{nodes} for {name}"));
-        parts.push(format!("nodes of the baseline: {}", Vec::from_iter(each).join(", ")));
-    }
-    if let (Some([from, to]), Plot::Points(Points { as_bars: true, .. })) =
-        (data.adjusted.y.range, &inner.plot)
-        && (from > 0.0 || all.iter().any(|point| point.y.value() > to))
-    {
-        parts.push("broken bars go on beyond the axis".to_owned());
-    }
-    if origin.simulated {
-        parts.push("sim: simulated".to_owned());
-        let has_tail = matches!(inner.plot, Plot::Distributions(_))
-            || data.axes.first().is_some_and(|x| x.key == PERCENTILE);
-        parts.extend(has_tail.then(|| "a simulated tail is no prediction".to_owned()));
-    }
-    if !data.absent.is_empty() {
-        parts.push(format!("no valid trial: {}", data.absent.join(", ")));
-    }
-    for (remark, count) in origin.remarks.iter().filter(|(remark, _)| is_in_footnote(remark)) {
-        parts.push(format!("{remark} in {}", trials_text(*count)));
-    }
-    if origin.shared_machine {
-        parts.push("all nodes share one machine".to_owned());
-    }
-    parts.extend(crate::published::credit(data));
-    parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
-    parts.retain(|part| !part.is_empty());
-    parts.join("; ")
+    crate::text::caption::footnote(&data.to_figure())
 }
 
 fn is_in_footnote(remark: &str) -> bool {

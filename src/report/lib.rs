@@ -4,6 +4,14 @@
 //! [`folder::RunFolder`] turns the folder of a run into verdicts, figures and the report.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
+#![allow(dead_code, unused_imports)]
+
+mod figures;
+mod format;
+mod names;
+mod render;
+mod text;
+mod trials;
 
 pub mod across;
 pub mod answer;
@@ -23,14 +31,10 @@ pub mod draw;
 pub mod figure;
 pub mod findings;
 pub mod folder;
-#[allow(dead_code, unused_imports)]
-mod format;
 pub mod hlog;
 mod load_curve;
 mod markdown;
 mod model_error;
-#[allow(dead_code, unused_imports)]
-mod names;
 mod noise_floor;
 mod old_names;
 pub mod page;
@@ -46,8 +50,6 @@ mod sentences;
 mod sequential;
 pub mod summary;
 pub mod table;
-#[allow(dead_code, unused_imports)]
-mod trials;
 
 pub use distkv_experiment::result::{SCHEMA_VERSION, TrialResult};
 pub use distkv_experiment::{figure_spec, metric, phase_parts, quantity, remarks, result, stats};

@@ -26,14 +26,7 @@ pub struct Row<'a> {
     parameters: Value,
 }
 
-/// The ids of two results with the same point and repeat but other parameters.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mixed {
-    /// Id of one result.
-    pub one: String,
-    /// Id of the other result.
-    pub other: String,
-}
+pub use crate::figures::Mixed;
 
 /// The trials of a figure.
 pub(super) struct Grid<'a> {

@@ -64,7 +64,7 @@ pub struct StackedBars {
     pub y_what: String,
     /// The unit of all parts.
     pub unit: String,
-    unit_of_parts: Unit,
+    pub(crate) unit_of_parts: Unit,
     /// Name of the sum of all parts, with the unit.
     pub y_label: String,
     /// Texts of the x positions.

@@ -23,16 +23,7 @@ pub struct Surface {
     pub cells: Vec<Cell>,
 }
 
-/// One measured place.
-#[derive(Clone, Debug)]
-pub struct Cell {
-    /// Index into [`Surface::xs`].
-    pub x: usize,
-    /// Index into [`Surface::ys`].
-    pub y: usize,
-    /// Ratio of the series to the baseline.
-    pub ratio: Estimate,
-}
+pub use crate::figures::Cell;
 
 /// The median, or an end of the interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

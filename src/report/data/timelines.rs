@@ -19,16 +19,7 @@ pub struct Timeline {
     pub events: Vec<(f64, String)>,
 }
 
-/// The value in one interval.
-#[derive(Clone, Debug)]
-pub struct TimelineEstimate {
-    /// Start of the interval, in seconds of the run.
-    pub from_seconds: f64,
-    /// End of the interval, in seconds of the run.
-    pub to_seconds: f64,
-    /// Median over trials, with its interval.
-    pub y: Estimate,
-}
+pub use crate::figures::TimelinePoint as TimelineEstimate;
 
 /// The samples of one series.
 #[derive(Clone, Debug)]

@@ -20,6 +20,15 @@ pub fn parameter_text(key: &str, value: &Value) -> String {
     Parameter::named(key).value_text(value)
 }
 
+/// A value as an experiment file has it: 50, not 50.0, and a name without quotes.
+pub fn plain_value(value: &Value) -> String {
+    match (value.as_str(), value.as_f64()) {
+        (Some(text), _) => text.to_owned(),
+        (None, Some(number)) => number.to_string(),
+        (None, None) => value.to_string(),
+    }
+}
+
 /// A parameter as the label of an axis, with its unit.
 pub fn axis_label(key: &str) -> String {
     Parameter::named(key).axis_text()

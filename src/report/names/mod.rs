@@ -9,7 +9,7 @@ mod systems;
 
 pub use conditions::{
     Setting, axis_label, axis_text, common_setup, condition_text, panel_text, parameter_text,
-    policy_text, shown_value, tick_text,
+    plain_value, policy_text, shown_value, tick_text,
 };
 pub use metrics::{Quantity, column_name, metric_column, metric_label};
 pub use systems::{legend_name, series_name, store_name, system_name};

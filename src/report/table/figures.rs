@@ -16,6 +16,10 @@ use serde_json::Value;
 impl Table {
     /// The table of any figure.
     pub fn of(data: &FigureData) -> Self {
+        crate::render::tables::data_table(&data.to_figure())
+    }
+
+    fn old_of(data: &FigureData) -> Self {
         let mut table = match &data.plot {
             Plot::Points(points) => return of_points(data, points),
             Plot::Stacked(bars) => of_stacks(data, bars),

@@ -14,15 +14,28 @@ pub struct Pivot {
 
 impl Pivot {
     /// A pivot that begins with these columns, even if some stay empty.
-    pub fn with_columns(columns: Vec<String>) -> Self {
+    pub fn with_columns(headings: impl IntoIterator<Item = impl ToString>) -> Self {
+        let columns = headings.into_iter().map(|heading| heading.to_string()).collect();
         Self { columns, ..Self::default() }
     }
 
-    /// Sets a field. If it is set already, the earlier value stays.
+    /// Sets a field. A later value replaces an earlier one.
     pub fn insert(&mut self, row: Vec<String>, column: &str, field: Field) {
         let row = index_or_push(&mut self.rows, row);
         let column = index_or_push(&mut self.columns, column.to_owned());
-        self.fields.entry((row, column)).or_insert(field);
+        self.fields.insert((row, column), field);
+    }
+
+    /// Adds the rows of `other`, each with `label` before its own labels.
+    pub fn append(&mut self, label: &str, other: &Self) {
+        for heading in &other.columns {
+            index_or_push(&mut self.columns, heading.clone());
+        }
+        for (&(row, column), field) in &other.fields {
+            let mut labels = other.rows[row].clone();
+            labels.insert(0, label.to_owned());
+            self.insert(labels, &other.columns[column], field.clone());
+        }
     }
 
     /// The table, with `label_headings` above the labels of the rows.

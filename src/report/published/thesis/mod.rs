@@ -79,7 +79,9 @@ fn published(data: &FigureData, at: [f64; 2]) -> Option<[f64; 2]> {
         .iter()
         .position(|known| *known == statistic)?;
     let start = format!("{},{},{},", if operation == PUT { "write" } else { "read" }, at[0], at[1]);
-    let rest = include_str!("published.csv").lines().find_map(|line| line.strip_prefix(&start))?;
+    let rest = include_str!("../../figures/published/thesis.csv")
+        .lines()
+        .find_map(|line| line.strip_prefix(&start))?;
     let field = |index: usize| rest.split(',').nth(index + column)?.parse().ok();
     Some([field(0)?, field(2)?])
 }

@@ -1,0 +1,187 @@
+//! Builds the figures that experiment files ask for, and those that accompany them.
+
+pub(super) mod axes;
+pub(super) mod baselines;
+mod distributions;
+pub(super) mod grid;
+mod load_curve;
+mod metric_panels;
+mod panel;
+mod peak;
+mod percentiles;
+mod points;
+mod stacks;
+mod surface;
+mod timelines;
+
+use super::published::{flexraft, thesis};
+use super::{Figure, FigureError, Mixed, Panel, PanelLabel, Split};
+use crate::names::{panel_text, shown_value};
+use crate::trials::{Trial, same};
+use baselines::Baselines;
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
+use distkv_experiment::spec::catalogue::{Catalogue, Entry};
+use distkv_experiment::stats::Estimate;
+use distkv_experiment::{Experiment, Parameters};
+use grid::Grid;
+
+/// All figures of `experiments` for which `trials` have points.
+pub fn build_all(
+    experiments: &[Experiment],
+    catalogue: &Catalogue,
+    trials: &[Trial],
+) -> Result<Vec<Figure>, FigureError> {
+    let mut all_figures = Vec::new();
+    for experiment in experiments {
+        let entry = catalogue.get(&experiment.id);
+        let trials: Vec<&Trial> =
+            trials.iter().filter(|trial| trial.experiment() == experiment.id).collect();
+        let mut figures = Vec::new();
+        for spec in &experiment.figures {
+            let family = build_family(experiment, entry, spec, &trials);
+            figures.extend(family.map_err(|mixed| mixed.in_figure(&spec.id))?);
+        }
+        if let Some(entry) = entry {
+            for figure in &mut figures {
+                annotate(figure, experiment, entry);
+            }
+        }
+        all_figures.extend(figures);
+    }
+    Ok(all_figures)
+}
+
+/// The figure of `spec`, preceded by its peak and followed by its load curve if it has these.
+fn build_family(
+    experiment: &Experiment,
+    entry: Option<&Entry>,
+    spec: &FigureSpec,
+    trials: &[&Trial],
+) -> Result<Vec<Figure>, Mixed> {
+    let plain = build_one(experiment, spec, trials)?;
+    let panel_specs = entry.and_then(|entry| entry.panels.get(&spec.id));
+    let by_metric =
+        panel_specs.and_then(|panels| metric_panels::build(experiment, spec, panels, trials));
+    let selected = select(experiment, spec, trials);
+    let mut figures = Vec::new();
+    if by_metric.is_none()
+        && let Some(peak_spec) = peak::spec(spec)
+        && peak::is_measured_in_all(&selected)
+    {
+        figures.extend(build_one(experiment, &peak_spec, trials)?);
+    }
+    figures.extend(by_metric.or(plain));
+    if entry.is_some_and(|entry| !entry.has_figures) {
+        figures.extend(load_curve::build(experiment, spec, &selected)?);
+    }
+    Ok(figures)
+}
+
+/// Adds what the catalogue says about the figure's experiment.
+fn annotate(figure: &mut Figure, experiment: &Experiment, entry: &Entry) {
+    figure.tolerance = entry.tolerance;
+    // Others have measured only the setup of the file.
+    if !experiment.overridden.is_empty() {
+        return;
+    }
+    if entry.is_beside_thesis {
+        thesis::add_to(figure);
+    }
+    if entry.is_beside_flexraft {
+        flexraft::add_to(figure);
+    }
+}
+
+/// The figure that `spec` plots from `trials`; None if no trial has any of its data.
+///
+/// # Errors
+/// If two trials have the same point and repeat, but other parameters.
+pub fn build_one(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    trials: &[&Trial],
+) -> Result<Option<Figure>, Mixed> {
+    let Some(key) = &spec.adjusted.facet else {
+        let panels = panel::build(experiment, spec, trials)?.into_iter().collect();
+        return Ok(assemble(experiment, spec, None, panels));
+    };
+    let selected = select(experiment, spec, trials);
+    let mut panel_spec = spec.clone();
+    panel_spec.adjusted.facet = None;
+    let values = axes::measured_values(experiment, key, &selected);
+    let mut panels = Vec::new();
+    for value in &values {
+        let trials: Vec<&Trial> =
+            selected.iter().copied().filter(|trial| same(trial.value(key), value)).collect();
+        if let Some(mut panel) = panel::build(experiment, &panel_spec, &trials)? {
+            let name = panel_text(key, &shown_value(key, value, &values));
+            panel.label = Some(PanelLabel { value: value.clone(), name });
+            panels.push(panel);
+        }
+    }
+    Ok(assemble(experiment, spec, Some(Split::Parameter(key.clone())), panels))
+}
+
+/// None without panels.
+fn assemble(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    split: Option<Split>,
+    panels: Vec<Panel>,
+) -> Option<Figure> {
+    if panels.is_empty() {
+        return None;
+    }
+    Some(Figure {
+        id: spec.id.clone(),
+        experiment: experiment.id.clone(),
+        title: spec.title.clone(),
+        style: spec.adjusted.clone(),
+        tolerance: None,
+        split,
+        panels,
+    })
+}
+
+/// The trials that `spec` selects, valid or not.
+pub(super) fn select<'a>(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    trials: &[&'a Trial],
+) -> Vec<&'a Trial> {
+    trials.iter().copied().filter(|trial| trial.is_selected(&experiment.id, spec)).collect()
+}
+
+/// True if the figure plots ratios to the baseline.
+pub(super) const fn plots_ratios(spec: &FigureSpec) -> bool {
+    spec.adjusted.ratio || matches!(spec.kind, FigureKind::Surface { .. })
+}
+
+/// The parameters of each point that the figure or its peak draws, with the estimate that is drawn
+/// there. The systematic error is left out, because repeats do not reduce it.
+pub fn plotted_estimates<'a>(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    trials: &[&'a Trial],
+) -> Vec<(&'a Parameters, Estimate)> {
+    let mut estimates = Vec::new();
+    for mut spec in peak::spec(spec).into_iter().chain([spec.clone()]) {
+        spec.series.extend(spec.adjusted.facet.clone());
+        let Ok(grid) = Grid::new(experiment, &spec, trials) else { continue };
+        if plots_ratios(&spec) {
+            for pair in Baselines::find(experiment, &spec, &grid).pairs {
+                let trials = pair.point.trials;
+                if let Some(ratio) = trials.paired_ratio(pair.baseline.trials, &spec.y) {
+                    estimates.push((trials[0].parameters(), ratio.estimate));
+                }
+            }
+        } else {
+            for trials in grid.cells() {
+                if let Some(mean) = Estimate::of_mean(&trials.measurements(&spec.y)) {
+                    estimates.push((trials[0].parameters(), mean));
+                }
+            }
+        }
+    }
+    estimates
+}

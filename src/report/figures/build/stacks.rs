@@ -1,0 +1,33 @@
+//! Builds bars that are made of parts.
+
+use super::grid::Grid;
+use crate::figures::{Plot, Stack, StackedBars};
+use crate::names::Quantity;
+use distkv_experiment::figure_spec::FigureSpec;
+use distkv_experiment::metric::{Metric, Unit};
+use distkv_experiment::stats::Estimate;
+
+pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
+    let mut stacks = Vec::new();
+    for position in 0..grid.x_axis.values.len() {
+        for (series, group) in grid.groups.iter().enumerate() {
+            let Some(trials) = group.cell_at(position) else { continue };
+            let sums: Vec<f64> = trials
+                .iter()
+                .map(|trial| parts.iter().filter_map(|part| trial.measure(part)).sum())
+                .collect();
+            let Some(total) = Estimate::of_mean(&sums) else { continue };
+            let parts =
+                parts.iter().map(|part| Estimate::of_mean(&trials.measurements(part))).collect();
+            stacks.push(Stack { position, series, parts, total });
+        }
+    }
+    let unit = parts.first().map_or(Unit::Count, Metric::unit_kind);
+    let is_latency = matches!(unit, Unit::Microseconds | Unit::Milliseconds);
+    let name = if is_latency { "time of an operation" } else { "sum" };
+    Plot::Stacked(StackedBars {
+        quantity: Quantity { name: name.to_owned(), unit },
+        parts: parts.iter().map(|part| spec.adjusted.shown(&part.what())).collect(),
+        stacks,
+    })
+}

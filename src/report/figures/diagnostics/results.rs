@@ -1,0 +1,129 @@
+//! Finds all that a figure asks for and the results do not have: values, names, its metric and
+//! baselines.
+
+use super::problem::{Problem, Selection, missing_ratios, no_ratio};
+use crate::figures::build::axes::{measured_values, position, values_in_file};
+use crate::figures::build::{plots_ratios, select};
+use crate::figures::{Panel, build_one};
+use crate::trials::Trial;
+use distkv_experiment::Experiment;
+use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
+use distkv_experiment::metric::Metric;
+use std::collections::BTreeSet;
+
+/// One message for each distinct problem of the figures of `experiments`, which names those figures.
+pub fn messages<'a>(problems: impl IntoIterator<Item = (&'a str, &'a Problem)>) -> Vec<String> {
+    let mut grouped: Vec<(String, Vec<&str>)> = Vec::new();
+    for (id, problem) in problems {
+        let text = problem.to_string();
+        match grouped.iter_mut().find(|(known, _)| *known == text) {
+            Some((_, ids)) => ids.push(id),
+            None => grouped.push((text, vec![id])),
+        }
+    }
+    let mut messages = Vec::new();
+    for (text, ids) in grouped {
+        let noun = if ids.len() == 1 { "figure" } else { "figures" };
+        messages.push(format!("{noun} {}: {text}", ids.join(", ")));
+    }
+    messages
+}
+
+/// The problems of the figure `spec`; empty if its experiment has no trials at all.
+pub fn problems(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Vec<Problem> {
+    let trials: Vec<&Trial> =
+        trials.iter().copied().filter(|trial| trial.experiment() == experiment.id).collect();
+    if trials.is_empty() {
+        return Vec::new();
+    }
+    let Selection { mut problems, is_narrower_than_file } =
+        Selection::check(experiment, spec, &trials);
+    match build_one(experiment, spec, &trials) {
+        Ok(None) => {
+            let reason = why_not_drawn(experiment, spec, &trials);
+            problems.extend(reason.map(|reason| Problem::NotDrawn(Box::new(reason))));
+        }
+        Ok(Some(_)) => problems.extend(why_incomplete(experiment, spec, &trials)),
+        Err(_) => {}
+    }
+    // A narrower run lacks series that the figure may name.
+    if !is_narrower_than_file && !lacks_series(experiment, spec, &trials) {
+        problems.extend(unknown_names(experiment, spec, &trials));
+    }
+    problems
+}
+
+/// None if the figure selects no trial, which its selection explains.
+fn why_not_drawn(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Option<Problem> {
+    let selected = select(experiment, spec, trials);
+    let mut measured = selected.clone();
+    measured.retain(|trial| trial.is_valid() && trial.measure(&spec.y).is_some());
+    if measured.iter().any(|trial| spec.y.lacks_operations(trial.result())) {
+        let is_of_trace = trials.iter().all(|trial| trial.parameters().is_of_trace());
+        let parameter = if is_of_trace { "trace_operations" } else { "duration_ms" };
+        Some(Problem::TooFewOperations { metric: spec.y.clone(), parameter })
+    } else if plots_ratios(spec) && !measured.is_empty() {
+        Some(no_ratio(experiment, spec, trials))
+    } else if selected.is_empty() {
+        None
+    } else {
+        Some(Problem::MetricNotRecorded(spec.y.clone()))
+    }
+}
+
+fn why_incomplete(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    trials: &[&Trial],
+) -> Option<Problem> {
+    if plots_ratios(spec) {
+        return missing_ratios(experiment, spec, trials);
+    }
+    if !matches!(spec.kind, FigureKind::Lines | FigureKind::Bars) {
+        return None;
+    }
+    let problem = missing_ratios(experiment, spec, trials)?;
+    if spec.y.latency().is_some() {
+        // A baseline that was measured may only have too few operations for a percentile.
+        let of_throughput = FigureSpec { y: Metric::Throughput, ..spec.clone() };
+        missing_ratios(experiment, &of_throughput, trials)?;
+    }
+    Some(problem)
+}
+
+/// True if the experiment's file has series for the figure that the run lacks.
+fn lacks_series(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> bool {
+    spec.series.iter().filter(|key| !spec.only.contains_key(*key)).any(|key| {
+        let measured = measured_values(experiment, key, trials);
+        values_in_file(experiment, key).iter().any(|value| position(&measured, value).is_none())
+    })
+}
+
+/// The entries of `names` and `order` that are the name of no series.
+fn unknown_names(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Vec<Problem> {
+    let Adjusted { names, order, facet, .. } = &spec.adjusted;
+    if names.is_empty() && order.is_empty() {
+        return Vec::new();
+    }
+    let adjusted = Adjusted { facet: facet.clone(), ..Adjusted::default() };
+    let unadjusted = FigureSpec { adjusted, ..spec.clone() };
+    let Ok(Some(figure)) = build_one(experiment, &unadjusted, trials) else { return Vec::new() };
+    let mut known: BTreeSet<String> = figure.legend().into_iter().map(str::to_owned).collect();
+    for points in figure.panels.iter().filter_map(Panel::points) {
+        known.extend(points.bounds.iter().map(|bound| bound.name.clone()));
+    }
+    let all_series = figure.series();
+    for series in &all_series {
+        known.extend([series.legend.clone(), series.written_name()]);
+    }
+    let renamed = names.keys().map(|name| ("names", name));
+    let ordered = order.iter().map(|name| ("order", name));
+    let mut problems = Vec::new();
+    for (option, name) in renamed.chain(ordered) {
+        if !known.contains(name) && all_series.iter().all(|series| series.name != *name) {
+            let known = known.iter().cloned().collect();
+            problems.push(Problem::UnknownSeries { option, name: name.clone(), known });
+        }
+    }
+    problems
+}

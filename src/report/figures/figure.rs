@@ -1,0 +1,175 @@
+//! A figure, and what holds for all its panels together.
+
+use super::panel::{self, Axis, Baseline, BaselineSize, Origin, Panel, Series};
+use super::plot::{Point, XKind};
+use super::published::Publication;
+use crate::names::{Quantity, Setting};
+use distkv_experiment::figure_spec::Adjusted;
+use distkv_experiment::metric::Metric;
+use serde_json::Value;
+
+/// All data of one figure.
+#[derive(Clone, Debug)]
+pub struct Figure {
+    /// The name of its files, without their extension.
+    pub id: String,
+    /// The id of its experiment.
+    pub experiment: String,
+    pub title: String,
+    /// The adjustments of its block in the experiment file.
+    pub style: Adjusted,
+    /// How far its series may differ and still agree; None unless its experiment asks whether they do.
+    pub tolerance: Option<f64>,
+    /// What tells its panels apart; None if it is a single panel without a label.
+    pub split: Option<Split>,
+    /// Never empty.
+    pub panels: Vec<Panel>,
+}
+
+/// What tells the panels of a figure apart.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Split {
+    /// Each panel has one value of this parameter.
+    Parameter(String),
+    /// Each panel has a metric of its own.
+    Metric,
+    /// One panel has our measurements, and the other those of a publication.
+    Source,
+}
+
+impl Split {
+    /// The name of the column that holds the panel in a table.
+    pub fn key(&self) -> &str {
+        match self {
+            Self::Parameter(key) => key,
+            Self::Metric => "quantity",
+            Self::Source => "measured_by",
+        }
+    }
+}
+
+impl Figure {
+    pub fn first_panel(&self) -> &Panel {
+        &self.panels[0]
+    }
+
+    /// The metric of the first panel, which is that of all unless they are split by metric.
+    pub fn metric(&self) -> &Metric {
+        &self.first_panel().metric
+    }
+
+    /// The x axis of the first panel.
+    pub fn x_axis(&self) -> &Axis {
+        &self.first_panel().x_axis
+    }
+
+    pub fn has_several_metrics(&self) -> bool {
+        self.split == Some(Split::Metric)
+    }
+
+    pub fn is_load_curve(&self) -> bool {
+        self.first_panel().points().is_some_and(|points| points.x_kind == XKind::Throughput)
+    }
+
+    /// What the y axis shows.
+    pub fn y_quantity(&self) -> Quantity {
+        panel::y_quantity(&self.style, self.metric(), self.baseline_name())
+    }
+
+    /// The baseline that all panels share; None if they have none, or several.
+    pub fn common_baseline(&self) -> Option<&Baseline> {
+        let first = self.first_panel().baseline.as_ref()?;
+        let is_same = |panel: &Panel| {
+            panel.baseline.as_ref().is_some_and(|baseline| baseline.name == first.name)
+        };
+        self.panels.iter().all(is_same).then_some(first)
+    }
+
+    pub fn has_baseline(&self) -> bool {
+        self.panels.iter().any(|panel| panel.baseline.is_some())
+    }
+
+    /// The baseline as a sentence names it.
+    pub fn baseline_name(&self) -> &str {
+        if self.has_baseline() && self.common_baseline().is_none() {
+            return "the baseline of each panel";
+        }
+        self.first_panel().baseline_name()
+    }
+
+    /// The sizes of the baselines, if these differ between systems in the same way in all panels.
+    pub fn baseline_sizes(&self) -> &[BaselineSize] {
+        let sizes = self.first_panel().baseline_sizes();
+        if self.panels.iter().all(|panel| panel.baseline_sizes() == sizes) { sizes } else { &[] }
+    }
+
+    /// The parameters that all its trials have in common.
+    pub fn setup(&self) -> Vec<&Setting> {
+        let is_common =
+            |setting: &&Setting| self.panels.iter().all(|panel| panel.setup.contains(setting));
+        self.first_panel().setup.iter().filter(is_common).collect()
+    }
+
+    /// The value of a parameter that does not vary, as far as the figure knows it.
+    pub fn common_value(&self, key: &str) -> Option<&Value> {
+        panel::common_value(key, self.first_panel(), self.setup(), self.series())
+    }
+
+    /// The series of this run in all panels, each once.
+    pub fn series(&self) -> Vec<&Series> {
+        let mut distinct: Vec<&Series> = Vec::new();
+        for series in self.panels.iter().flat_map(|panel| &panel.series) {
+            let is_new = distinct.iter().all(|known| known.legend != series.legend);
+            if is_new && series.publication().is_none() {
+                distinct.push(series);
+            }
+        }
+        distinct
+    }
+
+    /// The names in the legend, in order and without the bounds.
+    pub fn legend(&self) -> Vec<&str> {
+        let mut names = Vec::new();
+        for name in self.panels.iter().flat_map(Panel::legend) {
+            if !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        names
+    }
+
+    /// The points of all panels and series.
+    pub fn all_points(&self) -> impl Iterator<Item = &Point> {
+        self.panels.iter().filter_map(Panel::points).flat_map(|points| points.all())
+    }
+
+    /// The publication whose measurements stand beside ours, if any.
+    pub fn publication(&self) -> Option<Publication> {
+        self.panels.iter().flat_map(|panel| &panel.series).find_map(Series::publication)
+    }
+
+    /// How the numbers of this run were produced.
+    pub fn origin(&self) -> Origin {
+        let origins = self.measured_panels().map(|panel| panel.origin.clone());
+        origins.reduce(Origin::merged).unwrap_or_default()
+    }
+
+    /// The number of trials that are left out as invalid.
+    pub fn invalid_count(&self) -> usize {
+        self.measured_panels().map(|panel| panel.invalid_count).sum()
+    }
+
+    /// The points without a valid trial, in words.
+    pub fn missing_points(&self) -> Vec<String> {
+        let mut missing = self.first_panel().missing_points.clone();
+        for panel in self.measured_panels().skip(1) {
+            let points = panel.missing_points.iter();
+            missing.extend(points.map(|point| format!("{point}, {}", panel.name())));
+        }
+        missing
+    }
+
+    fn measured_panels(&self) -> impl Iterator<Item = &Panel> {
+        self.panels.iter().filter(|panel| !panel.is_published())
+    }
+}

@@ -1,0 +1,31 @@
+//! The data of figures: trials are selected, grouped into series, estimated, and compared with their
+//! baselines.
+//!
+//! A [`Figure`] has one or more [`Panel`]s, and each panel one [`Plot`]. Plots refer to their series
+//! and to positions on axes by index, so no reader matches a name or a label. Invalid trials are left
+//! out and counted. Simulated trials form series of their own.
+
+pub mod bounds;
+mod build;
+pub mod diagnostics;
+mod error;
+mod figure;
+pub mod ids;
+mod panel;
+mod plot;
+pub mod published;
+#[cfg(test)]
+pub mod samples;
+#[cfg(test)]
+mod tests;
+
+pub use build::{build_all, build_one, plotted_estimates};
+pub use error::{FigureError, Mixed};
+pub use figure::{Figure, Split};
+pub use panel::{
+    Axis, AxisValue, Baseline, BaselineSize, Origin, Panel, PanelLabel, Series, Source,
+};
+pub use plot::{
+    Cell, Coordinate, Distribution, Event, Line, Plot, Point, Points, Stack, StackedBars, Surface,
+    Timeline, TimelinePoint, XKind,
+};

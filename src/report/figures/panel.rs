@@ -1,0 +1,284 @@
+//! A panel of a figure: its series, axes and baseline, and where its numbers come from.
+
+use super::plot::{Plot, Point, Points};
+use super::published::Publication;
+use crate::names::{Quantity, Setting, legend_name, tick_text};
+use crate::trials::{Note, ParameterList};
+use distkv_experiment::figure_spec::Adjusted;
+use distkv_experiment::metric::{Metric, Unit};
+use distkv_experiment::spec::panel::Calculated;
+use distkv_experiment::stats::RANGE_BELOW;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// One plot, with all that describes it.
+#[derive(Clone, Debug)]
+pub struct Panel {
+    /// None for the only panel of a figure without a split.
+    pub label: Option<PanelLabel>,
+    pub metric: Metric,
+    /// What its numbers are, if they follow from the parameters alone.
+    pub calculated: Option<Calculated>,
+    /// The figure's adjustments, with the panel's own y label.
+    pub style: Adjusted,
+    /// In the order of the legend. The plot may lack some, as a plot of ratios lacks its baseline.
+    pub series: Vec<Series>,
+    /// For a timeline and a distribution, it has an empty key and a single null value.
+    pub x_axis: Axis,
+    /// The second parameter of a surface.
+    pub y_axis: Option<Axis>,
+    pub plot: Plot,
+    pub baseline: Option<Baseline>,
+    /// The parameters that all its trials have in common, apart from those on its axes.
+    pub setup: Vec<Setting>,
+    pub origin: Origin,
+    /// The number of trials that are left out as invalid.
+    pub invalid_count: usize,
+    /// The points without a valid trial in words, such as `redis at c`.
+    pub missing_points: Vec<String>,
+}
+
+/// What tells a panel from the others of its figure.
+#[derive(Clone, Debug)]
+pub struct PanelLabel {
+    /// The value of the parameter, or the name of the metric's column.
+    pub value: Value,
+    pub name: String,
+}
+
+/// The trials that share an entry of the legend.
+#[derive(Clone, Debug)]
+pub struct Series {
+    /// The name in the legend, which marks a simulated series.
+    pub legend: String,
+    /// The name without that mark.
+    pub name: String,
+    pub source: Source,
+    /// The parameters that tell it from the others. All series of a panel have the same keys.
+    pub parameters: ParameterList,
+    /// True if the figure's block has given it its name.
+    pub is_renamed: bool,
+}
+
+/// Where the numbers of a series come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    Measured,
+    Simulated,
+    Published(Publication),
+}
+
+/// The values of a parameter along an axis.
+#[derive(Clone, Debug)]
+pub struct Axis {
+    pub key: String,
+    /// The default label, with the unit.
+    pub label: String,
+    /// In order. The index of a value is its position.
+    pub values: Vec<AxisValue>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AxisValue {
+    pub value: Value,
+    /// The value for readers, with its unit.
+    pub text: String,
+}
+
+/// What the ratios of a panel refer to.
+#[derive(Clone, Debug)]
+pub struct Baseline {
+    /// The name for readers.
+    pub name: String,
+    /// The value of a parameter by which the experiment file selects it.
+    pub selector: String,
+    /// Empty unless systems have baselines of different sizes.
+    pub sizes: Vec<BaselineSize>,
+}
+
+/// The size of one system's baseline.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BaselineSize {
+    pub nodes: u8,
+    /// The system in words.
+    pub system: String,
+}
+
+/// How the numbers of a panel or a figure were produced.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Origin {
+    /// The fewest trials of a point.
+    pub trials_min: usize,
+    /// The most trials of a point.
+    pub trials_max: usize,
+    /// True if some measured trials had all nodes on one machine.
+    pub shared_machine: bool,
+    /// The numbers of machines of the trials with nodes on several machines.
+    pub machines: BTreeSet<usize>,
+    /// True if some trials were simulated.
+    pub simulated: bool,
+    /// The number of builds that ran the trials, told apart by their source.
+    pub builds: usize,
+    /// The durability modes of the trials; empty for trials of codecs.
+    pub durability: BTreeSet<String>,
+    /// The number of trials that have each note.
+    pub notes: BTreeMap<Note, usize>,
+}
+
+impl Panel {
+    /// The name of its label; empty without one.
+    pub fn name(&self) -> &str {
+        self.label.as_ref().map_or("", |label| &label.name)
+    }
+
+    /// Its plot, if that consists of points.
+    pub const fn points(&self) -> Option<&Points> {
+        if let Plot::Points(points) = &self.plot { Some(points) } else { None }
+    }
+
+    /// The second axis of a panel whose plot is a surface.
+    pub fn surface_y_axis(&self) -> &Axis {
+        self.y_axis.as_ref().expect("every surface is built with its second axis")
+    }
+
+    /// The value that `point` has on the x axis.
+    pub fn x_value(&self, point: &Point) -> &AxisValue {
+        &self.x_axis.values[point.position]
+    }
+
+    /// What the y axis shows.
+    pub fn y_quantity(&self) -> Quantity {
+        y_quantity(&self.style, &self.metric, self.baseline_name())
+    }
+
+    /// The baseline as a sentence names it.
+    pub fn baseline_name(&self) -> &str {
+        self.baseline.as_ref().map_or("the baseline", |baseline| &baseline.name)
+    }
+
+    pub fn baseline_sizes(&self) -> &[BaselineSize] {
+        self.baseline.as_ref().map_or(&[], |baseline| &baseline.sizes)
+    }
+
+    /// The value of a parameter that does not vary, as far as the panel knows it.
+    pub fn common_value(&self, key: &str) -> Option<&Value> {
+        common_value(key, self, &self.setup, &self.series)
+    }
+
+    /// The names in its legend, in order and without the bounds.
+    pub fn legend(&self) -> Vec<&str> {
+        let name = |series: usize| self.series[series].legend.as_str();
+        match &self.plot {
+            Plot::Points(points) => points.lines.iter().map(|line| name(line.series)).collect(),
+            Plot::Stacked(bars) => bars.parts.iter().map(String::as_str).collect(),
+            Plot::Timelines(lines) => lines.iter().map(|line| name(line.series)).collect(),
+            Plot::Distributions(lines) => lines.iter().map(|line| name(line.series)).collect(),
+            Plot::Surface(_) => Vec::new(),
+        }
+    }
+
+    /// True if all that it plots is from a publication.
+    pub fn is_published(&self) -> bool {
+        let Plot::Surface(surface) = &self.plot else { return false };
+        self.series[surface.series].publication().is_some()
+    }
+}
+
+impl Series {
+    pub fn new(name: &str, source: Source, parameters: ParameterList) -> Self {
+        let legend = legend_name(name, source == Source::Simulated);
+        // The series of `target = "sim"` has no name but its mark.
+        let name = if legend == "simulated" { legend.clone() } else { name.to_owned() };
+        Self { legend, name, source, parameters, is_renamed: false }
+    }
+
+    pub fn is_simulated(&self) -> bool {
+        self.source == Source::Simulated
+    }
+
+    pub const fn publication(&self) -> Option<Publication> {
+        if let Source::Published(publication) = self.source { Some(publication) } else { None }
+    }
+
+    /// The name as experiment files have it: the values of the parameters, or else the legend's.
+    pub fn written_name(&self) -> String {
+        let mut parameters = self.parameters.clone();
+        if let Some(publication) = self.publication() {
+            parameters.push("", publication.name().into());
+        }
+        let written = parameters.written();
+        if written.is_empty() { self.legend.clone() } else { written }
+    }
+}
+
+impl Axis {
+    /// The text of a position at its tick, where the label of the axis names the unit.
+    pub fn tick(&self, position: usize) -> String {
+        let AxisValue { value, text } = &self.values[position];
+        tick_text(&self.key, value, text)
+    }
+
+    /// Its value, if it has only one.
+    pub fn only_value(&self) -> Option<&Value> {
+        if let [only] = self.values.as_slice() { Some(&only.value) } else { None }
+    }
+}
+
+impl Origin {
+    /// True if even the point with most trials has so few that the interval of a median is their range.
+    pub const fn has_only_ranges(&self) -> bool {
+        self.trials_max < RANGE_BELOW
+    }
+
+    /// True if that holds for some points, but not for all.
+    pub const fn has_some_ranges(&self) -> bool {
+        self.trials_min < RANGE_BELOW && !self.has_only_ranges()
+    }
+
+    /// The common origin of two panels.
+    pub(super) fn merged(mut self, other: Self) -> Self {
+        self.trials_min = self.trials_min.min(other.trials_min);
+        self.trials_max = self.trials_max.max(other.trials_max);
+        self.shared_machine |= other.shared_machine;
+        self.simulated |= other.simulated;
+        self.builds = self.builds.max(other.builds);
+        self.machines.extend(other.machines);
+        self.durability.extend(other.durability);
+        for (note, count) in other.notes {
+            self.count_note(note, count);
+        }
+        self
+    }
+
+    pub(super) fn count_note(&mut self, note: Note, trials: usize) {
+        *self.notes.entry(note).or_default() += trials;
+    }
+}
+
+pub(super) fn y_quantity(style: &Adjusted, metric: &Metric, baseline: &str) -> Quantity {
+    let name = match &style.y.label {
+        Some(label) => label.clone(),
+        None if style.ratio => format!("{}, times that of {baseline}", metric.what()),
+        None => metric.what(),
+    };
+    Quantity { name, unit: if style.ratio { Unit::Times } else { metric.unit_kind() } }
+}
+
+/// The one value that `key` has on an axis of `panel`, in `setup`, or in all `series`.
+pub(super) fn common_value<'a>(
+    key: &str,
+    panel: &'a Panel,
+    setup: impl IntoIterator<Item = &'a Setting>,
+    series: impl IntoIterator<Item = &'a Series>,
+) -> Option<&'a Value> {
+    let axes = std::iter::once(&panel.x_axis).chain(&panel.y_axis);
+    if let Some(value) = axes.filter(|axis| axis.key == key).find_map(Axis::only_value) {
+        return Some(value);
+    }
+    if let Some(setting) = setup.into_iter().find(|setting| setting.key == key) {
+        return Some(&setting.value);
+    }
+    let mut values = series.into_iter().filter_map(|series| series.parameters.get(key));
+    let first = values.next()?;
+    values.all(|value| value == first).then_some(first)
+}

@@ -1,0 +1,87 @@
+//! Puts measurements that others have published beside ours.
+
+pub mod flexraft;
+pub mod thesis;
+
+use super::{Line, Panel, Plot, Point, Series, Source};
+use distkv_experiment::stats::Estimate;
+use serde_json::Value;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Publication {
+    Thesis,
+    FlexRaft,
+}
+
+/// A system of a publication.
+#[derive(Clone, Copy, Debug)]
+pub struct PublishedSystem {
+    /// Its name there.
+    pub name: &'static str,
+    /// The parameters of our system that corresponds to it.
+    pub parameters: &'static [(&'static str, &'static str)],
+}
+
+impl Publication {
+    pub const ALL: [Self; 2] = [Self::Thesis, Self::FlexRaft];
+
+    /// The word that begins the names of its series.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Thesis => "thesis",
+            Self::FlexRaft => "paper",
+        }
+    }
+
+    pub const fn credit(self) -> &'static str {
+        match self {
+            Self::Thesis => "data of MuhamadAjiW/DistKV-Erasure-Coding, commit bd22625",
+            Self::FlexRaft => {
+                "Zhang, Kang and Lee, ICPP 2023, read from the bars of their figures 3 and 5"
+            }
+        }
+    }
+
+    /// Adds the series of `system` to `panel`, and returns its index.
+    fn add_series(self, panel: &mut Panel, system: PublishedSystem) -> usize {
+        let keys = panel.series[0].parameters.iter().map(|(key, _)| key);
+        let parameters = keys.map(|key| (key, Value::from(system.value(key)))).collect();
+        let name = format!("{}: {}", self.name(), system.name);
+        panel.series.push(Series::new(&name, Source::Published(self), parameters));
+        panel.series.len() - 1
+    }
+
+    /// Adds the `points` of `system` to `panel`, unless there are none.
+    fn add_line(self, panel: &mut Panel, system: PublishedSystem, points: Vec<Point>) {
+        if points.is_empty() {
+            return;
+        }
+        let series = self.add_series(panel, system);
+        if let Plot::Points(plot) = &mut panel.plot {
+            plot.lines.push(Line { series, points });
+        }
+    }
+}
+
+impl PublishedSystem {
+    /// True if `series` is ours, and corresponds to this system.
+    pub fn corresponds_to(&self, series: &Series) -> bool {
+        let has =
+            |(key, value): &(&str, &str)| series.parameters.get(key).is_some_and(|v| v == value);
+        series.publication().is_none() && self.parameters.iter().all(has)
+    }
+
+    fn value(&self, key: &str) -> Option<&'static str> {
+        self.parameters.iter().find(|(name, _)| *name == key).map(|(_, value)| *value)
+    }
+}
+
+/// A number without an interval.
+pub const fn exactly(median: f64) -> Estimate {
+    Estimate { median, low: None, high: None, trials: 1 }
+}
+
+/// A published `value` at the position of our point.
+fn point_beside(ours: &Point, value: f64) -> Point {
+    Point::new(ours.position, ours.x, exactly(value), Vec::new())
+}

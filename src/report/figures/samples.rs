@@ -1,0 +1,74 @@
+//! Made-up trials and their figures, for the tests of this layer and those above it.
+
+use super::{Figure, build_all};
+use crate::trials::Trial;
+use distkv_experiment::Experiment;
+use distkv_experiment::result::TrialResult;
+use distkv_experiment::sample::sample;
+use distkv_experiment::spec::catalogue::Catalogue;
+
+/// The figures of `experiments`, with the built-in catalogue.
+pub fn figures_of(experiments: &[Experiment], results: &[TrialResult]) -> Vec<Figure> {
+    let (_, catalogue) = Catalogue::built_in().unwrap();
+    build_all(experiments, &catalogue, &Trial::from_results(results)).unwrap()
+}
+
+/// Some built-in experiments, and their figures from one made-up trial of each point.
+pub fn built_in(ids: &[&str]) -> (Vec<Experiment>, Vec<Figure>) {
+    let mut experiments = Experiment::built_in().unwrap();
+    experiments.retain(|experiment| ids.contains(&experiment.id.as_str()));
+    let mut results = Vec::new();
+    for experiment in &experiments {
+        let once = Experiment { repeats: 1, ..experiment.clone() };
+        for trial in once.trials(1).unwrap() {
+            results.push(sample(&trial.experiment, 0, trial.config, 900));
+        }
+    }
+    let figures = figures_of(&experiments, &results);
+    (experiments, figures)
+}
+
+/// An experiment that compares EC 3+2 with five-way replication. `figure` completes its one figure.
+pub fn experiment(figure: &str) -> Experiment {
+    let text = format!(
+        "id = 'X'\nbaseline = 'replicate'\nrepeats = 2\nfixed.nodes = 5\n\
+         axes.policy = ['replicate', 'craft']\n\
+         [[figures]]\nid = 'x'\ntitle = 'x'\nseries = ['policy']\n{figure}\n"
+    );
+    Experiment::parse("x.toml", &text).unwrap()
+}
+
+/// Two repeats of both systems of [`experiment`] at each value size and bandwidth. Erasure coding is
+/// twice as fast.
+pub fn results(conditions: &[(u64, f64)]) -> Vec<TrialResult> {
+    let mut results = Vec::new();
+    for &(value_bytes, rate_mbit) in conditions {
+        for (policy, code, us) in [("replicate", "1+4", 1000), ("craft", "3+2", 500)] {
+            for repeat in 0..2_u32 {
+                let mut parameters = distkv_experiment::Parameters::default();
+                parameters.policy = policy.to_owned();
+                parameters.code = code.to_owned();
+                parameters.value_bytes = value_bytes;
+                parameters.rate_mbit = rate_mbit;
+                parameters.seed = u64::from(repeat);
+                results.push(sample("X", repeat, parameters.into(), us + u64::from(repeat)));
+            }
+        }
+    }
+    results
+}
+
+/// Adds a third repeat to [`results`], with which points have intervals.
+pub fn add_third_repeat(results: &mut Vec<TrialResult>) {
+    let first = results.iter().filter(|result| result.trial.repeat == 0);
+    let mut third: Vec<TrialResult> = first.cloned().collect();
+    for result in &mut third {
+        result.trial.repeat = 2;
+    }
+    results.extend(third);
+}
+
+/// The first figure of `experiment`.
+pub fn figure(experiment: &Experiment, results: &[TrialResult]) -> Figure {
+    figures_of(std::slice::from_ref(experiment), results).remove(0)
+}

@@ -1,0 +1,306 @@
+//! Reads a figure from the released types, which a program may have changed or written itself.
+//!
+//! A name that the data does not explain becomes a series or a position without parameters.
+
+use super::{BASELINES, LOAD_CURVE_X, MEASURED_BY, TOLERANCE};
+use crate::data as released;
+use crate::data::{AxisValues, FigureData, SeriesKey};
+use crate::figures::bounds::{Bound, BoundPoint};
+use crate::figures::published::Publication;
+use crate::figures::{
+    Axis, AxisValue, Baseline, BaselineSize, Coordinate, Distribution, Event, Figure, Line, Origin,
+    Panel, PanelLabel, Plot, Point, Points, Series, Source, Split, Stack, StackedBars, Surface,
+    Timeline, XKind,
+};
+use crate::names::{Quantity, Setting, axis_label, legend_name, policy_text};
+use crate::trials::Note;
+use distkv_experiment::figure_spec::PERCENTILE;
+use distkv_experiment::spec::panel::Calculated;
+use serde_json::Value;
+
+impl FigureData {
+    pub(crate) fn to_figure(&self) -> Figure {
+        let mut split = None;
+        let mut panels = Vec::new();
+        if let released::Plot::Facets(facets) = &self.plot {
+            let key = self.adjusted.facet.clone().unwrap_or_default();
+            let fixed = [Split::Metric, Split::Source].into_iter().find(|split| split.key() == key);
+            split = Some(fixed.unwrap_or(Split::Parameter(key)));
+            for facet in facets {
+                let label = PanelLabel { value: facet.value.clone(), name: facet.name.clone() };
+                panels.push(Panel { label: Some(label), ..PanelReader::read(&facet.data) });
+            }
+        }
+        if panels.is_empty() {
+            panels.push(PanelReader::read(self));
+        }
+        let tolerance = self.axes.iter().find(|axis| axis.key == TOLERANCE);
+        Figure {
+            id: self.id.clone(),
+            experiment: self.experiment.clone(),
+            title: self.title.clone(),
+            style: self.adjusted.clone(),
+            tolerance: tolerance.and_then(|axis| axis.values.first()?.1.as_f64()),
+            split,
+            panels,
+        }
+    }
+}
+
+struct PanelReader<'a> {
+    data: &'a FigureData,
+    series: Vec<Series>,
+    x_axis: Axis,
+    y_axis: Option<Axis>,
+}
+
+impl<'a> PanelReader<'a> {
+    fn read(data: &'a FigureData) -> Panel {
+        let mut reader = Self {
+            data,
+            series: data.keys.iter().map(|key| series(key, data)).collect(),
+            x_axis: axis(data.axes.first()),
+            y_axis: None,
+        };
+        let plot = reader.plot();
+        let is_metric = |calculated: &Calculated| {
+            data.metric.to_string() == format!("{}_count", calculated.name())
+        };
+        let calculated = [Calculated::AbsentNodes, Calculated::YearlyNines].into_iter();
+        Panel {
+            label: None,
+            metric: data.metric.clone(),
+            calculated: calculated.into_iter().find(is_metric),
+            style: data.adjusted.clone(),
+            baseline: reader.baseline(),
+            setup: reader.setup(),
+            series: reader.series,
+            x_axis: reader.x_axis,
+            y_axis: reader.y_axis,
+            plot,
+            origin: origin(data.origin.clone()),
+            invalid_count: data.invalid_count,
+            missing_points: data.absent.clone(),
+        }
+    }
+
+    fn setup(&self) -> Vec<Setting> {
+        let drawn_axes = if self.y_axis.is_some() { 2 } else { 1 };
+        let mut setup = Vec::new();
+        for AxisValues { key, values } in self.data.axes.iter().skip(drawn_axes) {
+            if let Some((text, value)) = values.first()
+                && ![BASELINES, TOLERANCE].contains(&key.as_str())
+            {
+                setup.push(Setting { key: key.clone(), value: value.clone(), text: text.clone() });
+            }
+        }
+        setup
+    }
+
+    fn baseline(&self) -> Option<Baseline> {
+        let name = self.data.baseline.clone()?;
+        let mut sizes = Vec::new();
+        let listed = self.data.axes.iter().filter(|axis| axis.key == BASELINES);
+        for (system, nodes) in listed.flat_map(|axis| &axis.values) {
+            let nodes = nodes.as_u64().and_then(|nodes| nodes.try_into().ok()).unwrap_or(0);
+            sizes.push(BaselineSize { nodes, system: system.clone() });
+        }
+        let of_series = self.series.iter().flat_map(|series| series.parameters.iter());
+        let on_axis = self.x_axis.values.iter().map(|x| &x.value);
+        let mut names = of_series.map(|(_, value)| value).chain(on_axis).filter_map(Value::as_str);
+        let selector = names.find(|value| policy_text(value) == name).unwrap_or(&name).to_owned();
+        Some(Baseline { name, selector, sizes })
+    }
+
+    fn plot(&mut self) -> Plot {
+        match &self.data.plot {
+            released::Plot::Points(points) => Plot::Points(self.points(points)),
+            released::Plot::Stacked(bars) => Plot::Stacked(self.stacked_bars(bars)),
+            released::Plot::Surface(surface) => Plot::Surface(self.surface(surface)),
+            released::Plot::Timeline(timelines) => {
+                Plot::Timelines(timelines.iter().map(|line| self.timeline(line)).collect())
+            }
+            released::Plot::Distributions(distributions) => {
+                let distributions = distributions.iter().map(|distribution| Distribution {
+                    series: self.series_named(&distribution.name, distribution.simulated),
+                    values: distribution.values.clone(),
+                    median: distribution.median,
+                });
+                Plot::Distributions(distributions.collect())
+            }
+            // A panel has no panels of its own.
+            released::Plot::Facets(_) => Plot::Points(Points {
+                x_kind: XKind::Number,
+                as_bars: false,
+                lines: Vec::new(),
+                bounds: Vec::new(),
+            }),
+        }
+    }
+
+    fn points(&mut self, points: &released::Points) -> Points {
+        self.x_axis.label.clone_from(&points.x_label);
+        let x_kind = match &points.categories {
+            Some(names) => XKind::Category(names.iter().map(|name| self.position(name)).collect()),
+            None if points.x_key == LOAD_CURVE_X => XKind::Throughput,
+            None if points.x_key == PERCENTILE => XKind::Percentile,
+            None => XKind::Number,
+        };
+        let lines: Vec<Line> = points.series.iter().map(|series| self.line(series)).collect();
+        let mut bounds = Vec::new();
+        for bound in &points.bounds {
+            let mut bound_points = Vec::new();
+            for &(x, y) in &bound.points {
+                let mut measured = lines.iter().flat_map(|line| &line.points);
+                let position = match measured.find(|point| (point.x - x).abs() < 1e-9) {
+                    Some(point) => point.position,
+                    None => self.position(&x.to_string()),
+                };
+                bound_points.push(BoundPoint { position, x, y });
+            }
+            let is_of_replication = bound.name.contains("full copies");
+            bounds.push(Bound {
+                name: bound.name.clone(),
+                is_of_replication,
+                points: bound_points,
+            });
+        }
+        Points { x_kind, as_bars: points.as_bars, lines, bounds }
+    }
+
+    fn line(&mut self, line: &released::Series) -> Line {
+        let series = self.series_named(&line.name, line.simulated);
+        let mut points = Vec::new();
+        for point in &line.points {
+            let mut ratios = self.data.ratios.iter();
+            let ratio = ratios.find(|at| at.series == line.name && at.x_text == point.x_text);
+            let is_named_baseline = self.data.baseline.as_ref() == Some(&self.series[series].name);
+            points.push(Point {
+                position: self.position(&point.x_text),
+                x: point.x,
+                y: point.y,
+                ratio: ratio.map(|ratio| ratio.ratio),
+                is_baseline: ratio.is_none() && is_named_baseline,
+                is_hollow: point.hollow,
+                notes: point.notes.iter().copied().map(Note::from_key).collect(),
+            });
+        }
+        Line { series, points }
+    }
+
+    fn stacked_bars(&mut self, bars: &released::StackedBars) -> StackedBars {
+        self.x_axis.label.clone_from(&bars.x_label);
+        let positions: Vec<usize> =
+            bars.categories.iter().map(|name| self.position(name)).collect();
+        let series: Vec<usize> =
+            bars.bars.iter().map(|name| self.series_named(name, false)).collect();
+        let stacks = bars.stacks.iter().map(|stack| Stack {
+            position: positions[stack.category],
+            series: series[stack.bar],
+            parts: stack.parts.clone(),
+            total: stack.total,
+        });
+        StackedBars {
+            quantity: Quantity { name: bars.y_what.clone(), unit: bars.unit_kind() },
+            parts: bars.parts.iter().map(|part| part.name.clone()).collect(),
+            stacks: stacks.collect(),
+        }
+    }
+
+    fn timeline(&mut self, timeline: &released::Timeline) -> Timeline {
+        let events = timeline.events.iter().cloned();
+        Timeline {
+            series: self.series_named(&timeline.name, timeline.simulated),
+            points: timeline.points.clone(),
+            events: events.map(|(seconds, name)| Event { seconds, name }).collect(),
+        }
+    }
+
+    fn surface(&mut self, surface: &released::Surface) -> Surface {
+        let mut y_axis = axis(self.data.axes.get(1));
+        y_axis.label.clone_from(&surface.y_label);
+        self.x_axis.label.clone_from(&surface.x_label);
+        let xs = coordinates(&mut self.x_axis, &surface.xs);
+        let ys = coordinates(&mut y_axis, &surface.ys);
+        self.y_axis = Some(y_axis);
+        let series = self.series_named(&surface.series, surface.simulated);
+        let baseline = match surface.baseline.as_str() {
+            "its baseline" => None,
+            name => Some(self.series_named(name, surface.simulated)),
+        };
+        Surface { series, baseline, xs, ys, cells: surface.cells.clone() }
+    }
+
+    fn series_named(&mut self, legend: &str, is_simulated: bool) -> usize {
+        if let Some(index) = self.series.iter().position(|series| series.legend == legend) {
+            return index;
+        }
+        let key =
+            SeriesKey { name: legend.to_owned(), simulated: is_simulated, parameters: Vec::new() };
+        self.series.push(series(&key, self.data));
+        self.series.len() - 1
+    }
+
+    fn position(&mut self, text: &str) -> usize {
+        let values = &mut self.x_axis.values;
+        if let Some(position) = values.iter().position(|x| x.text == text) {
+            return position;
+        }
+        values.push(AxisValue { value: Value::Null, text: text.to_owned() });
+        values.len() - 1
+    }
+}
+
+fn series(key: &SeriesKey, data: &FigureData) -> Series {
+    let is_named_by = |publication: &Publication| {
+        key.parameters.contains(&(MEASURED_BY.to_owned(), publication.name().into()))
+    };
+    let source = match Publication::ALL.into_iter().find(is_named_by) {
+        Some(publication) => Source::Published(publication),
+        None if key.simulated => Source::Simulated,
+        None => Source::Measured,
+    };
+    let mark = legend_name("", key.simulated);
+    let name = key.name.strip_suffix(&mark).unwrap_or(&key.name);
+    Series {
+        legend: key.name.clone(),
+        name: name.to_owned(),
+        source,
+        parameters: key.parameters.iter().filter(|(key, _)| key != MEASURED_BY).cloned().collect(),
+        is_renamed: data.adjusted.names.values().any(|given| given == name),
+    }
+}
+
+fn axis(axis: Option<&AxisValues>) -> Axis {
+    let key = axis.map(|axis| axis.key.clone()).unwrap_or_default();
+    let values = axis.into_iter().flat_map(|axis| axis.values.clone());
+    let values = values.map(|(text, value)| AxisValue { value, text }).collect();
+    Axis { label: axis_label(&key), key, values }
+}
+
+/// The coordinates of a surface along `axis`, which gets a value for each if it lacks some.
+fn coordinates(axis: &mut Axis, released: &[(f64, String)]) -> Vec<Coordinate> {
+    let mut coordinates = Vec::new();
+    for (position, (value, text)) in released.iter().enumerate() {
+        if position == axis.values.len() {
+            axis.values.push(AxisValue { value: (*value).into(), text: text.clone() });
+        }
+        let is_simulated = *text == legend_name(&axis.values[position].text, true);
+        coordinates.push(Coordinate { value: *value, is_simulated });
+    }
+    coordinates
+}
+
+fn origin(origin: released::Origin) -> Origin {
+    let notes = origin.remarks.into_iter().map(|(key, count)| (Note::from_key(key), count));
+    Origin {
+        trials_min: origin.trials_min,
+        trials_max: origin.trials_max,
+        shared_machine: origin.shared_machine,
+        machines: origin.machines,
+        simulated: origin.simulated,
+        builds: origin.builds,
+        durability: origin.durability,
+        notes: notes.collect(),
+    }
+}

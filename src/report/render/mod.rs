@@ -1,0 +1,3 @@
+//! Turns a figure into a drawing and into tables.
+
+pub mod tables;

@@ -1,0 +1,194 @@
+//! The table of a figure for print, with a row for each position on the axes and a column for each
+//! series. Each cell holds an estimate with its interval.
+
+use crate::figures::{
+    Distribution, Figure, Panel, Plot, Point, Points, StackedBars, Surface, Timeline, XKind,
+};
+use crate::format::table::{Field, PageLayout, Pivot};
+use crate::format::{number_text, with_unit};
+use crate::names::legend_name;
+use distkv_experiment::stats::Estimate;
+use serde_json::Value;
+
+/// It marks a point that is drawn hollow.
+const DAGGER: &str = "\u{2020}";
+
+/// The cells of one panel.
+struct PanelCells {
+    /// What the cells contain.
+    heading: String,
+    /// The headings above the labels of the rows.
+    label_headings: Vec<String>,
+    cells: Pivot,
+}
+
+pub fn print_table(figure: &Figure) -> PageLayout {
+    let PanelCells { heading, label_headings, cells } = match &figure.split {
+        None => panel_cells(figure.first_panel()),
+        Some(split) => stacked_panels(figure, split.key()),
+    };
+    let mut layout = PageLayout {
+        table: cells.table(&label_headings),
+        heading,
+        label_columns: label_headings.len(),
+    };
+    if figure.has_several_metrics() {
+        layout.heading.clone_from(&figure.title);
+        remove_common_position(&mut layout);
+    }
+    layout
+}
+
+/// The rows of all panels, each after the name of its panel.
+fn stacked_panels(figure: &Figure, split_key: &str) -> PanelCells {
+    let mut all =
+        PanelCells { heading: String::new(), label_headings: Vec::new(), cells: Pivot::default() };
+    for panel in &figure.panels {
+        let of_panel = panel_cells(panel);
+        all.cells.append(panel.name(), &of_panel.cells);
+        all.heading = of_panel.heading;
+        all.label_headings = of_panel.label_headings;
+    }
+    all.label_headings.insert(0, split_key.replace('_', " "));
+    all
+}
+
+/// Removes the column of the x axis if all rows share its position, which is then part of the setup.
+fn remove_common_position(layout: &mut PageLayout) {
+    let column = layout.label_columns - 1;
+    let rows = &mut layout.table.rows;
+    if rows.iter().any(|row| row[column] != rows[0][column]) {
+        return;
+    }
+    for row in rows {
+        row.remove(column);
+    }
+    layout.table.columns.remove(column);
+    layout.label_columns -= 1;
+}
+
+fn panel_cells(panel: &Panel) -> PanelCells {
+    match &panel.plot {
+        Plot::Points(points) if points.x_kind == XKind::Throughput => load_curves(panel, points),
+        Plot::Points(points) => points_and_bounds(panel, points),
+        Plot::Stacked(bars) => stacks(panel, bars),
+        Plot::Timelines(lines) => timelines(panel, lines),
+        Plot::Distributions(lines) => quantiles(panel, lines),
+        Plot::Surface(ratios) => surface(panel, ratios),
+    }
+}
+
+fn points_and_bounds(panel: &Panel, points: &Points) -> PanelCells {
+    let mut cells = Pivot::with_columns(panel.legend());
+    let mut positions: Vec<&Point> = points.all().collect();
+    positions.sort_by(|left, right| left.x.total_cmp(&right.x));
+    for position in positions.into_iter().map(|point| point.position) {
+        let row = vec![panel.x_axis.values[position].text.clone()];
+        for line in &points.lines {
+            let Some(point) = line.point_at(position) else { continue };
+            let mark = if point.is_hollow && !point.flaws().is_empty() { DAGGER } else { "" };
+            let text = format!("{}{}{mark}", point.bounded().sign(), estimate_text(&point.y));
+            cells.insert(row.clone(), &panel.series[line.series].legend, value(text));
+        }
+        for bound in &points.bounds {
+            if let Some(y) = bound.y_at(position) {
+                cells.insert(row.clone(), &bound.name, value(number_text(y)));
+            }
+        }
+    }
+    let label_headings = vec![panel.x_axis.label.clone()];
+    PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
+}
+
+fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
+    let mut cells = Pivot::with_columns(panel.legend());
+    for (position, clients) in panel.x_axis.values.iter().enumerate() {
+        for line in &points.lines {
+            let Some(point) = line.point_at(position) else { continue };
+            let mark = if point.is_hollow { DAGGER } else { "" };
+            let text =
+                format!("{} at {}{mark}", number_text(point.x), number_text(point.y.value()));
+            cells.insert(
+                vec![clients.text.clone()],
+                &panel.series[line.series].legend,
+                value(text),
+            );
+        }
+    }
+    let heading = format!("throughput (op/s) at {}", panel.y_quantity().label());
+    PanelCells { heading, label_headings: vec![panel.x_axis.label.clone()], cells }
+}
+
+fn stacks(panel: &Panel, bars: &StackedBars) -> PanelCells {
+    let mut cells = Pivot::default();
+    for stack in &bars.stacks {
+        for (part, height) in bars.named_parts(stack) {
+            let row = vec![panel.x_axis.values[stack.position].text.clone(), part.to_owned()];
+            cells.insert(row, &panel.series[stack.series].legend, value(estimate_text(&height)));
+        }
+    }
+    let name = panel.style.y.label.as_ref().unwrap_or(&bars.quantity.name);
+    let label_headings = vec![panel.x_axis.label.clone(), "part".to_owned()];
+    PanelCells { heading: with_unit(name, bars.quantity.unit), label_headings, cells }
+}
+
+fn timelines(panel: &Panel, timelines: &[Timeline]) -> PanelCells {
+    let mut cells = Pivot::default();
+    for timeline in timelines {
+        let column = &panel.series[timeline.series].legend;
+        for point in &timeline.points {
+            let row = vec![number_text(point.from_seconds)];
+            cells.insert(row, column, value(estimate_text(&point.y)));
+        }
+    }
+    let label_headings = vec!["from (s)".to_owned()];
+    PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
+}
+
+fn quantiles(panel: &Panel, distributions: &[Distribution]) -> PanelCells {
+    let mut cells = Pivot::default();
+    for (share, name) in [(0.5, "half"), (0.9, "90 %"), (0.99, "99 %"), (1.0, "all")] {
+        for distribution in distributions {
+            let text = format!("at most {}", number_text(distribution.quantile(share)));
+            let column = &panel.series[distribution.series].legend;
+            cells.insert(vec![name.to_owned()], column, value(text));
+        }
+    }
+    let label_headings = vec!["share of events".to_owned()];
+    PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
+}
+
+fn surface(panel: &Panel, surface: &Surface) -> PanelCells {
+    let y_axis = panel.surface_y_axis();
+    let columns = panel.x_axis.values.iter().zip(&surface.xs);
+    let columns: Vec<String> =
+        columns.map(|(on_axis, x)| legend_name(&on_axis.text, x.is_simulated)).collect();
+    let mut cells = Pivot::with_columns(&columns);
+    let mut by_row: Vec<_> = surface.cells.iter().collect();
+    by_row.sort_by_key(|cell| cell.y);
+    for cell in by_row {
+        let row = vec![y_axis.values[cell.y].text.clone()];
+        cells.insert(row, &columns[cell.x], value(estimate_text(&cell.ratio)));
+    }
+    let series = &panel.series[surface.series].legend;
+    let baseline = surface.baseline_name(&panel.series);
+    let heading = format!("{series} over {baseline}, by {}", panel.x_axis.label);
+    PanelCells { heading, label_headings: vec![y_axis.label.clone()], cells }
+}
+
+/// A cell that is aligned like a number.
+const fn value(text: String) -> Field {
+    Field::Named(Value::Null, text)
+}
+
+/// `2.10 (1.90-2.30)`, or `2.10` without an interval.
+fn estimate_text(estimate: &Estimate) -> String {
+    let value = estimate.value();
+    match estimate.low.zip(estimate.high) {
+        Some((low, high)) => {
+            format!("{} ({}-{})", number_text(value), number_text(low), number_text(high))
+        }
+        None if value.fract() == 0.0 => format!("{value:.0}"),
+        None => number_text(value),
+    }
+}

@@ -1,0 +1,3 @@
+//! The words for what the analysis has found: captions, answers, predictions and warnings.
+
+pub mod caption;
