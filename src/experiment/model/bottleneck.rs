@@ -1,4 +1,6 @@
 //! What limited a trial, by the use of links, cores, disks and windows that it measured.
+//!
+//! A function that takes a result and a `trial` expects the parsed parameters of that result.
 
 use super::facts::{HostFacts, LinkFacts};
 use super::quantity;
@@ -8,6 +10,7 @@ use super::trial::{Parameters, PlacementKind, TrialKind};
 use distkv_bench::{Phase, nearest_count};
 use distkv_core::netem::LinkModel;
 use distkv_core::resources::{IN_FLIGHT_WAIT_NANOS, WINDOW_WAIT_NANOS};
+use std::borrow::Cow;
 
 /// The words with which a [`limit`] begins, unless it is [`NOT_IDENTIFIED`].
 #[doc(hidden)]
@@ -26,51 +29,71 @@ const MEASURED_WITHIN: f64 = 1.25;
 /// What limited the throughput of a run under load; None if its use was not measured.
 #[doc(hidden)]
 pub fn limit(result: &TrialResult) -> Option<&'static str> {
-    let (trial, run) = (result.trial.parameters(), steady_run(result)?);
-    let (link, of_link) = busiest_link(result).unwrap_or((0.0, ""));
-    let (cores, offered) = (cores_share(result, run)?, trial.offered_rate());
+    limit_with(result, &result.trial.parameters())
+}
+
+pub(super) fn limit_with(result: &TrialResult, trial: &Parameters) -> Option<&'static str> {
+    let run = steady_run(result, trial)?;
+    let (link, link_words) = busiest_link(result, trial).unwrap_or((0.0, ""));
+    let cores = cores_share(result, trial, run)?;
+    let offered = trial.offered_rate();
     let is_served = trial.kind == TrialKind::Cluster
         && offered > 0.0
         && !fell_behind(offered, run.seconds, run.operations);
     let is_full = |share: Option<f64>| share.is_some_and(|share| share >= FULL);
-    Some(match () {
-        () if is_served => "limited by the offered load",
-        () if link >= FULL && cores >= FULL => LINKS_AND_CORES,
-        () if link >= FULL => of_link,
-        () if has_full_load_link(result) => "limited by the load host's link",
-        () if cores >= FULL => CORES,
-        // Other stores tell nothing of their waiting.
-        () if !trial.measures_distkv() => NOT_IDENTIFIED,
-        () if disk_share(run).is_some_and(|share| share >= 0.5) => DISK,
-        () if is_full(simulated_disk_share(&trial, run)) => DISK,
-        () if is_full(window_share(&trial, run)) => "limited by the send windows",
-        () if client_window_share(&trial, run) >= FULL => "limited by the send windows",
-        () if is_full(in_flight_share(run)) => "limited by the bytes in flight",
-        () if is_full(client_share(&trial, run)) => "limited by the bytes in flight",
-        () if trial.kind == TrialKind::Capacity => "limited by the latency objective",
-        () if is_full(round_trip_share(&trial, run)) => "limited by the round trips",
-        () => NOT_IDENTIFIED,
-    })
+    let words = if is_served {
+        "limited by the offered load"
+    } else if link >= FULL && cores >= FULL {
+        LINKS_AND_CORES
+    } else if link >= FULL {
+        link_words
+    } else if has_full_load_link(result, trial) {
+        "limited by the load host's link"
+    } else if cores >= FULL {
+        CORES
+    } else if !trial.measures_distkv() {
+        // Other stores report nothing about their waiting.
+        NOT_IDENTIFIED
+    } else if disk_share(run).is_some_and(|share| share >= 0.5)
+        || is_full(simulated_disk_share(trial, run))
+    {
+        DISK
+    } else if is_full(window_share(trial, run)) || client_window_share(trial, run) >= FULL {
+        "limited by the send windows"
+    } else if is_full(in_flight_share(run)) || is_full(client_share(trial, run)) {
+        "limited by the bytes in flight"
+    } else if trial.kind == TrialKind::Capacity {
+        "limited by the latency objective"
+    } else if is_full(round_trip_share(trial, run)) {
+        "limited by the round trips"
+    } else {
+        NOT_IDENTIFIED
+    };
+    Some(words)
 }
 
 /// True for a simulated run whose speed follows from the costs of cores and disk, and not from the
 /// network. Without loss, that is also so if it stays below half of what the network allows.
-pub(super) fn rests_on_costs(result: &TrialResult) -> bool {
-    let (trial, run) = (result.trial.parameters(), result.phase(Phase::Run));
-    let Some(run) = run.filter(|_| result.provenance.simulated && trial.faults.is_empty()) else {
+pub(super) fn rests_on_costs(result: &TrialResult, trial: &Parameters) -> bool {
+    if !result.provenance.simulated || !trial.faults.is_empty() {
         return false;
-    };
+    }
+    let Some(run) = result.phase(Phase::Run) else { return false };
     let has_network = trial.link_model().is_some() || trial.round_trip_seconds(1.0) > 0.0;
+    if !has_network {
+        return true;
+    }
     let is_lossless = trial.loss_percent + trial.client_loss_percent <= 0.0;
     // Few clients cannot fill the links, because each waits for its own bytes.
-    let waited_ms = trial.least_latency_ms(trial.put_share() > 0.0).filter(|_| {
-        trial.put_share().fract() == 0.0 && trial.offered_rate() <= 0.0 && trial.clients_max == 0
-    });
-    let of_clients = waited_ms.map_or(f64::INFINITY, |ms| 1e3 * f64::from(trial.clients) / ms);
+    let is_plain_closed_loop =
+        trial.put_share().fract() == 0.0 && trial.offered_rate() <= 0.0 && trial.clients_max == 0;
+    let clients_bound = match trial.least_latency_ms(trial.put_share() > 0.0) {
+        Some(ms) if is_plain_closed_loop => 1e3 * f64::from(trial.clients) / ms,
+        Some(_) | None => f64::INFINITY,
+    };
     let reached =
-        bound_ops_per_s(result).map(|most| run.throughput_ops_per_s / most.min(of_clients));
-    match limit(result) {
-        _ if !has_network => true,
+        bound_with(result, trial).map(|bound| run.throughput_ops_per_s / bound.min(clients_bound));
+    match limit_with(result, trial) {
         Some(CORES | LINKS_AND_CORES | DISK) => reached.is_none_or(|share| share < FULL),
         Some(NOT_IDENTIFIED) => is_lossless && reached.is_some_and(|share| share < 0.5),
         Some(_) | None => false,
@@ -88,7 +111,7 @@ fn simulated_disk_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
 /// What a note names as the limit; None for any other note.
 #[doc(hidden)]
 pub fn limit_words(note: &str) -> Option<&str> {
-    note.strip_prefix(LIMITED_BY).or((note == NOT_IDENTIFIED).then_some("not identified"))
+    if note == NOT_IDENTIFIED { Some("not identified") } else { note.strip_prefix(LIMITED_BY) }
 }
 
 /// The greatest share of the time for which a node had data to send, but no room in the windows.
@@ -103,7 +126,8 @@ fn window_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
 
 /// The use of the windows between far clients and the nodes, in the fuller direction.
 fn client_window_share(trial: &Parameters, run: &PhaseResult) -> f64 {
-    let (rate, puts) = (run.throughput_ops_per_s * trial.value_bytes as f64, trial.put_share());
+    let rate = run.throughput_ops_per_s * trial.value_bytes as f64;
+    let puts = trial.put_share();
     rate * (puts / trial.client_window_rate(true))
         .max((1.0 - puts) / trial.client_window_rate(false))
 }
@@ -117,13 +141,15 @@ fn in_flight_share(run: &PhaseResult) -> Option<f64> {
 /// The use of a generator's bounds for large values, if its clients can exceed them. By Little's law,
 /// it has its rate times the round trips in flight.
 fn client_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
-    let [put_seconds, get_seconds] = [1.0, 0.0].map(|puts| trial.usual_round_trip_seconds(puts));
+    let put_seconds = trial.usual_round_trip_seconds(1.0);
+    let get_seconds = trial.usual_round_trip_seconds(0.0);
     let use_of = |share: f64, seconds: f64, most_bytes: usize| {
         let fitting = most_bytes as f64 * f64::from(trial.generators) / trial.value_bytes as f64;
         let count = run.throughput_ops_per_s * share * seconds;
         if trial.sessions() as f64 > fitting { count / fitting } else { 0.0 }
     };
-    let ([put_bytes, get_bytes], puts) = (trial.client_bytes_in_flight()?, trial.put_share());
+    let [put_bytes, get_bytes] = trial.client_bytes_in_flight()?;
+    let puts = trial.put_share();
     Some(use_of(puts, put_seconds, put_bytes).max(use_of(1.0 - puts, get_seconds, get_bytes)))
 }
 
@@ -135,110 +161,133 @@ fn round_trip_share(trial: &Parameters, run: &PhaseResult) -> Option<f64> {
 
 /// The bound for the puts and gets that the run has made.
 pub(super) fn bound_ops_per_s(result: &TrialResult) -> Option<f64> {
-    let (trial, run) = (with_measured_links(result), steady_run(result)?);
-    let all = run.served() as f64;
-    let puts = (run.user_bytes_written as f64 / trial.value_bytes as f64).min(all);
-    let seconds = trial.least_seconds(puts, all - puts);
-    (trial.has_bound() && seconds > 0.0).then(|| all / seconds)
+    bound_with(result, &result.trial.parameters())
+}
+
+pub(super) fn bound_with(result: &TrialResult, trial: &Parameters) -> Option<f64> {
+    let run = steady_run(result, trial)?;
+    let trial = measured_links(result, trial);
+    let served = run.served() as f64;
+    let puts = (run.user_bytes_written as f64 / trial.value_bytes as f64).min(served);
+    let seconds = trial.least_seconds(puts, served - puts);
+    (trial.has_bound() && seconds > 0.0).then(|| served / seconds)
 }
 
 pub(super) fn link_share(result: &TrialResult) -> Option<f64> {
-    Some(busiest_link(result)?.0)
+    let (share, _) = busiest_link(result, &result.trial.parameters())?;
+    Some(share)
+}
+
+pub(super) fn with_measured_links(result: &TrialResult) -> Parameters {
+    measured_links(result, &result.trial.parameters()).into_owned()
 }
 
 /// The parameters of a trial. On hosts and without an emulated rate, it gets the rates that were
 /// measured from each node's host, unless nodes share a host or the run has shown these to be too low.
-pub(super) fn with_measured_links(result: &TrialResult) -> Parameters {
-    let mut trial = result.trial.parameters();
+pub(super) fn measured_links<'a>(
+    result: &TrialResult,
+    trial: &'a Parameters,
+) -> Cow<'a, Parameters> {
     let hosts = result.provenance.hosts.iter().filter(|host| host.has_nodes);
-    let fastest =
-        |host: &HostFacts| host.links.values().map(|link| link.mbit_per_s).fold(0.0, f64::max);
-    let rates = Vec::from_iter(hosts.map(fastest).take(trial.nodes.into()));
+    let rates: Vec<f64> =
+        hosts.map(|host| fastest_mbit(host.links.values())).take(trial.nodes.into()).collect();
     let is_known = rates.len() == usize::from(trial.nodes) && rates.iter().all(|rate| *rate > 0.0);
-    let Some(run) = steady_run(result).filter(|_| is_known && trial.link_model().is_none()) else {
-        return trial;
-    };
+    if !is_known || trial.link_model().is_some() {
+        return Cow::Borrowed(trial);
+    }
+    let Some(run) = steady_run(result, trial) else { return Cow::Borrowed(trial) };
     // One sender's burst cannot fill a very fast link.
     let is_exceeded = run.nodes.iter().filter(|node| node.role == quantity::NODE).any(|node| {
         let room = rates.get(node.node as usize).map_or(0.0, |rate| rate * 125e3 * run.seconds);
         node.bytes_sent as f64 > MEASURED_WITHIN * room
     });
-    if !is_exceeded {
-        trial.rate_mbit = rates.iter().copied().fold(0.0, f64::max);
-        trial.node_rate_shares = rates.iter().map(|rate| rate / trial.rate_mbit).collect();
-        // A burst shows what a host can send, and counts the payload.
-        trial.links = LinkModel::Egress;
+    if is_exceeded {
+        return Cow::Borrowed(trial);
     }
-    trial
+    let rate_mbit = rates.iter().copied().fold(0.0, f64::max);
+    Cow::Owned(Parameters {
+        rate_mbit,
+        node_rate_shares: rates.iter().map(|rate| rate / rate_mbit).collect(),
+        // A burst shows what a host can send, and counts the payload.
+        links: LinkModel::Egress,
+        ..trial.clone()
+    })
+}
+
+/// The rate of the fastest of the `links`, or 0 if there is none.
+fn fastest_mbit<'a>(links: impl Iterator<Item = &'a LinkFacts>) -> f64 {
+    links.map(|link| link.mbit_per_s).fold(0.0, f64::max)
 }
 
 /// True if cores that the nodes share with each other were full, and no link was.
-pub(super) fn has_full_shared_cores(result: &TrialResult) -> bool {
+pub(super) fn has_full_shared_cores(result: &TrialResult, trial: &Parameters) -> bool {
     let machine = &result.provenance;
-    let is_shared = match machine.simulated {
-        true => result.trial.parameters().placement == PlacementKind::Shared,
-        false => machine.shared_machine,
+    let is_shared = if machine.simulated {
+        trial.placement == PlacementKind::Shared
+    } else {
+        machine.shared_machine
     };
-    is_shared && limit(result) == Some(CORES)
+    is_shared && limit_with(result, trial) == Some(CORES)
 }
 
 /// True if a load generator had no time to spare, and no link was full.
-pub(super) fn has_full_generator(result: &TrialResult) -> bool {
-    let Some(run) = steady_run(result).filter(|_| !result.provenance.simulated) else {
+pub(super) fn has_full_generator(result: &TrialResult, trial: &Parameters) -> bool {
+    if result.provenance.simulated {
         return false;
-    };
+    }
+    let Some(run) = steady_run(result, trial) else { return false };
     let mut generators = run.nodes.iter().filter(|process| process.role == quantity::GENERATOR);
-    let trial = result.trial.parameters();
-    limit(result) == Some(CORES) && generators.any(|one| core_use(&trial, one, run) >= FULL)
+    limit_with(result, trial) == Some(CORES)
+        && generators.any(|generator| core_use(trial, generator, run) >= FULL)
 }
 
 /// True if the values have filled the links of the load hosts, and no node's link was full.
-pub(super) fn has_full_load_link(result: &TrialResult) -> bool {
+pub(super) fn has_full_load_link(result: &TrialResult, trial: &Parameters) -> bool {
     let hosts = &result.provenance.hosts;
-    let loading = Vec::from_iter(hosts.iter().filter(|host| host.has_load));
+    let mut loading: Vec<&HostFacts> = hosts.iter().filter(|host| host.has_load).collect();
     // The link of a host with nodes counts as theirs.
     let is_apart = !loading.is_empty() && loading.iter().all(|host| !host.has_nodes);
-    let Some(run) = steady_run(result).filter(|_| is_apart && !result.provenance.simulated) else {
+    if !is_apart || result.provenance.simulated {
         return false;
-    };
-    let trial = result.trial.parameters();
-    let fastest = |links: &mut dyn Iterator<Item = &LinkFacts>| {
-        links.map(|link| link.mbit_per_s).fold(0.0, f64::max)
-    };
-    let sending = loading.iter().map(|host| fastest(&mut host.links.values()));
-    let receiving = loading
-        .iter()
-        .map(|host| fastest(&mut hosts.iter().filter_map(|other| other.links.get(&host.name))));
+    }
+    let Some(run) = steady_run(result, trial) else { return false };
+    loading.truncate(if trial.is_load_divisible() { trial.sessions() } else { 1 });
     // The hosts have equal parts of the clients, and so the slowest link fills first.
-    let used = if trial.is_load_divisible() { loading.len().min(trial.sessions()) } else { 1 };
-    let share = |values: f64, rates: &mut dyn Iterator<Item = f64>| {
-        let slowest = rates.take(used).fold(f64::INFINITY, f64::min);
+    let mut sending_mbit = f64::INFINITY;
+    let mut receiving_mbit = f64::INFINITY;
+    for host in &loading {
+        sending_mbit = sending_mbit.min(fastest_mbit(host.links.values()));
+        let incoming = hosts.iter().filter_map(|other| other.links.get(&host.name));
+        receiving_mbit = receiving_mbit.min(fastest_mbit(incoming));
+    }
+    let share = |values: f64, link_mbit: f64| {
         let mbit = values * run.throughput_ops_per_s * trial.value_bytes as f64 / 125e3;
-        if slowest > 0.0 { mbit / used as f64 / slowest } else { 0.0 }
+        if link_mbit > 0.0 { mbit / loading.len() as f64 / link_mbit } else { 0.0 }
     };
     let puts = trial.put_share();
     let gets = 1.0 - puts * (1.0 - trial.reading_write_share());
-    let fuller = share(puts, &mut { sending }).max(share(gets, &mut { receiving }));
-    (FULL..=MEASURED_WITHIN).contains(&fuller) && link_share(result).is_none_or(|link| link < FULL)
+    let fuller = share(puts, sending_mbit).max(share(gets, receiving_mbit));
+    (FULL..=MEASURED_WITHIN).contains(&fuller)
+        && busiest_link(result, trial).is_none_or(|(node_link, _)| node_link < FULL)
 }
 
 /// The run, if it served a load under conditions that stayed the same.
-fn steady_run(result: &TrialResult) -> Option<&PhaseResult> {
-    let config = &result.trial.parameters();
-    let has_load = matches!(config.kind, TrialKind::Cluster | TrialKind::Capacity);
-    result
-        .phase(Phase::Run)
-        .filter(|run| has_load && config.faults.is_empty() && run.operations > 0)
+fn steady_run<'a>(result: &'a TrialResult, trial: &Parameters) -> Option<&'a PhaseResult> {
+    if !trial.has_load() || !trial.faults.is_empty() {
+        return None;
+    }
+    result.phase(Phase::Run).filter(|run| run.operations > 0)
 }
 
 /// The use of the busiest link, and its words as a limit.
-fn busiest_link(result: &TrialResult) -> Option<(f64, &'static str)> {
-    link_use(&with_measured_links(result), steady_run(result)?)
+fn busiest_link(result: &TrialResult, trial: &Parameters) -> Option<(f64, &'static str)> {
+    link_use(&measured_links(result, trial), steady_run(result, trial)?)
 }
 
 /// The same for a `run` of `trial`.
 pub(crate) fn link_use(trial: &Parameters, run: &PhaseResult) -> Option<(f64, &'static str)> {
-    let (model, room) = (trial.link_model()?, trial.rate_mbit * 125e3 * run.seconds);
+    let model = trial.link_model()?;
+    let room = trial.rate_mbit * 125e3 * run.seconds;
     // The kernel counts the links of other stores, with headers and with the clients' bytes.
     let is_ours = trial.measures_distkv();
     let nodes = run.nodes.iter().filter(|process| match process.role.as_str() {
@@ -250,47 +299,57 @@ pub(crate) fn link_use(trial: &Parameters, run: &PhaseResult) -> Option<(f64, &'
     // Counters also cover the operations that ended after the window, so they can exceed its room.
     let share = |bytes: u64, rate_share: f64| (bytes as f64 / room / rate_share).min(1.0);
     if model == LinkModel::Shared {
-        let bytes = match is_ours {
-            true => nodes.map(sent).sum::<u64>() + run.user_bytes_written,
-            false => nodes.map(|node| node.bytes_received).max()?,
+        let bytes = if is_ours {
+            nodes.map(sent).sum::<u64>() + run.user_bytes_written
+        } else {
+            nodes.map(|node| node.bytes_received).max()?
         };
         return Some((share(bytes, 1.0), "limited by the shared link"));
     }
     // A node does not count the datagrams that it receives. They have the mean size of those sent.
-    let [bytes, datagrams] =
-        [|node: &NodeResources| node.bytes_sent, |node: &NodeResources| node.datagrams_sent]
-            .map(|count| nodes.clone().map(count).sum::<u64>());
+    let bytes: u64 = nodes.clone().map(|node| node.bytes_sent).sum();
+    let datagrams: u64 = nodes.clone().map(|node| node.datagrams_sent).sum();
     let headers = (datagrams * model.header_bytes() as u64) as f64 / bytes.max(1) as f64;
-    let uses = Vec::from_iter(nodes.map(|node| {
+    let mut uses = Vec::new();
+    let mut full_nodes = Vec::new();
+    for node in nodes {
         let received = if model == LinkModel::Egress {
             0.0
         } else {
             node.bytes_received as f64 * (1.0 + headers)
         };
         let bytes = sent(node).max(nearest_count(received));
-        (node.leader, share(bytes, trial.rate_share(node.node as usize)))
-    }));
-    let full = Vec::from_iter(uses.iter().filter(|link| link.1 >= FULL).map(|link| link.0));
-    let words = match full[..] {
+        let used = share(bytes, trial.rate_share(node.node as usize));
+        if used >= FULL {
+            full_nodes.push(node);
+        }
+        uses.push(used);
+    }
+    let words = match full_nodes[..] {
         [_] if !is_ours => "limited by one node's link",
-        [true] => "limited by the leader's link",
-        [false] => "limited by a follower's link",
+        [node] if node.leader => "limited by the leader's link",
+        [_] => "limited by a follower's link",
         _ => "limited by the links",
     };
-    Some((uses.iter().map(|link| link.1).reduce(f64::max)?, words))
+    Some((uses.into_iter().reduce(f64::max)?, words))
 }
 
 /// The use of all cores, or that of one core by the busiest of our single-threaded processes.
-fn cores_share(result: &TrialResult, run: &PhaseResult) -> Option<f64> {
-    let (machine, config) = (&result.provenance, &result.trial.parameters());
-    let all = run.nodes.iter().map(|process| process.cpu_seconds).reduce(|sum, one| sum + one)?;
+fn cores_share(result: &TrialResult, trial: &Parameters, run: &PhaseResult) -> Option<f64> {
+    if run.nodes.is_empty() {
+        return None;
+    }
+    let machine = &result.provenance;
+    let cpu_seconds: f64 = run.nodes.iter().map(|process| process.cpu_seconds).sum();
     let cores = if machine.simulated { SHARED_CORES } else { machine.cores };
-    let is_shared = config.placement == PlacementKind::Shared && machine.hosts.is_empty();
-    let together = run.numbers.get(quantity::IDLE_SHARE).map(|idle| 1.0 - idle);
-    let together =
-        together.or((is_shared && cores > 0).then(|| all / run.seconds / f64::from(cores)));
-    let own = run.nodes.iter().filter(|process| process.role != quantity::STORE);
-    own.map(|process| core_use(config, process, run)).chain(together).reduce(f64::max)
+    let is_shared = trial.placement == PlacementKind::Shared && machine.hosts.is_empty();
+    let together = match run.numbers.get(quantity::IDLE_SHARE) {
+        Some(idle) => Some(1.0 - idle),
+        None if is_shared && cores > 0 => Some(cpu_seconds / run.seconds / f64::from(cores)),
+        None => None,
+    };
+    let single_threaded = run.nodes.iter().filter(|process| process.role != quantity::STORE);
+    single_threaded.map(|process| core_use(trial, process, run)).chain(together).reduce(f64::max)
 }
 
 /// The use of one core by a process. That of the first generator has a thread for each of `generators`.
@@ -320,7 +379,8 @@ mod tests {
     fn limit_of(trial: Parameters, puts: u32, waits: &[&str], received: u64) -> &'static str {
         let mut result = sample("X", 0, Parameters { value_bytes: 65536, ..trial }.into(), 900);
         let run = &mut result.phases[1];
-        (run.seconds, run.throughput_ops_per_s) = (1.0, puts.into());
+        run.seconds = 1.0;
+        run.throughput_ops_per_s = puts.into();
         run.user_bytes_written = u64::from(puts) * 65536;
         run.numbers.clear();
         let node = |node| NodeResources {
@@ -344,7 +404,8 @@ mod tests {
             links: LinkModel::Duplex,
             ..Parameters::default()
         };
-        let (window, in_flight) = (WINDOW_WAIT_NANOS, IN_FLIGHT_WAIT_NANOS);
+        let window = WINDOW_WAIT_NANOS;
+        let in_flight = IN_FLIGHT_WAIT_NANOS;
         assert_eq!(limit_of(far(8), 90, &[], 0), "the round trips");
         assert_eq!(limit_of(far(8), 40, &[], 0), "not identified");
         assert_eq!(limit_of(far(256), 1400, &[], 0), "not identified");
@@ -367,8 +428,9 @@ mod tests {
             result.provenance.hosts =
                 vec![HostFacts { has_nodes: true, links, ..HostFacts::default() }; 5];
             // The leader sends 1,000 values of 4 KiB to four followers in 1.5 s, which is 87 Mbit/s.
-            let nodes = result.phases[1].nodes.iter_mut();
-            nodes.for_each(|node| node.bytes_sent = if node.leader { 4000 * 4096 } else { 0 });
+            for node in &mut result.phases[1].nodes {
+                node.bytes_sent = if node.leader { 4000 * 4096 } else { 0 };
+            }
             (
                 limit_words(limit(&result).unwrap()).unwrap(),
                 bound_ops_per_s(&result).map(f64::round),
@@ -394,8 +456,9 @@ mod tests {
             result.provenance.hosts.extend(load_mbit.iter().map(|mbit| host(true, *mbit)));
             // The clients send 1,000 values of 4 KiB in 1.5 s, which is 22 Mbit/s.
             result.phases[1].throughput_ops_per_s = 1000.0 / 1.5;
-            let nodes = result.phases[1].nodes.iter_mut();
-            nodes.for_each(|node| node.bytes_sent = if node.leader { leader_bytes } else { 0 });
+            for node in &mut result.phases[1].nodes {
+                node.bytes_sent = if node.leader { leader_bytes } else { 0 };
+            }
             limit_words(limit(&result).unwrap()).unwrap()
         };
         assert_eq!(judged(&[25.0], 0), "the load host's link");
@@ -412,7 +475,7 @@ mod tests {
             read_share: 1.0,
             ..Parameters::default()
         };
-        // A client machine has 1,024 such gets under way at most, and a window holds 512.
+        // A client machine has 1,024 such gets in flight at most, and a window holds 512.
         assert_eq!(limit_of(far(2000, 0.0), 9000, &[], 0), "the bytes in flight");
         assert_eq!(limit_of(far(1000, 0.0), 9000, &[], 0), "the round trips");
         assert_eq!(limit_of(far(1000, 100.0), 2400, &[], 0), "the send windows");

@@ -2,12 +2,13 @@
 
 pub use super::bottleneck::{LIMITED_BY, limit, limit_words};
 use super::bottleneck::{
-    bound_ops_per_s, has_full_generator, has_full_load_link, has_full_shared_cores, rests_on_costs,
+    bound_with, has_full_generator, has_full_load_link, has_full_shared_cores, limit_with,
+    measured_links, rests_on_costs,
 };
 use super::conditions::{self, Distortion};
 use super::quantity;
 use super::result::{PhaseResult, TrialResult};
-use super::trial::TrialKind;
+use super::trial::{Parameters, TrialKind};
 use distkv_bench::{Phase, nearest_count};
 use std::collections::BTreeMap;
 
@@ -78,6 +79,59 @@ pub const NOT_JUDGED: &str = "drift not judged";
 #[doc(hidden)]
 pub const VIOLATION: &str = "NOT LINEARIZABLE";
 
+/// All that the functions of this module say about one result.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Assessment {
+    /// See [`remarks`].
+    pub remarks: Vec<&'static str>,
+    /// See [`notes`].
+    pub notes: Vec<&'static str>,
+    /// See [`limit`].
+    pub limit: Option<&'static str>,
+    /// See [`distortions`].
+    pub distortions: Vec<Distortion>,
+    /// See [`is_lower_bound`].
+    pub is_lower_bound: bool,
+    /// See [`is_overrun`].
+    pub is_overrun: bool,
+    /// See [`unlike_trace`].
+    pub unlike_trace: u64,
+    /// See [`TrialResult::with_measured_links`].
+    pub with_measured_links: Parameters,
+}
+
+impl Assessment {
+    /// Assesses `result` without parsing its parameters, which the caller has. They must be those of
+    /// this very result: a trial [at its peak](TrialResult::at_peak) has other clients and records.
+    pub fn new(result: &TrialResult, parameters: &Parameters) -> Self {
+        let remarks = remarks_with(result, parameters);
+        let limit = limit_with(result, parameters);
+        let mut notes = remarks.clone();
+        if parameters.updates_read_first() {
+            notes.push(READING_UPDATES);
+        }
+        if let Some(limit) = limit {
+            notes.push(limit);
+        }
+        let is_drift_unknown = result.phase(Phase::Run).is_some_and(|run| run.steady.is_none());
+        if is_drift_unknown && super::steady::is_tested(parameters) {
+            notes.push(NOT_JUDGED);
+        }
+        Self {
+            notes,
+            limit,
+            distortions: distortions_with(result, parameters),
+            is_lower_bound: has_load_curve(result) && names_harness_limit(&remarks),
+            is_overrun: names_overrun(&remarks),
+            unlike_trace: unlike_trace_with(result, parameters).unwrap_or(0),
+            with_measured_links: measured_links(result, parameters).into_owned(),
+            remarks,
+        }
+    }
+}
+
 /// What the check of the trial's history has found wrong, if anything.
 #[doc(hidden)]
 pub fn violation(result: &TrialResult) -> Option<&String> {
@@ -92,78 +146,90 @@ pub fn fell_behind(ops_per_s: f64, seconds: f64, completed: u64) -> bool {
 
 /// True if the offered load of an open loop was more than the store could serve.
 pub fn is_overrun(result: &TrialResult) -> bool {
-    remarks(result).iter().any(|remark| [BEHIND, NOT_STARTED].contains(remark))
+    names_overrun(&remarks(result))
+}
+
+fn names_overrun(remarks: &[&str]) -> bool {
+    remarks.iter().any(|remark| [BEHIND, NOT_STARTED].contains(remark))
 }
 
 /// The number of operations of the trial's trace that failed or had another answer than in it.
 #[doc(hidden)]
 pub fn unlike_trace(result: &TrialResult) -> u64 {
-    let differences = |run: &PhaseResult| {
-        let reads = nearest_count(*run.numbers.get(quantity::TRACE_DIFFERENCES)?);
-        let unanswered = result.trial.parameters().trace?.operations as f64
-            - run.numbers.get(quantity::TRACE_ANSWERS)?;
-        Some(reads + nearest_count(unanswered))
-    };
-    result.phase(Phase::Run).and_then(differences).unwrap_or(0)
+    unlike_trace_with(result, &result.trial.parameters()).unwrap_or(0)
+}
+
+/// None if the trial has replayed no trace.
+fn unlike_trace_with(result: &TrialResult, parameters: &Parameters) -> Option<u64> {
+    let numbers = &result.phase(Phase::Run)?.numbers;
+    let reads = nearest_count(*numbers.get(quantity::TRACE_DIFFERENCES)?);
+    let operations = parameters.trace.as_ref()?.operations as f64;
+    let unanswered = operations - numbers.get(quantity::TRACE_ANSWERS)?;
+    Some(reads + nearest_count(unanswered))
 }
 
 /// All remarks on the run of a trial.
 pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
+    remarks_with(result, &result.trial.parameters())
+}
+
+fn remarks_with(result: &TrialResult, parameters: &Parameters) -> Vec<&'static str> {
     let Some(run) = result.phase(Phase::Run) else { return Vec::new() };
     let has = |name: &str| run.numbers.get(name).is_some_and(|count| *count > 0.0);
-    let config = &result.trial.parameters();
     // With faults and in a search for a capacity, falling behind is what the trial measures.
-    let is_judged = config.kind == TrialKind::Cluster && config.faults.is_empty();
-    let offered = config.offered_rate();
+    let is_judged = parameters.kind == TrialKind::Cluster && parameters.faults.is_empty();
+    let offered = parameters.offered_rate();
     let is_behind = is_judged && offered > 0.0 && fell_behind(offered, run.seconds, run.operations);
     let found = run.numbers.get(quantity::CLIENTS_COUNT).copied().unwrap_or(0.0);
     // The search doubles the number until it would exceed `clients_max`.
-    let is_at_limit =
-        config.clients_max > config.clients && 2.0 * found > f64::from(config.clients_max);
+    let is_at_limit = parameters.clients_max > parameters.clients
+        && 2.0 * found > f64::from(parameters.clients_max);
     let stolen = run.numbers.get(quantity::STOLEN_SHARE).copied().unwrap_or(0.0);
     // The measured rate of a host's link is too rough for this check.
-    let is_exact = result.provenance.hosts.is_empty() || config.link_model().is_some();
+    let is_exact = result.provenance.hosts.is_empty() || parameters.link_model().is_some();
     let is_beyond = is_exact
-        && bound_ops_per_s(result)
+        && bound_with(result, parameters)
             .is_some_and(|most| run.throughput_ops_per_s > BOUND_TOLERANCE * most);
     let surplus_left =
         result.phase(Phase::Load).and_then(|load| load.numbers.get(quantity::SURPLUS_LEFT_COUNT));
-    let is_peak = config.peak && config.clients_max == 0 && found > 0.0;
-    let is_of_generator = is_peak && has_full_generator(result);
+    let is_peak = parameters.peak && parameters.clients_max == 0 && found > 0.0;
+    let is_of_generator = is_peak && has_full_generator(result, parameters);
     let lacks_records = has(quantity::RECORDS_CUT_COUNT);
-    let all = [
-        (is_beyond && !config.has_unequal_nodes(), BEYOND_BOUND),
-        (is_beyond && config.has_unequal_nodes(), LAGGING_NODE),
-        (rests_on_costs(result), NO_PREDICTION),
-        (unlike_trace(result) > 0, UNLIKE_TRACE),
+    let candidates = [
+        (is_beyond && !parameters.has_unequal_nodes(), BEYOND_BOUND),
+        (is_beyond && parameters.has_unequal_nodes(), LAGGING_NODE),
+        (rests_on_costs(result, parameters), NO_PREDICTION),
+        (unlike_trace_with(result, parameters).is_some_and(|count| count > 0), UNLIKE_TRACE),
         (has(quantity::UNPLANNED_ELECTIONS), ELECTION),
         (has(quantity::FAULTS_NOT_DONE), NOT_DONE),
         (run.not_started > 0, NOT_STARTED),
         (is_behind, BEHIND),
         (run.steady == Some(false) || has(quantity::UNSETTLED_COUNT), UNSTEADY),
-        (config.has_slow_disks(), SLOW_DISKS),
+        (parameters.has_slow_disks(), SLOW_DISKS),
         (is_at_limit || has(quantity::SEARCH_CUT_COUNT) && !lacks_records, MOST_CLIENTS),
         (lacks_records, PEAK_OF_RECORDS),
-        (is_peak && has_full_load_link(result), PEAK_OF_LOAD_LINK),
+        (is_peak && has_full_load_link(result, parameters), PEAK_OF_LOAD_LINK),
         (is_of_generator, PEAK_OF_GENERATOR),
-        (is_peak && !is_of_generator && has_full_shared_cores(result), PEAK_OF_CORES),
+        (is_peak && !is_of_generator && has_full_shared_cores(result, parameters), PEAK_OF_CORES),
         (surplus_left.is_some_and(|count| *count > 0.0), SURPLUS_LEFT),
         (is_generator_busy(result, run), BUSY_GENERATOR),
         (run.numbers.get(quantity::LATE_SHARE).is_some_and(|share| *share > 0.5), LATE_GENERATOR),
         (stolen > STOLEN_SHARE_MAX, STOLEN),
     ];
-    let own = all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, remark)| remark);
-    own.chain(distortions(result).into_iter().map(|one| one.remark)).collect()
+    let mut remarks = Vec::new();
+    for (applies, remark) in candidates {
+        if applies {
+            remarks.push(remark);
+        }
+    }
+    remarks.extend(distortions_with(result, parameters).iter().map(|distortion| distortion.remark));
+    remarks
 }
 
 /// The [`remarks`], and what else a point says of a trial: its limit, and that its drift is unknown.
 #[doc(hidden)]
 pub fn notes(result: &TrialResult) -> Vec<&'static str> {
-    let is_unknown = result.phase(Phase::Run).is_some_and(|run| run.steady.is_none());
-    let drift =
-        (is_unknown && super::steady::is_tested(&result.trial.parameters())).then_some(NOT_JUDGED);
-    let updates = result.trial.parameters().updates_read_first().then_some(READING_UPDATES);
-    remarks(result).into_iter().chain(updates).chain(limit(result)).chain(drift).collect()
+    Assessment::new(result, &result.trial.parameters()).notes
 }
 
 /// True if the harness, and not the store, has limited a trial [at its peak](TrialResult::at_peak), so
@@ -171,20 +237,32 @@ pub fn notes(result: &TrialResult) -> Vec<&'static str> {
 /// where nothing was left to gain, so their peaks never count as such.
 #[doc(hidden)]
 pub fn is_lower_bound(at_peak: &TrialResult) -> bool {
-    let run = at_peak.phase(Phase::Run);
-    let limits = [MOST_CLIENTS, PEAK_OF_RECORDS, PEAK_OF_GENERATOR, PEAK_OF_LOAD_LINK];
+    has_load_curve(at_peak) && names_harness_limit(&remarks(at_peak))
+}
+
+/// False for a search of version 0.1.1, and for a trial without a search.
+fn has_load_curve(result: &TrialResult) -> bool {
+    let run = result.phase(Phase::Run);
     run.is_some_and(|run| run.numbers.contains_key(quantity::CURVE_RECORDS_COUNT))
-        && remarks(at_peak).iter().any(|remark| limits.contains(remark))
+}
+
+fn names_harness_limit(remarks: &[&str]) -> bool {
+    let limits = [MOST_CLIENTS, PEAK_OF_RECORDS, PEAK_OF_GENERATOR, PEAK_OF_LOAD_LINK];
+    remarks.iter().any(|remark| limits.contains(remark))
 }
 
 /// The conditions of its machine that distort a trial. None affects virtual time.
 pub fn distortions(result: &TrialResult) -> Vec<Distortion> {
+    distortions_with(result, &result.trial.parameters())
+}
+
+fn distortions_with(result: &TrialResult, parameters: &Parameters) -> Vec<Distortion> {
     if result.provenance.simulated {
         return Vec::new();
     }
     let none = BTreeMap::new();
     let numbers = result.phase(Phase::Run).map_or(&none, |run| &run.numbers);
-    conditions::distortions(&result.provenance, numbers, result.trial.parameters().uses_disk())
+    conditions::distortions(&result.provenance, numbers, parameters.uses_disk())
 }
 
 fn is_generator_busy(result: &TrialResult, run: &PhaseResult) -> bool {
@@ -207,6 +285,23 @@ mod tests {
     use crate::model::result::NodeResources;
     use crate::model::sample::sample;
     use crate::model::trial::TrialConfig;
+
+    #[test]
+    fn an_assessment_agrees_with_the_single_functions() {
+        let parameters = Parameters { offered_ops_per_s: 1e6, ..Parameters::default() };
+        let mut result = sample("X", 0, parameters.clone().into(), 900);
+        let numbers = &mut result.phases[1].numbers;
+        numbers.insert(quantity::CURVE_RECORDS_COUNT.to_owned(), 100.0);
+        numbers.insert(quantity::RECORDS_CUT_COUNT.to_owned(), 1.0);
+        let assessment = Assessment::new(&result, &parameters);
+        assert!(assessment.is_overrun && is_overrun(&result));
+        assert!(assessment.is_lower_bound && is_lower_bound(&result));
+        assert_eq!(assessment.remarks, remarks(&result));
+        assert_eq!(assessment.limit, limit(&result));
+        assert_eq!(assessment.distortions, distortions(&result));
+        assert_eq!(assessment.unlike_trace, unlike_trace(&result));
+        assert_eq!(assessment.with_measured_links, result.with_measured_links());
+    }
 
     #[test]
     fn a_generator_that_takes_much_of_the_machine_is_noted() {

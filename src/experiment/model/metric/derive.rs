@@ -1,4 +1,6 @@
 //! Computes the values of metrics from a result.
+//!
+//! The few parameters that they need are plain fields of the trial's record, so none is parsed.
 
 use crate::model::quantity::{self, GET};
 use crate::model::result::{LIBRARY_PHASE, PEAK_PHASE, STEP_PHASE};
@@ -6,6 +8,8 @@ use crate::model::result::{NodeResources, PhaseResult, StoredLatency, TimelinePo
 use crate::model::stats::median;
 use crate::model::trial::TrialKind;
 use distkv_bench::Phase;
+use distkv_core::types::Code;
+use std::ops::Range;
 
 /// Share of the run's operations that were not served, of all that were tried or due. These are
 /// failures, timeouts, and operations that were never started. The share is 1 if a cluster under
@@ -23,16 +27,15 @@ pub fn failed_share(result: &TrialResult) -> f64 {
 fn share_of(result: &TrialResult, not_started: u64) -> f64 {
     let Some(run) = result.phase(Phase::Run) else { return 0.0 };
     let failed = run.errors + run.timeouts + not_started;
-    let is_load = result.trial.parameters().kind == TrialKind::Cluster;
+    let is_load = result.trial.config.kind == TrialKind::Cluster;
     let of_none = if is_load && run.operations == 0 { 1.0 } else { 0.0 };
     ratio(failed, failed + run.operations).unwrap_or(of_none)
 }
 
 /// The run of a trial under load. Trials that kill leaders or repair nodes have no throughput.
 pub(super) fn loaded(result: &TrialResult) -> Option<&PhaseResult> {
-    let is_loaded =
-        matches!(result.trial.parameters().kind, TrialKind::Cluster | TrialKind::Capacity);
-    result.phase(Phase::Run).filter(|_| is_loaded)
+    let is_loaded = matches!(result.trial.config.kind, TrialKind::Cluster | TrialKind::Capacity);
+    if is_loaded { result.phase(Phase::Run) } else { None }
 }
 
 pub(super) fn latency<'a>(result: &'a TrialResult, operation: &str) -> Option<&'a StoredLatency> {
@@ -93,8 +96,8 @@ pub(super) fn capacity(result: &TrialResult) -> Option<f64> {
 }
 
 pub(super) fn repair_per_lost_byte(result: &TrialResult) -> Option<f64> {
-    let lost = result.phase(Phase::Run)?.live_user_bytes as f64
-        / f64::from(result.trial.parameters().parsed_code().ok()?.k());
+    let code: Code = result.trial.config.code.parse().ok()?;
+    let lost = result.phase(Phase::Run)?.live_user_bytes as f64 / f64::from(code.k());
     Some(quantity(result, quantity::REPAIR_BYTES)? / lost)
 }
 
@@ -109,7 +112,7 @@ pub(super) fn availability(result: &TrialResult) -> Option<f64> {
     let stretches = stretches_of(result);
     let disturbed = match stretches.as_slice() {
         [_, disturbed @ .., _] if !disturbed.is_empty() => disturbed,
-        all => all,
+        _ => &stretches,
     };
     let whole = disturbed.first()?[0]..disturbed.last()?[1];
     let inside: Vec<&TimelinePoint> = within(result, &whole)?.collect();
@@ -120,8 +123,7 @@ pub(super) fn availability(result: &TrialResult) -> Option<f64> {
 /// The stretches of a run between its faults, as start and end in milliseconds. A fault counts from
 /// the time when it was injected, if known, which is slightly later than planned.
 fn stretches_of(result: &TrialResult) -> Vec<[u64; 2]> {
-    let faults = result.trial.parameters().faults;
-    let planned = faults.iter().map(|step| step.at_ms);
+    let planned = result.trial.config.faults.iter().map(|step| step.at_ms);
     let done = result.phase(Phase::Run).map(|run| run.events.as_slice()).unwrap_or_default();
     let mut bounds: Vec<u64> = if done.len() == planned.len() {
         planned.zip(done).map(|(planned, event)| planned.max(event.at_ms)).collect()
@@ -136,11 +138,11 @@ fn stretches_of(result: &TrialResult) -> Vec<[u64; 2]> {
 /// The intervals of the run whose middle is within `span`, so that each is in one stretch.
 fn within<'a>(
     result: &'a TrialResult,
-    span: &std::ops::Range<u64>,
+    span: &Range<u64>,
 ) -> Option<impl Iterator<Item = &'a TimelinePoint>> {
-    let (start, end) = (span.start, span.end);
+    let span = span.clone();
     let is_inside =
-        move |point: &&TimelinePoint| (start..end).contains(&(point.at_ms + point.interval_ms / 2));
+        move |point: &&TimelinePoint| span.contains(&(point.at_ms + point.interval_ms / 2));
     Some(result.phase(Phase::Run)?.timeline.iter().filter(is_inside))
 }
 
@@ -155,14 +157,22 @@ pub(super) fn bracket(result: &TrialResult) -> Option<(f64, f64)> {
 /// The geometric mean of the throughputs of all stretches, so that a fast stretch does not outweigh
 /// the rest. A stretch in which no operation succeeded counts as one operation.
 pub(super) fn stretches(result: &TrialResult) -> Option<f64> {
-    let rate = |[start, end]: [u64; 2]| {
-        let (count, ms) = within(result, &(start..end))?.fold((0, 0), |(count, ms), point| {
-            (count + point.operations.values().sum::<u64>(), ms + point.interval_ms)
-        });
-        (ms > 0).then(|| count.max(1) as f64 * 1e3 / ms as f64)
-    };
-    let logs: Vec<f64> = stretches_of(result).into_iter().filter_map(rate).map(f64::ln).collect();
+    let logs: Vec<f64> = stretches_of(result)
+        .into_iter()
+        .filter_map(|[start, end]| throughput_within(result, &(start..end)))
+        .map(f64::ln)
+        .collect();
     (!logs.is_empty()).then(|| (logs.iter().sum::<f64>() / logs.len() as f64).exp())
+}
+
+fn throughput_within(result: &TrialResult, span: &Range<u64>) -> Option<f64> {
+    let mut count = 0;
+    let mut ms = 0;
+    for point in within(result, span)? {
+        count += point.operations.values().sum::<u64>();
+        ms += point.interval_ms;
+    }
+    (ms > 0).then(|| count.max(1) as f64 * 1e3 / ms as f64)
 }
 
 /// The mean time to decode a value, divided by the median latency of a read.
@@ -187,9 +197,10 @@ pub(super) fn quantity(result: &TrialResult, name: &str) -> Option<f64> {
 
 /// `NAME_per_op`: the count `NAME` of all processes that store data, per operation of the run.
 fn counted(result: &TrialResult, name: &str) -> Option<f64> {
-    let (run, name) = (result.phase(Phase::Run)?, name.strip_suffix("_per_op")?);
+    let run = result.phase(Phase::Run)?;
+    let name = name.strip_suffix("_per_op")?;
     let counts = run.storing().filter_map(|node| node.count(name));
-    ratio(counts.reduce(|one, other| one + other)?, run.served())
+    ratio(counts.reduce(|sum, count| sum + count)?, run.served())
 }
 
 /// A speed of the library alone, in a trial of kind `codec`.

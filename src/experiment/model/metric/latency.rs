@@ -33,13 +33,14 @@ impl Metric {
     /// The metric's value in a result, unless it is a percentile of too few operations.
     #[doc(hidden)]
     pub fn known_of(&self, result: &TrialResult) -> Option<f64> {
-        self.of(result).filter(|_| !self.lacks_operations(result))
+        let value = self.of(result)?;
+        if self.lacks_operations(result) { None } else { Some(value) }
     }
 
     /// True for a percentile above the median that the trial has too few operations for.
     #[doc(hidden)]
     pub fn lacks_operations(&self, result: &TrialResult) -> bool {
-        self.latency().is_some_and(|(_, statistic)| statistic.is_greatest_of(2))
+        self.latency().is_some_and(|(_, statistic)| statistic.has_too_few_samples(2))
             && self.is_greatest(result)
     }
 
@@ -48,21 +49,22 @@ impl Metric {
     #[doc(hidden)]
     pub fn estimate(&self, trials: &[&TrialResult]) -> Option<Estimate> {
         if !trials.iter().any(|result| self.lacks_operations(result)) {
-            return Estimate::of_mean(&Vec::from_iter(
-                trials.iter().filter_map(|one| self.of(one)),
-            ));
+            let values: Vec<f64> = trials.iter().filter_map(|result| self.of(result)).collect();
+            return Estimate::of_mean(&values);
         }
         let (operation, statistic) = self.latency()?;
-        let all = trials
+        let pooled = trials
             .iter()
-            .filter_map(|one| one.latencies(operation))
-            .reduce(|sum, one| sum + one)?;
-        let (median, trials) = (statistic.of(&all), trials.len());
-        (!statistic.is_greatest_of(all.len())).then_some(Estimate {
-            median,
+            .filter_map(|result| result.latencies(operation))
+            .reduce(|sum, histogram| sum + histogram)?;
+        if statistic.has_too_few_samples(pooled.len()) {
+            return None;
+        }
+        Some(Estimate {
+            median: statistic.of(&pooled),
             low: None,
             high: None,
-            trials,
+            trials: trials.len(),
         })
     }
 
@@ -79,20 +81,23 @@ pub(super) fn parsed(name: &str) -> Option<(&str, Statistic)> {
     let statistic = match rest {
         "mean" => Statistic::Mean,
         "latency" => Statistic::Whole,
-        _ => {
-            let digits = rest.strip_prefix('p')?;
-            digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.').then_some(())?;
-            let percent = match digits.split_at_checked(2) {
-                Some((whole, part)) if digits != "100" && !digits.contains('.') => {
-                    format!("{whole}.{part}0").parse()
-                }
-                Some(_) | None => digits.parse(),
-            };
-            Statistic::Percentile(percent.ok().filter(|percent| *percent <= 100.0)?)
-        }
+        _ => Statistic::Percentile(parse_percent(rest.strip_prefix('p')?)?),
     };
-    (OPERATION_KINDS.contains(&operation) || operation == ALL_KINDS)
-        .then_some((operation, statistic))
+    let is_operation = OPERATION_KINDS.contains(&operation) || operation == ALL_KINDS;
+    is_operation.then_some((operation, statistic))
+}
+
+fn parse_percent(digits: &str) -> Option<f64> {
+    if !digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
+        return None;
+    }
+    let percent = match digits.split_at_checked(2) {
+        Some((whole, part)) if digits != "100" && !digits.contains('.') => {
+            format!("{whole}.{part}0").parse()
+        }
+        Some(_) | None => digits.parse(),
+    };
+    percent.ok().filter(|percent| *percent <= 100.0)
 }
 
 impl Statistic {
@@ -107,9 +112,14 @@ impl Statistic {
     }
 
     /// True if so few operations cannot tell this percentile from the latency of the slowest one.
-    pub fn is_greatest_of(self, count: u64) -> bool {
+    pub fn has_too_few_samples(self, count: u64) -> bool {
         let Self::Percentile(percent) = self else { return false };
         percent < 100.0 && count as f64 * (100.0 - percent) < 100.0 - 1e-6
+    }
+
+    /// The earlier name of [`Self::has_too_few_samples`].
+    pub fn is_greatest_of(self, count: u64) -> bool {
+        self.has_too_few_samples(count)
     }
 
     /// The metric in words, for one kind of operation.
@@ -131,10 +141,12 @@ impl TrialResult {
         let kinds = self.phase(Phase::Run)?.latency.iter();
         let mut sum: Option<Histogram<u64>> = None;
         for (_, stored) in kinds.filter(|(kind, _)| *kind == operation || operation == ALL_KINDS) {
-            let mut one = stored.histogram().ok()?;
-            one.auto(true);
-            sum.iter().try_for_each(|sum| one.add(sum)).ok()?;
-            sum = Some(one);
+            let mut histogram = stored.histogram().ok()?;
+            histogram.auto(true);
+            if let Some(earlier) = &sum {
+                histogram.add(earlier).ok()?;
+            }
+            sum = Some(histogram);
         }
         sum.filter(|sum| !sum.is_empty())
     }

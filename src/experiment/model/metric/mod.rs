@@ -212,7 +212,9 @@ impl Metric {
     /// True if there were so few operations that the quantile is the latency of the slowest one.
     pub fn is_greatest(&self, result: &TrialResult) -> bool {
         let Some((operation, statistic)) = self.latency() else { return false };
-        result.latencies(operation).is_some_and(|all| statistic.is_greatest_of(all.len()))
+        result
+            .latencies(operation)
+            .is_some_and(|histogram| statistic.has_too_few_samples(histogram.len()))
     }
 
     /// The inaccuracy of [`Metric::of`] that comes from the way in which one trial measures, as the
