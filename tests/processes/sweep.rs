@@ -31,7 +31,7 @@ impl Folder {
 
     pub fn column(&self, file: &str, name: &str) -> Vec<String> {
         let text = self.read(file);
-        let at = text.lines().next().unwrap().split(',').position(|one| one == name).unwrap();
+        let at = text.lines().next().unwrap().split(',').position(|cell| cell == name).unwrap();
         text.lines().skip(1).map(|row| row.split(',').nth(at).unwrap().to_owned()).collect()
     }
 }
@@ -68,6 +68,25 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
     fs::rename(folder.0.path().join("r"), folder.0.path().join("moved")).unwrap();
     assert!(folder.run("plot --results moved", 0).contains("\n  coded 4+2 "));
     assert!(folder.read("moved/report.html").contains("<td>coded 4+2"));
+}
+
+#[test]
+fn a_run_is_drawn_as_measured_after_its_workload_file_is_changed_or_removed() {
+    let folder = Folder::with("mixed", MIXED);
+    let line = "sweep --workload mixed --clients 2 --set target=sim --set repeats=1 \
+        --set duration=100ms --out r";
+    folder.run(line, 0);
+    let drawn = || {
+        let output = folder.run("plot --results r", 0);
+        [output, folder.read("r/report.html"), folder.read("r/sweep-table.csv")]
+    };
+    let measured = drawn();
+    let workload = folder.0.path().join("mixed");
+    fs::write(&workload, "recordcount=5\nreadproportion=1\nupdateproportion=0").unwrap();
+    assert!(drawn() == measured, "a changed file");
+    fs::remove_file(&workload).unwrap();
+    fs::remove_dir_all(folder.0.path().join("r/definitions/sweep/workloads")).unwrap();
+    assert!(drawn() == measured, "neither the file nor its copy");
 }
 
 #[test]
@@ -113,7 +132,8 @@ fn the_worked_study_of_the_manual_ends_in_a_pdf() {
     let (page, _) = page.split_once("## Options").unwrap();
     let document = page.split("```").find_map(|block| block.strip_prefix("latex")).unwrap();
     let folder = Folder::with("thesis.tex", document);
-    let commands = Vec::from_iter(page.lines().filter_map(|line| line.strip_prefix("distkv ")));
+    let commands: Vec<&str> =
+        page.lines().filter_map(|line| line.strip_prefix("distkv ")).collect();
     let [sweep, plot] = commands[..] else { panic!("{commands:?}") };
     folder.run(&format!("{sweep} --set target=sim --set repeats=1 --set records=8"), 0);
     folder.run(plot, 0);
@@ -236,9 +256,10 @@ fn a_run_with_wait_queues_behind_another_and_a_sweep_names_its_main_figures() {
     other.unlock().unwrap();
     assert!(waiting.wait().unwrap().success());
     let said = folder.read("log");
-    let figures = Vec::from_iter(said.lines().filter_map(|line| line.strip_prefix("figure: ")));
+    let figures: Vec<&str> =
+        said.lines().filter_map(|line| line.strip_prefix("figure: ")).collect();
     assert!(
-        figures.len() == 3 && figures.iter().all(|one| folder.read(one).contains("<svg")),
+        figures.len() == 3 && figures.iter().all(|figure| folder.read(figure).contains("<svg")),
         "{said}"
     );
 }

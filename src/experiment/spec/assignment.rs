@@ -1,7 +1,7 @@
 //! An assignment `KEY=VALUE` for `--set`: a parameter and its value or list of values, with or
 //! without units.
 //!
-//! With a unit, the ending of the parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
+//! With a unit, the suffix of the parameter's name may be omitted: `loss=1%` is `loss_percent=1`.
 
 use super::points::{DATA_BYTES, RECORDS_MAX, keys_of_files};
 use super::{SpecError, unknown_key};
@@ -9,6 +9,7 @@ use crate::model::parameters::{Parameter, Parameters};
 use crate::model::sites::site_list;
 use distkv_bench::units::{self, Unit};
 use std::collections::BTreeSet;
+use thiserror::Error;
 
 /// One assignment. Its value is valid by itself, not yet together with other parameters.
 #[derive(Clone, Debug, PartialEq)]
@@ -21,42 +22,53 @@ pub(super) struct Assignment {
     pub(super) text: String,
 }
 
+/// The reason why a parameter cannot have a value, whatever the other parameters are.
+#[derive(Debug, Error)]
+pub(super) enum TypeError {
+    #[error("repeats must be a whole number above 0")]
+    Repeats,
+    #[error("it must be a whole number above 0")]
+    Count,
+    #[error(transparent)]
+    Mismatch(serde_json::Error),
+    /// A parameter with a unit has a text as its value.
+    #[error("{source}; {key} is a number, or one with a unit of {}", unit.examples())]
+    Unit { key: String, unit: Unit, source: serde_json::Error },
+}
+
 impl Assignment {
     pub(super) fn parse(text: &str) -> Result<Self, SpecError> {
         let text = text.trim();
         let known = keys_of_files();
-        let (key, written) = text.split_once('=').unwrap_or((text, ""));
-        let (key, written) = (key.trim(), written.trim());
-        let problem = |reason| SpecError::Value { file: text.to_owned(), reason };
-        if key == "seed" {
-            return Err(problem(
+        let (name, written) = split(text);
+        let invalid = |reason| SpecError::Value { file: text.to_owned(), reason };
+        if name == "seed" {
+            return Err(invalid(
                 "the run gives each repeat its own seed; choose them by --seed".to_owned(),
             ));
         }
-        let items = items(key, written);
-        let key = match items.iter().find_map(|item| name_by_unit(key, item, &known)) {
+        let items = items(name, written);
+        let key = match items.iter().find_map(|item| name_by_unit(name, item, &known)) {
             Some(whole) => whole,
-            None if known.contains(key) || key == REPEATS => key.to_owned(),
+            None if known.contains(name) || name == REPEATS => name.to_owned(),
             None => {
-                let fits = |(ending, _): &&(&str, Unit)| known.contains(&format!("{key}{ending}"));
-                let Some((ending, unit)) = UNITS.iter().find(fits) else {
-                    return Err(unknown_key("--set", key, &known));
+                let fits = |(suffix, _): &&(&str, Unit)| known.contains(&format!("{name}{suffix}"));
+                let Some((suffix, unit)) = UNITS.iter().find(fits) else {
+                    return Err(unknown_key("--set", name, &known));
                 };
                 let units = unit.examples();
-                return Err(problem(format!(
-                    "give the number a unit ({units}), or write {key}{ending}"
+                return Err(invalid(format!(
+                    "give the number a unit ({units}), or write {name}{suffix}"
                 )));
             }
         };
-        let (mut values, mut texts) = (Vec::new(), Vec::new());
+        let mut values = Vec::new();
+        let mut texts = Vec::new();
         for item in items {
-            let value = typed(&key, &item).map_err(problem)?;
+            let value = typed(&key, &item).map_err(|error| invalid(error.to_string()))?;
             if !values.contains(&value) {
-                texts.push(if value.is_integer() || value.is_float() {
-                    value.to_string()
-                } else {
-                    item
-                });
+                let is_number = value.is_integer() || value.is_float();
+                texts.push(if is_number { value.to_string() } else { item });
                 values.push(value);
             }
         }
@@ -65,7 +77,21 @@ impl Assignment {
     }
 }
 
-/// The items of a list, at least one. Commas part them, and so do blanks between numbers.
+/// True if `assignment`, as `--set` takes it, sets the number of repeats.
+#[doc(hidden)]
+pub fn sets_repeats(assignment: &str) -> bool {
+    // This key has no unit, and so only one spelling.
+    let (name, _) = split(assignment);
+    name == REPEATS
+}
+
+/// The name and the value of an assignment, as they are written.
+fn split(text: &str) -> (&str, &str) {
+    let (name, value) = text.split_once('=').unwrap_or((text, ""));
+    (name.trim(), value.trim())
+}
+
+/// The items of a list, at least one. Commas separate them, and so do spaces between numbers.
 fn items(key: &str, written: &str) -> Vec<String> {
     let is_array =
         Parameters::default().by_name().get(key).is_some_and(|default| default.is_array());
@@ -83,7 +109,9 @@ fn items(key: &str, written: &str) -> Vec<String> {
     let mut items: Vec<String> = Vec::new();
     for part in written.trim_matches(['[', ']']).split(',').map(str::trim) {
         if key == "workload" || !is_number(part) {
-            items.extend((!part.is_empty()).then(|| part.to_owned()));
+            if !part.is_empty() {
+                items.push(part.to_owned());
+            }
             continue;
         }
         for word in part.split_whitespace() {
@@ -98,14 +126,14 @@ fn items(key: &str, written: &str) -> Vec<String> {
 }
 
 /// The value that is `written`, in the type and the unit of the parameter `key`.
-fn typed(key: &str, written: &str) -> Result<toml::Value, String> {
+fn typed(key: &str, written: &str) -> Result<toml::Value, TypeError> {
     let value = in_own_unit(key, written.trim_matches('"')).unwrap_or_else(|| parse_value(written));
     // A string may look like a number: `label=2`.
     let name = toml::Value::String(written.to_owned());
-    match type_problem(key, &value) {
-        Some(_) if type_problem(key, &name).is_none() => Ok(name),
-        Some(reason) => Err(reason),
-        None => Ok(value),
+    match check_type(key, &value) {
+        Ok(()) => Ok(value),
+        Err(_) if check_type(key, &name).is_ok() => Ok(name),
+        Err(error) => Err(error),
     }
 }
 
@@ -114,33 +142,35 @@ pub(super) const SITES: &str = "sites";
 /// Key for the number of repeats of every trial. It is set like a parameter, but is not one.
 pub(super) const REPEATS: &str = "repeats";
 
-/// The reason why `key` cannot have this value, whatever the other parameters are.
-pub(super) fn type_problem(key: &str, value: &toml::Value) -> Option<String> {
+/// Checks that `key` can have this value, whatever the other parameters are.
+pub(super) fn check_type(key: &str, value: &toml::Value) -> Result<(), TypeError> {
     if key == REPEATS {
         let count = value.as_integer().and_then(|count| u32::try_from(count).ok());
         let is_count = count.is_some_and(|count| count > 0);
-        return (!is_count).then(|| "repeats must be a whole number above 0".to_owned());
+        return if is_count { Ok(()) } else { Err(TypeError::Repeats) };
     }
     if [DATA_BYTES, RECORDS_MAX].contains(&key) {
         let is_count = value.as_integer().is_some_and(|count| count > 0);
-        return (!is_count).then(|| "it must be a whole number above 0".to_owned());
+        return if is_count { Ok(()) } else { Err(TypeError::Count) };
     }
     let alone = serde_json::json!({ key: value });
-    let error = serde_json::from_value::<Parameters>(alone).err()?;
-    let unit = UNITS.iter().find(|(ending, _)| key.ends_with(ending) && value.is_str());
-    let remedy = unit
-        .map(|(_, unit)| format!("; {key} is a number, or one with a unit of {}", unit.examples()));
-    Some(format!("{error}{}", remedy.unwrap_or_default()))
+    let Err(source) = serde_json::from_value::<Parameters>(alone) else { return Ok(()) };
+    match UNITS.iter().find(|(suffix, _)| key.ends_with(suffix)) {
+        Some((_, unit)) if value.is_str() => {
+            Err(TypeError::Unit { key: key.to_owned(), unit: *unit, source })
+        }
+        Some(_) | None => Err(TypeError::Mismatch(source)),
+    }
 }
 
 /// The name of the parameter, if `written` is a number with a unit that fits: `key`, or `key` with the
-/// ending for the unit.
+/// suffix for the unit.
 fn name_by_unit(key: &str, written: &str, known: &BTreeSet<String>) -> Option<String> {
     let written = written.trim_matches('"');
-    UNITS.iter().find_map(|(ending, _)| {
-        let whole = if key.ends_with(ending) { key.to_owned() } else { format!("{key}{ending}") };
-        in_own_unit(&whole, written)?;
-        known.contains(&whole).then_some(whole)
+    UNITS.iter().find_map(|(suffix, _)| {
+        let whole = if key.ends_with(suffix) { key.to_owned() } else { format!("{key}{suffix}") };
+        let fits = in_own_unit(&whole, written).is_some() && known.contains(&whole);
+        fits.then_some(whole)
     })
 }
 
@@ -153,7 +183,7 @@ fn in_own_unit(key: &str, written: &str) -> Option<toml::Value> {
     if key == SITES || key.ends_with("_site") {
         return Some(site_list(written).into());
     }
-    let (_, unit) = UNITS.iter().find(|(ending, _)| key.ends_with(ending))?;
+    let (_, unit) = UNITS.iter().find(|(suffix, _)| key.ends_with(suffix))?;
     unit.read(&written.replace('_', "")).map(shortest)
 }
 
@@ -163,8 +193,10 @@ pub(super) fn convert_units(key: &str, value: &mut toml::Value) {
     if let Some(number) = value.as_str().and_then(|written| in_own_unit(key, written)) {
         *value = number;
     }
-    for one in value.as_array_mut().into_iter().flatten() {
-        convert_units(key, one);
+    if let Some(items) = value.as_array_mut() {
+        for item in items {
+            convert_units(key, item);
+        }
     }
 }
 
@@ -188,7 +220,7 @@ fn parse_value(text: &str) -> toml::Value {
     }
 }
 
-/// The unit of a parameter, by the ending of its name.
+/// The unit of a parameter, by the suffix of its name.
 const UNITS: [(&str, Unit); 6] = [
     ("_bytes", Unit::Bytes),
     ("_ms", Unit::Millis),
@@ -230,6 +262,12 @@ mod tests {
             assert_eq!(read.text, meant, "{written}");
             assert_eq!(Assignment::parse(&read.text).unwrap(), read, "{written}");
         }
+    }
+
+    #[test]
+    fn only_the_key_repeats_sets_the_repeats() {
+        assert!(sets_repeats("repeats=3") && sets_repeats(" repeats = 3"));
+        assert!(!sets_repeats("label=repeats") && !sets_repeats("repeats_max=3"));
     }
 
     #[test]

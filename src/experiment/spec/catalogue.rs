@@ -1,7 +1,8 @@
 //! The catalogue of a folder of experiments: the question that each answers, and their order.
 
-use super::folder::ENGINEERING;
+use super::folder::{DEFAULT_EXPERIMENTS_DIR, ENGINEERING};
 use super::panel::Panel;
+use super::recorded::WorkloadSource;
 use super::wording::Wording;
 use super::{BUILT_IN, Experiment, SpecError};
 use serde::Deserialize;
@@ -91,8 +92,8 @@ pub(super) struct ProfileEntry {
 impl Entry {
     /// True if the file fixes the number of repeats under `profile`.
     pub(crate) fn has_repeats(&self, profile: &str) -> bool {
-        let own = self.profile.get(profile).and_then(|profile| profile.repeats);
-        self.repeats.is_some() || own.is_some_and(|repeats| repeats > 0)
+        let in_profile = self.profile.get(profile).and_then(|profile| profile.repeats);
+        self.repeats.is_some() || in_profile.is_some_and(|repeats| repeats > 0)
     }
 
     /// The ids of the figures that `profile` draws, if these are not all.
@@ -138,17 +139,28 @@ pub struct Catalogue {
 impl Catalogue {
     /// The experiments that come with the program, in their order, and their catalogue.
     pub fn built_in() -> Result<(Vec<Experiment>, Self), SpecError> {
-        let listed = BUILT_IN.iter().map(|(file, text)| Experiment::parse_listed(file, text));
-        Ok(Self::of(listed.collect::<Result<_, _>>()?, Path::new(super::folder::USUAL)))
+        Self::built_in_with(WorkloadSource::Files)
+    }
+
+    pub(super) fn built_in_with(
+        workloads: WorkloadSource<'_>,
+    ) -> Result<(Vec<Experiment>, Self), SpecError> {
+        let listed =
+            BUILT_IN.iter().map(|(file, text)| Experiment::parse_listed(file, text, workloads));
+        let listed = listed.collect::<Result<_, _>>()?;
+        Ok(Self::from_listed(listed, Path::new(DEFAULT_EXPERIMENTS_DIR)))
     }
 
     /// Sorts the experiments that were found under the path `given`.
-    pub(super) fn of(mut all: Vec<(Experiment, Entry)>, given: &Path) -> (Vec<Experiment>, Self) {
-        for (experiment, entry) in &mut all {
+    pub(super) fn from_listed(
+        mut listed: Vec<(Experiment, Entry)>,
+        given: &Path,
+    ) -> (Vec<Experiment>, Self) {
+        for (experiment, entry) in &mut listed {
             entry.is_aside = Path::new(&experiment.file).starts_with(given.join(ENGINEERING));
         }
-        all.sort_by_key(|(_, entry)| (entry.is_aside, entry.order.is_none(), entry.order));
-        let (experiments, entries) = all.into_iter().unzip();
+        listed.sort_by_key(|(_, entry)| (entry.is_aside, entry.order.is_none(), entry.order));
+        let (experiments, entries) = listed.into_iter().unzip();
         (experiments, Self { entries })
     }
 
@@ -174,13 +186,15 @@ mod tests {
 
     #[test]
     fn the_files_at_the_top_are_the_questions_and_each_name_selects_one() {
-        let (all, catalogue) = Catalogue::built_in().unwrap();
-        assert_eq!(all[0].name(), "value-size");
-        for (experiment, entry) in all.iter().zip(&catalogue.entries) {
+        let (experiments, catalogue) = Catalogue::built_in().unwrap();
+        assert_eq!(experiments[0].name(), "value-size");
+        for (experiment, entry) in experiments.iter().zip(&catalogue.entries) {
             let is_asked = entry.question.is_some() && entry.order.is_some();
             assert_eq!(is_asked, !entry.is_aside, "{}", experiment.file);
-            let selected = all.iter().filter(|one| one.is_selected(&all, experiment.name()));
-            assert!(selected.map(|one| &one.id).eq([&entry.id]), "{}", experiment.file);
+            let selected = experiments
+                .iter()
+                .filter(|other| other.is_selected(&experiments, experiment.name()));
+            assert!(selected.map(|other| &other.id).eq([&entry.id]), "{}", experiment.file);
         }
     }
 

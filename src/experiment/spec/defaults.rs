@@ -4,51 +4,67 @@ use super::assignment::convert_units;
 use super::catalogue::Entry;
 use super::figure::FigureSpec;
 use super::layout::{Layout, varied};
+use super::recorded::WorkloadSource;
 use super::{Experiment, PROFILES, SpecError, Values, parameter_names, unknown_key};
 use crate::model::metric::{Metric, Statistic};
 use crate::model::parameters::Parameters;
 use crate::model::quantity;
 use crate::model::trial::Trial;
 use serde_json::json;
-
 use std::collections::BTreeSet;
 
-/// The figures of a file without any, as far as its trials record them: the end of the id, the title,
-/// and the metric.
-const FIGURES: [(&str, &str, &str); 26] = [
-    ("capacity", "Highest load that is held", quantity::CAPACITY_OPS_PER_S),
-    ("throughput", "Throughput", "throughput"),
-    (GAIN, "Throughput over that of the baseline", "throughput"),
-    ("p50", "Median latency", "all_p50"),
-    ("p99", "99th percentile of the latency", "all_p99"),
-    ("get-p50", "Median latency of reads", "get_p50"),
-    ("get-p99", "99th percentile of the latency of reads", "get_p99"),
-    ("put-p50", "Median latency of writes", "put_p50"),
-    ("put-p99", "99th percentile of the latency of writes", "put_p99"),
-    ("scan-p50", "Median latency of scans", "scan_p50"),
-    ("scan-p99", "99th percentile of the latency of scans", "scan_p99"),
-    ("rmw-p50", "Median latency of read-modify-writes", "rmw_p50"),
-    ("rmw-p99", "99th percentile of the latency of read-modify-writes", "rmw_p99"),
-    ("latency-distribution", "Distribution of the latency", "all_latency"),
-    ("storage", "Bytes on disk after the load", "records_after_load"),
-    (SENT, "Bytes that the leader sends", "wire_leader"),
-    ("disk", "Disk space at the end", "allocated_after_run"),
-    ("cpu", "CPU time of an operation", "cpu_per_operation"),
-    ("written", "Bytes written to disk for an operation", "bytes_written_per_op"),
-    ("traffic", "Bytes that all nodes send", "wire_per_user_byte"),
-    ("encode", "Speed of encoding with digests", "encode_speed"),
-    ("decode", "Speed of decoding into a value", "decode_speed"),
-    ("library-encode", "Speed of the library's encoding", quantity::LIBRARY_ENCODE_SPEED),
-    ("library-decode", "Speed of the library's decoding", quantity::LIBRARY_DECODE_SPEED),
-    ("failover", "Time to the first commit", quantity::FIRST_COMMIT_MS),
-    ("repair", "Time of a repair", quantity::REPAIR_SECONDS),
+/// What a default figure shows.
+#[derive(Clone, Copy)]
+struct Template<'a> {
+    /// The end of the figure's id.
+    name: &'a str,
+    title: &'a str,
+    metric: &'a str,
+}
+
+const fn template<'a>(name: &'a str, title: &'a str, metric: &'a str) -> Template<'a> {
+    Template { name, title, metric }
+}
+
+/// The figures of a file without any, as far as its trials record them.
+const FIGURES: [Template<'static>; 26] = [
+    template("capacity", "Highest load that is held", quantity::CAPACITY_OPS_PER_S),
+    template("throughput", "Throughput", "throughput"),
+    template(GAIN, "Throughput over that of the baseline", "throughput"),
+    template("p50", "Median latency", "all_p50"),
+    template("p99", "99th percentile of the latency", "all_p99"),
+    template("get-p50", "Median latency of reads", "get_p50"),
+    template("get-p99", "99th percentile of the latency of reads", "get_p99"),
+    template("put-p50", "Median latency of writes", "put_p50"),
+    template("put-p99", "99th percentile of the latency of writes", "put_p99"),
+    template("scan-p50", "Median latency of scans", "scan_p50"),
+    template("scan-p99", "99th percentile of the latency of scans", "scan_p99"),
+    template("rmw-p50", "Median latency of read-modify-writes", "rmw_p50"),
+    template("rmw-p99", "99th percentile of the latency of read-modify-writes", "rmw_p99"),
+    template("latency-distribution", "Distribution of the latency", "all_latency"),
+    template("storage", "Bytes on disk after the load", "records_after_load"),
+    template(SENT, "Bytes that the leader sends", "wire_leader"),
+    template("disk", "Disk space at the end", "allocated_after_run"),
+    template("cpu", "CPU time of an operation", "cpu_per_operation"),
+    template("written", "Bytes written to disk for an operation", "bytes_written_per_op"),
+    template("traffic", "Bytes that all nodes send", "wire_per_user_byte"),
+    template("encode", "Speed of encoding with digests", "encode_speed"),
+    template("decode", "Speed of decoding into a value", "decode_speed"),
+    template("library-encode", "Speed of the library's encoding", quantity::LIBRARY_ENCODE_SPEED),
+    template("library-decode", "Speed of the library's decoding", quantity::LIBRARY_DECODE_SPEED),
+    template("failover", "Time to the first commit", quantity::FIRST_COMMIT_MS),
+    template("repair", "Time of a repair", quantity::REPAIR_SECONDS),
 ];
 const GAIN: &str = "gain";
 const SENT: &str = "sent";
 
 impl Experiment {
     /// Gives the experiment and its `entry` all that their file leaves out.
-    pub(super) fn fill_in(&mut self, entry: &mut Entry) -> Result<(), SpecError> {
+    pub(super) fn fill_in(
+        &mut self,
+        entry: &mut Entry,
+        workloads: WorkloadSource<'_>,
+    ) -> Result<(), SpecError> {
         if self.title.is_empty() {
             self.title = self.name().to_owned();
         }
@@ -63,24 +79,21 @@ impl Experiment {
             tables.extend(self.clone().under_profile(name)?.combinations()?);
         }
         // A combination that is no trial is reported when it is to run.
-        let points = Vec::from_iter(tables.iter().flat_map(|table| self.point(table.clone())));
+        let points: Vec<Parameters> =
+            tables.iter().flat_map(|table| self.point(table.clone(), workloads)).collect();
         if !entry.has_figures {
             let copies = points.iter().filter(|point| point.policy == "replicate").count();
             if (1..points.len()).contains(&copies) {
                 self.baseline.get_or_insert("replicate".to_owned());
             }
-            self.figures = self.usual_figures(
-                &Layout::of(&tables, &points, self.baseline.as_deref(), None),
-                &points,
-                &FIGURES,
-            );
+            let layout = Layout::of(&tables, &points, self.baseline.as_deref(), None);
+            self.figures = self.default_figures(&layout, &points, &FIGURES);
             entry.disks.get_or_insert_default();
         }
-        entry
-            .claims
-            .iter_mut()
-            .zip(1..)
-            .try_for_each(|(claim, number)| self.complete_claim(claim, number, &points))
+        for (claim, number) in entry.claims.iter_mut().zip(1..) {
+            self.complete_claim(claim, number, &points)?;
+        }
+        Ok(())
     }
 
     /// The figures of `--x` and `--metric` for its own among `trials`; none if it has no trial.
@@ -91,8 +104,10 @@ impl Experiment {
         x: Option<&str>,
         metrics: &[Metric],
     ) -> Result<Vec<FigureSpec>, String> {
-        let own = trials.filter(|trial| trial.experiment == self.id);
-        let points = Vec::from_iter(own.map(|trial| Parameters { seed: 0, ..trial.parameters() }));
+        let points: Vec<Parameters> = trials
+            .filter(|trial| trial.experiment == self.id)
+            .map(|trial| Parameters { seed: 0, ..trial.parameters() })
+            .collect();
         if points.is_empty() {
             return Ok(Vec::new());
         }
@@ -110,91 +125,112 @@ impl Experiment {
             self.baseline.as_deref(),
             x.as_deref(),
         );
-        let texts =
-            Vec::from_iter(metrics.iter().map(|metric| (metric.to_string(), metric.what())));
-        let asked = Vec::from_iter(texts.iter().map(|(name, words)| (&**name, &**words, &**name)));
-        let mut figures =
-            self.usual_figures(&layout, &points, if asked.is_empty() { &FIGURES } else { &asked });
+        let mut figures = Vec::new();
+        if metrics.is_empty() {
+            figures = self.default_figures(&layout, &points, &FIGURES);
+        }
+        for metric in metrics {
+            let name = metric.to_string();
+            let title = metric.what();
+            figures.extend(self.default_figures(
+                &layout,
+                &points,
+                &[template(&name, &title, &name)],
+            ));
+        }
         for figure in &mut figures {
             figure.id += &format!("-by-{}", layout.x.replace('_', "-"));
-            figure.title.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+            if let Some(first_letter) = figure.title.get_mut(..1) {
+                first_letter.make_ascii_uppercase();
+            }
         }
         Ok(figures)
     }
 
-    fn usual_figures(
+    /// The figures of those `templates` that suit the `points`.
+    fn default_figures(
         &self,
         layout: &Layout,
         points: &[Parameters],
-        wanted: &[(&str, &str, &str)],
+        templates: &[Template<'_>],
     ) -> Vec<FigureSpec> {
-        let Layout { x, is_continuous, series, facet } = layout;
-        let x_label = match x.as_str() {
-            "k" => Some("data shards k"),
-            "m" => Some("parity shards m"),
-            _ => None,
-        };
+        // What the leader sends is the difference between policies that code.
+        let puts = Metric::percentile(quantity::PUT, 50.0);
+        let coding_policies: BTreeSet<&String> = points
+            .iter()
+            .filter(|point| {
+                point.measures_distkv() && point.policy != "replicate" && point.records(&puts)
+            })
+            .map(|point| &point.policy)
+            .collect();
+        // What a program of the user reports is known only afterwards.
+        let has_program = points.iter().any(|point| point.measures_command());
+        let mut figures = Vec::new();
+        for template in templates {
+            let is_wanted = match template.name {
+                "disk" | "cpu" | "written" | "traffic" => has_program,
+                GAIN => self.baseline.is_some(),
+                SENT => coding_policies.len() > 1,
+                "get-p50" | "get-p99" | "put-p50" | "put-p99" => {
+                    has_program || points.iter().any(|point| point.put_share().fract() > 0.0)
+                }
+                _ => true,
+            };
+            if is_wanted {
+                figures.push(self.default_figure(*template, layout, points));
+            }
+        }
+        figures.retain(|figure| points.iter().any(|point| point.records(&figure.y)));
+        figures
+    }
+
+    fn default_figure(
+        &self,
+        template: Template<'_>,
+        layout: &Layout,
+        points: &[Parameters],
+    ) -> FigureSpec {
+        let Template { name, mut title, mut metric } = template;
+        if name == GAIN && self.baseline.as_deref() == Some("replicate") {
+            title = "Throughput over that of full copies";
+        }
+        if name == "storage" && points.iter().all(|point| point.stored_bytes > 0) {
+            title = "Disk space in a steady state";
+            metric = "allocated_after_run";
+        }
         let stem = self.id.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-        let kind = if *is_continuous { "lines" } else { "bars" };
-        let width = if facet.is_some() { "text" } else { "column" };
-        let figure = |(name, title, y): (&str, &str, &str)| {
+        let id = format!("{stem}-{name}").replace(['_', '.'], "-");
+        let is_distribution = metric
+            .parse::<Metric>()
+            .is_ok_and(|metric| matches!(metric.latency(), Some((_, Statistic::Whole))));
+        let block = if is_distribution {
+            let (series, facet) = layout.without_x(points);
+            let width = if facet.is_some() { "text" } else { "column" };
+            json!({
+                "id": id, "title": title, "kind": "cdf", "y": metric, "series": series,
+                "facet": facet, "width": width, "y_label": "share of operations",
+            })
+        } else {
+            let Layout { x, is_continuous, series, facet } = layout;
+            let kind = if *is_continuous { "lines" } else { "bars" };
+            let width = if facet.is_some() { "text" } else { "column" };
+            let x_label = match x.as_str() {
+                "k" => Some("data shards k"),
+                "m" => Some("parity shards m"),
+                _ => None,
+            };
             let y_label = match name {
                 GAIN => Some("relative throughput"),
                 "storage" | SENT => Some("bytes per user byte"),
                 _ => None,
             };
-            let title = if name == GAIN && self.baseline.as_deref() == Some("replicate") {
-                "Throughput over that of full copies"
-            } else {
-                title
-            };
-            let is_steady = name == "storage" && points.iter().all(|point| point.stored_bytes > 0);
-            let (title, y) = if is_steady {
-                ("Disk space in a steady state", "allocated_after_run")
-            } else {
-                (title, y)
-            };
-            let id = format!("{stem}-{name}").replace(['_', '.'], "-");
-            let metric = y.parse::<Metric>().ok();
-            let block = if metric
-                .as_ref()
-                .and_then(Metric::latency)
-                .is_some_and(|one| one.1 == Statistic::Whole)
-            {
-                let (series, facet) = layout.without_x(points);
-                let width = if facet.is_some() { "text" } else { "column" };
-                json!({
-                    "id": id, "title": title, "kind": "cdf", "y": y, "series": series,
-                    "facet": facet, "width": width, "y_label": "share of operations",
-                })
-            } else {
-                json!({
-                    "id": id, "title": title, "kind": kind, "x": x, "y": y, "x_label": x_label,
-                    "series": series, "facet": facet, "ratio": name == GAIN, "width": width,
-                    "y_label": y_label,
-                })
-            };
-            serde_json::from_value::<FigureSpec>(block).expect("the block has all that it needs")
+            json!({
+                "id": id, "title": title, "kind": kind, "x": x, "y": metric, "x_label": x_label,
+                "series": series, "facet": facet, "ratio": name == GAIN, "width": width,
+                "y_label": y_label,
+            })
         };
-        // What the leader sends is the difference between policies that code.
-        let puts = Metric::percentile(quantity::PUT, 50.0);
-        let coding = points.iter().filter(|point| {
-            point.measures_distkv() && point.policy != "replicate" && point.records(&puts)
-        });
-        let policies = BTreeSet::from_iter(coding.map(|point| &point.policy));
-        // What a program of the user reports is known only afterwards.
-        let has_program = points.iter().any(|point| point.measures_command());
-        let is_wanted = |name| match name {
-            "disk" | "cpu" | "written" | "traffic" => has_program,
-            GAIN => self.baseline.is_some(),
-            SENT => policies.len() > 1,
-            "get-p50" | "get-p99" | "put-p50" | "put-p99" => {
-                has_program || points.iter().any(|point| point.put_share().fract() > 0.0)
-            }
-            _ => true,
-        };
-        let all = wanted.iter().copied().filter(|one| is_wanted(one.0)).map(figure);
-        all.filter(|figure| points.iter().any(|point| point.records(&figure.y))).collect()
+        serde_json::from_value(block).expect("the block has all that it needs")
     }
 
     /// Gives a claim its defaults, and refuses it unless each of its sides is among the `points`.
@@ -206,7 +242,7 @@ impl Experiment {
     ) -> Result<(), SpecError> {
         let id = format!("{}-{number}", self.id);
         let words = if self.claim.is_empty() { &self.title } else { &self.claim };
-        let usual = [
+        let defaults = [
             ("id", id.as_str()),
             ("claim", words),
             ("source", self.name()),
@@ -214,17 +250,14 @@ impl Experiment {
             ("metric", "throughput"),
             ("direction", "at_least"),
         ];
-        for (key, value) in usual {
+        for (key, value) in defaults {
             claim.entry(key).or_insert(value.into());
         }
-        let [at, above, below] = ["at", "above", "below"].map(|name| {
-            let side = claim.get_mut(name)?.as_table_mut()?;
-            side.iter_mut().for_each(|(key, value)| convert_units(key, value));
-            Some(side.clone())
-        });
+        let shared_values = convert_side(claim, "at").unwrap_or_default();
         let known = parameter_names();
-        for side in above.into_iter().chain(below) {
-            let side = Values::from_iter(at.clone().into_iter().flatten().chain(side));
+        for name in ["above", "below"] {
+            let Some(side) = convert_side(claim, name) else { continue };
+            let side: Values = shared_values.clone().into_iter().chain(side).collect();
             if let Some(key) = side.keys().find(|key| !known.contains(*key)) {
                 return Err(unknown_key(&self.file, key, &known));
             }
@@ -235,4 +268,13 @@ impl Experiment {
         }
         Ok(())
     }
+}
+
+/// Converts the units in the table `name` of a claim, and returns a copy of that table.
+fn convert_side(claim: &mut toml::Table, name: &str) -> Option<toml::Table> {
+    let side = claim.get_mut(name)?.as_table_mut()?;
+    for (key, value) in side.iter_mut() {
+        convert_units(key, value);
+    }
+    Some(side.clone())
 }

@@ -2,6 +2,7 @@
 //! ones.
 
 use super::catalogue::{Catalogue, Entry};
+use super::recorded::WorkloadSource;
 use super::{Experiment, SpecError};
 use crate::model::calibration::Calibration;
 use crate::results::effort::Efforts;
@@ -11,19 +12,21 @@ use std::path::{Path, PathBuf};
 impl Experiment {
     /// The experiments that [`Catalogue::read`] finds at `path`.
     pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
-        Ok(Catalogue::read(path)?.0)
+        let (experiments, _) = Catalogue::read(path)?;
+        Ok(experiments)
     }
 }
 
 impl Efforts {
     /// Removes from `experiments` the figures that their runs were not asked for.
     pub fn keep_wanted_figures(&self, experiments: &mut [Experiment]) {
-        for one in experiments {
-            if let Some(ids) = self.0.get(&one.id).and_then(|effort| effort.figures.as_ref()) {
+        for experiment in experiments {
+            if let Some(ids) = self.0.get(&experiment.id).and_then(|effort| effort.figures.as_ref())
+            {
                 let is_it = |figure: &str, id: &String| {
-                    figure.eq_ignore_ascii_case(id) || figure == format!("{}-{id}", one.id)
+                    figure.eq_ignore_ascii_case(id) || figure == format!("{}-{id}", experiment.id)
                 };
-                one.figures.retain(|figure| ids.iter().any(|id| is_it(&figure.id, id)));
+                experiment.figures.retain(|figure| ids.iter().any(|id| is_it(&figure.id, id)));
             }
         }
     }
@@ -39,42 +42,68 @@ impl Catalogue {
     /// [`SpecError`] as for [`Experiment::parse`], and if a file cannot be read, a folder has no
     /// experiment, or two experiments have the same id.
     pub fn read(path: &Path) -> Result<(Vec<Experiment>, Self), SpecError> {
-        let path = &resolved(path);
+        Self::read_with(path, WorkloadSource::Files)
+    }
+
+    /// Like [`Self::read`]. The workloads decide the default figures and the points that claims may
+    /// name.
+    #[doc(hidden)]
+    pub fn read_with(
+        path: &Path,
+        workloads: WorkloadSource<'_>,
+    ) -> Result<(Vec<Experiment>, Self), SpecError> {
+        let path = &resolved_with(path, workloads);
         let files = files_of(path)?;
-        let (mut all, catalogue) = if files.is_empty() {
-            Self::built_in()?
+        let (mut experiments, catalogue) = if files.is_empty() {
+            Self::built_in_with(workloads)?
         } else {
-            Self::of(files.iter().map(|file| read(file)).collect::<Result<_, _>>()?, path)
+            let listed = files.iter().map(|file| read(file, workloads));
+            Self::from_listed(listed.collect::<Result<_, _>>()?, path)
         };
-        check_ids(&all)?;
+        check_ids(&experiments)?;
         let calibration = folder_of(path).join(CALIBRATION_FILE);
         if calibration.is_file() {
             let read = Calibration::read(&calibration);
             let costs = read.map_err(|error| unreadable(&calibration, &error))?.costs;
-            all.iter_mut().try_for_each(|experiment| experiment.calibrate(&costs))?;
+            for experiment in &mut experiments {
+                experiment.calibrate(&costs)?;
+            }
         }
-        Ok((all, catalogue))
+        Ok((experiments, catalogue))
     }
 }
 
-fn read(file: &Path) -> Result<(Experiment, Entry), SpecError> {
+fn read(file: &Path, workloads: WorkloadSource<'_>) -> Result<(Experiment, Entry), SpecError> {
     let text = distkv_store::system::text::read(file).map_err(|error| unreadable(file, &error))?;
-    Experiment::parse_listed(&file.display().to_string(), &text)
+    Experiment::parse_listed(&file.display().to_string(), &text, workloads)
 }
 
 /// The file that `path` means. Released files were named by their ids, so a missing `e1.toml` means
 /// the experiment `E1` of its folder.
 pub fn resolved(path: &Path) -> PathBuf {
-    let id = path.file_stem().filter(|_| is_toml(path) && !path.exists());
-    let found = id.and_then(|id| {
-        let (id, folder) = (
-            successor(id.to_str()?),
-            Some(folder_of(path)).filter(|folder| *folder != Path::new("")),
-        );
-        let mut files = files_of(folder.unwrap_or(Path::new("."))).ok()?.into_iter();
-        files.find(|file| read(file).is_ok_and(|(one, _)| id.eq_ignore_ascii_case(&one.id)))
-    });
-    found.unwrap_or_else(|| path.to_owned())
+    resolved_with(path, WorkloadSource::Files)
+}
+
+/// Like [`resolved`]. Only valid files are found, and the workloads decide whether claims are valid.
+#[doc(hidden)]
+pub fn resolved_with(path: &Path, workloads: WorkloadSource<'_>) -> PathBuf {
+    if is_toml(path)
+        && !path.exists()
+        && let Some(file) = find_by_id(path, workloads)
+    {
+        return file;
+    }
+    path.to_owned()
+}
+
+/// The file in the folder of `path` whose experiment has the name of `path` as its id.
+fn find_by_id(path: &Path, workloads: WorkloadSource<'_>) -> Option<PathBuf> {
+    let id = successor(path.file_stem()?.to_str()?);
+    let folder = folder_of(path);
+    let folder = if folder == Path::new("") { Path::new(".") } else { folder };
+    files_of(folder).ok()?.into_iter().find(|file| {
+        read(file, workloads).is_ok_and(|(experiment, _)| id.eq_ignore_ascii_case(&experiment.id))
+    })
 }
 
 /// The id of the experiment that has taken the place of a released file of this name, or the name.
@@ -91,7 +120,7 @@ pub(super) fn successor(name: &str) -> &str {
 pub fn folder_of(path: &Path) -> &Path {
     let is_file = path.is_file() || is_toml(path) && !path.is_dir();
     let folder = if is_file { path.parent().unwrap_or(path) } else { path };
-    folder.parent().filter(|_| folder.ends_with(ENGINEERING)).unwrap_or(folder)
+    if folder.ends_with(ENGINEERING) { folder.parent().unwrap_or(folder) } else { folder }
 }
 
 /// The files with experiments; empty for the built-in ones.
@@ -111,7 +140,7 @@ fn files_of(path: &Path) -> Result<Vec<PathBuf>, SpecError> {
     // to something else, so it may be empty, too.
     let is_for_built_in =
         [CALIBRATION_FILE, CLAIMS_FILE].iter().any(|name| path.join(name).is_file());
-    if files.is_empty() && !is_for_built_in && path != Path::new(USUAL) {
+    if files.is_empty() && !is_for_built_in && path != Path::new(DEFAULT_EXPERIMENTS_DIR) {
         let reason = "no experiment (*.toml) in this folder".to_owned();
         return Err(SpecError::Value { file: path.display().to_string(), reason });
     }
@@ -126,9 +155,9 @@ fn is_toml(path: &Path) -> bool {
 
 /// Refuses an id that is used twice. Two experiments with one id would be drawn as one, and of two
 /// figures with one id the second would overwrite the first.
-fn check_ids(all: &[Experiment]) -> Result<(), SpecError> {
+fn check_ids(experiments: &[Experiment]) -> Result<(), SpecError> {
     let mut known: BTreeMap<(&str, String), &str> = BTreeMap::new();
-    for experiment in all {
+    for experiment in experiments {
         let file = &experiment.file;
         let figures = experiment.figures.iter().map(|figure| ("figure", &figure.id));
         for (what, id) in [("experiment", &experiment.id)].into_iter().chain(figures) {
@@ -150,7 +179,9 @@ fn unreadable(file: &Path, error: &dyn std::fmt::Display) -> SpecError {
 pub(super) const CALIBRATION_FILE: &str = "calibration.json";
 const CLAIMS_FILE: &str = "claims/claims.toml";
 /// The folder of the experiment files, relative to the root of a checkout.
-pub const USUAL: &str = "experiments";
+pub const DEFAULT_EXPERIMENTS_DIR: &str = "experiments";
+/// The earlier name of [`DEFAULT_EXPERIMENTS_DIR`].
+pub const USUAL: &str = DEFAULT_EXPERIMENTS_DIR;
 /// The subfolder of those that no profile runs.
 pub(super) const ENGINEERING: &str = "engineering";
 
@@ -166,8 +197,8 @@ mod tests {
         let write = |name: &str, text: &str| std::fs::write(at(name), text).unwrap();
         let error = |path: &Path| Experiment::all_in(path).unwrap_err().to_string();
         let ids = |path: &Path| {
-            let all = Experiment::all_in(path).unwrap().into_iter();
-            all.map(|experiment| experiment.id).collect::<Vec<String>>()
+            let experiments = Experiment::all_in(path).unwrap().into_iter();
+            experiments.map(|experiment| experiment.id).collect::<Vec<String>>()
         };
         assert!(error(dir.path()).contains("no experiment"));
         assert!(error(&at("gone.toml")).contains("gone.toml"));
@@ -181,8 +212,8 @@ mod tests {
             (ids(&at("one.toml")), ids(dir.path())),
             (ids(dir.path()), vec!["AA".to_owned()])
         );
-        let one = &Experiment::all_in(&at("one.toml")).unwrap()[0];
-        assert!(one.fixed.contains_key("costs"), "the costs beside it are its own");
+        let experiment = &Experiment::all_in(&at("one.toml")).unwrap()[0];
+        assert!(experiment.fixed.contains_key("costs"), "the costs beside it are its own");
         write("one (copy).toml", text);
         let copied = error(dir.path());
         let names = ["one.toml", "one (copy).toml", "experiment 'AA'"];
@@ -193,11 +224,14 @@ mod tests {
 
     #[test]
     fn every_released_file_name_means_its_experiment() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(USUAL);
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(DEFAULT_EXPERIMENTS_DIR);
         for id in ["E1", "E8-aged-small", "AA"] {
             let path = folder.join(format!("{}.toml", id.to_lowercase()));
-            let (all, catalogue) = Catalogue::read(&path).unwrap();
-            assert!(all.len() == 1 && all[0].id == id && !catalogue.entries[0].is_aside, "{id}");
+            let (experiments, catalogue) = Catalogue::read(&path).unwrap();
+            assert!(
+                experiments.len() == 1 && experiments[0].id == id && !catalogue.entries[0].is_aside,
+                "{id}"
+            );
             assert_eq!((folder_of(&path), folder_of(&resolved(&path))), (&*folder, &*folder));
         }
         assert!(Catalogue::read(&folder.join("e99.toml")).is_err());

@@ -2,7 +2,8 @@
 //!
 //! This is a notice and no error, because one file may set a parameter for several stores or targets.
 
-use super::{Experiment, Values};
+use super::Experiment;
+use super::points::Combination;
 use crate::model::parameters::{Parameter, Parameters};
 use crate::model::trial::{Shaper, TrialKind, TrialTarget, has_values};
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,72 +12,93 @@ use toml::Value;
 impl Experiment {
     /// A line for each parameter that some sort of its trials would ignore.
     pub(crate) fn ignored(&self) -> Vec<String> {
-        let tables = self.combinations().unwrap_or_default().into_iter();
-        let points = tables.filter_map(|table| Some((table.clone(), self.point(table).ok()?)));
-        ignored(&self.id, &Vec::from_iter(points))
+        ignored(&self.id, &self.readable_combinations().unwrap_or_default())
     }
 }
 
 /// A line for each parameter that is written with another value than its default for trials of one
 /// target, store and kind, none of which obeys it.
-pub(super) fn ignored(id: &str, points: &[(Values, Parameters)]) -> Vec<String> {
-    let usual = Parameters::default().by_name();
+pub(super) fn ignored(id: &str, combinations: &[Combination]) -> Vec<String> {
+    let defaults = Parameters::default().by_name();
     let mut obeyed = BTreeMap::<&str, BTreeMap<String, bool>>::new();
-    for (written, point) in points.iter().filter(|one| one.1.not_simulated().is_none()) {
-        for (key, value) in written {
-            if !has_values(&usual, &[(key.clone(), value.clone())].into()) {
+    for Combination { table, point } in combinations {
+        if point.not_simulated().is_some() {
+            continue;
+        }
+        for (key, value) in table {
+            if !has_values(&defaults, &[(key.clone(), value.clone())].into()) {
                 let is_obeyed = obeyed.entry(key).or_default().entry(sort(point)).or_default();
                 *is_obeyed |= Parameter::named(key).applies_to(point);
             }
         }
     }
-    let seed = obeyed.remove("seed").map(|_| format!("{id}: seed has no effect; use --seed"));
-    let line = |(key, mut sorts): (&str, BTreeMap<String, bool>)| {
-        sorts.retain(|_, is_obeyed| !*is_obeyed);
-        let (last, _) = sorts.pop_last()?;
-        let others = Vec::from_iter(sorts.into_keys()).join(", ");
-        let sorts = if others.is_empty() { last } else { format!("{others} and {last}") };
-        let scope = Parameter::named(key).scope_text().replace('`', "");
-        Some(format!("{id}: {key} has no effect on its {sorts} trials; it applies to {scope}"))
-    };
-    let unlinked = BTreeSet::from_iter(points.iter().filter_map(|one| unlinked(id, &one.1)));
-    let layouts = points.iter().filter_map(|one| one.1.site_layout());
-    let zeros =
-        BTreeSet::from_iter(layouts.flat_map(|one| Vec::from_iter(one.round_trips.zeros())));
-    let idle = Vec::from_iter(obeyed.keys().flat_map(|key| idle(id, key, points)));
-    obeyed
-        .into_iter()
-        .filter_map(line)
-        .chain(idle)
-        .chain(seed)
-        .chain(unlinked)
-        .chain(zeros)
-        .collect()
+    let has_seed = obeyed.remove("seed").is_some();
+    let mut lines: Vec<String> =
+        obeyed.iter().filter_map(|(key, by_sort)| disobeyed(id, key, by_sort)).collect();
+    for key in obeyed.keys() {
+        lines.extend(idle(id, key, combinations));
+    }
+    if has_seed {
+        lines.push(format!("{id}: seed has no effect; use --seed"));
+    }
+    let mut link_lines = BTreeSet::new();
+    let mut site_lines = BTreeSet::new();
+    for Combination { point, .. } in combinations {
+        if let Some(line) = unlinked(id, point) {
+            link_lines.insert(line);
+        }
+        if let Some(layout) = point.site_layout() {
+            site_lines.extend(layout.round_trips.zeros());
+        }
+    }
+    lines.extend(link_lines);
+    lines.extend(site_lines);
+    lines
+}
+
+/// A line with the sorts of trials that do not obey the parameter `key`, if there are any.
+fn disobeyed(id: &str, key: &str, is_obeyed_by_sort: &BTreeMap<String, bool>) -> Option<String> {
+    let sorts: Vec<&str> = is_obeyed_by_sort
+        .iter()
+        .filter(|(_, is_obeyed)| !**is_obeyed)
+        .map(|(sort, _)| sort.as_str())
+        .collect();
+    let (last, others) = sorts.split_last()?;
+    let others = others.join(", ");
+    let sorts = if others.is_empty() { (*last).to_owned() } else { format!("{others} and {last}") };
+    let scope = Parameter::named(key).scope_text().replace('`', "");
+    Some(format!("{id}: {key} has no effect on its {sorts} trials; it applies to {scope}"))
 }
 
 /// A line for each value of the parameter `key` that can change none of the loads which have it.
-fn idle(id: &str, key: &str, points: &[(Values, Parameters)]) -> Vec<String> {
-    let usual = Parameters::default().by_name();
-    let mut reasons = BTreeMap::<&str, BTreeSet<_>>::new();
-    for (written, point) in points.iter().filter(|one| Parameter::named(key).applies_to(&one.1)) {
-        let value = written.get(key).and_then(Value::as_str);
-        if let Some(value) =
-            value.filter(|value| usual.get(key).is_some_and(|usual| usual != value))
+fn idle(id: &str, key: &str, combinations: &[Combination]) -> Vec<String> {
+    let defaults = Parameters::default().by_name();
+    let mut reasons_by_value = BTreeMap::<&str, BTreeSet<Option<&str>>>::new();
+    for Combination { table, point } in combinations {
+        if Parameter::named(key).applies_to(point)
+            && let Some(value) = table.get(key).and_then(Value::as_str)
+            && defaults.get(key).is_some_and(|default| default != value)
         {
-            reasons.entry(value).or_default().insert(point.idleness(key));
+            reasons_by_value.entry(value).or_default().insert(point.idleness(key));
         }
     }
-    let line = |(value, reasons): (&str, BTreeSet<Option<&str>>)| {
-        let reasons = reasons.into_iter().collect::<Option<Vec<_>>>()?.join(", and ");
-        Some(format!("{id}: {key} = {value} has no effect of its own here: {reasons}"))
-    };
-    reasons.into_iter().filter_map(line).collect()
+    let mut lines = Vec::new();
+    for (value, reasons) in reasons_by_value {
+        if let Some(reasons) = reasons.into_iter().collect::<Option<Vec<&str>>>() {
+            let reasons = reasons.join(", and ");
+            lines.push(format!("{id}: {key} = {value} has no effect of its own here: {reasons}"));
+        }
+    }
+    lines
 }
 
 /// A line for a user's store whose network is not that of the stores beside it, unless its program
 /// makes it so.
 fn unlinked(id: &str, point: &Parameters) -> Option<String> {
-    let name = point.own_store_name().filter(|_| point.store == "command")?;
+    if point.store != "command" {
+        return None;
+    }
+    let name = point.own_store_name()?;
     let what = if point.rate_mbit > 0.0 && point.shaper != Shaper::Kernel {
         "limit its links, unless you set shaper = \"kernel\""
     } else if point.delay_ms + point.loss_percent > 0.0 {
@@ -106,27 +128,31 @@ mod tests {
 
     #[test]
     fn a_parameter_is_named_with_the_trials_that_ignore_it() {
-        let said = |text: &str| {
+        let notices = |text: &str| {
             Experiment::parse("x.toml", &format!("id = 'X'\n{text}")).unwrap().ignored()
         };
         assert_eq!(
-            said("axes.store = ['distkv', 'etcd', 'redis']\naxes.cache_bytes = [0, 9]"),
+            notices("axes.store = ['distkv', 'etcd', 'redis']\naxes.cache_bytes = [0, 9]"),
             ["X: cache_bytes has no effect on its etcd and redis trials; it applies to DistKV's \
               nodes"]
         );
-        let own = "[fixed]\nstore = 'command'\ncommand = 'sh mine.sh'\nrate_mbit = 5";
-        assert!(said(own)[0].starts_with("X: the program of mine must itself limit its links"));
-        assert!(said(&format!("{own}\nshaper = 'kernel'")).is_empty());
-        assert_eq!(said("fixed.seed = 5"), ["X: seed has no effect; use --seed"]);
-        let small = "axes.write_to = ['leader', 'any']\nfixed.workload = 'a'";
-        assert!(said(small)[0].ends_with("here: values below 4 KiB all go to the leader"));
+        let command = "[fixed]\nstore = 'command'\ncommand = 'sh mine.sh'\nrate_mbit = 5";
         assert!(
-            said(&format!("{small}\nfixed.resize_records = true\nfixed.value_bytes = 4096"))
+            notices(command)[0].starts_with("X: the program of mine must itself limit its links")
+        );
+        assert!(notices(&format!("{command}\nshaper = 'kernel'")).is_empty());
+        assert_eq!(notices("fixed.seed = 5"), ["X: seed has no effect; use --seed"]);
+        let small = "axes.write_to = ['leader', 'any']\nfixed.workload = 'a'";
+        assert!(notices(small)[0].ends_with("here: values below 4 KiB all go to the leader"));
+        assert!(
+            notices(&format!("{small}\nfixed.resize_records = true\nfixed.value_bytes = 4096"))
                 .is_empty()
         );
-        assert!(said("fixed.read_from = 'any'")[0].ends_with("the load has no reads"));
-        assert!(said("fixed = { sites = 'a,b', round_trips = 'a/b=0' }")[0].contains("0 ms apart"));
-        assert!(said("fixed.balancers = 2")[0].contains("the front balancer"));
-        assert!(said("fixed.balancers = 2\naxes.front = ['direct', 'balancer']").is_empty());
+        assert!(notices("fixed.read_from = 'any'")[0].ends_with("the load has no reads"));
+        assert!(
+            notices("fixed = { sites = 'a,b', round_trips = 'a/b=0' }")[0].contains("0 ms apart")
+        );
+        assert!(notices("fixed.balancers = 2")[0].contains("the front balancer"));
+        assert!(notices("fixed.balancers = 2\naxes.front = ['direct', 'balancer']").is_empty());
     }
 }

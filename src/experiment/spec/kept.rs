@@ -5,7 +5,10 @@
 //! while they exist and the results have not been moved, so that edits take effect. Otherwise the
 //! copies are used.
 
-use super::folder::{CALIBRATION_FILE, USUAL, folder_of, resolved};
+use super::catalogue::Catalogue;
+use super::folder::{CALIBRATION_FILE, DEFAULT_EXPERIMENTS_DIR, folder_of, resolved_with};
+use super::recorded::WorkloadSource;
+use super::traces::kept_name;
 use super::{BUILT_IN, BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment};
 use crate::model::calibration::Calibration;
 use crate::model::trial::{CALIBRATION, Parameters, Trial};
@@ -15,6 +18,7 @@ use distkv_bench::Trace;
 use distkv_store::system::quoting::file_name_part;
 use std::collections::BTreeMap;
 use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -22,17 +26,36 @@ const FOLDER: &str = "definitions";
 /// This file has a digest of the path at which the results were made.
 const PLACE: &str = "place";
 
+/// The copy of a workload, of a trace or of round trips cannot be read.
+#[derive(Debug, thiserror::Error)]
+#[error("{path}: {source}")]
+pub(super) struct UnreadableCopy {
+    path: PathBuf,
+    source: io::Error,
+}
+
 /// The path within the folder `out` that stands for the experiments at `given`; None if these count.
 pub fn in_place_of(out: &Path, given: &Path) -> Option<PathBuf> {
-    let (copies, beside) = (copies_of(given), PathBuf::from(given.file_name().unwrap_or_default()));
+    in_place_of_with(out, given, WorkloadSource::Files)
+}
+
+/// Like [`in_place_of`], for experiments with these `workloads`.
+pub fn in_place_of_with(
+    out: &Path,
+    given: &Path,
+    workloads: WorkloadSource<'_>,
+) -> Option<PathBuf> {
+    let copies = copies_of(given);
+    let beside = PathBuf::from(given.file_name().unwrap_or_default());
     let is_moved = match fs::read_to_string(out.join(&copies).join(PLACE)) {
         Ok(made_at) => made_at != place(out),
         // The only copy that older versions made is the file of a sweep.
         Err(_) => beside == Path::new(super::sweep::FILE),
     };
-    let is_there = given == Path::new(USUAL) || resolved(given).exists();
-    let own = if out.join(&beside).is_file() { beside } else { copies };
-    ((is_moved || !is_there) && out.join(&own).exists()).then_some(own)
+    let has_original =
+        given == Path::new(DEFAULT_EXPERIMENTS_DIR) || resolved_with(given, workloads).exists();
+    let copy = if out.join(&beside).is_file() { beside } else { copies };
+    ((is_moved || !has_original) && out.join(&copy).exists()).then_some(copy)
 }
 
 /// True if a version that keeps copies has run in the folder `out`.
@@ -43,8 +66,13 @@ pub fn has_copies(out: &Path) -> bool {
 /// The experiments of which the folder `out` has readable copies.
 #[doc(hidden)]
 pub fn experiments(out: &Path) -> Vec<Experiment> {
-    let folders = fs::read_dir(out.join(FOLDER)).into_iter().flatten().flatten();
-    folders.flat_map(|folder| Experiment::all_in(&folder.path()).unwrap_or_default()).collect()
+    experiments_with(out, WorkloadSource::Files)
+}
+
+/// Like [`experiments`], with these `workloads`.
+pub fn experiments_with(out: &Path, workloads: WorkloadSource<'_>) -> Vec<Experiment> {
+    let readable = folders(out).flat_map(|folder| Catalogue::read_with(&folder, workloads));
+    readable.flat_map(|(experiments, _)| experiments).collect()
 }
 
 /// Copies all that defines the `trials` of the `experiments` at `given` into the folder `out`.
@@ -70,39 +98,58 @@ pub(crate) fn write(
     if copy.is_ok_and(|copy| trials.iter().any(|trial| trial.config.costs == Some(copy.costs))) {
         files.remove(CALIBRATION_FILE);
     }
-    let earlier = Experiment::all_in(&to).unwrap_or_default();
-    let earlier = || earlier.iter().filter(|one| Path::new(&one.file).starts_with(&to));
-    for one in
-        experiments.iter().filter(|one| trials.iter().any(|trial| trial.experiment == one.id))
-    {
-        // Each id has one file, whatever its original is called by now.
-        let name = match earlier().find(|other| other.id == one.id) {
-            Some(other) => other.name().to_owned(),
-            None if earlier().all(|other| other.name() != one.name()) => one.name().to_owned(),
-            None => format!("{}-{}", one.name(), file_name_part(&one.id)),
-        };
-        let built_in = || Some(BUILT_IN.iter().find(|known| known.0 == one.file)?.1.into());
-        let text = Path::new(&one.file).is_file().then(|| fs::read(&one.file).ok()).flatten();
-        files.extend(text.or_else(built_in).map(|text| (name + ".toml", text)));
-        for (name, text) in one.files_of_round_trips() {
+    let mut earlier = Experiment::all_in(&to).unwrap_or_default();
+    earlier.retain(|copy| Path::new(&copy.file).starts_with(&to));
+    for experiment in experiments {
+        if !trials.iter().any(|trial| trial.experiment == experiment.id) {
+            continue;
+        }
+        if let Some(text) = original_text(experiment) {
+            files.insert(name_of_copy(experiment, &earlier) + ".toml", text);
+        }
+        for (name, text) in experiment.files_of_round_trips() {
             files.insert(workload_file(&name), serde_json::json!(text).to_string().into());
         }
     }
-    for workload in trials.iter().filter_map(|trial| trial.parameters().workload_file) {
+    let points: Vec<Parameters> = trials.iter().map(Trial::parameters).collect();
+    for workload in points.iter().filter_map(|point| point.workload_file.as_ref()) {
         files.insert(
             workload_file(&workload.file),
             format!("{:#}\n", serde_json::json!(workload)).into(),
         );
     }
-    for trial in trials.iter().map(|trial| trial.parameters()) {
-        let Some(trace) = trial.replayed() else { continue };
-        let name =
-            super::traces::kept_name(&trial.workload, trial.trace_operations, trial.trace_speed);
+    for point in &points {
+        let Some(trace) = point.replayed() else { continue };
         files
-            .entry(workload_file(&name))
+            .entry(trace_file(point))
             .or_insert_with(|| serde_json::to_vec(&*trace).unwrap_or_default());
     }
-    files.into_iter().try_for_each(|(name, bytes)| write_within(&to, &name, &bytes).map(drop))
+    for (name, bytes) in files {
+        write_within(&to, &name, &bytes)?;
+    }
+    Ok(())
+}
+
+/// The name for the copy of `experiment` among the `earlier` copies. Each id has one file, whatever
+/// its original is called at present.
+fn name_of_copy(experiment: &Experiment, earlier: &[Experiment]) -> String {
+    let name = experiment.name();
+    match earlier.iter().find(|copy| copy.id == experiment.id) {
+        Some(copy) => copy.name().to_owned(),
+        None if earlier.iter().all(|copy| copy.name() != name) => name.to_owned(),
+        None => format!("{name}-{}", file_name_part(&experiment.id)),
+    }
+}
+
+/// The text of the experiment's file, or else of the built-in file of that name.
+fn original_text(experiment: &Experiment) -> Option<Vec<u8>> {
+    if Path::new(&experiment.file).is_file()
+        && let Ok(text) = fs::read(&experiment.file)
+    {
+        return Some(text);
+    }
+    let (_, text) = BUILT_IN.iter().find(|(file, _)| *file == experiment.file)?;
+    Some(text.as_bytes().to_vec())
 }
 
 /// Writes the file `name` below `folder`, with the folders on its way, and returns its path.
@@ -122,47 +169,54 @@ impl Experiment {
     /// The copy of the workload `name`, if this experiment is a copy itself. The file of a sweep has
     /// its copies below it, and uses them unless it `has_original`.
     pub(super) fn kept_file(&self, name: &str, has_original: bool) -> Option<PathBuf> {
+        if name.is_empty() {
+            return None;
+        }
         let file = Path::new(&self.file);
-        let folder = file.parent().filter(|_| !name.is_empty())?;
-        let below = (!has_original).then(|| folder.join(copies_of(file)));
-        [folder.to_owned()]
-            .into_iter()
-            .chain(below)
-            .map(|parent| parent.join(workload_file(name)))
-            .find(|path| path.is_file())
+        let folder = file.parent()?;
+        let mut candidates = vec![folder.join(workload_file(name))];
+        if !has_original {
+            candidates.push(folder.join(copies_of(file)).join(workload_file(name)));
+        }
+        candidates.into_iter().find(|path| path.is_file())
     }
 }
 
 /// True if the folder `out` has a copy of the very workload file or trace of `point`.
 pub(super) fn has_workload_of(out: &Path, point: &Parameters) -> bool {
-    let part = super::traces::kept_name(&point.workload, point.trace_operations, point.trace_speed);
-    let mut folders = fs::read_dir(out.join(FOLDER)).into_iter().flatten().flatten();
-    folders.any(|folder| match &point.trace {
-        Some(facts) => read::<Trace>(&folder.path().join(workload_file(&part)))
+    folders(out).any(|folder| match &point.trace {
+        Some(facts) => read::<Trace>(&folder.join(trace_file(point)))
             .is_ok_and(|kept| kept.facts().digest == facts.digest),
-        None => {
-            read(&folder.path().join(workload_file(&point.workload))).ok() == point.workload_file
-        }
+        None => read(&folder.join(workload_file(&point.workload))).ok() == point.workload_file,
     })
 }
 
 /// The calibrations of which the folder `out` has copies, and the built-in one.
 pub(crate) fn calibrations(out: &Path) -> Vec<Calibration> {
-    let folders = fs::read_dir(out.join(FOLDER)).into_iter().flatten().flatten();
-    let copies =
-        folders.flat_map(|folder| Calibration::read(&folder.path().join(CALIBRATION_FILE)));
+    let copies = folders(out).flat_map(|folder| Calibration::read(&folder.join(CALIBRATION_FILE)));
     copies.chain(Calibration::built_in()).collect()
 }
 
 /// Reads the copy of a workload or of a trace.
-pub(super) fn read<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, String> {
+pub(super) fn read<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, UnreadableCopy> {
     let parsed = fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
-    parsed.map_err(|error| format!("{}: {error}", path.display()))
+    parsed.map_err(|source| UnreadableCopy { path: path.to_owned(), source })
+}
+
+/// The folders of copies in `out`, one for each path of experiments.
+fn folders(out: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = fs::read_dir(out.join(FOLDER)).into_iter().flatten().flatten();
+    entries.map(|entry| entry.path())
 }
 
 fn copies_of(given: &Path) -> PathBuf {
-    Path::new(FOLDER)
-        .join(file_name_part(&given.file_stem().unwrap_or(USUAL.as_ref()).to_string_lossy()))
+    let name = given.file_stem().unwrap_or(DEFAULT_EXPERIMENTS_DIR.as_ref());
+    Path::new(FOLDER).join(file_name_part(&name.to_string_lossy()))
+}
+
+/// The file for the part of a trace that `point` replays.
+fn trace_file(point: &Parameters) -> String {
+    workload_file(&kept_name(&point.workload, point.trace_operations, point.trace_speed))
 }
 
 fn workload_file(name: &str) -> String {

@@ -19,6 +19,7 @@ pub(super) mod limits;
 pub mod overrides;
 #[doc(hidden)]
 pub mod panel;
+mod point_error;
 mod points;
 #[doc(hidden)]
 pub mod recorded;
@@ -33,11 +34,16 @@ use crate::model::parameters::PARAMETERS;
 use crate::model::spelling::suggestion;
 use crate::model::trial::{Parameters, Trial};
 pub use crate::old_names::record::seedless;
+#[doc(hidden)]
+pub use assignment::sets_repeats;
 use assignment::{Assignment, REPEATS};
 use catalogue::Entry;
 use distkv_core::rng::Rng;
 use distkv_store::system::quoting::one_line;
 use figure::FigureSpec;
+#[doc(hidden)]
+pub use point_error::UnreadablePoint;
+use recorded::WorkloadSource;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
@@ -56,7 +62,7 @@ pub const BUILT_IN_PRICES: &str = include_str!("../experiments/claims/prices.tom
 /// The profiles that every experiment has.
 pub const PROFILES: [&str; 2] = ["quick", "paper"];
 
-/// The usual repeats of a first round, which are the fewest that give an interval.
+/// The default repeats of a first round, which are the fewest that give an interval.
 pub(crate) const fn first_round() -> u32 {
     3
 }
@@ -145,11 +151,16 @@ pub enum SpecError {
 impl Experiment {
     /// Reads the text of an experiment file.
     pub fn parse(file: &str, text: &str) -> Result<Self, SpecError> {
-        Ok(Self::parse_listed(file, text)?.0)
+        let (experiment, _) = Self::parse_listed(file, text, WorkloadSource::Files)?;
+        Ok(experiment)
     }
 
     /// Like [`Self::parse`], and also returns what the file says for the catalogue.
-    fn parse_listed(file: &str, text: &str) -> Result<(Self, Entry), SpecError> {
+    fn parse_listed(
+        file: &str,
+        text: &str,
+        workloads: WorkloadSource<'_>,
+    ) -> Result<(Self, Entry), SpecError> {
         let (mut experiment, mut entry) = file::parse(text).map_err(|error| SpecError::Syntax {
             file: file.to_owned(),
             reason: error.to_string(),
@@ -173,20 +184,20 @@ impl Experiment {
             }
         }
         file.clone_into(&mut experiment.file);
-        (experiment.title, experiment.claim) =
-            (one_line(&experiment.title), one_line(&experiment.claim));
+        experiment.title = one_line(&experiment.title);
+        experiment.claim = one_line(&experiment.claim);
         experiment.convert_units();
         for (key, value) in entry.panels.values_mut().flatten().flat_map(|panel| &mut panel.only) {
             assignment::convert_units(key, value);
         }
-        experiment.fill_in(&mut entry)?;
+        experiment.fill_in(&mut entry, workloads)?;
         experiment.check_baseline()?;
         entry.check(&experiment)?;
         entry.question = entry.question.as_deref().map(one_line);
         Ok((experiment, entry))
     }
 
-    /// The name of the experiment, which is that of its file without the ending.
+    /// The name of the experiment, which is that of its file without the extension.
     pub fn name(&self) -> &str {
         Path::new(&self.file).file_stem().and_then(OsStr::to_str).unwrap_or_default()
     }
@@ -196,15 +207,15 @@ impl Experiment {
         BUILT_IN.iter().map(|(file, text)| Self::parse(file, text)).collect()
     }
 
-    /// True if `--only name` selects this one of all experiments. The id of a figure selects the
+    /// True if `--only name` selects this one of the `experiments`. The id of a figure selects the
     /// experiment that has it, without its parts. So does an experiment's [name](Self::name).
-    pub fn is_selected(&self, all: &[Self], name: &str) -> bool {
-        if all.iter().any(|one| one.has_figure(name)) {
+    pub fn is_selected(&self, experiments: &[Self], name: &str) -> bool {
+        if experiments.iter().any(|other| other.has_figure(name)) {
             return self.has_figure(name);
         }
-        let is_file = all.iter().any(|one| one.name() == name);
+        let is_file = experiments.iter().any(|other| other.name() == name);
         let name = if is_file { name } else { folder::successor(name) };
-        let is_id = all.iter().any(|one| one.is_named(name));
+        let is_id = experiments.iter().any(|other| other.is_named(name));
         if is_id { self.is_named(name) } else { self.name().eq_ignore_ascii_case(name) }
     }
 
@@ -217,7 +228,8 @@ impl Experiment {
     /// and `E7-e2e`. Also if the id of one of its figures follows its own: reports name a figure so
     /// if another experiment has one with the same id.
     pub fn is_named(&self, name: &str) -> bool {
-        let (id, name) = (self.id.to_ascii_lowercase(), name.to_ascii_lowercase());
+        let id = self.id.to_ascii_lowercase();
+        let name = name.to_ascii_lowercase();
         let figure = name.strip_prefix(&id).and_then(|rest| rest.strip_prefix('-'));
         id == name
             || id.strip_prefix(&name).is_some_and(|rest| rest.starts_with('-'))
@@ -241,11 +253,16 @@ impl Experiment {
     /// Overrides one parameter with `key=value`, which ends its axis, or with `key=one,two`, which
     /// makes it one. Values may have units.
     pub fn set(&mut self, assignment: &str) -> Result<(), SpecError> {
-        let Assignment { key, mut values, .. } = Assignment::parse(assignment)?;
+        self.assign(Assignment::parse(assignment)?);
+        Ok(())
+    }
+
+    fn assign(&mut self, assignment: Assignment) {
+        let Assignment { key, mut values, .. } = assignment;
         if key == REPEATS {
             let repeats = values[0].as_integer().and_then(|count| u32::try_from(count).ok());
             self.repeats = repeats.unwrap_or(self.repeats);
-            return Ok(());
+            return;
         }
         self.axes.remove(&key);
         for case in &mut self.cases {
@@ -257,7 +274,12 @@ impl Experiment {
         } else {
             self.fixed.insert(key, values.remove(0));
         }
-        Ok(())
+    }
+
+    /// True if [`Self::overridden`] sets anything but the number of repeats.
+    #[doc(hidden)]
+    pub fn has_overridden_parameters(&self) -> bool {
+        self.overridden.iter().any(|assignment| !sets_repeats(assignment))
     }
 
     /// True if any trial has the value that `assignment` set. Another parameter may decide the
@@ -340,16 +362,34 @@ impl Experiment {
     /// The points under a profile, with the overrides and without seeds; empty if they cannot be
     /// run.
     pub fn points_under(&self, profile: &str) -> BTreeSet<String> {
-        let points = self.clone().under_profile(profile).and_then(|mut one| {
-            self.overridden.iter().try_for_each(|assignment| one.set(assignment))?;
-            one.points()
+        self.points_under_with(profile, WorkloadSource::Files)
+    }
+
+    /// Like [`Self::points_under`], with these `workloads`.
+    #[doc(hidden)]
+    pub fn points_under_with(
+        &self,
+        profile: &str,
+        workloads: WorkloadSource<'_>,
+    ) -> BTreeSet<String> {
+        let points = self.clone().under_profile(profile).and_then(|mut profiled| {
+            for assignment in &self.overridden {
+                profiled.set(assignment)?;
+            }
+            profiled.points_with(workloads)
         });
         points.unwrap_or_default().iter().map(Parameters::point_key).collect()
     }
 
     /// The points under any profile.
     pub fn all_points(&self) -> BTreeSet<String> {
-        PROFILES.iter().flat_map(|name| self.points_under(name)).collect()
+        self.all_points_with(WorkloadSource::Files)
+    }
+
+    /// Like [`Self::all_points`], with these `workloads`.
+    #[doc(hidden)]
+    pub fn all_points_with(&self, workloads: WorkloadSource<'_>) -> BTreeSet<String> {
+        PROFILES.iter().flat_map(|name| self.points_under_with(name, workloads)).collect()
     }
 }
 
@@ -382,9 +422,12 @@ mod tests {
     use crate::run;
 
     fn quick() -> Vec<Experiment> {
-        let mut all = Experiment::built_in().unwrap();
-        all.sort_by_key(|experiment| experiment.id.clone());
-        all.into_iter().map(|experiment| experiment.under_profile("quick").unwrap()).collect()
+        let mut experiments = Experiment::built_in().unwrap();
+        experiments.sort_by_key(|experiment| experiment.id.clone());
+        experiments
+            .into_iter()
+            .map(|experiment| experiment.under_profile("quick").unwrap())
+            .collect()
     }
 
     #[test]
@@ -431,9 +474,9 @@ mod tests {
     #[test]
     fn what_results_leave_out_is_a_parameter_too() {
         // Otherwise the plain series of E4-sealed would be called null.
-        let usual = TrialConfig::default();
-        assert!(serde_json::json!(usual).get("transport").is_none());
-        assert_eq!(usual.parameters()["transport"], "plain");
+        let defaults = TrialConfig::default();
+        assert!(serde_json::json!(defaults).get("transport").is_none());
+        assert_eq!(defaults.parameters()["transport"], "plain");
         assert!(parameter_names().contains("nice"));
     }
 
@@ -468,6 +511,15 @@ mod tests {
         assert!(is_taken("E1", "value_bytes=64KiB") && !is_taken("E8", "value_bytes=64KiB"));
         assert!(is_taken("E1", "delay=5ms") && is_taken("E1", "repeats=2"));
         assert!(!is_taken("E1", "placement=apart"), "real nodes share this machine");
+    }
+
+    #[test]
+    fn repeats_alone_override_no_parameter() {
+        let mut experiment = quick().remove(0);
+        experiment.overridden.push("repeats=2".to_owned());
+        assert!(!experiment.has_overridden_parameters());
+        experiment.overridden.push("clients=2".to_owned());
+        assert!(experiment.has_overridden_parameters());
     }
 
     #[test]
@@ -510,10 +562,10 @@ mod tests {
             records.sort_unstable();
             records
         };
-        let mut all = experiment("data_bytes = 524288");
-        assert_eq!(loaded(&all), [1, 8, 512], "one value at least");
-        all.set("records=5").unwrap();
-        assert_eq!(loaded(&all), [5, 5, 5], "what is set counts");
+        let mut sized = experiment("data_bytes = 524288");
+        assert_eq!(loaded(&sized), [1, 8, 512], "one value at least");
+        sized.set("records=5").unwrap();
+        assert_eq!(loaded(&sized), [5, 5, 5], "what is set counts");
         let error = experiment("data_bytes = \"8 XB\"").trials(1).unwrap_err().to_string();
         assert!(error.starts_with("X: data_bytes = "), "{error}");
     }

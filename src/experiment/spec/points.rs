@@ -1,8 +1,10 @@
 //! The points of an experiment: all combinations of its cases and axes, each completed by what follows
 //! from its parameters.
 
-use super::assignment::type_problem;
-use super::{Experiment, SpecError, Values, parameter_names};
+use super::assignment::{Assignment, check_type};
+use super::point_error::{PointError, UnreadablePoint};
+use super::recorded::{WorkloadContents, WorkloadSource};
+use super::{Experiment, PROFILES, SpecError, Values, parameter_names};
 use crate::model::trial::faults::FaultAction;
 use crate::model::trial::{Parameters, STORE_NAMES, TrialKind, workload};
 use distkv_bench::{OfferedLoad, Workload, WorkloadWarning};
@@ -17,6 +19,14 @@ use toml::Value;
 pub(super) const DATA_BYTES: &str = "data_bytes";
 /// The most records that follow from [`DATA_BYTES`] or from a workload's file.
 pub(super) const RECORDS_MAX: &str = "records_max";
+
+/// A combination of an experiment's parameters, and the point that follows from it.
+#[derive(Clone, Debug)]
+pub(super) struct Combination {
+    /// The parameters as they are written.
+    pub table: Values,
+    pub point: Parameters,
+}
 
 /// The parameters of trials, and the keys from which `records` follows.
 pub(super) fn keys_of_files() -> BTreeSet<String> {
@@ -40,7 +50,7 @@ impl Experiment {
     #[must_use]
     pub fn asks_for_peaks(&self) -> bool {
         let of_profiles =
-            self.profile.values().flat_map(|one| one.cases.iter().chain([&one.fixed]));
+            self.profile.values().flat_map(|profile| profile.cases.iter().chain([&profile.fixed]));
         of_profiles.chain(&self.cases).chain([&self.fixed]).any(|table| table.contains_key("peak"))
     }
 
@@ -49,7 +59,8 @@ impl Experiment {
     #[must_use]
     pub fn without_peaks(mut self) -> Self {
         let profiles = self.profile.values_mut();
-        let of_profiles = profiles.flat_map(|one| one.cases.iter_mut().chain([&mut one.fixed]));
+        let of_profiles =
+            profiles.flat_map(|profile| profile.cases.iter_mut().chain([&mut profile.fixed]));
         for table in of_profiles.chain(&mut self.cases).chain([&mut self.fixed]) {
             table.remove("peak");
         }
@@ -80,93 +91,148 @@ impl Experiment {
         Ok(tables)
     }
 
+    /// The distinct points, with the workloads of their files.
     pub(crate) fn points(&self) -> Result<Vec<Parameters>, SpecError> {
-        let (mut seen, mut points) = (BTreeSet::new(), Vec::new());
-        let wrong = |reason: String| SpecError::Value { file: self.id.clone(), reason };
+        self.points_with(WorkloadSource::Files)
+    }
+
+    /// The distinct points. One that cannot be run is an error.
+    pub(super) fn points_with(
+        &self,
+        workloads: WorkloadSource<'_>,
+    ) -> Result<Vec<Parameters>, SpecError> {
+        let invalid = |reason: String| SpecError::Value { file: self.id.clone(), reason };
+        let mut seen = BTreeSet::new();
+        let mut points = Vec::new();
         for table in self.combinations()? {
-            let config = self.point(table).map_err(wrong)?;
-            if let Some(problem) = config.problem() {
-                return Err(wrong(problem));
+            let point = self.point(table, workloads).map_err(|error| invalid(error.to_string()))?;
+            if let Some(problem) = point.problem() {
+                return Err(invalid(problem));
             }
-            if seen.insert(serde_json::json!(config).to_string()) {
-                points.push(config);
+            if seen.insert(serde_json::json!(point).to_string()) {
+                points.push(point);
             }
         }
         Ok(points)
     }
 
+    /// The combinations that give a point, with the workloads of their files.
+    pub(super) fn readable_combinations(&self) -> Result<Vec<Combination>, SpecError> {
+        let mut readable = Vec::new();
+        for table in self.combinations()? {
+            if let Ok(point) = self.point(table.clone(), WorkloadSource::Files) {
+                readable.push(Combination { table, point });
+            }
+        }
+        Ok(readable)
+    }
+
     /// The keys of the points with a peak whose number of records the user has set: directly, by a
     /// workload file, or by a bound on the command line.
     pub(crate) fn points_with_fixed_records(&self) -> Vec<String> {
-        let is_bound = |set: &String| {
-            [DATA_BYTES, RECORDS_MAX].iter().any(|key| set.trim_start().starts_with(key))
-        };
-        let is_overridden = self.overridden.iter().any(is_bound);
-        let fixed = self.combinations().unwrap_or_default().into_iter().filter_map(|table| {
-            let is_given = is_overridden
+        let mut assignments = self.overridden.iter().flat_map(|text| Assignment::parse(text));
+        let is_bound_overridden =
+            assignments.any(|assignment| [DATA_BYTES, RECORDS_MAX].contains(&&*assignment.key));
+        let mut keys = Vec::new();
+        for Combination { table, point } in self.readable_combinations().unwrap_or_default() {
+            let is_given = is_bound_overridden
                 || table.contains_key("records")
                 || super::sweep::has_own_bounds(&self.id, &table);
-            let point = self.point(table).ok().filter(Parameters::has_peak)?;
-            let of_file = point.workload_file.as_ref().map(|workload| workload.record_count);
-            (is_given || of_file == Some(point.records)).then(|| point.point_key())
-        });
-        fixed.collect()
+            let in_file = point.workload_file.as_ref().map(|workload| workload.record_count);
+            if point.has_peak() && (is_given || in_file == Some(point.records)) {
+                keys.push(point.point_key());
+            }
+        }
+        keys
     }
 
     /// The trial of one combination, which may still be impossible.
-    pub(super) fn point(&self, mut table: Values) -> Result<Parameters, String> {
+    pub(super) fn point(
+        &self,
+        mut table: Values,
+        workloads: WorkloadSource<'_>,
+    ) -> Result<Parameters, PointError> {
         complete_cluster(&mut table);
         self.complete_sites(&mut table)?;
         let name = table.get("workload").and_then(Value::as_str).unwrap_or_default().to_owned();
-        let number = |key: &str| serde_json::json!(table.get(key));
-        let operations = number("trace_operations").as_u64().unwrap_or(0);
-        let speed = number("trace_speed").as_f64().unwrap_or(0.0);
-        let (own, trace) = match super::recorded::contents((&self.id, &name), operations, speed) {
-            Some(recorded) => recorded,
-            None => match self.trace(&name, operations, speed)? {
-                Some(trace) => (None, Some(trace)),
-                None => (self.workload_file(&name, table.contains_key("records"))?, None),
-            },
-        };
-        // Released files with a letter have the number of records of raw values.
+        let contents = self.workload_contents(&name, &table, workloads)?;
         let is_resized = table.get("resize_records").and_then(Value::as_bool) == Some(true);
-        let built_in = || workload::built_in(&name).filter(|_| name.len() > 1 || is_resized);
-        let mut named = own.clone().or_else(built_in);
+        let mut named = contents.file.clone();
+        // Released files with a letter have the number of records of raw values.
+        if named.is_none() && (name.len() > 1 || is_resized) {
+            named = workload::built_in(&name);
+        }
         if is_resized {
-            let bytes = number("value_bytes").as_u64().unwrap_or(Parameters::default().value_bytes);
+            let bytes = number(&table, "value_bytes").as_u64();
+            let bytes = bytes.unwrap_or(Parameters::default().value_bytes);
             named = named.map(|named| workload::resized(named, bytes));
         }
         complete_records(&mut table, named.as_ref())?;
-        named.iter().try_for_each(|named| complete_clients(&mut table, named))?;
-        let read = serde_json::from_value::<Parameters>(serde_json::json!(table));
-        let mut config = read.map_err(|error| {
-            let mut problems = table.iter().filter_map(|(key, found)| {
-                Some(format!("{key} = {found}: {}", type_problem(key, found)?))
-            });
-            problems.next().unwrap_or_else(|| error.to_string())
-        })?;
-        (config.workload_file, config.trace) = (own, trace);
-        complete_links(&mut config, &table);
-        config.normalise();
-        Ok(config)
+        if let Some(named) = &named {
+            complete_clients(&mut table, named)?;
+        }
+        let mut point = read_parameters(&table)?;
+        point.workload_file = contents.file;
+        point.trace = contents.trace;
+        complete_links(&mut point, &table);
+        point.normalise();
+        Ok(point)
+    }
+
+    /// The trace or the YCSB file that the workload `name` of `table` stands for.
+    fn workload_contents(
+        &self,
+        name: &str,
+        table: &Values,
+        workloads: WorkloadSource<'_>,
+    ) -> Result<WorkloadContents, PointError> {
+        let operations = number(table, "trace_operations").as_u64().unwrap_or(0);
+        let speed = number(table, "trace_speed").as_f64().unwrap_or(0.0);
+        if let WorkloadSource::Recorded(recorded) = workloads
+            && let Some(contents) = recorded.contents(&self.id, name, operations, speed)
+        {
+            return Ok(contents);
+        }
+        if let Some(trace) = self.trace(name, operations, speed)? {
+            return Ok(WorkloadContents { file: None, trace: Some(trace) });
+        }
+        let file = self.workload_file(name, table.contains_key("records"))?;
+        Ok(WorkloadContents { file, trace: None })
     }
 
     /// The contents of the user's YCSB file `name`, or of its copy.
-    fn workload_file(&self, name: &str, has_records: bool) -> Result<Option<Workload>, String> {
-        let path = self.workload_path(name);
-        let read = match self.kept_file(name, path.is_some()) {
-            Some(kept) => Some(super::kept::read(&kept)),
-            None => path.map(|path| Ok(read_workload(&path, has_records)?.0)),
+    fn workload_file(&self, name: &str, has_records: bool) -> Result<Option<Workload>, PointError> {
+        let original = self.workload_path(name);
+        let workload = if let Some(copy) = self.kept_file(name, original.is_some()) {
+            super::kept::read(&copy)?
+        } else if let Some(original) = original {
+            let (workload, _warnings) = read_workload(&original, has_records)?;
+            workload
+        } else {
+            return Ok(None);
         };
-        Ok(read.transpose()?.map(|read| Workload { file: name.to_owned(), ..read }))
+        Ok(Some(Workload { file: name.to_owned(), ..workload }))
     }
 
     /// Why a combination of its parameters gives no point, if any does not.
     #[doc(hidden)]
     pub fn unreadable_point(&self) -> Option<String> {
-        let profiles = super::PROFILES.iter().flat_map(|name| self.clone().under_profile(name));
-        let mut tables = profiles.flat_map(|one| one.combinations()).flatten();
-        tables.find_map(|table| self.point(table).err())
+        match self.check_points_with(WorkloadSource::Files) {
+            Ok(()) => None,
+            Err(error) => Some(error.to_string()),
+        }
+    }
+
+    /// Checks that each combination of its parameters, under any profile, gives a point.
+    #[doc(hidden)]
+    pub fn check_points_with(&self, workloads: WorkloadSource<'_>) -> Result<(), UnreadablePoint> {
+        for name in PROFILES {
+            let Ok(profiled) = self.clone().under_profile(name) else { continue };
+            for table in profiled.combinations().unwrap_or_default() {
+                self.point(table, workloads).map_err(UnreadablePoint)?;
+            }
+        }
+        Ok(())
     }
 
     /// The file of the workload `name`, beside the experiment's file or in the working directory. As in
@@ -185,13 +251,36 @@ impl Experiment {
 pub(super) fn read_workload(
     path: &Path,
     has_records: bool,
-) -> Result<(Workload, Vec<WorkloadWarning>), String> {
+) -> Result<(Workload, Vec<WorkloadWarning>), PointError> {
     Workload::load(path, &[]).or_else(|error| {
         match Workload::load(path, &["recordcount=1".to_owned()]) {
             Ok(read) if has_records => Ok(read),
-            Ok(_) => Err(format!("{error}; or give --set records=N")),
-            Err(_) => Err(error.to_string()),
+            Ok(_) => Err(PointError::NoRecordCount(error)),
+            Err(_) => Err(PointError::Workload(error)),
         }
+    })
+}
+
+/// The value of `key` as JSON, in which an integer can also be read as a float. Null if it is missing.
+fn number(table: &Values, key: &str) -> serde_json::Value {
+    serde_json::json!(table.get(key))
+}
+
+/// Reads a complete table. The error names the first value that has the wrong type, if any does.
+fn read_parameters(table: &Values) -> Result<Parameters, PointError> {
+    serde_json::from_value(serde_json::json!(table)).or_else(|error| {
+        for (key, value) in table {
+            check_value(key, value)?;
+        }
+        Err(PointError::Parameters(error))
+    })
+}
+
+fn check_value(key: &str, value: &Value) -> Result<(), PointError> {
+    check_type(key, value).map_err(|source| PointError::Type {
+        key: key.to_owned(),
+        value: value.clone(),
+        source,
     })
 }
 
@@ -202,8 +291,8 @@ pub(super) fn with(table: &Values, key: &str, value: impl Into<Value>) -> Values
 
 /// Gives emulated links the model and the datagrams of an Ethernet, unless `table` has others. A loss
 /// or delay of 0 counts too, so that all points of such an axis have the same datagrams.
-fn complete_links(config: &mut Parameters, table: &Values) {
-    if config.kind == TrialKind::Codec {
+fn complete_links(point: &mut Parameters, table: &Values) {
+    if point.kind == TrialKind::Codec {
         return;
     }
     let keys = [
@@ -215,16 +304,16 @@ fn complete_links(config: &mut Parameters, table: &Values) {
         "node_delays_ms",
         "sites",
     ];
-    let mut actions = config.faults.iter().flat_map(|step| step.action.parse());
-    let is_emulated = config.link_model().is_some()
+    let mut actions = point.faults.iter().flat_map(|step| step.action.parse());
+    let is_emulated = point.link_model().is_some()
         || keys.iter().any(|key| table.contains_key(*key))
-        || config.has_load()
+        || point.has_load()
             && actions.any(|action| matches!(action, FaultAction::Loss(_) | FaultAction::Delay(_)));
     if is_emulated && !table.contains_key("datagram_bytes") {
-        config.datagram_bytes = 1472;
+        point.datagram_bytes = 1472;
     }
     if !table.contains_key("links") {
-        config.links = LinkModel::Duplex;
+        point.links = LinkModel::Duplex;
     }
 }
 
@@ -250,21 +339,16 @@ fn complete_cluster(table: &mut Values) {
 
 /// Unless `table` has `records`, gives it the most that the workload, [`DATA_BYTES`] and
 /// [`RECORDS_MAX`] allow, at least 1. `stored_bytes` overrides them all.
-fn complete_records(table: &mut Values, workload: Option<&Workload>) -> Result<(), String> {
-    let count = |value: &Value| u64::try_from(value.as_integer()?).ok();
-    let mut take = |key: &str| {
-        let Some(value) = table.remove(key) else { return Ok(None) };
-        type_problem(key, &value)
-            .map_or(Ok(count(&value)), |why| Err(format!("{key} = {value}: {why}")))
-    };
-    let (data_bytes, most) = (take(DATA_BYTES)?, take(RECORDS_MAX)?);
+fn complete_records(table: &mut Values, workload: Option<&Workload>) -> Result<(), PointError> {
+    let data_bytes = take_count(table, DATA_BYTES)?;
+    let records_max = take_count(table, RECORDS_MAX)?;
     // An invalid `value_bytes` is reported when all parameters are read.
     let value_bytes =
         workload.map(Workload::record_bytes_mean).or_else(|| count(table.get("value_bytes")?));
     let value_bytes = value_bytes.unwrap_or(Parameters::default().value_bytes).max(1);
     let bounds = [
-        data_bytes.map(|all| all / value_bytes),
-        most,
+        data_bytes.map(|bytes| bytes / value_bytes),
+        records_max,
         workload.map(|workload| workload.record_count),
     ];
     if let Some(stored @ 1..) = table.get("stored_bytes").and_then(count) {
@@ -275,19 +359,34 @@ fn complete_records(table: &mut Values, workload: Option<&Workload>) -> Result<(
     Ok(())
 }
 
+/// Removes the count `key`, which is no parameter of trials, from `table`.
+fn take_count(table: &mut Values, key: &str) -> Result<Option<u64>, PointError> {
+    let Some(value) = table.remove(key) else { return Ok(None) };
+    check_value(key, &value)?;
+    Ok(count(&value))
+}
+
+fn count(value: &Value) -> Option<u64> {
+    u64::try_from(value.as_integer()?).ok()
+}
+
 /// Takes YCSB's `threadcount` and `target` for the clients and their load, unless `table` has these.
-fn complete_clients(table: &mut Values, workload: &Workload) -> Result<(), String> {
+fn complete_clients(table: &mut Values, workload: &Workload) -> Result<(), PointError> {
     const OFFERED: &str = "offered_ops_per_s";
     if let Ok(clients @ 2..) = u32::try_from(workload.thread_count) {
         table.entry("clients".to_owned()).or_insert(clients.into());
     }
-    match workload.offered.as_ref().filter(|_| !table.contains_key(OFFERED)) {
-        Some(OfferedLoad::Constant(rate)) => drop(table.insert(OFFERED.to_owned(), (*rate).into())),
-        Some(load) => {
-            let file = &workload.file;
-            return Err(format!("{file}: a trial offers one rate, not {load}: set {OFFERED}"));
-        }
-        None => {}
+    if table.contains_key(OFFERED) {
+        return Ok(());
     }
-    Ok(())
+    match &workload.offered {
+        Some(OfferedLoad::Constant(rate)) => {
+            table.insert(OFFERED.to_owned(), (*rate).into());
+            Ok(())
+        }
+        Some(load) => {
+            Err(PointError::VaryingLoad { file: workload.file.clone(), load: load.clone() })
+        }
+        None => Ok(()),
+    }
 }

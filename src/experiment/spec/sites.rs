@@ -1,6 +1,8 @@
 //! The sites in an experiment file: their list may be an array, and their round trips a file.
 
 use super::assignment::SITES;
+use super::point_error::PointError;
+use super::recorded::WorkloadSource;
 use super::{Experiment, PROFILES, Values, kept};
 use crate::model::sites::{RoundTrips, SiteLayout, site_list};
 use std::collections::BTreeSet;
@@ -11,7 +13,7 @@ pub(super) const ROUND_TRIPS: &str = "round_trips";
 
 impl Experiment {
     /// Gives the sites and the round trips in `table` the form of parameters.
-    pub(super) fn complete_sites(&self, table: &mut Values) -> Result<(), String> {
+    pub(super) fn complete_sites(&self, table: &mut Values) -> Result<(), PointError> {
         if let Some(list) = listed_sites(table) {
             table.insert(SITES.to_owned(), list.into());
         }
@@ -30,21 +32,23 @@ impl Experiment {
         &self,
         name: &str,
         tables: &[Values],
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, PointError> {
         let paths = [Path::new(&self.file).with_file_name(name), name.into()];
         let path = paths.iter().find(|path| path.is_file());
-        let all = match (self.kept_file(name, path.is_some()), path) {
-            (Some(copy), _) => RoundTrips::of_text(&kept::read::<String>(&copy)?)?,
+        let read = match (self.kept_file(name, path.is_some()), path) {
+            (Some(copy), _) => RoundTrips::of_text(&kept::read::<String>(&copy)?),
             (None, None) if name.is_empty() || name.contains('=') => return Ok(None),
-            (None, path) => RoundTrips::read(path.unwrap_or(&paths[1]))?,
+            (None, path) => RoundTrips::read(path.unwrap_or(&paths[1])),
         };
+        let known = read.map_err(PointError::Sites)?;
         let mut used = RoundTrips::default();
         for table in tables {
             let text = |key: &str| table.get(key).and_then(Value::as_str).unwrap_or_default();
             let sites = site_list(&listed_sites(table).unwrap_or_else(|| text(SITES).to_owned()));
             if text(ROUND_TRIPS) == name && !sites.is_empty() {
                 let places = (text("leader_site"), text("client_site"));
-                used = used.and(&SiteLayout::new(&sites, places, &all)?.round_trips);
+                let layout = SiteLayout::new(&sites, places, &known).map_err(PointError::Sites)?;
+                used = used.and(&layout.round_trips);
             }
         }
         Ok(Some(used.to_string()))
@@ -53,12 +57,22 @@ impl Experiment {
     /// The files of round trips that it names, each with the part that any of its profiles uses.
     pub(super) fn files_of_round_trips(&self) -> Vec<(String, String)> {
         let profiles = PROFILES.iter().flat_map(|name| self.clone().under_profile(name));
-        let all = profiles.chain([self.clone()]).flat_map(|one| one.combinations());
-        let mut tables = Vec::from_iter(all.flatten());
-        tables.retain(|table| table.contains_key(ROUND_TRIPS) && self.point(table.clone()).is_ok());
-        let names = tables.iter().filter_map(|table| table[ROUND_TRIPS].as_str());
-        let used = |name: &str| Some((name.to_owned(), self.round_trips(name, &tables).ok()??));
-        BTreeSet::from_iter(names).into_iter().filter_map(used).collect()
+        let variants = profiles.chain([self.clone()]);
+        let mut tables: Vec<Values> =
+            variants.flat_map(|variant| variant.combinations().unwrap_or_default()).collect();
+        tables.retain(|table| {
+            table.contains_key(ROUND_TRIPS)
+                && self.point(table.clone(), WorkloadSource::Files).is_ok()
+        });
+        let names: BTreeSet<&str> =
+            tables.iter().filter_map(|table| table[ROUND_TRIPS].as_str()).collect();
+        let mut files = Vec::new();
+        for name in names {
+            if let Ok(Some(used)) = self.round_trips(name, &tables) {
+                files.push((name.to_owned(), used));
+            }
+        }
+        files
     }
 }
 

@@ -6,8 +6,9 @@ use crate::cost::Prices;
 use crate::figure;
 use crate::page::RunState;
 use crate::result::TrialResult;
-use distkv_experiment::folder::{USUAL, folder_of, resolved};
+use distkv_experiment::folder::{USUAL, folder_of, resolved_with};
 use distkv_experiment::spec::catalogue::{Catalogue, Entry};
+use distkv_experiment::spec::recorded::WorkloadSource;
 use distkv_experiment::spec::{BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment, kept};
 use distkv_experiment::{ClaimPoints, Plan, PlanError, Request};
 use distkv_store::system::quoting::file_name_part;
@@ -34,7 +35,15 @@ pub struct Definitions {
 impl Definitions {
     /// The experiments at `path`, with the claims and prices beside them or the built-in ones.
     pub fn read(path: &Path) -> Result<Self, FolderError> {
-        let (experiments, catalogue) = Catalogue::read(path)?;
+        Self::read_with(path, WorkloadSource::Files)
+    }
+
+    /// Like [`Self::read`], with these `workloads`.
+    pub(super) fn read_with(
+        path: &Path,
+        workloads: WorkloadSource<'_>,
+    ) -> Result<Self, FolderError> {
+        let (experiments, catalogue) = Catalogue::read_with(path, workloads)?;
         let (mut claims, mut wordings) =
             read_beside(path, "claims.toml", BUILT_IN_CLAIMS, Claims::parse_named)?;
         let has_claims = |one: &(_, &Entry)| !one.1.claims.is_empty();
@@ -121,6 +130,7 @@ impl Definitions {
     pub(super) fn of_run(
         dir: &Path,
         results: &[TrialResult],
+        workloads: WorkloadSource<'_>,
         notice: &dyn Fn(&str),
     ) -> Result<Self, FolderError> {
         let usual = Path::new(USUAL);
@@ -141,9 +151,9 @@ impl Definitions {
             prices: Prices::built_in()?,
         };
         for (_, path) in paths {
-            let copy = kept::in_place_of(dir, path).map(|own| dir.join(own));
+            let copy = kept::in_place_of_with(dir, path, workloads).map(|own| dir.join(own));
             let found = copy.as_deref().unwrap_or(path);
-            let Some(mut own) = Self::readable(found, notice) else { continue };
+            let Some(mut own) = Self::readable(found, workloads, notice) else { continue };
             let is_own = |id: &str| path_of(id) == path;
             all.experiments.extend(own.experiments.into_iter().filter(|one| is_own(&one.id)));
             let entries = own.catalogue.entries.into_iter();
@@ -190,15 +200,19 @@ impl Definitions {
     }
 
     /// The definitions at `path` or, if it is missing or broken, those at the usual path.
-    fn readable(path: &Path, notice: &dyn Fn(&str)) -> Option<Self> {
+    fn readable(path: &Path, workloads: WorkloadSource<'_>, notice: &dyn Fn(&str)) -> Option<Self> {
         let usual = Path::new(USUAL);
-        let found = if path == usual || resolved(path).exists() {
-            Self::read(path).map_err(|error| error.to_string())
+        let found = if path == usual || resolved_with(path, workloads).exists() {
+            Self::read_with(path, workloads).map_err(|error| error.to_string())
         } else {
             Err(format!("{}: not found", path.display()))
         };
         let found = found.inspect_err(|problem| notice(problem)).ok();
-        if found.is_some() || path == usual { found } else { Self::readable(usual, notice) }
+        if found.is_some() || path == usual {
+            found
+        } else {
+            Self::readable(usual, workloads, notice)
+        }
     }
 }
 

@@ -25,7 +25,7 @@ use distkv_core::config::NamedPolicy;
 use distkv_experiment::Sweep;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::overrides::Overrides;
-use distkv_experiment::spec::recorded::RecordedWorkloads;
+use distkv_experiment::spec::recorded::{RecordedWorkloads, WorkloadSource};
 use distkv_experiment::spec::{Experiment, SpecError, kept, seed_of_repeat};
 use distkv_experiment::trial::DISTKV;
 use std::collections::BTreeSet;
@@ -139,11 +139,13 @@ impl<'a> RunFolder<'a> {
                  tolerates: draw these results with the program that has measured them"
             ));
         }
-        let (overrides, workloads) = (Overrides::read(dir)?, RecordedWorkloads::of(dir, &results));
-        let mut defined = workloads.using(|| match given {
-            Some(path) => Definitions::read(path),
-            None => Definitions::of_run(dir, &results, notice),
-        })?;
+        let overrides = Overrides::read(dir)?;
+        let workloads = RecordedWorkloads::from_results(dir, &results);
+        let source = WorkloadSource::Recorded(&workloads);
+        let mut defined = match given {
+            Some(path) => Definitions::read_with(path, source)?,
+            None => Definitions::of_run(dir, &results, source, notice)?,
+        };
         for experiment in &mut defined.experiments {
             experiment.keep_costs(&results);
         }
@@ -151,11 +153,9 @@ impl<'a> RunFolder<'a> {
         let efforts = Efforts::read(dir)?;
         let mut folder =
             Self { dir, defined, overrides, efforts, results, set_aside, notice, workloads };
-        folder.workloads.clone().using(|| {
-            folder.note_unreadable_points();
-            folder.keep_former_defaults();
-            folder.remove_stale();
-        });
+        folder.note_unreadable_points();
+        folder.keep_former_defaults();
+        folder.remove_stale();
         if folder.results.is_empty() {
             let problem = "its sweep has no results yet; run the sweep again to resume it";
             return Err(FolderError::Other(format!("{}: {problem}", dir.display())));
@@ -292,10 +292,8 @@ impl<'a> RunFolder<'a> {
 
     fn write_page(&self, out: &Path, figures: &[FigureData]) -> Result<PathBuf, PageError> {
         let Definitions { experiments, catalogue, claims, prices, .. } = &self.defined;
-        let listed = (&experiments[..], catalogue);
-        self.workloads.using(|| {
-            page::write_listed(out, self.dir, listed, figures, &self.results, prices, claims)
-        })
+        let listed = (&experiments[..], catalogue, WorkloadSource::Recorded(&self.workloads));
+        page::write_listed(out, self.dir, listed, figures, &self.results, prices, claims)
     }
 
     fn write_appendix(&self, out: &Path, figures: &[FigureData]) -> Result<PathBuf, PageError> {
@@ -309,7 +307,7 @@ impl<'a> RunFolder<'a> {
             prices,
             stated_claims: claims,
         };
-        self.workloads.using(|| page::appendix::write(out, &content, catalogue))
+        page::appendix::write(out, &content, catalogue, WorkloadSource::Recorded(&self.workloads))
     }
 
     /// An experiment without figures of its own gets those that its points call for.
@@ -317,7 +315,7 @@ impl<'a> RunFolder<'a> {
         let has_run =
             |one: &&Experiment| self.results.iter().any(|own| own.trial.experiment == one.id);
         for one in self.defined.experiments.iter().filter(has_run) {
-            if let Some(why) = one.unreadable_point() {
+            if let Err(why) = one.check_points_with(WorkloadSource::Recorded(&self.workloads)) {
                 (self.notice)(&format!("{}: figures may be left out: {why}", one.file));
             }
         }
@@ -326,6 +324,7 @@ impl<'a> RunFolder<'a> {
     /// Reads an experiment with the links that were the default when its trials ran, and without peaks
     /// if its trials are older than these.
     fn keep_former_defaults(&mut self) {
+        let workloads = WorkloadSource::Recorded(&self.workloads);
         for experiment in &mut self.defined.experiments {
             let own = self.results.iter().filter(|result| result.trial.experiment == experiment.id);
             let has_peaks = own.clone().any(|result| result.trial.parameters().peak);
@@ -333,11 +332,11 @@ impl<'a> RunFolder<'a> {
             if own.is_empty() {
                 continue;
             }
-            let known = |one: &Experiment| (&one.all_points() & &own).len();
+            let known = |one: &Experiment| (&one.all_points_with(workloads) & &own).len();
             if !has_peaks && experiment.asks_for_peaks() {
                 *experiment = experiment.clone().without_peaks();
                 // Such a file also had other durations, which the folder's copy still has.
-                let mut copies = kept::experiments(self.dir).into_iter();
+                let mut copies = kept::experiments_with(self.dir, workloads).into_iter();
                 if let Some(copy) =
                     copies.find(|copy| copy.id == experiment.id && known(copy) > known(experiment))
                 {
@@ -345,7 +344,8 @@ impl<'a> RunFolder<'a> {
                 }
             }
             let former = experiment.clone().with_former_links();
-            let [new, old] = [&*experiment, &former].map(|one| &one.all_points() & &own);
+            let [new, old] =
+                [&*experiment, &former].map(|one| &one.all_points_with(workloads) & &own);
             if new.len() < old.len() && new.is_subset(&old) {
                 *experiment = former;
             }
@@ -356,8 +356,9 @@ impl<'a> RunFolder<'a> {
     /// match the file. The file was changed after they ran, and figures would show both in the same
     /// points. The trials of an earlier sweep never stand for those of the present one.
     fn remove_stale(&mut self) {
+        let workloads = WorkloadSource::Recorded(&self.workloads);
         for experiment in &self.defined.experiments {
-            let (id, known) = (&experiment.id, experiment.all_points());
+            let (id, known) = (&experiment.id, experiment.all_points_with(workloads));
             let is_own = |result: &TrialResult| result.trial.experiment == *id;
             let is_known = |result: &TrialResult| known.contains(&result.trial.point_key());
             let has_known = self.results.iter().any(|result| is_own(result) && is_known(result));

@@ -12,6 +12,7 @@ use askama::Template;
 use askama::filters::Escaper;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::catalogue::Catalogue;
+use distkv_experiment::spec::recorded::WorkloadSource;
 use distkv_experiment::spec::{Experiment, folder::USUAL, kept};
 use distkv_store::system::quoting::shell_word;
 use std::collections::BTreeMap;
@@ -55,6 +56,7 @@ pub(crate) fn write(
     out: &Path,
     content: &Content<'_>,
     catalogue: &Catalogue,
+    workloads: WorkloadSource<'_>,
 ) -> Result<PathBuf, PageError> {
     let Content { run, results, .. } = *content;
     let (state, efforts, shown) = (&RunState::read(run)?, &Efforts::read(run)?, Shown::of(content));
@@ -79,7 +81,7 @@ pub(crate) fn write(
         let values = properties.iter().filter(|row| row[0].text() == name).map(|row| row[1].text());
         (name.to_owned(), Vec::from_iter(values).join("; "))
     };
-    let page = Page { content, state, efforts, predictions: &verdicts };
+    let page = Page { content, state, efforts, predictions: &verdicts, workloads };
     let (warnings, mut marks) = (environment::warnings(results), environment::marks(results));
     marks.extend(state.unfinished.as_ref().map(|_| "the run is unfinished".to_owned()));
     let appendix = Appendix {
@@ -123,8 +125,8 @@ fn commands(page: &Page<'_>, ran: &[&Experiment], catalogue: &Catalogue) -> Vec<
         };
         // A copy of the usual experiments lacks those that were not run.
         let is_usual = options.iter().all(|one| one.0 != "--experiments");
-        let lacks_some =
-            is_usual && kept::in_place_of(page.content.run, Path::new(USUAL)).is_some();
+        let lacks_some = is_usual
+            && kept::in_place_of_with(page.content.run, Path::new(USUAL), page.workloads).is_some();
         if lacks_some
             || experiments.iter().any(|one| is_in_profile(one) != names.contains(&one.name()))
         {

@@ -5,6 +5,7 @@ use crate::table::{Field, Table};
 use distkv_experiment::Parameters;
 use distkv_experiment::hosts::facts::machines;
 use distkv_experiment::result::{Provenance, TrialResult};
+use distkv_experiment::spec::recorded::WorkloadSource;
 use distkv_experiment::spec::{Experiment, PROFILES};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,9 +50,12 @@ fn commit(provenance: &Provenance) -> Option<&str> {
 pub(super) fn profile_of<'a>(
     experiment: &Experiment,
     results: impl Iterator<Item = &'a TrialResult>,
+    workloads: WorkloadSource<'_>,
 ) -> Option<&'static str> {
     let measured: BTreeSet<String> = results.map(|result| result.trial.point_key()).collect();
-    PROFILES.into_iter().find(|name| measured.is_subset(&experiment.points_under(name)))
+    PROFILES
+        .into_iter()
+        .find(|name| measured.is_subset(&experiment.points_under_with(name, workloads)))
 }
 
 /// A table of every value of every property, with its number of trials.

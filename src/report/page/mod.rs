@@ -28,6 +28,7 @@ use askama::Template;
 use askama::filters::Escaper;
 use distkv_experiment::effort::Efforts;
 use distkv_experiment::spec::catalogue::Catalogue;
+use distkv_experiment::spec::recorded::WorkloadSource;
 use distkv_experiment::spec::{Experiment, PROFILES, kept};
 use distkv_store::system::quoting::shell_word;
 use figures::Figure;
@@ -86,7 +87,7 @@ pub fn write_priced(
     prices: &Prices,
     stated_claims: &Claims,
 ) -> Result<PathBuf, PageError> {
-    let listed = (experiments, &built_in_catalogue());
+    let listed = (experiments, &built_in_catalogue(), WorkloadSource::Files);
     write_listed(out, run, listed, figures, results, prices, stated_claims)
 }
 
@@ -94,7 +95,7 @@ pub fn write_priced(
 pub(crate) fn write_listed(
     out: &Path,
     run: &Path,
-    (experiments, catalogue): (&[Experiment], &Catalogue),
+    (experiments, catalogue, workloads): (&[Experiment], &Catalogue, WorkloadSource<'_>),
     figures: &[FigureData],
     results: &[TrialResult],
     prices: &Prices,
@@ -108,7 +109,8 @@ pub(crate) fn write_listed(
     let claims = claims.as_deref();
     let content =
         Content { run, experiments, figures: &drawn, results, claims, prices, stated_claims };
-    let page = page_of(&content, &RunState::read(run)?, &Efforts::read(run)?, catalogue)?;
+    let page =
+        page_of(&content, &RunState::read(run)?, &Efforts::read(run)?, catalogue, workloads)?;
     let path = out.join("report.html");
     write_atomically(&path, page.as_bytes())?;
     Ok(path)
@@ -135,7 +137,13 @@ pub struct Content<'a> {
 
 /// The whole page of a finished run.
 pub fn html(content: &Content<'_>) -> Result<String, ClaimsError> {
-    page_of(content, &RunState::default(), &Efforts::default(), &built_in_catalogue())
+    page_of(
+        content,
+        &RunState::default(),
+        &Efforts::default(),
+        &built_in_catalogue(),
+        WorkloadSource::Files,
+    )
 }
 
 fn page_of(
@@ -143,13 +151,14 @@ fn page_of(
     state: &RunState,
     efforts: &Efforts,
     catalogue: &Catalogue,
+    workloads: WorkloadSource<'_>,
 ) -> Result<String, ClaimsError> {
     let Content { experiments, results, prices, .. } = *content;
     let data: Vec<&FigureData> = content.figures.iter().map(|figure| figure.0).collect();
     let predictions = &predictions::read(content.claims)?;
     let sources = Sources { experiments, catalogue, results, prices, predictions };
     let answers = Answered::all(sources, &data);
-    let page = Page { content, state, efforts, predictions };
+    let page = Page { content, state, efforts, predictions, workloads };
     let is_elsewhere = |one: &&Prediction| {
         one.check || answers.iter().all(|answer| answer.experiment.id != one.experiment)
     };
@@ -209,6 +218,7 @@ struct Page<'a> {
     state: &'a RunState,
     efforts: &'a Efforts,
     predictions: &'a [Prediction],
+    workloads: WorkloadSource<'a>,
 }
 
 impl Page<'_> {
@@ -306,7 +316,9 @@ impl Page<'_> {
         let common = first.filter(|one| given.iter().flatten().all(|other| other.contains(one)));
         let mut common: Vec<Given> = common.cloned().collect();
         for (_, path) in common.iter_mut().filter(|option| option.0 == "--experiments") {
-            if let Some(own) = kept::in_place_of(self.content.run, Path::new(path)) {
+            if let Some(own) =
+                kept::in_place_of_with(self.content.run, Path::new(path), self.workloads)
+            {
                 *path = Path::new(&self.content.run_name()).join(own).display().to_string();
             }
         }
@@ -315,7 +327,7 @@ impl Page<'_> {
         }
         let profile = |one: &&Experiment| {
             let ours = self.content.results.iter().filter(|r| r.trial.experiment == one.id);
-            environment::profile_of(one, ours)
+            environment::profile_of(one, ours, self.workloads)
         };
         // The widest profile, which includes the points of all narrower ones.
         let profiles: Option<Vec<&str>> = chosen.iter().map(profile).collect();
@@ -345,7 +357,7 @@ impl Page<'_> {
             answer,
             trials: ours().count(),
             invalid: ours().filter(|result| !result.is_valid()).count(),
-            profile: environment::profile_of(experiment, ours())
+            profile: environment::profile_of(experiment, ours(), self.workloads)
                 .map(|first| given.unwrap_or(first)),
             predictions: predictions::table(&answer.predictions),
             costs: crate::cost_table::of(experiment, results, prices),

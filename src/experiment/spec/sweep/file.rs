@@ -1,11 +1,11 @@
 //! The experiment file of a sweep: its text, and its place among the results.
 
-use super::{CLUSTER, FILE, Sweep};
+use super::{CLUSTER_KEYS, FILE, Sweep};
 use crate::model::calibration::Calibration;
 use crate::model::result::REPLACED;
 use crate::results::atomic_file::ResultError;
 use crate::spec::catalogue::DiskFailures;
-use crate::spec::folder::{CALIBRATION_FILE, USUAL};
+use crate::spec::folder::{CALIBRATION_FILE, DEFAULT_EXPERIMENTS_DIR};
 use crate::spec::kept::write_within;
 use crate::spec::{Experiment, SpecError, Values};
 use std::fs;
@@ -14,12 +14,14 @@ use toml::Value;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The file with exactly these `combinations` of what was `asked`.
-pub(super) fn text(asked: &Experiment, combinations: &[Values], disks: DiskFailures) -> String {
-    let mut cases = combinations.to_vec();
-    cases.iter_mut().for_each(|case| case.retain(|key, _| !asked.fixed.contains_key(key)));
+pub(super) fn text(asked: &Experiment, combinations: Vec<Values>, disks: DiskFailures) -> String {
+    let mut cases = combinations;
+    for case in &mut cases {
+        case.retain(|key, _| !asked.fixed.contains_key(key));
+    }
     // A condition is an axis if each of its values occurs with all the rest.
     let mut axes = Values::new();
-    for key in asked.axes.keys().filter(|key| !CLUSTER.contains(&key.as_str())) {
+    for key in asked.axes.keys().filter(|key| !CLUSTER_KEYS.contains(&key.as_str())) {
         let mut rest = cases.clone();
         let values = distinct(rest.iter_mut().filter_map(|case| case.remove(key)));
         let rest = distinct(rest);
@@ -28,15 +30,18 @@ pub(super) fn text(asked: &Experiment, combinations: &[Values], disks: DiskFailu
             cases = rest;
         }
     }
-    let lines = |table: &Values| {
-        String::from_iter(table.iter().map(|(key, value)| format!("{key} = {value}\n")))
-    };
     let mut head = Values::new();
-    head.extend(asked.baseline.clone().map(|name| ("baseline".to_owned(), name.into())));
-    head.extend((asked.repeats > 0).then(|| ("repeats".to_owned(), asked.repeats.into())));
-    let cases =
-        String::from_iter(cases.into_iter().map(|case| format!("  {},\n", Value::from(case))));
-    let [head, axes, fixed] = [&head, &axes, &asked.fixed].map(lines);
+    if let Some(baseline) = &asked.baseline {
+        head.insert("baseline".to_owned(), baseline.as_str().into());
+    }
+    if asked.repeats > 0 {
+        head.insert("repeats".to_owned(), asked.repeats.into());
+    }
+    let head = lines(&head);
+    let cases: String =
+        cases.into_iter().map(|case| format!("  {},\n", Value::from(case))).collect();
+    let axes = lines(&axes);
+    let fixed = lines(&asked.fixed);
     let DiskFailures { failure_rate, replacement_days } = disks;
     format!(
         "# To make this sweep an experiment of your own, change a copy of this file and run:\n\
@@ -47,11 +52,15 @@ pub(super) fn text(asked: &Experiment, combinations: &[Values], disks: DiskFailu
     )
 }
 
-fn distinct<T: PartialEq>(all: impl IntoIterator<Item = T>) -> Vec<T> {
+fn lines(table: &Values) -> String {
+    table.iter().map(|(key, value)| format!("{key} = {value}\n")).collect()
+}
+
+fn distinct<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Vec<T> {
     let mut kept = Vec::new();
-    for one in all {
-        if !kept.contains(&one) {
-            kept.push(one);
+    for item in items {
+        if !kept.contains(&item) {
+            kept.push(item);
         }
     }
     kept
@@ -60,10 +69,15 @@ fn distinct<T: PartialEq>(all: impl IntoIterator<Item = T>) -> Vec<T> {
 impl Sweep {
     /// The folder for the results of an [experiment](Self::experiment) if the user names none. It is
     /// the same for the same trials.
-    pub fn usual_folder(text: &str, hosts: Option<&Path>) -> PathBuf {
+    pub fn default_folder(text: &str, hosts: Option<&Path>) -> PathBuf {
         let trials = text.split("[disks]").next().unwrap_or_default();
         format!("results/sweep-{:06x}", xxh3_64(format!("{trials}{hosts:?}").as_bytes()) >> 40)
             .into()
+    }
+
+    /// The earlier name of [`Self::default_folder`].
+    pub fn usual_folder(text: &str, hosts: Option<&Path>) -> PathBuf {
+        Self::default_folder(text, hosts)
     }
 
     /// True if `experiment` is the sweep of the folder `out`, and has replaced an earlier one there.
@@ -77,13 +91,12 @@ impl Sweep {
     /// Like [`Self::write`] into the empty folder `draft`, with the calibration that `out` has.
     #[doc(hidden)]
     pub fn draft(text: &str, draft: &Path, out: &Path) -> Result<PathBuf, SpecError> {
-        let own = out.join(CALIBRATION_FILE);
-        let refused = |why: &dyn ToString| SpecError::Value {
-            file: own.display().to_string(),
-            reason: why.to_string(),
-        };
-        if let Ok(bytes) = fs::read(&own) {
-            Calibration::read(&own).map_err(|error| refused(&error))?;
+        let calibration = out.join(CALIBRATION_FILE);
+        if let Ok(bytes) = fs::read(&calibration) {
+            Calibration::read(&calibration).map_err(|error| SpecError::Value {
+                file: calibration.display().to_string(),
+                reason: error.to_string(),
+            })?;
             write_within(draft, CALIBRATION_FILE, &bytes).map_err(super::refused)?;
         }
         Self::write(text, draft).map_err(super::refused)
@@ -96,16 +109,20 @@ impl Sweep {
         let write = |name: &str, bytes: &[u8]| write_within(out, name, bytes);
         for name in [CALIBRATION_FILE, "claims/prices.toml"] {
             if !out.join(name).exists()
-                && let Ok(bytes) = fs::read(Path::new(USUAL).join(name))
+                && let Ok(bytes) = fs::read(Path::new(DEFAULT_EXPERIMENTS_DIR).join(name))
             {
                 write(name, &bytes)?;
             }
         }
-        if let Some(old) = fs::read(out.join(FILE)).ok().filter(|old| old != text.as_bytes()) {
+        if let Ok(old) = fs::read(out.join(FILE))
+            && old != text.as_bytes()
+        {
             write(&format!("{REPLACED}/{:08x}-{FILE}", xxh3_64(&old) >> 32), &old)?;
-            for path in DERIVED.map(|name| out.join(name)).into_iter().filter(|path| path.is_file())
-            {
-                fs::remove_file(&path).map_err(|source| ResultError::Io { path, source })?;
+            for name in DERIVED {
+                let path = out.join(name);
+                if path.is_file() {
+                    fs::remove_file(&path).map_err(|source| ResultError::Io { path, source })?;
+                }
             }
         }
         write(FILE, text.as_bytes())

@@ -4,22 +4,26 @@
 //! baseline, and impossible combinations are left out.
 
 mod file;
+mod settings;
 #[cfg(test)]
 mod tests;
 
+use super::assignment::Assignment;
 use super::catalogue::DiskFailures;
 use super::ignored::ignored;
-use super::points::{DATA_BYTES, RECORDS_MAX, read_workload, with};
+use super::points::{Combination, DATA_BYTES, RECORDS_MAX, read_workload, with};
+use super::recorded::WorkloadSource;
 use super::sites::ROUND_TRIPS;
 use super::{Experiment, SpecError, Values};
 use crate::model::spelling::suggestion;
-use crate::model::trial::{Parameters, TrialKind};
-
+use crate::model::trial::{BaselineBy, Parameters, TrialKind};
 use distkv_bench::{LengthDistribution, Trace};
 use distkv_core::coding::NamedBackend;
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
+use settings::UserSettings;
 use std::collections::{BTreeMap, BTreeSet};
+use thiserror::Error;
 use toml::Value;
 
 /// The question of `distkv sweep`.
@@ -38,15 +42,28 @@ pub struct Sweep {
 }
 
 /// What a sweep begins with: short trials, and more data than the cache holds.
-const USUAL: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\n\
+const DEFAULTS: &str = "id = 'sweep'\nrepeats = 0\n[fixed]\nvalue_bytes = 65536\n\
     data_bytes = 8388608\nrecords_max = 4000\ncache_bytes = 1048576\n\
     warmup_ms = 200\nduration_ms = 1000\ninterval_ms = 250";
-/// Those of them that mean nothing to a trace.
-const OF_DRAWN_LOADS: [&str; 4] = ["data_bytes", "records_max", "warmup_ms", "duration_ms"];
+/// Those of the defaults that mean nothing to a trace.
+const GENERATED_LOAD_KEYS: [&str; 4] = ["data_bytes", "records_max", "warmup_ms", "duration_ms"];
 /// The parameters of a case.
-const CLUSTER: [&str; 4] = ["policy", "nodes", "code", "backend"];
+const CLUSTER_KEYS: [&str; 4] = ["policy", "nodes", "code", "backend"];
 pub(super) const FILE: &str = "sweep.toml";
-const COPIES: &str = "replicate";
+const REPLICATE: &str = "replicate";
+
+/// Why a combination is left out of a sweep.
+#[derive(Debug, Error)]
+enum Exclusion {
+    /// The parameters have this problem, in the words of [`Parameters::problem`] or
+    /// [`Parameters::cannot_serve`].
+    #[error("{0}")]
+    Impossible(String),
+    #[error("it tolerates only {0}")]
+    LowTolerance(u32),
+    #[error("a load needs a client")]
+    NoClient,
+}
 
 impl Sweep {
     /// The text of the experiment file. `notice` gets a line for all that is left out.
@@ -54,131 +71,51 @@ impl Sweep {
     /// # Errors
     /// If a name or a number cannot be read, or no combination is possible.
     pub fn experiment(&self, notice: &dyn Fn(&str)) -> Result<String, SpecError> {
-        let mut asked: Experiment = toml::from_str(USUAL).map_err(refused)?;
-        self.set.iter().try_for_each(|assignment| asked.set(assignment))?;
-        self.note_workloads(&mut asked, notice)?;
-        self.note_sites(&mut asked, notice)?;
-        for key in CLUSTER {
-            asked.axes.extend(asked.fixed.remove_entry(key).map(|(key, one)| (key, vec![one])));
+        let mut asked: Experiment = toml::from_str(DEFAULTS).map_err(refused)?;
+        let settings = UserSettings::apply(&self.set, &mut asked)?;
+        adapt_to_workloads(&mut asked, &settings, notice)?;
+        adapt_to_sites(&mut asked, &settings, notice)?;
+        for key in CLUSTER_KEYS {
+            if let Some(value) = asked.fixed.remove(key) {
+                asked.axes.insert(key.to_owned(), vec![value]);
+            }
         }
         self.choose_codes(&mut asked);
-        let is_by_tolerance = self.add_baseline(&mut asked)?;
-        let copies = asked.baseline.as_deref().and_then(relayed).unwrap_or(COPIES);
-        if let Some(policies) =
-            asked.axes.get_mut("policy").filter(|all| is_by_tolerance && all.len() > 1)
+        let is_by_tolerance = self.add_baseline(&mut asked)? == BaselineBy::Tolerance;
+        let replication = asked.baseline.as_deref().and_then(relayed).unwrap_or(REPLICATE);
+        if is_by_tolerance
+            && let Some(policies) = asked.axes.get_mut("policy")
+            && policies.len() > 1
         {
-            // The copies come with the baselines, and on their numbers of nodes.
-            policies.retain(|policy| policy.as_str() != Some(copies));
+            // Replication comes with the baselines, and on their numbers of nodes.
+            policies.retain(|policy| policy.as_str() != Some(replication));
         }
         let mut possible = self.possible(&asked, notice)?;
         if is_by_tolerance {
-            let baselines = possible.iter().filter_map(|(table, point)| {
-                let is_coded = point.policy != copies && point.kind != TrialKind::Codec;
-                let nodes = 2 * point.tolerated().filter(|_| is_coded)? + 1;
-                let table = as_copies(table, copies, nodes);
-                let point =
-                    asked.point(table.clone()).ok().filter(|point| point.problem().is_none())?;
-                Some((table, point))
-            });
-            let baselines = Vec::from_iter(baselines);
-            asked.baseline = (!baselines.is_empty()).then(|| copies.to_owned());
+            let baselines: Vec<Combination> = possible
+                .iter()
+                .filter_map(|combination| baseline_of(&asked, combination, replication))
+                .collect();
+            asked.baseline = (!baselines.is_empty()).then(|| replication.to_owned());
             possible.extend(baselines);
         } else if let Some(name) = &asked.baseline {
-            let with_it = possible
-                .iter()
-                .filter(|one| one.0.values().any(|value| value.as_str() == Some(name)));
-            if !(1..possible.len()).contains(&with_it.count()) {
-                return Err(refused(format!("--baseline {name}: no comparison with it is left")));
-            }
+            check_comparison(name, &possible)?;
         }
         ask_for_peaks(&mut asked, &possible);
-        let mut seen = BTreeSet::new();
-        let of_all = ignored(&asked.id, &possible);
-        possible.retain(|(_, point)| seen.insert(point.point_key()));
-        // The plan names what is still in the file.
-        let of_file = ignored(&asked.id, &possible);
-        of_all.iter().filter(|line| !of_file.contains(line)).for_each(|line| notice(line));
+        remove_duplicates(&asked.id, &mut possible, notice);
         note_records(&possible, notice);
         note_empty_sites(&possible, notice);
-        Ok(file::text(&asked, &Vec::from_iter(possible.into_iter().map(|one| one.0)), self.disks))
+        let tables = possible.into_iter().map(|combination| combination.table).collect();
+        Ok(file::text(&asked, tables, self.disks))
     }
 
-    /// Passes on the warnings about workload files. Workloads have their own sizes of values, unless
-    /// one is asked for. Where these are mixed, `hybrid` joins the policies.
-    fn note_workloads(
-        &self,
-        asked: &mut Experiment,
-        notice: &dyn Fn(&str),
-    ) -> Result<(), SpecError> {
-        let names =
-            asked.axes.get("workload").into_iter().flatten().chain(asked.fixed.get("workload"));
-        let names = Vec::from_iter(names.filter_map(Value::as_str));
-        if names.is_empty() {
-            return Ok(());
-        }
-        let has_records = asked.fixed.contains_key("records") || asked.axes.contains_key("records");
-        let paths = names.iter().filter_map(|name| asked.workload_path(name));
-        let (traces, files): (Vec<_>, Vec<_>) = paths.partition(|path| Trace::is_at(path));
-        let has_only_traces = traces.len() == names.len();
-        for path in files {
-            let (_, warnings) = read_workload(&path, has_records).map_err(refused)?;
-            warnings.iter().for_each(|warning| notice(&warning.to_string()));
-        }
-        if has_only_traces {
-            let is_set = |key: &str| self.set.iter().any(|assignment| assignment.starts_with(key));
-            asked.fixed.retain(|key, _| !OF_DRAWN_LOADS.contains(&key.as_str()) || is_set(key));
-        }
-        let points = asked.combinations()?.into_iter().flat_map(|table| asked.point(table));
-        let points = Vec::from_iter(points);
-        let has_size = self.set.iter().any(|assignment| assignment.trim().starts_with("value"));
-        let mixed = points.iter().filter(|point| has_size && !point.has_one_length());
-        for name in BTreeSet::from_iter(mixed.map(|point| &point.workload)) {
-            notice(&format!("--value has no effect on {name}, whose values have mixed sizes"));
-        }
-        if has_size && points.iter().any(Parameters::has_one_length) {
-            if !asked.axes.contains_key("resize_records") {
-                asked.fixed.entry("resize_records".to_owned()).or_insert(true.into());
-            }
-        } else {
-            asked.axes.remove("value_bytes");
-            asked.fixed.remove("value_bytes");
-        }
-        let mut workloads = points.iter().filter_map(Parameters::named_workload);
-        if workloads
-            .any(|workload| workload.field_length_distribution != LengthDistribution::Constant)
-            && !asked.fixed.contains_key("policy")
-        {
-            asked.axes.entry("policy".to_owned()).or_insert(vec!["craft".into(), "hybrid".into()]);
-        }
-        Ok(())
-    }
-
-    /// Puts the round trips into the file. Between sites, trials are longer, they read as much as they
-    /// put, and `hybrid` joins the policies.
-    fn note_sites(&self, asked: &mut Experiment, notice: &dyn Fn(&str)) -> Result<(), SpecError> {
-        let has = |key: &str| asked.fixed.contains_key(key) || asked.axes.contains_key(key);
-        if !has("sites") {
-            return Ok(());
-        }
-        let (is_mixed, has_policy) = (has("workload") || has("read_share"), has("policy"));
-        if let Some(name) = asked.fixed.get(ROUND_TRIPS).and_then(Value::as_str)
-            && let Some(used) = asked.round_trips(name, &asked.combinations()?).map_err(refused)?
-        {
-            notice(&format!("{name} gives these round trips in ms: {used}"));
-            asked.fixed.insert(ROUND_TRIPS.to_owned(), used.into());
-        }
-        if !is_mixed {
-            asked.fixed.insert("read_share".to_owned(), 0.5.into());
-        }
-        if !has_policy {
-            asked.axes.insert("policy".to_owned(), vec!["craft".into(), "hybrid".into()]);
-        }
-        for (name, millis) in [("warmup", 2000), ("duration", 5000)] {
-            let is_set = self.set.iter().any(|assignment| assignment.trim().starts_with(name));
-            let own = asked.fixed.get_mut(&format!("{name}_ms")).filter(|_| !is_set);
-            own.into_iter().for_each(|time| *time = millis.into());
-        }
-        Ok(())
+    /// True if the kernel is to limit the links of some trials. This reads no file.
+    #[doc(hidden)]
+    pub fn asks_for_kernel_links(&self) -> bool {
+        let kernel = Value::from("kernel");
+        let mut assignments = self.set.iter().flat_map(|text| Assignment::parse(text));
+        assignments
+            .any(|assignment| assignment.key == "shaper" && assignment.values.contains(&kernel))
     }
 
     /// Chooses codes if none is given. For f failures these are the two on the fewest nodes, of which
@@ -191,11 +128,11 @@ impl Sweep {
             (None, Some(_)) => return,
             (None, None) => vec![(3, 2)],
             (Some(f), Some(nodes)) => {
-                nodes.iter().filter_map(|n| Some(((n.as_integer()? - f).max(0), f))).collect()
+                nodes.iter().filter_map(Value::as_integer).map(|n| ((n - f).max(0), f)).collect()
             }
             (Some(f), None) => {
-                let all = [(f, f + 1), (f + 1, f), (f + f.max(2), f), (f + (2 * f).max(3), f)];
-                all.into_iter().filter(|(k, _)| *k > 1).collect()
+                let shapes = [(f, f + 1), (f + 1, f), (f + f.max(2), f), (f + (2 * f).max(3), f)];
+                shapes.into_iter().filter(|(k, _)| *k > 1).collect()
             }
         };
         asked.axes.remove("nodes");
@@ -205,135 +142,307 @@ impl Sweep {
         );
     }
 
-    /// Adds the baseline to the list that it belongs to. Returns true if each cluster needs its own.
-    fn add_baseline(&self, asked: &mut Experiment) -> Result<bool, SpecError> {
+    /// Adds the baseline to the list that it belongs to. Returns what a cluster and its baseline have
+    /// in common.
+    fn add_baseline(&self, asked: &mut Experiment) -> Result<BaselineBy, SpecError> {
         let name = self.baseline.as_deref().map_or("copies", str::trim);
-        let policies = NamedPolicy::all().map(NamedPolicy::name);
-        let backends = NamedBackend::all().map(NamedBackend::name);
-        let (key, by) = match name {
-            _ if name == "copies" || relayed(name).is_some() => (None, "tolerance"),
-            _ if name.parse::<Code>().is_ok() => (Some("code"), "name"),
-            _ if name.parse::<NamedPolicy>().is_ok() => (Some("policy"), "nodes"),
-            _ if name.parse::<NamedBackend>().is_ok() => (Some("backend"), "nodes"),
-            _ if asked.axes.values().flatten().any(|value| value.as_str() == Some(name)) => {
-                (None, "nodes")
+        let baseline_by = if name == "copies" || relayed(name).is_some() {
+            BaselineBy::Tolerance
+        } else if name.parse::<Code>().is_ok() {
+            if !asked.axes.contains_key("code") {
+                return Err(refused(format!("--baseline {name}: give --code in place of --nodes")));
             }
-            _ => {
-                let known = backends.chain(policies).chain(["copies"]);
-                let (kinds, near) =
-                    ("code, policy, backend or name in a list", suggestion(name, known));
-                return Err(refused(format!("--baseline {name}: it is no {kinds}{near}")));
-            }
+            add_to_axis(asked, "code", name);
+            BaselineBy::Name
+        } else if name.parse::<NamedPolicy>().is_ok() {
+            add_to_axis(asked, "policy", name);
+            BaselineBy::Nodes
+        } else if name.parse::<NamedBackend>().is_ok() {
+            add_to_axis(asked, "backend", name);
+            BaselineBy::Nodes
+        } else if asked.axes.values().flatten().any(|value| value.as_str() == Some(name)) {
+            BaselineBy::Nodes
+        } else {
+            let backends = NamedBackend::all().map(NamedBackend::name);
+            let policies = NamedPolicy::all().map(NamedPolicy::name);
+            let nearest = suggestion(name, backends.chain(policies).chain(["copies"]));
+            return Err(refused(format!(
+                "--baseline {name}: it is no code, policy, backend or name in a list{nearest}"
+            )));
         };
-        if key == Some("code") && !asked.axes.contains_key("code") {
-            return Err(refused(format!("--baseline {name}: give --code in place of --nodes")));
-        }
-        if let Some(key) = key {
-            let usual = Parameters::default().by_name()[key].as_str().map(Value::from);
-            asked.axes.entry(key.to_owned()).or_insert(Vec::from_iter(usual)).push(name.into());
-        }
-        asked.fixed.insert("baseline_by".to_owned(), by.into());
+        let written = Value::try_from(baseline_by).map_err(refused)?;
+        asked.fixed.insert("baseline_by".to_owned(), written);
         asked.baseline = Some(name.to_owned());
-        Ok(by == "tolerance")
+        Ok(baseline_by)
     }
 
-    /// The combinations that can run, each with its trial.
+    /// The combinations that can run.
     fn possible(
         &self,
         asked: &Experiment,
         notice: &dyn Fn(&str),
-    ) -> Result<Vec<(Values, Parameters)>, SpecError> {
-        let (mut possible, mut problems) = (Vec::new(), BTreeMap::<String, Values>::new());
+    ) -> Result<Vec<Combination>, SpecError> {
+        let mut possible = Vec::new();
+        let mut left_out = BTreeMap::<String, Values>::new();
         for mut table in asked.combinations()? {
-            let point = asked.point(table.clone()).map_err(refused)?;
+            let point = asked.point(table.clone(), WorkloadSource::Files).map_err(refused)?;
             if let Some(problem) = point.name_problem() {
                 return Err(refused(problem));
             }
-            let is_baseline = asked.baseline.as_ref() == Some(&point.code);
-            let weak = point
-                .tolerated()
-                .filter(|most| *most < self.tolerate.unwrap_or(0).into() && !is_baseline);
-            let weak = weak.map(|most| format!("it tolerates only {most}"));
-            let idle = (point.clients == 0).then(|| "a load needs a client".to_owned());
-            if let Some(problem) =
-                point.problem().or_else(|| point.cannot_serve()).or(weak).or(idle)
-            {
+            if let Err(reason) = self.admit(asked, &point) {
                 // What all combinations with this problem have in common names them.
-                let common = problems.entry(problem).or_insert(table.clone());
+                let common = left_out.entry(reason.to_string()).or_insert(table.clone());
                 common.retain(|key, value| {
                     asked.axes.contains_key(key) && table.get(key) == Some(value)
                 });
                 continue;
             }
             if point.measures_distkv() && point.parsed_code().is_ok_and(|code| code.k() == 1) {
-                let code = table.contains_key("code").then_some(point.code);
-                let policy = relayed(&point.policy).unwrap_or(COPIES);
-                table = as_copies(&table, policy, point.nodes.into());
-                table.extend(code.map(|code| ("code".to_owned(), code.into())));
+                let has_code = table.contains_key("code");
+                let policy = relayed(&point.policy).unwrap_or(REPLICATE);
+                table = as_replication(&table, policy, point.nodes.into());
+                if has_code {
+                    table.insert("code".to_owned(), point.code.into());
+                }
             }
-            possible.push((table.clone(), asked.point(table).map_err(refused)?));
+            let point = asked.point(table.clone(), WorkloadSource::Files).map_err(refused)?;
+            possible.push(Combination { table, point });
         }
-        for (problem, common) in problems {
-            notice(&format!("left out: {}: {problem}", Value::from(common)).replace("{}: ", ""));
+        for (reason, common) in left_out {
+            notice(&format!("left out: {}: {reason}", Value::from(common)).replace("{}: ", ""));
         }
         if possible.is_empty() {
             return Err(refused("no combination is possible, for the reasons above"));
         }
         Ok(possible)
     }
+
+    /// Checks that `point` can run and, unless it is the baseline, tolerates enough failures.
+    fn admit(&self, asked: &Experiment, point: &Parameters) -> Result<(), Exclusion> {
+        if let Some(problem) = point.problem().or_else(|| point.cannot_serve()) {
+            return Err(Exclusion::Impossible(problem));
+        }
+        let is_baseline = asked.baseline.as_ref() == Some(&point.code);
+        if !is_baseline
+            && let Some(tolerated) = point.tolerated()
+            && tolerated < self.tolerate.unwrap_or(0).into()
+        {
+            return Err(Exclusion::LowTolerance(tolerated));
+        }
+        if point.clients == 0 {
+            return Err(Exclusion::NoClient);
+        }
+        Ok(())
+    }
 }
 
-/// True if `table` belongs to a sweep, and has other bounds on its records than the usual ones.
+/// True if `table` belongs to a sweep, and has other bounds on its records than the default ones.
 pub(super) fn has_own_bounds(id: &str, table: &Values) -> bool {
-    let Ok(usual) = toml::from_str::<Experiment>(USUAL) else { return false };
-    id == usual.id
-        && [DATA_BYTES, RECORDS_MAX].iter().any(|key| table.get(*key) != usual.fixed.get(*key))
+    let Ok(defaults) = toml::from_str::<Experiment>(DEFAULTS) else { return false };
+    id == defaults.id
+        && [DATA_BYTES, RECORDS_MAX].iter().any(|key| table.get(*key) != defaults.fixed.get(*key))
+}
+
+/// Passes on the warnings about workload files. Workloads have their own sizes of values, unless one
+/// is asked for. Where these are mixed, `hybrid` joins the policies.
+fn adapt_to_workloads(
+    asked: &mut Experiment,
+    settings: &UserSettings,
+    notice: &dyn Fn(&str),
+) -> Result<(), SpecError> {
+    let values =
+        asked.axes.get("workload").into_iter().flatten().chain(asked.fixed.get("workload"));
+    let names: Vec<&str> = values.filter_map(Value::as_str).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    let paths = names.iter().filter_map(|name| asked.workload_path(name));
+    let (traces, files): (Vec<_>, Vec<_>) = paths.partition(|path| Trace::is_at(path));
+    for path in files {
+        let (_, warnings) = read_workload(&path, settings.contains("records")).map_err(refused)?;
+        for warning in warnings {
+            notice(&warning.to_string());
+        }
+    }
+    if traces.len() == names.len() {
+        // An abbreviated key is dropped like a default. No trial changes by that, but the text of the
+        // file decides the folder in which a sweep resumes.
+        for key in GENERATED_LOAD_KEYS {
+            if !settings.contains_in_full(key) {
+                asked.fixed.remove(key);
+            }
+        }
+    }
+    let combinations = asked.readable_combinations()?;
+    let points: Vec<&Parameters> =
+        combinations.iter().map(|combination| &combination.point).collect();
+    let has_size = settings.contains("value_bytes");
+    if has_size {
+        let mixed = points.iter().filter(|point| !point.has_one_length());
+        let names: BTreeSet<&String> = mixed.map(|point| &point.workload).collect();
+        for name in names {
+            notice(&format!("--value has no effect on {name}, whose values have mixed sizes"));
+        }
+    }
+    if has_size && points.iter().any(|point| point.has_one_length()) {
+        if !settings.contains("resize_records") {
+            asked.fixed.insert("resize_records".to_owned(), true.into());
+        }
+    } else {
+        asked.axes.remove("value_bytes");
+        asked.fixed.remove("value_bytes");
+    }
+    let has_mixed_sizes = points
+        .iter()
+        .filter_map(|point| point.named_workload())
+        .any(|workload| workload.field_length_distribution != LengthDistribution::Constant);
+    if has_mixed_sizes && !settings.contains("policy") {
+        compare_with_hybrid(asked);
+    }
+    Ok(())
+}
+
+/// Puts the round trips into the file. Between sites, trials are longer, they read as much as they
+/// write, and `hybrid` joins the policies.
+fn adapt_to_sites(
+    asked: &mut Experiment,
+    settings: &UserSettings,
+    notice: &dyn Fn(&str),
+) -> Result<(), SpecError> {
+    if !settings.contains("sites") {
+        return Ok(());
+    }
+    if let Some(name) = asked.fixed.get(ROUND_TRIPS).and_then(Value::as_str)
+        && let Some(used) = asked.round_trips(name, &asked.combinations()?).map_err(refused)?
+    {
+        notice(&format!("{name} gives these round trips in ms: {used}"));
+        asked.fixed.insert(ROUND_TRIPS.to_owned(), used.into());
+    }
+    if !settings.contains("workload") && !settings.contains("read_share") {
+        asked.fixed.insert("read_share".to_owned(), 0.5.into());
+    }
+    if !settings.contains("policy") {
+        compare_with_hybrid(asked);
+    }
+    for (key, millis) in [("warmup_ms", 2000), ("duration_ms", 5000)] {
+        if !settings.contains(key)
+            && let Some(time) = asked.fixed.get_mut(key)
+        {
+            *time = millis.into();
+        }
+    }
+    Ok(())
+}
+
+fn compare_with_hybrid(asked: &mut Experiment) {
+    asked.axes.insert("policy".to_owned(), vec!["craft".into(), "hybrid".into()]);
+}
+
+/// Adds the value `name` to the axis `key`. A new axis begins with the parameter's default.
+fn add_to_axis(asked: &mut Experiment, key: &str, name: &str) {
+    let default = Parameters::default().by_name()[key].as_str().map(Value::from);
+    let axis = asked.axes.entry(key.to_owned()).or_insert_with(|| default.into_iter().collect());
+    axis.push(name.into());
+}
+
+/// The cluster with the policy `replication` that tolerates as many failures as a coded one. None if
+/// `coded` is no coded cluster, or if that baseline cannot run.
+fn baseline_of(asked: &Experiment, coded: &Combination, replication: &str) -> Option<Combination> {
+    if coded.point.policy == replication || coded.point.kind == TrialKind::Codec {
+        return None;
+    }
+    let nodes = 2 * coded.point.tolerated()? + 1;
+    let table = as_replication(&coded.table, replication, nodes);
+    let point = asked.point(table.clone(), WorkloadSource::Files).ok()?;
+    point.problem().is_none().then_some(Combination { table, point })
+}
+
+/// Refuses the `baseline` unless some combinations have it, and others do not.
+fn check_comparison(baseline: &str, possible: &[Combination]) -> Result<(), SpecError> {
+    let count = possible
+        .iter()
+        .filter(|combination| {
+            combination.table.values().any(|value| value.as_str() == Some(baseline))
+        })
+        .count();
+    if count == 0 || count == possible.len() {
+        return Err(refused(format!("--baseline {baseline}: no comparison with it is left")));
+    }
+    Ok(())
 }
 
 /// Lets all trials measure their peaks, unless the user has chosen their load, or some cannot.
-fn ask_for_peaks(asked: &mut Experiment, possible: &[(Values, Parameters)]) {
-    let is_free = |(table, point): &(Values, Parameters)| {
+fn ask_for_peaks(asked: &mut Experiment, possible: &[Combination]) {
+    let are_all_free = possible.iter().all(|Combination { table, point }| {
         let has_clients = table.contains_key("clients") || table.contains_key("peak");
         !has_clients && point.can_have_peak()
-    };
-    if possible.iter().all(is_free) {
+    });
+    if are_all_free {
         asked.fixed.insert("peak".to_owned(), true.into());
+    }
+}
+
+/// Keeps the first combination of each point, and reports the ignored parameters that disappear with
+/// the others. The plan names those that are still in the file.
+fn remove_duplicates(id: &str, possible: &mut Vec<Combination>, notice: &dyn Fn(&str)) {
+    let ignored_before = ignored(id, possible);
+    let mut seen = BTreeSet::new();
+    possible.retain(|combination| seen.insert(combination.point.point_key()));
+    let ignored_in_file = ignored(id, possible);
+    for line in ignored_before {
+        if !ignored_in_file.contains(&line) {
+            notice(&line);
+        }
     }
 }
 
 /// The policy `name`, if it relays full copies. All other policies send copies as `replicate` does.
 fn relayed(name: &str) -> Option<&'static str> {
-    name.parse::<NamedPolicy>().ok().filter(|policy| policy.is_relayed()).map(NamedPolicy::name)
+    let policy = name.parse::<NamedPolicy>().ok()?;
+    policy.is_relayed().then(|| policy.name())
 }
 
-/// Full copies on so many nodes, under the conditions of `table`.
-fn as_copies(table: &Values, policy: &str, nodes: u32) -> Values {
+/// Full replication on so many nodes, under the conditions of `table`.
+fn as_replication(table: &Values, policy: &str, nodes: u32) -> Values {
     let mut conditions = table.clone();
-    conditions.retain(|key, _| !CLUSTER.contains(&key.as_str()));
+    conditions.retain(|key, _| !CLUSTER_KEYS.contains(&key.as_str()));
     with(&with(&conditions, "policy", policy), "nodes", nodes)
 }
 
-/// Tells of workloads that are run with fewer records than they ask for.
-fn note_records(possible: &[(Values, Parameters)], notice: &dyn Fn(&str)) {
-    let cut =
-        possible.iter().filter(|one| !one.0.contains_key("records")).filter_map(|(_, point)| {
-            let (name, own, all) =
-                (&point.workload, point.records, point.named_workload()?.record_count);
-            (own < all && point.trace.is_none() && point.stored_bytes == 0).then(|| {
-                format!("{name}: trials load {own} records; --set records={all} loads all")
-            })
-        });
-    BTreeSet::from_iter(cut).iter().for_each(|line| notice(line));
+/// Reports workloads that are run with fewer records than they ask for.
+fn note_records(possible: &[Combination], notice: &dyn Fn(&str)) {
+    let mut lines = BTreeSet::new();
+    for Combination { table, point } in possible {
+        if table.contains_key("records") || point.trace.is_some() || point.stored_bytes > 0 {
+            continue;
+        }
+        let Some(workload) = point.named_workload() else { continue };
+        if point.records < workload.record_count {
+            lines.insert(format!(
+                "{}: trials load {} records; --set records={} loads all",
+                point.workload, point.records, workload.record_count
+            ));
+        }
+    }
+    for line in lines {
+        notice(&line);
+    }
 }
 
-/// Tells of clusters that have fewer nodes than sites.
-fn note_empty_sites(possible: &[(Values, Parameters)], notice: &dyn Fn(&str)) {
-    let cut = possible.iter().filter_map(|(_, Parameters { sites, nodes, .. })| {
-        let rest = Vec::from_iter(sites.split(',').skip((*nodes).into())).join(",");
-        (!rest.is_empty())
-            .then(|| format!("--sites: {nodes} nodes leave out the last ones, {rest}"))
-    });
-    BTreeSet::from_iter(cut).iter().for_each(|line| notice(line));
+/// Reports clusters that have fewer nodes than sites.
+fn note_empty_sites(possible: &[Combination], notice: &dyn Fn(&str)) {
+    let mut lines = BTreeSet::new();
+    for combination in possible {
+        let Parameters { sites, nodes, .. } = &combination.point;
+        let empty: Vec<&str> = sites.split(',').skip((*nodes).into()).collect();
+        let empty = empty.join(",");
+        if !empty.is_empty() {
+            lines.insert(format!("--sites: {nodes} nodes leave out the last ones, {empty}"));
+        }
+    }
+    for line in lines {
+        notice(&line);
+    }
 }
 
 fn refused(reason: impl ToString) -> SpecError {

@@ -9,13 +9,19 @@ fn sweep(set: &[&str]) -> Sweep {
 
 /// The experiment of a sweep, and its notices.
 fn planned(sweep: &Sweep) -> (Experiment, Vec<String>) {
-    let said = RefCell::new(Vec::new());
-    let text = sweep.experiment(&|line| said.borrow_mut().push(line.to_owned())).unwrap();
-    (Experiment::parse("sweep.toml", &text).unwrap(), said.into_inner())
+    let notices = RefCell::new(Vec::new());
+    let text = sweep.experiment(&|line| notices.borrow_mut().push(line.to_owned())).unwrap();
+    (Experiment::parse("sweep.toml", &text).unwrap(), notices.into_inner())
+}
+
+fn points(sweep: &Sweep) -> Vec<Parameters> {
+    let (experiment, _) = planned(sweep);
+    experiment.points().unwrap()
 }
 
 fn codes(sweep: &Sweep) -> String {
-    Vec::from_iter(planned(sweep).0.points().unwrap().into_iter().map(|one| one.code)).join(" ")
+    let codes: Vec<String> = points(sweep).into_iter().map(|point| point.code).collect();
+    codes.join(" ")
 }
 
 #[test]
@@ -37,10 +43,7 @@ fn each_code_meets_the_copies_that_tolerate_as_much_or_the_given_baseline() {
 
 #[test]
 fn a_sweep_searches_for_the_peaks_unless_its_load_is_given() {
-    let peaks = |set: &[&str]| {
-        let points = planned(&sweep(set)).0.points().unwrap();
-        points.iter().filter(|point| point.has_peak()).count()
-    };
+    let peaks = |set: &[&str]| points(&sweep(set)).iter().filter(|point| point.has_peak()).count();
     assert_eq!([peaks(&[]), peaks(&["clients=4", "peak=true"]), peaks(&["workload=a"])], [2; 3]);
     for set in ["clients=8", "peak=false", "offered_ops_per_s=0,100", "clients_max=64"] {
         assert_eq!(peaks(&[set]), 0, "{set}");
@@ -57,12 +60,12 @@ fn a_tolerance_chooses_codes_or_selects_among_them() {
 
 #[test]
 fn impossible_combinations_are_named_once_and_the_rest_goes_on() {
-    let (experiment, said) =
+    let (experiment, notices) =
         planned(&sweep(&["code=3+2,6+3", "policy=craft,crossword", "loss=0,1 %,200"]));
     assert_eq!((experiment.cases.len(), experiment.points().unwrap().len()), (5, 10));
     assert!(
-        said.len() == 2 && said.concat().contains(r#"code = "6+3", policy = "crossword""#),
-        "{said:?}"
+        notices.len() == 2 && notices.concat().contains(r#"code = "6+3", policy = "crossword""#),
+        "{notices:?}"
     );
     assert!(sweep(&["code=3+2", "nodes=4"]).experiment(&|_| ()).is_err());
 }
@@ -84,7 +87,8 @@ fn a_misspelt_name_gets_the_nearest_right_one() {
 #[test]
 fn what_varies_goes_on_the_axis_and_further_lists_into_panels_and_series() {
     let layout = |set: &[&str]| {
-        let figure = planned(&sweep(set)).0.figures.remove(0);
+        let (mut experiment, _) = planned(&sweep(set));
+        let figure = experiment.figures.remove(0);
         format!(
             "{} / {} / {}",
             figure.x,
@@ -107,13 +111,10 @@ fn a_trial_carries_its_workload_file_and_changes_with_it() {
     let point = |text: &str| {
         std::fs::write(&file, format!("recordcount=30\nthreadcount=3\nfieldlength=7\n{text}"))
             .unwrap();
-        planned(&sweep(&[&format!("workload={}", file.path().display())]))
-            .0
-            .points()
-            .unwrap()
-            .remove(0)
+        points(&sweep(&[&format!("workload={}", file.path().display())])).remove(0)
     };
-    let (first, commented) = (point(""), point("# a remark"));
+    let first = point("");
+    let commented = point("# a remark");
     let changed = point("readproportion=0\nscanproportion=0.95");
     drop(file);
     assert_eq!((first.records, first.clients, first.value_bytes), (30, 3, 70));
@@ -122,7 +123,7 @@ fn a_trial_carries_its_workload_file_and_changes_with_it() {
 
 #[test]
 fn a_value_sets_the_size_of_a_workloads_records() {
-    let (experiment, said) =
+    let (experiment, notices) =
         planned(&sweep(&["workload=a,cachelib", "value=4KiB,10kB", "policy=craft"]));
     let points = experiment.points().unwrap();
     let of_a = points.iter().filter(|point| point.workload == "a" && point.code == "3+2");
@@ -130,7 +131,25 @@ fn a_value_sets_the_size_of_a_workloads_records() {
         let workload = point.named_workload().unwrap();
         (workload.field_count, workload.field_length, point.value_bytes, point.records)
     });
-    assert_eq!(Vec::from_iter(fields), [(8, 512, 4096, 1000), (10, 1000, 10_000, 838)]);
+    assert_eq!(fields.collect::<Vec<_>>(), [(8, 512, 4096, 1000), (10, 1000, 10_000, 838)]);
     assert_eq!(points.iter().filter(|point| point.workload == "cachelib").count(), 2);
-    assert!(said.concat().contains("--value has no effect on cachelib"), "{said:?}");
+    assert!(notices.concat().contains("--value has no effect on cachelib"), "{notices:?}");
+}
+
+#[test]
+fn a_default_for_sites_yields_to_the_user_in_any_spelling() {
+    let times = |assignment: &str| {
+        let point = points(&sweep(&["sites=east-us,west-europe", assignment])).remove(0);
+        (point.warmup_ms, point.duration_ms)
+    };
+    assert_eq!(times("clients=4"), (2000, 5000));
+    assert_eq!(times("duration=1s"), (2000, 1000));
+    assert_eq!(times(" warmup_ms = 200"), (200, 5000));
+}
+
+#[test]
+fn only_the_shaper_asks_for_kernel_links() {
+    assert!(sweep(&["shaper=kernel"]).asks_for_kernel_links());
+    assert!(sweep(&[" shaper = emulator,kernel"]).asks_for_kernel_links());
+    assert!(!sweep(&["shaper=emulator", "label=kernel"]).asks_for_kernel_links());
 }
