@@ -89,7 +89,8 @@ fn judge_claims(args: &CompareArgs) -> Result<usize, CliError> {
 }
 
 fn judge_points(args: &CompareArgs) -> Result<(), CliError> {
-    let (compared, missing_count) = table(args).map_err(|error| error.with_exit_code(2))?;
+    let PointTable { compared, missing_count } =
+        print_table(args).map_err(|error| error.with_exit_code(2))?;
     let count = compared.iter().filter(|row| row.verdict == CompareVerdict::Worse).count();
     if count > 0 {
         if args.again.is_none() {
@@ -100,18 +101,29 @@ fn judge_points(args: &CompareArgs) -> Result<(), CliError> {
         }
         bail!("{count} of {} points are worse by more than the threshold", compared.len());
     }
-    let problem = if missing_count > 0 {
-        format!("{missing_count} points have valid trials in the first run and none in the second")
-    } else if compared.iter().all(|row| row.interval.is_none()) {
-        "no point has enough trials for a verdict: make both runs with --set repeats=3".to_owned()
-    } else {
-        return Ok(());
-    };
-    Err(CliError::new(problem).with_exit_code(2))
+    if missing_count > 0 {
+        let problem = format!(
+            "{missing_count} points have valid trials in the first run and none in the second"
+        );
+        return Err(CliError::new(problem).with_exit_code(2));
+    }
+    if compared.iter().all(|row| row.interval.is_none()) {
+        let problem =
+            "no point has enough trials for a verdict: make both runs with --set repeats=3";
+        return Err(CliError::new(problem).with_exit_code(2));
+    }
+    Ok(())
 }
 
-/// Prints the comparison. Returns its rows, and the number of points that the second run lacks.
-fn table(args: &CompareArgs) -> Result<(Vec<Compared>, usize), CliError> {
+/// The comparison of the points of two runs.
+struct PointTable {
+    compared: Vec<Compared>,
+    /// The number of points that the second run lacks.
+    missing_count: usize,
+}
+
+/// Compares the points of the runs, and prints the comparison.
+fn print_table(args: &CompareArgs) -> Result<PointTable, CliError> {
     if let Some(file) = &args.json {
         check_writable(file)?;
     }
@@ -119,7 +131,8 @@ fn table(args: &CompareArgs) -> Result<(Vec<Compared>, usize), CliError> {
         Some(file) => Prices::parse(&file.display().to_string(), &text_of(file)?)?,
         None => Definitions::prices_at(Path::new(EXPERIMENTS_DIR))?,
     };
-    let (first, second) = (read(&args.first)?, read(&args.second)?);
+    let first = read(&args.first)?;
+    let second = read(&args.second)?;
     let again = args.again.as_deref().map(read).transpose()?.unwrap_or_default();
     let Some(is_more_better) = args.metric.more_is_better() else {
         bail!("neither more nor less of this metric is better: choose another --metric");
@@ -157,7 +170,7 @@ fn table(args: &CompareArgs) -> Result<(Vec<Compared>, usize), CliError> {
     if let Some(file) = &args.json {
         write_atomically(file, (serde_json::to_string_pretty(&compared)? + "\n").as_bytes())?;
     }
-    Ok((compared, missing.len()))
+    Ok(PointTable { compared, missing_count: missing.len() })
 }
 
 fn text_of(file: &Path) -> Result<String, ResultError> {
@@ -175,11 +188,9 @@ fn print_costs(compared: &[Compared], names: &BTreeMap<String, String>, prices: 
     let money = format!("{}/million", prices.currency);
     println!("\ncost of an operation on all nodes together (medians, before > after):");
     println!("{:>17} {:>19} {:>19} {money:>17}  point", "CPU us", "written B", "sent B");
-    for (costs, point) in priced {
+    for ([before, after], point) in priced {
         let both = |part: &dyn Fn(&Cost) -> Option<f64>| {
-            let [before, after] =
-                costs.map(|cost| part(&cost).map_or_else(|| "-".to_owned(), number_text));
-            format!("{before} > {after}")
+            format!("{} > {}", cost_text(part(&before)), cost_text(part(&after)))
         };
         println!(
             "{:>17} {:>19} {:>19} {:>17}  {point}",
@@ -190,6 +201,10 @@ fn print_costs(compared: &[Compared], names: &BTreeMap<String, String>, prices: 
         );
     }
     println!("prices: {}", prices.source);
+}
+
+fn cost_text(cost: Option<f64>) -> String {
+    cost.map_or_else(|| "-".to_owned(), number_text)
 }
 
 /// Reads the results of a run. Prints a notice if several builds or named hosts measured them.
@@ -206,8 +221,14 @@ fn read(dir: &Path) -> Result<Vec<TrialResult>, ResultError> {
     Ok(results)
 }
 
-fn percent(text: &str) -> Result<f64, String> {
-    let number = text.trim_end_matches('%').parse::<f64>().ok();
-    let share = number.map(|number| number / 100.0).filter(|share| (0.0..=10.0).contains(share));
-    share.ok_or_else(|| format!("'{text}': write a percentage, such as 5%"))
+#[derive(Debug, thiserror::Error)]
+#[error("'{0}': write a percentage, such as 5%")]
+struct InvalidPercentage(String);
+
+/// Reads a percentage as a share.
+fn percent(text: &str) -> Result<f64, InvalidPercentage> {
+    match text.trim_end_matches('%').parse::<f64>().map(|number| number / 100.0) {
+        Ok(share) if (0.0..=10.0).contains(&share) => Ok(share),
+        Ok(_) | Err(_) => Err(InvalidPercentage(text.to_owned())),
+    }
 }

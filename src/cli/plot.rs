@@ -70,29 +70,37 @@ pub struct AxesArgs {
 impl AxesArgs {
     pub(super) fn wanted(&self) -> Wanted {
         let mut wanted = Wanted::default();
-        (wanted.x, wanted.metrics) = (self.x.clone(), self.metric.clone());
+        wanted.x.clone_from(&self.x);
+        wanted.metrics.clone_from(&self.metric);
         wanted
     }
 }
 
-fn centimetres(text: &str) -> Result<f64, &'static str> {
+#[derive(Debug, thiserror::Error)]
+#[error("write a length of 3 to 100 cm, as 12.5")]
+struct InvalidLength;
+
+fn centimetres(text: &str) -> Result<f64, InvalidLength> {
     let units = [("", 1.0), ("cm", 1.0), ("mm", 0.1), ("in", 2.54), ("pt", 2.54 / 72.27)];
     let length = crate::bench::units::number(&text.replace(',', "."), &units);
-    length.filter(|cm| (3.0..=100.0).contains(cm)).ok_or("write a length of 3 to 100 cm, as 12.5")
+    length.filter(|cm| (3.0..=100.0).contains(cm)).ok_or(InvalidLength)
 }
 
 /// Draws the figures and prints their answers.
 pub fn run(args: PlotArgs) -> Result<(), CliError> {
     let mut wanted = args.axes.wanted();
-    (wanted.size_cm, wanted.is_grey) = ([args.width, args.height], args.black_and_white);
+    wanted.size_cm = [args.width, args.height];
+    wanted.is_grey = args.black_and_white;
     let files = if args.results.is_file() { vec![args.results.clone()] } else { args.files };
     if !files.is_empty() {
         print_drawn(&benchmarks::draw_as(&files, &args.out.unwrap_or("figures".into()), &wanted)?);
         return Ok(());
     }
     let folder = RunFolder::read(&args.results, args.experiments.as_deref(), |_| true, &notice)?;
-    (wanted.out, wanted.only, wanted.paper, wanted.hlog) =
-        (args.out, args.only, args.paper, args.hlog);
+    wanted.out = args.out;
+    wanted.only = args.only;
+    wanted.paper = args.paper;
+    wanted.hlog = args.hlog;
     print_drawn(&folder.draw(&wanted)?);
     Ok(())
 }
@@ -131,14 +139,12 @@ mod tests {
     }
 
     fn args(run: &Path, only: &[&str], out: Option<PathBuf>) -> PlotArgs {
-        let only = only.iter().map(|name| (*name).to_owned()).collect();
-        let (results, experiments) = (run.to_owned(), Some(PathBuf::from("no-such-folder")));
         PlotArgs {
             files: Vec::new(),
-            results,
-            experiments,
+            results: run.to_owned(),
+            experiments: Some(PathBuf::from("no-such-folder")),
             out,
-            only,
+            only: only.iter().map(|name| (*name).to_owned()).collect(),
             paper: false,
             hlog: false,
             axes: AxesArgs::default(),
@@ -163,8 +169,10 @@ mod tests {
 
     #[test]
     fn a_kept_run_is_packed_and_gives_the_same_figures_and_summary() {
-        let (run, other) = (run_with_a_verdict(), tempfile::tempdir().unwrap());
-        let [kept, again] = ["kept", "again"].map(|name| other.path().join(name));
+        let run = run_with_a_verdict();
+        let other = tempfile::tempdir().unwrap();
+        let kept = other.path().join("kept");
+        let again = other.path().join("again");
         let keep_in = |folder: &Path, figures: &[&str]| {
             let mut script = std::process::Command::new("scripts/keep.sh");
             script.args([run.path(), folder]).args(figures).output().unwrap().status.success()
@@ -174,11 +182,12 @@ mod tests {
         super::run(args(run.path(), &[], None)).unwrap();
         assert!(keep());
         assert!(!keep(), "nothing is overwritten");
-        let [one, none] = ["one", "none"].map(|name| other.path().join(name));
-        assert!(!keep_in(&one, &["e1-unknown"]) && !one.exists());
-        assert!(keep_in(&one, &["e1-throughput"]) && keep_in(&none, &["-"]));
+        let single = other.path().join("single");
+        let none = other.path().join("none");
+        assert!(!keep_in(&single, &["e1-unknown"]) && !single.exists());
+        assert!(keep_in(&single, &["e1-throughput"]) && keep_in(&none, &["-"]));
         let is_drawn = |folder: &Path| folder.join("figures/e1-throughput.svg").exists();
-        assert!(is_drawn(&one) && !is_drawn(&none));
+        assert!(is_drawn(&single) && !is_drawn(&none));
         assert_eq!(std::fs::read_dir(kept.join("trials")).unwrap().count(), 1);
         let mut gzip = std::process::Command::new("gzip");
         let lines = gzip.arg("-dc").arg(kept.join("trials/all.json.gz")).output().unwrap().stdout;
@@ -196,8 +205,8 @@ mod tests {
     fn each_experiment_is_drawn_as_the_file_that_it_was_run_from_defines_it() {
         let run = run_with_a_verdict();
         let at = |name: &str| run.path().join(name);
-        let own = vec![("--experiments".to_owned(), at("my.toml").display().to_string())];
-        let state = RunState { options: [("E1".to_owned(), own)].into(), unfinished: None };
+        let options = vec![("--experiments".to_owned(), at("my.toml").display().to_string())];
+        let state = RunState { options: [("E1".to_owned(), options)].into(), unfinished: None };
         state.write(run.path()).unwrap();
         let plot_with = |id: &str| {
             let text = format!(
@@ -211,7 +220,7 @@ mod tests {
         let error = plot_with("MY1").unwrap_err().to_string();
         assert!(error.contains("defines E1") && error.contains("--experiments"), "{error}");
         assert!(!at("report.html").exists() && !at("summary.md").exists());
-        // What `run.json` does not name is of the usual folder, as results of older versions are.
+        // What `run.json` does not name is of the default folder, as results of older versions are.
         sample("AA", 0, TrialConfig::default(), 900).write(&at("trials")).unwrap();
         plot_with("E1").unwrap();
         let check_summary = || {

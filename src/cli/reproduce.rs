@@ -16,7 +16,7 @@ use crate::experiment::{CancelFlag, Experiment, Plan, Request, Trial, TrialLaunc
 use crate::report::folder::{Definitions, LiveReport, RunFolder, Wanted};
 use clap::ValueEnum;
 use distkv_store::system::quoting::shell_word;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -106,11 +106,17 @@ impl From<ReproduceArgs> for Request {
             ProfileName::Paper => "paper",
             ProfileName::Thesis => "thesis",
         });
-        (request.experiments, request.out) = (args.experiments, args.out);
-        (request.only, request.set, request.share) = (args.only, args.set, args.share);
-        (request.claim_repeats, request.seed) = (args.claim_repeats, args.seed);
-        (request.fresh, request.hosts) = (args.fresh, args.hosts);
-        (request.budget, request.precision) = (args.budget, args.precision);
+        request.experiments = args.experiments;
+        request.out = args.out;
+        request.only = args.only;
+        request.set = args.set;
+        request.share = args.share;
+        request.claim_repeats = args.claim_repeats;
+        request.seed = args.seed;
+        request.fresh = args.fresh;
+        request.hosts = args.hosts;
+        request.budget = args.budget;
+        request.precision = args.precision;
         request
     }
 }
@@ -121,36 +127,37 @@ pub fn run(
     launcher: &mut dyn TrialLauncher,
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
-    let (defined, is_dry) = (Definitions::read(&args.experiments)?, args.dry_run);
+    let defined = Definitions::read(&args.experiments)?;
     if args.list {
         print_catalogue(&defined);
         return Ok(());
     }
-    let (waits, request) = (args.wait, Request::from(args));
+    let ReproduceArgs { dry_run, wait, .. } = args;
+    let request = Request::from(args);
     if request.hosts.is_none() && !rustix::process::geteuid().is_root() {
         let trials = defined.plan(request.clone(), &|_| ())?.trials;
         if trials.iter().any(|trial| trial.parameters().shaper == Shaper::Kernel) {
             gain_kernel_links();
         }
     }
-    let mut plan = planned(&defined, request.clone(), launcher)?;
-    if is_dry {
+    let mut plan = plan_and_print(&defined, request.clone(), launcher)?;
+    if dry_run {
         return Ok(());
     }
-    let _locks = reserve(&plan, waits, cancel)?;
-    if waits {
+    let _locks = reserve(&plan, wait, cancel)?;
+    if wait {
         // The other run may have measured some of these trials.
         plan = defined.plan(request, &|_| ())?;
     }
-    carry_out(&plan, &defined, launcher, cancel)
+    run_plan(&plan, &defined, launcher, cancel)
 }
 
-/// Starts this program anew in a user namespace, if that lets it make links of the kernel. Otherwise
-/// it goes on, and skips the trials that need them.
+/// Starts this program again in a user namespace, if that lets it make links of the kernel. Otherwise
+/// it continues, and skips the trials that need them.
 pub(super) fn gain_kernel_links() {
-    if let Some(mut again) = in_user_namespace() {
+    if let Some(mut command) = in_user_namespace() {
         notice("for its links, the run enters a user namespace, which has only a loopback");
-        notice(&format!("that failed: {}", again.exec()));
+        notice(&format!("that failed: {}", command.exec()));
     }
 }
 
@@ -170,7 +177,7 @@ pub(super) fn reserve(
 }
 
 /// Plans a request, prints the plan, and refuses what cannot be run.
-pub(super) fn planned(
+pub(super) fn plan_and_print(
     defined: &Definitions,
     request: Request,
     launcher: &dyn TrialLauncher,
@@ -181,20 +188,23 @@ pub(super) fn planned(
     print_plan(&plan);
     print_done(&plan);
     plan.check()?;
-    let skipped = Vec::from_iter(plan.trials.iter().filter_map(|one| launcher.skips(&one.config)));
-    let reasons = Vec::from_iter(BTreeSet::from_iter(&skipped).into_iter().cloned());
-    if !skipped.is_empty() && skipped.len() == plan.trials.len() && plan.existing.is_empty() {
+    let mut counts_by_reason = BTreeMap::<String, usize>::new();
+    for reason in plan.trials.iter().filter_map(|trial| launcher.skips(&trial.config)) {
+        *counts_by_reason.entry(reason).or_default() += 1;
+    }
+    let skipped: usize = counts_by_reason.values().sum();
+    if skipped > 0 && skipped == plan.trials.len() && plan.existing.is_empty() {
+        let reasons: Vec<String> = counts_by_reason.into_keys().collect();
         bail!("no trial can run here: {}", reasons.join("; "));
     }
-    for reason in reasons {
-        let count = skipped.iter().filter(|own| **own == reason).count();
+    for (reason, count) in counts_by_reason {
         println!("{count} of these trials will be skipped: {reason}");
     }
     Ok(plan)
 }
 
 /// Runs a plan and draws its report. The caller must hold its locks.
-pub(super) fn carry_out(
+pub(super) fn run_plan(
     plan: &Plan,
     defined: &Definitions,
     launcher: &mut dyn TrialLauncher,
@@ -203,11 +213,15 @@ pub(super) fn carry_out(
     let Plan { request, out, .. } = plan;
     print_first(plan);
     if request.hosts.is_some() {
-        launcher.prepare(plan.needed_bytes())?.iter().for_each(|line| println!("{line}"));
+        for line in launcher.prepare(plan.needed_bytes())? {
+            println!("{line}");
+        }
     }
     plan.claim_folder()?;
     let mut report = LiveReport::begin(plan, defined)?;
-    plan.distortions().iter().for_each(|one| eprintln!("warning: {}", one.warning));
+    for distortion in plan.distortions() {
+        eprintln!("warning: {}", distortion.warning);
+    }
     let end = plan.run(launcher, cancel, &mut report);
     let noted =
         report.end(end.as_ref().map_or(true, |end| end.tally.cancelled || end.is_cut_short));
@@ -231,24 +245,31 @@ pub(super) fn carry_out(
 const FOREIGN: &str = "measured by another build of the program, or on another machine";
 
 /// Prints each experiment with its name, id, and question or title, and the names of its claims.
-fn print_catalogue(Definitions { experiments, catalogue, claims, wordings, .. }: &Definitions) {
-    let name_width = experiments.iter().map(|one| one.name().chars().count()).max().unwrap_or(0);
-    let id_width = experiments.iter().map(|one| one.id.chars().count()).max().unwrap_or(0);
-    let mut is_aside = false;
+fn print_catalogue(defined: &Definitions) {
+    let Definitions { experiments, catalogue, claims, wordings, .. } = defined;
+    let mut name_width = 0;
+    let mut id_width = 0;
+    for experiment in experiments {
+        name_width = name_width.max(experiment.name().chars().count());
+        id_width = id_width.max(experiment.id.chars().count());
+    }
+    let mut is_among_aside = false;
     for (experiment, entry) in experiments.iter().zip(&catalogue.entries) {
-        if entry.is_aside && !std::mem::replace(&mut is_aside, true) {
+        if entry.is_aside && !is_among_aside {
+            is_among_aside = true;
             println!("\nFor the store's engineers; no profile runs these:");
         }
-        let (name, id) = (experiment.name(), &experiment.id);
         let about = entry.question.as_ref().unwrap_or(&experiment.title);
-        println!("{name:name_width$}  {id:id_width$}  {about}");
-        let own = claims.claims.iter().filter(|claim| claim.experiment == *id && !claim.check);
-        let name = |id: &String| {
-            wordings.get(id).and_then(|wording| wording.name.clone()).unwrap_or(id.clone())
-        };
-        let own: Vec<String> = own.map(|one| name(&one.id)).collect();
-        if !own.is_empty() {
-            println!("{:name_width$}  {:id_width$}  claims: {}", "", "", own.join(", "));
+        println!("{:name_width$}  {:id_width$}  {about}", experiment.name(), experiment.id);
+        let mut claim_names = Vec::new();
+        for claim in &claims.claims {
+            if claim.experiment == experiment.id && !claim.check {
+                let name = wordings.get(&claim.id).and_then(|wording| wording.name.as_deref());
+                claim_names.push(name.unwrap_or(&claim.id));
+            }
+        }
+        if !claim_names.is_empty() {
+            println!("{:name_width$}  {:id_width$}  claims: {}", "", "", claim_names.join(", "));
         }
     }
     println!("\nTo run an experiment or a claim: distkv reproduce --only NAME");
@@ -261,8 +282,11 @@ fn print_done(plan: &Plan) {
         println!("there already: {} trials in {}", done.len(), plan.out.display());
     }
     if !foreign.is_empty() {
-        let commits = foreign.iter().map(|one| one.provenance.commit.get(..8).unwrap_or("unknown"));
-        let commits = Vec::from_iter(commits.collect::<BTreeSet<_>>()).join(", ");
+        let commits: BTreeSet<&str> = foreign
+            .iter()
+            .map(|result| result.provenance.commit.get(..8).unwrap_or("unknown"))
+            .collect();
+        let commits = commits.into_iter().collect::<Vec<_>>().join(", ");
         let what =
             if plan.request.fresh { "are run anew" } else { "are kept; --fresh runs them anew" };
         println!("{} of them {FOREIGN} (commit {commits}): they {what}", foreign.len());
@@ -273,12 +297,14 @@ fn print_done(plan: &Plan) {
 fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
     let RunTally { run, reused, shared, invalid, skipped, foreign, cancelled } = tally;
     let results = format!("--results {}", shell_word(plan.out.display()));
-    let foreign =
-        (foreign > 0).then(|| format!("; {foreign} of them {FOREIGN}: --fresh runs them anew"));
+    let foreign_note = if foreign > 0 {
+        format!("; {foreign} of them {FOREIGN}: --fresh runs them anew")
+    } else {
+        String::new()
+    };
     println!(
         "\n{run} run, {shared} shared between experiments, {reused} there already, {invalid} \
-         invalid, {skipped} skipped{}",
-        foreign.unwrap_or_default()
+         invalid, {skipped} skipped{foreign_note}"
     );
     if cancelled {
         bail!(
@@ -288,15 +314,15 @@ fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
     }
     if run + reused + shared == invalid && !plan.trials.is_empty() {
         let reasons = plan.invalid_reasons().into_iter().take(3);
-        let mut said: Vec<_> =
+        let mut details: Vec<_> =
             reasons.map(|(why, count)| format!("{count} invalid ({why})")).collect();
-        if !said.is_empty() {
-            said.push(format!("their files are in {}", plan.out.join("work").display()));
+        if !details.is_empty() {
+            details.push(format!("their files are in {}", plan.out.join("work").display()));
         }
         if skipped > 0 {
-            said.push(format!("{skipped} skipped, for the reasons above"));
+            details.push(format!("{skipped} skipped, for the reasons above"));
         }
-        bail!("no trial gave a number that counts: {}", said.join(", "));
+        bail!("no trial gave a number that counts: {}", details.join(", "));
     }
     if plan.request.share.is_some() {
         println!("when all shares are done: distkv claims {results} && distkv plot {results}");
@@ -308,30 +334,37 @@ fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
 fn print_plan(plan: &Plan) {
     let Plan { experiments, trials, request, .. } = plan;
     let is_shared = runner::shared(trials);
-    let time = |seconds: u64| format!("{:3} min {:02} s", seconds / 60, seconds % 60);
-    let (mut count, mut total, mut measuring) = (0, 0, 0);
-    let width = experiments.iter().map(|one| one.name().len()).fold(11, usize::max);
+    let mut count = 0;
+    let mut total_seconds = 0;
+    let mut measuring_seconds = 0;
+    let width = experiments.iter().map(|experiment| experiment.name().len()).fold(11, usize::max);
     println!("{:width$}{:>7}{:>8}{:>9}   about", "experiment", "trials", "shared", "repeats");
     for experiment in experiments.iter().filter(|experiment| experiment.repeats > 0) {
-        let own = trials.iter().zip(&is_shared).filter(|(one, _)| one.experiment == experiment.id);
-        let (shared, new): (Vec<_>, Vec<_>) = own.partition(|(_, is_shared)| **is_shared);
-        let new: Vec<Trial> = new.into_iter().map(|(trial, _)| trial.clone()).collect();
+        let mut new = Vec::new();
+        let mut shared_count = 0;
+        for (trial, is_shared) in trials.iter().zip(&is_shared) {
+            if trial.experiment != experiment.id {
+                continue;
+            }
+            if *is_shared {
+                shared_count += 1;
+            } else {
+                new.push(trial.clone());
+            }
+        }
         let seconds = plan.expected_time(|trial| trial.experiment == experiment.id).as_secs();
         count += new.len();
-        total += seconds;
+        total_seconds += seconds;
         // Trials that will be skipped take no time.
-        measuring += runner::measuring_time(&new).as_secs().min(seconds);
+        measuring_seconds += runner::measuring_time(&new).as_secs().min(seconds);
+        let more = if plan.open.contains(&experiment.id) { "+" } else { "" };
         println!(
             "{:width$}{:>7}{:>8}{:>9}   {}   {}: {}",
             experiment.name(),
             new.len(),
-            shared.len(),
-            format!(
-                "{}{}",
-                experiment.repeats,
-                if plan.open.contains(&experiment.id) { "+" } else { "" }
-            ),
-            time(seconds),
+            shared_count,
+            format!("{}{more}", experiment.repeats),
+            time_text(seconds),
             experiment.id,
             experiment.title
         );
@@ -341,22 +374,17 @@ fn print_plan(plan: &Plan) {
     if !left_out.is_empty() {
         println!("left out, unless --only names them: {}", left_out.join(", "));
     }
-    let sizes = trials.iter().map(Trial::parameters);
-    let sizes =
-        BTreeSet::from_iter(sizes.map(|one| one.value_range().unwrap_or([one.value_bytes; 2])));
-    let text = |[least, most]: [u64; 2]| {
-        if least == most { least.to_string() } else { format!("{least} to {most}") }
-    };
-    println!("bytes of values: {}", Vec::from_iter(sizes.into_iter().map(text)).join(", "));
+    println!("bytes of values: {}", value_sizes_text(trials));
     println!(
         "total: {} trials, {}, {} % of it measuring; it needs {} MiB of free disk",
         count,
-        time(total).trim_start(),
-        100 * measuring / total.max(1),
+        time_text(total_seconds).trim_start(),
+        100 * measuring_seconds / total_seconds.max(1),
         plan.needed_bytes().div_ceil(1 << 20)
     );
-    let unknown = trials.iter().filter_map(|trial| trial.parameters().store_of_unknown_start());
-    for store in BTreeSet::from_iter(unknown) {
+    let unknown: BTreeSet<_> =
+        trials.iter().filter_map(|trial| trial.parameters().store_of_unknown_start()).collect();
+    for store in unknown {
         println!(
             "the time in which {store} starts is unknown, and comes on top for each of its trials"
         );
@@ -370,11 +398,29 @@ fn print_plan(plan: &Plan) {
     }
 }
 
+fn time_text(seconds: u64) -> String {
+    format!("{:3} min {:02} s", seconds / 60, seconds % 60)
+}
+
+/// The distinct sizes of the trials' values, or their ranges, in ascending order.
+fn value_sizes_text(trials: &[Trial]) -> String {
+    let ranges: BTreeSet<[u64; 2]> = trials
+        .iter()
+        .map(Trial::parameters)
+        .map(|point| point.value_range().unwrap_or([point.value_bytes; 2]))
+        .collect();
+    let mut texts = Vec::new();
+    for [least, most] in ranges {
+        texts.push(if least == most { least.to_string() } else { format!("{least} to {most}") });
+    }
+    texts.join(", ")
+}
+
 /// Prints where and when the first figures will appear.
 fn print_first(plan: &Plan) {
     let Some(Trial { experiment: id, repeat, .. }) = plan.trials.first() else { return };
     let seconds =
-        plan.expected_time(|trial| (&trial.experiment, trial.repeat) == (id, *repeat)).as_secs();
+        plan.expected_time(|trial| trial.experiment == *id && trial.repeat == *repeat).as_secs();
     let report = plan.out.join("report.html");
     println!("first figures: {id}, in about {seconds} s, in {}", report.display());
 }
@@ -394,12 +440,12 @@ mod tests {
         std::fs::write(dir.path().join("x.toml"), text).unwrap();
         let run = |out: &str| {
             let mut request = Request::new("quick");
-            (request.experiments, request.out) =
-                (dir.path().join("x.toml"), Some(dir.path().join(out)));
+            request.experiments = dir.path().join("x.toml");
+            request.out = Some(dir.path().join(out));
             let defined = Definitions::read(&request.experiments).unwrap();
             let plan = defined.plan(request, &|_| ()).unwrap();
             let mut launcher = ProcessLauncher::of_this_program().unwrap();
-            carry_out(&plan, &defined, &mut launcher, &CancelFlag::default())
+            run_plan(&plan, &defined, &mut launcher, &CancelFlag::default())
         };
         run("sound").unwrap();
         let (planted, reached) = LaterMutant::ReadsBeforeReadPoint.breaking(|| run("planted"));

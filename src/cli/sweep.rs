@@ -1,12 +1,13 @@
 //! `distkv sweep`: writes the experiment for some lists of values, and runs it as `reproduce` does.
 
 use super::output::notice;
-use super::reproduce::{carry_out, gain_kernel_links, planned, reserve};
+use super::reproduce::{gain_kernel_links, plan_and_print, reserve, run_plan};
 use super::{CliError, quantity};
 use crate::coding::NamedBackend;
-use crate::experiment::{CancelFlag, Request, Sweep, TrialLauncher};
+use crate::experiment::spec::sets_repeats;
+use crate::experiment::{CancelFlag, Experiment, Plan, Request, Sweep, TrialLauncher};
 use crate::report::folder::{Definitions, RunFolder};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Compare codes with full copies, under conditions of your own.
@@ -127,8 +128,8 @@ pub struct SweepArgs {
 
 impl SweepArgs {
     fn question(&self) -> Sweep {
-        // The shell parts a list at its blanks. A number may have lost its unit that way, a name
-        // nothing.
+        // The shell splits a list at its spaces. That may separate a number from its unit, so numbers
+        // are joined by spaces again, and names by commas.
         let lists = [
             ("code", self.code.join(" ")),
             ("nodes", self.nodes.join(" ")),
@@ -156,11 +157,37 @@ impl SweepArgs {
             .map(|(key, list)| format!("{key}={list}"));
         let mut sweep = Sweep::default();
         sweep.set = given.chain(self.set.clone()).collect();
-        (sweep.baseline, sweep.tolerate) = (self.baseline.clone(), self.tolerate);
+        sweep.baseline.clone_from(&self.baseline);
+        sweep.tolerate = self.tolerate;
         sweep.disks.failure_rate = self.failure_rate.unwrap_or(sweep.disks.failure_rate);
         sweep.disks.replacement_days =
             self.replacement_time.unwrap_or(sweep.disks.replacement_days);
         sweep
+    }
+
+    /// The request for a run into the folder `out`, still without the path of its experiment.
+    fn request(&self, out: &Path) -> Request {
+        let mut request = Request::new("quick");
+        request.out = Some(out.to_owned());
+        request.hosts.clone_from(&self.hosts);
+        request.budget = Some(self.budget.unwrap_or_else(|| self.default_budget()));
+        request.precision = self.precision;
+        request.seed = self.seed;
+        request.fresh = self.fresh;
+        request.set = self.set.iter().filter(|text| sets_repeats(text)).cloned().collect();
+        request
+    }
+
+    fn default_budget(&self) -> Duration {
+        let minutes = if !self.data.is_empty() {
+            20
+        } else if self.clients.is_empty() {
+            // The load curve and the peak about double a trial's time.
+            10
+        } else {
+            5
+        };
+        Duration::from_secs(60 * minutes)
     }
 }
 
@@ -170,9 +197,9 @@ pub fn run(
     launcher: &mut dyn TrialLauncher,
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
+    let sweep = args.question();
     // This comes first, because a pipe among the files can be read only once.
-    let is_kernel = |set: &String| set.trim().starts_with("shaper") && set.contains("kernel");
-    if args.hosts.is_none() && args.set.iter().any(is_kernel) {
+    if args.hosts.is_none() && sweep.asks_for_kernel_links() {
         gain_kernel_links();
     }
     for loss in args.loss.join(" ").split(',').flat_map(quantity::percent) {
@@ -183,45 +210,63 @@ pub fn run(
             NamedBackend::check_processor(backend).map_err(CliError::new)?;
         }
     }
-    let text = args.question().experiment(&notice)?;
+    let text = sweep.experiment(&notice)?;
     if args.dry_run {
         println!("{text}");
     }
-    let out = args.out.unwrap_or_else(|| Sweep::usual_folder(&text, args.hosts.as_deref()));
-    let mut request = Request::new("quick");
-    (request.out, request.hosts) = (Some(out.clone()), args.hosts);
-    // The load curve and the peak about double a trial's time.
-    let minutes = if args.clients.is_empty() { 10 } else { 5 };
-    let usual = Duration::from_secs(60 * if args.data.is_empty() { minutes } else { 20 });
-    (request.budget, request.precision) = (args.budget.or(Some(usual)), args.precision);
-    (request.seed, request.fresh) = (args.seed, args.fresh);
-    request.set = args.set.into_iter().filter(|set| set.trim().starts_with("repeats")).collect();
-    // A sweep that is refused, or only tried, leaves its folder as it is.
+    let out = match &args.out {
+        Some(out) => out.clone(),
+        None => Sweep::default_folder(&text, args.hosts.as_deref()),
+    };
+    let mut request = args.request(&out);
+    // The plan is made from a draft, so that a sweep that is refused, or only tried, leaves its folder
+    // as it is.
     let draft = tempfile::tempdir().map_err(|error| {
         CliError::new(format!("{error}; set TMPDIR to a temporary folder that you can write to"))
     })?;
     Definitions::prices_at(&out).map_err(CliError::new)?;
     request.experiments = Sweep::draft(&text, draft.path(), &out)?;
-    let drafted = planned(&Definitions::read(&request.experiments)?, request.clone(), launcher)?;
+    let drafted = Definitions::read(&request.experiments)?;
+    let mut plan = plan_and_print(&drafted, request.clone(), launcher)?;
     drop(draft);
     let wanted = args.axes.wanted();
-    for one in &drafted.experiments {
-        one.asked_figures(drafted.trials.iter(), wanted.x.as_deref(), &wanted.metrics)
+    for experiment in &plan.experiments {
+        experiment
+            .asked_figures(plan.trials.iter(), wanted.x.as_deref(), &wanted.metrics)
             .map_err(CliError::new)?;
     }
     if args.dry_run {
         return Ok(());
     }
-    let _locks = reserve(&drafted, args.wait, cancel)?;
+    let _locks = reserve(&plan, args.wait, cancel)?;
     request.experiments = Sweep::write(&text, &out)?;
     let defined = Definitions::read(&request.experiments)?;
-    let plan = defined.plan(request, &|_| ())?;
-    carry_out(&plan, &defined, launcher, cancel)?;
+    if args.wait || !have_same_points(&drafted, &defined) {
+        // The other run may have measured some of these trials, or the folder has changed them.
+        plan = defined.plan(request, &|_| ())?;
+    } else {
+        replace_draft(&mut plan, request.experiments);
+    }
+    run_plan(&plan, &defined, launcher, cancel)?;
     if wanted.x.is_some() || !wanted.metrics.is_empty() {
-        super::plot::print_drawn(
-            &RunFolder::read(&out, None, plan.drawn(), &notice)?.draw(&wanted)?,
-        );
+        let folder = RunFolder::read(&out, None, plan.drawn(), &notice)?;
+        super::plot::print_drawn(&folder.draw(&wanted)?);
     }
     println!("experiment: {}", plan.request.experiments.display());
     Ok(())
+}
+
+/// False if the sweep means other trials in its folder than in the draft. A workload file beside an
+/// experiment's file takes precedence over one of the same name in the working directory.
+fn have_same_points(drafted: &Definitions, written: &Definitions) -> bool {
+    let drafted = drafted.experiments.iter().map(Experiment::all_points);
+    drafted.eq(written.experiments.iter().map(Experiment::all_points))
+}
+
+/// Lets a plan that was made from the draft refer to the sweep's `file`.
+fn replace_draft(plan: &mut Plan, file: PathBuf) {
+    for experiment in plan.files.iter_mut().chain(&mut plan.experiments) {
+        experiment.file = file.display().to_string();
+    }
+    plan.request.experiments = file;
 }

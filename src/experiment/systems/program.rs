@@ -3,7 +3,7 @@
 //! At the end, all processes of its process group are killed. A
 //! [`supervisor`](crate::measure::supervisor) also ends those outside it, and those of a killed run.
 
-use super::stores::bound_to_us;
+use super::stores::kill_with_parent;
 use crate::hosts::kernel::KernelLinks;
 use crate::model::error::{TrialError, failed};
 use crate::model::trial::Parameters;
@@ -42,16 +42,17 @@ impl Program {
         let dir = std::path::absolute(dir).map_err(failed)?;
         let [data, output, errors] = ["data", OUTPUT, "stderr"].map(|name| dir.join(name));
         std::fs::create_dir_all(&data).map_err(failed)?;
-        let mut words = Vec::from_iter(trial.command.words().into_iter().map(PathBuf::from));
+        let mut words: Vec<PathBuf> =
+            trial.command.words().into_iter().map(PathBuf::from).collect();
         let is_it = |(path, _): &(&str, &str)| trial.command.to_string() == format!("bash {path}");
         if let Some((_, script)) =
-            SCRIPTS.into_iter().find(is_it).filter(|one| !Path::new(one.0).exists())
+            SCRIPTS.into_iter().find(is_it).filter(|(path, _)| !Path::new(path).exists())
         {
             words = vec!["bash".into(), dir.join("store.sh")];
             std::fs::write(&words[1], script).map_err(failed)?;
         }
         let program = supervisor.map(std::path::absolute).transpose().map_err(failed)?;
-        let mut command = bound_to_us(&words[0].to_string_lossy(), trial.nice);
+        let mut command = kill_with_parent(&words[0].to_string_lossy(), trial.nice);
         if let Some(supervisor) = supervisor {
             let inner = std::mem::replace(&mut command, Command::new(supervisor));
             command.args(["supervise", "--parent", &std::process::id().to_string(), "--"]);

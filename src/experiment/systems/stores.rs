@@ -118,7 +118,8 @@ impl ExternalStore {
         let ports = free_ports(usize::from(members) * 2)?;
         let ip = |id: u8| links.map_or(Ipv4Addr::LOCALHOST, |links| links.ip(NodeId(id)));
         let sockets = ports.into_iter().zip((0..members).cycle());
-        let sockets = Vec::from_iter(sockets.map(|(port, id)| SocketAddr::from((ip(id), port))));
+        let sockets: Vec<SocketAddr> =
+            sockets.map(|(port, id)| SocketAddr::from((ip(id), port))).collect();
         let (for_clients, for_peers) = sockets.split_at(usize::from(members));
         let address = match kind {
             StoreKind::Etcd => StoreAddress::Etcd {
@@ -259,7 +260,7 @@ impl Process {
         let log = data.with_extension("log");
         let out = File::create(&log).map_err(|source| io_error(&log, source))?;
         let errors = out.try_clone().map_err(|source| io_error(&log, source))?;
-        let child = bound_to_us(program, nice)
+        let child = kill_with_parent(program, nice)
             .args(arguments)
             .stdin(Stdio::null())
             .stdout(out)
@@ -297,7 +298,7 @@ impl Process {
         let counted =
             text.lines().filter(|line| counters.iter().any(|name| line.starts_with(name)));
         let count = |line: &str| line.rsplit([' ', ':']).next()?.trim().parse::<f64>().ok();
-        let sum = counted.filter_map(count).reduce(|one, other| one + other);
+        let sum = counted.filter_map(count).reduce(|sum, count| sum + count);
         // A busy store may answer with an error instead.
         Ok(sum.ok_or(io::ErrorKind::InvalidData)? as u64)
     }
@@ -408,7 +409,7 @@ const PORTS_REMEMBERED: usize = 256;
 
 /// A command whose process the kernel kills with this program or, to be exact, with the thread that
 /// starts it. This needs `setpriv`. The process id is that of `program`.
-pub(crate) fn bound_to_us(program: &str, nice: u8) -> Command {
+pub(crate) fn kill_with_parent(program: &str, nice: u8) -> Command {
     let Some(setpriv) = find_program("setpriv") else {
         return process::command(Path::new(program), nice);
     };
