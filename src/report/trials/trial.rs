@@ -2,12 +2,13 @@
 
 use super::{Note, ParameterList, ParameterValues, matches};
 use distkv_bench::Phase;
+use distkv_experiment::Parameters;
 use distkv_experiment::conditions::Distortion;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{PEAK_OPS_PER_S, RECORDS_PASSING_PEAK, TURNS_COUNT};
+use distkv_experiment::remarks::Assessment;
 use distkv_experiment::result::{PhaseResult, TrialResult};
-use distkv_experiment::{Parameters, remarks};
 use serde_json::Value;
 use std::sync::OnceLock;
 
@@ -19,20 +20,17 @@ pub struct Trial {
     values: OnceLock<ParameterValues>,
     figure_values: OnceLock<ParameterValues>,
     point_key: OnceLock<String>,
-    assessment: OnceLock<Assessment>,
+    assessment: OnceLock<Assessed>,
     at_peak: OnceLock<Option<Box<Trial>>>,
     load_curve: OnceLock<Vec<Trial>>,
 }
 
-/// What the runner's rules say about a trial.
+/// What the runner's rules say about a trial, with its remarks and notes typed.
 #[derive(Clone, Debug)]
-struct Assessment {
+struct Assessed {
+    facts: Assessment,
     remarks: Vec<Note>,
     notes: Vec<Note>,
-    distortions: Vec<Distortion>,
-    is_lower_bound: bool,
-    unlike_trace: u64,
-    with_measured_links: Parameters,
 }
 
 /// The throughput at the peak of a trial's load curve.
@@ -142,22 +140,22 @@ impl Trial {
 
     /// The conditions of its machine that distort it.
     pub fn distortions(&self) -> &[Distortion] {
-        &self.assessment().distortions
+        &self.assessment().facts.distortions
     }
 
     /// The number of operations of its trace that failed or had another answer than in the trace.
     pub fn operations_unlike_trace(&self) -> u64 {
-        self.assessment().unlike_trace
+        self.assessment().facts.unlike_trace
     }
 
     /// The parameters from which its bounds are computed, with the measured bandwidth of hosts.
     pub fn with_measured_links(&self) -> &Parameters {
-        &self.assessment().with_measured_links
+        &self.assessment().facts.with_measured_links
     }
 
     /// True if an open loop offered more than the store could serve.
     pub fn is_overloaded(&self) -> bool {
-        self.has_remark(Note::BEHIND) || self.has_remark(Note::NOT_STARTED)
+        self.assessment().facts.is_overrun
     }
 
     /// True if it ran in interleaved time slices.
@@ -173,7 +171,7 @@ impl Trial {
 
     /// True if it has a peak that the harness, and not the store, has limited.
     pub fn is_peak_lower_bound(&self) -> bool {
-        self.at_peak().is_some_and(|peak| peak.assessment().is_lower_bound)
+        self.at_peak().is_some_and(|peak| peak.assessment().facts.is_lower_bound)
     }
 
     /// The trial as it was while `metric` was measured, which decides its bottleneck and its notes.
@@ -211,14 +209,12 @@ impl Trial {
             && ours.file_system == theirs.file_system
     }
 
-    fn assessment(&self) -> &Assessment {
-        self.assessment.get_or_init(|| Assessment {
-            remarks: remarks::remarks(&self.result).into_iter().map(Note::from_key).collect(),
-            notes: remarks::notes(&self.result).into_iter().map(Note::from_key).collect(),
-            distortions: remarks::distortions(&self.result),
-            is_lower_bound: remarks::is_lower_bound(&self.result),
-            unlike_trace: remarks::unlike_trace(&self.result),
-            with_measured_links: self.result.with_measured_links(),
+    fn assessment(&self) -> &Assessed {
+        self.assessment.get_or_init(|| {
+            let facts = Assessment::new(&self.result, &self.parameters);
+            let remarks = facts.remarks.iter().copied().map(Note::from_key).collect();
+            let notes = facts.notes.iter().copied().map(Note::from_key).collect();
+            Assessed { facts, remarks, notes }
         })
     }
 }

@@ -19,7 +19,7 @@ pub fn axis(operation: &str, grid: &Grid<'_>) -> Axis {
     let fewest = counts.min().unwrap_or(0);
     let values = PERCENTILES
         .into_iter()
-        .take_while(|percent| !Statistic::Percentile(*percent).is_greatest_of(fewest))
+        .take_while(|percent| !Statistic::Percentile(*percent).has_too_few_samples(fewest))
         .map(|percent| AxisValue { value: percent.into(), text: format!("{percent} %") })
         .collect();
     Axis { key: PERCENTILE.to_owned(), label: "percentile (%)".to_owned(), values }
