@@ -1,0 +1,93 @@
+//! The kinds of plot, each in a file of its own.
+//!
+//! To add a kind, implement [`PlotKind`] for its data in a new file, and add an arm to
+//! [`for_panel`].
+
+mod bar_marks;
+mod distributions;
+mod points;
+mod stacked_bars;
+mod surface;
+mod timelines;
+
+use super::context::PanelContext;
+use super::sheet::Subplot;
+use crate::figures::{Panel, Plot, Series};
+use crate::trials::ParameterList;
+use distkv_experiment::stats::Estimate;
+
+/// The kind that draws the plot of `panel`.
+pub(super) fn for_panel(panel: &Panel) -> &dyn PlotKind {
+    match &panel.plot {
+        Plot::Points(points) => points,
+        Plot::Stacked(bars) => bars,
+        Plot::Timelines(timelines) => timelines,
+        Plot::Distributions(distributions) => distributions,
+        Plot::Surface(surface) => surface,
+    }
+}
+
+/// How the data of one kind of plot is drawn.
+pub(super) trait PlotKind {
+    /// What needs a style from the theme. [`PanelContext::series`] has the styles in this order.
+    fn legend_items<'a>(&'a self, panel: &'a Panel) -> Vec<LegendItem<'a>>;
+
+    /// The values that the x axes of all panels must include.
+    fn shared_x_values(&self) -> Vec<f64> {
+        Vec::new()
+    }
+
+    /// The values that the y axis must include, unless that axis is fixed.
+    fn y_values(&self, _panel: &Panel) -> Vec<f64> {
+        Vec::new()
+    }
+
+    /// The axes, the legend entries and the content of the panel.
+    fn subplot<'a>(&'a self, context: &'a PanelContext<'a>) -> Subplot<'a>;
+}
+
+/// Something that has a style of its own.
+#[derive(Clone, Copy)]
+pub(super) enum LegendItem<'a> {
+    Series(&'a Series),
+    /// A part of stacked bars, by its name.
+    Part(&'a str),
+}
+
+impl<'a> LegendItem<'a> {
+    /// Its text in the legend.
+    pub fn label(self) -> &'a str {
+        match self {
+            Self::Series(series) => &series.legend,
+            Self::Part(name) => name,
+        }
+    }
+
+    /// Its name without the mark of a simulation.
+    pub fn name(self) -> &'a str {
+        match self {
+            Self::Series(series) => &series.name,
+            Self::Part(name) => name,
+        }
+    }
+
+    pub fn parameters(self) -> ParameterList {
+        match self {
+            Self::Series(series) => series.parameters.clone(),
+            Self::Part(_) => ParameterList::default(),
+        }
+    }
+
+    pub fn is_simulated(self) -> bool {
+        matches!(self, Self::Series(series) if series.is_simulated())
+    }
+
+    pub fn is_published(self) -> bool {
+        matches!(self, Self::Series(series) if series.publication().is_some())
+    }
+}
+
+/// The value of an estimate, and the ends of its interval as far as it has them.
+fn value_and_interval(estimate: &Estimate) -> impl Iterator<Item = f64> + use<> {
+    [estimate.low, Some(estimate.value()), estimate.high].into_iter().flatten()
+}

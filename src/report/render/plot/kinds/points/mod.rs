@@ -1,0 +1,220 @@
+//! Points over x, as lines or as bars, and what both forms have in common: the x axis, the legend,
+//! the bounds and the hint on which side is better.
+
+mod bars;
+mod lines;
+
+use super::{LegendItem, PlotKind, value_and_interval};
+use crate::figures::{Panel, Point, Points, XKind};
+use crate::render::plot::canvas::font::NOTE_SIZE;
+use crate::render::plot::canvas::{Canvas, Position, TextStyle};
+use crate::render::plot::context::PanelContext;
+use crate::render::plot::marks::{self, Fill};
+use crate::render::plot::sheet::{
+    Axis, Frame, HEADER_ROW_HEIGHT, LegendEntry, Sample, Scale, ScaleStart, Subplot, Tick,
+};
+use crate::render::plot::style::SeriesStyle;
+use crate::trials::Note;
+use distkv_experiment::figure_spec::{AxisSpec, ScaleKind};
+use distkv_experiment::metric::Unit;
+use plotters::style::text_anchor::{HPos, VPos};
+use plotters::style::{BLACK, Color as _};
+
+impl PlotKind for Points {
+    fn legend_items<'a>(&'a self, panel: &'a Panel) -> Vec<LegendItem<'a>> {
+        self.lines.iter().map(|line| LegendItem::Series(&panel.series[line.series])).collect()
+    }
+
+    fn shared_x_values(&self) -> Vec<f64> {
+        match self.x_kind {
+            XKind::Percentile => self.all().map(|point| point.x).collect(),
+            XKind::Number | XKind::Category(_) | XKind::Throughput => Vec::new(),
+        }
+    }
+
+    fn y_values(&self, panel: &Panel) -> Vec<f64> {
+        let mut values: Vec<f64> = self.all().map(|point| point.y.value()).collect();
+        // One very wide interval must not flatten all points, so it runs off the axis instead.
+        let min = values.iter().copied().fold(f64::INFINITY, f64::min);
+        let max = values.iter().copied().fold(0.0, f64::max);
+        let reach = min / INTERVAL_REACH..=max * INTERVAL_REACH;
+        let interval_ends = self.all().flat_map(|point| value_and_interval(&point.y));
+        values.extend(interval_ends.filter(|end| reach.contains(end)));
+        values.extend(self.bounds.iter().flat_map(|bound| &bound.points).map(|point| point.y));
+        // A ratio is compared with 1, so the axis includes 1.
+        if panel.style.ratio {
+            values.push(1.0);
+        }
+        values
+    }
+
+    fn subplot<'a>(&'a self, context: &'a PanelContext<'a>) -> Subplot<'a> {
+        let plot = PointPlot { points: self, context };
+        let y = context.metric_axis();
+        // On a logarithmic axis the length of a bar means nothing.
+        if self.as_bars && !y.scale.is_log {
+            bars::subplot(plot, y)
+        } else {
+            lines::subplot(plot, y)
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+struct PointPlot<'a> {
+    points: &'a Points,
+    context: &'a PanelContext<'a>,
+}
+
+impl PointPlot<'_> {
+    fn x_axis(&self) -> Axis {
+        let spec = &self.context.panel.style.x;
+        match &self.points.x_kind {
+            XKind::Category(positions) => self.context.category_axis(positions.iter().copied()),
+            XKind::Number => self.measured_x_axis(spec, |_| true),
+            XKind::Percentile => {
+                let spec = AxisSpec { scale: Some(ScaleKind::Log), ..spec.clone() };
+                self.measured_x_axis(&spec, is_median_or_nines)
+            }
+            XKind::Throughput => {
+                let throughputs: Vec<f64> = self.points.all().map(|point| point.x).collect();
+                let scale = Scale::linear(&throughputs, ScaleStart::Zero);
+                Axis::with_unit(scale, "throughput", Unit::OperationsPerSecond, 0.0)
+            }
+        }
+    }
+
+    /// A numeric axis with a tick at every measured x for which `has_tick` is true.
+    fn measured_x_axis(&self, spec: &AxisSpec, has_tick: fn(f64) -> bool) -> Axis {
+        let mut points: Vec<&Point> = self.points.all().collect();
+        points.sort_by(|left, right| left.x.total_cmp(&right.x));
+        points.dedup_by_key(|point| point.x.to_bits());
+        let mut values: Vec<f64> = points.iter().map(|point| point.x).collect();
+        values.extend(&self.context.shared_x_values);
+        let scale = Scale::new(&values, ScaleStart::LeastValue, spec);
+
+        let x_axis = &self.context.panel.x_axis;
+        let ticks = points
+            .iter()
+            .filter(|point| has_tick(point.x) && (0.0..=1.0).contains(&scale.fraction(point.x)))
+            .map(|point| Tick { value: point.x, label: x_axis.tick(point.position) })
+            .collect();
+        Axis { scale, ticks, label: self.context.parameter_label(), is_categorical: false }
+    }
+
+    /// The legend entries of the series that are at least partly within the axes.
+    fn series_legend(&self, sample: fn(SeriesStyle) -> Sample) -> Vec<LegendEntry> {
+        let mut legend = Vec::new();
+        for (line, series) in self.points.lines.iter().zip(&self.context.series) {
+            let xs: Vec<f64> = line.points.iter().map(|point| point.x).collect();
+            let mut ys: Vec<f64> = line.points.iter().map(|point| point.y.value()).collect();
+            // A bar reaches down to 0.
+            if self.points.as_bars {
+                ys.push(0.0);
+            }
+            if self.is_visible(&xs, &ys) {
+                legend.push(series.legend_entry(sample));
+            }
+        }
+        legend
+    }
+
+    /// The legend entries of the bounds that are at least partly within the axes.
+    fn bounds_legend(&self) -> Vec<LegendEntry> {
+        let mut legend = Vec::new();
+        for (bound, index) in self.points.bounds.iter().zip(&self.context.bound_indices) {
+            let xs: Vec<f64> = bound.points.iter().map(|point| point.x).collect();
+            let ys: Vec<f64> = bound.points.iter().map(|point| point.y).collect();
+            if self.is_visible(&xs, &ys) {
+                legend
+                    .push(LegendEntry { sample: Sample::Bound(*index), label: bound.name.clone() });
+            }
+        }
+        legend
+    }
+
+    /// True unless all of a line is beyond one end of an axis whose range the figure sets.
+    fn is_visible(&self, xs: &[f64], ys: &[f64]) -> bool {
+        let style = &self.context.figure.style;
+        overlaps_range(xs, &style.x) && overlaps_range(ys, &style.y)
+    }
+
+    /// Says which side is better, and that the numbers are not measured if so.
+    fn hint(&self) -> Option<&'static str> {
+        let PanelContext { figure, panel, .. } = self.context;
+        if self.points.all().all(|point| point.has(Note::CALCULATED)) {
+            Some("calculated; more is better")
+        } else if self.points.x_kind == XKind::Throughput {
+            Some("lower right is better")
+        } else if panel.style.ratio && figure.tolerance.is_some() {
+            Some("nearer to 1 is better")
+        } else if panel.metric.more_is_better()? {
+            Some("more is better")
+        } else {
+            Some("less is better")
+        }
+    }
+
+    fn hint_rows(&self) -> i32 {
+        i32::from(self.hint().is_some())
+    }
+
+    /// Draws the hint above the frame, and above `rows_below` rows of other annotations.
+    fn draw_hint(&self, canvas: &mut Canvas, frame: &Frame<'_>, rows_below: i32) {
+        let Some(hint) = self.hint() else { return };
+        let y = frame.rect.top - HEADER_ROW_HEIGHT * rows_below - 25;
+        let style = TextStyle::new(NOTE_SIZE, HPos::Center, VPos::Bottom);
+        canvas.text(hint, Position::new(frame.rect.centre_x(), y), style);
+    }
+
+    /// Draws the line at 1 if y is a ratio.
+    fn draw_baseline(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
+        if self.context.panel.style.ratio && frame.y.contains(1.0) {
+            canvas.polyline(&frame.horizontal_line(frame.y_at(1.0)), BLACK.stroke_width(8));
+        }
+    }
+
+    /// Draws the bounds. Each category has a short line of its own, which reaches `half_width` of a
+    /// category's width to either side, because there is nothing between two categories.
+    fn draw_bounds(&self, canvas: &mut Canvas, frame: &Frame<'_>, half_width: f64) {
+        for (bound, index) in self.points.bounds.iter().zip(&self.context.bound_indices) {
+            let mut paths: Vec<Vec<Position>> = Vec::new();
+            if self.points.categories().is_some() {
+                for point in &bound.points {
+                    let left = frame.position(point.x - half_width, point.y);
+                    paths.push(vec![left, frame.position(point.x + half_width, point.y)]);
+                }
+            } else {
+                paths.push(
+                    bound.points.iter().map(|point| frame.position(point.x, point.y)).collect(),
+                );
+            }
+            for piece in paths.iter().flat_map(|path| frame.rect.clip(path)) {
+                marks::draw_bound(canvas, &piece, *index);
+            }
+        }
+    }
+}
+
+fn point_fill(point: &Point, style: SeriesStyle) -> Fill {
+    if point.is_hollow {
+        Fill::Hollow
+    } else if point.has(Note::CALCULATED) {
+        Fill::Dotted
+    } else {
+        Fill::for_series(style)
+    }
+}
+
+/// True for the x of the percentiles that have a tick: 50, and 0, 90, 99, 99.9 and so on.
+fn is_median_or_nines(x: f64) -> bool {
+    x == 2.0 || (x.log10() - x.log10().round()).abs() < 1e-6
+}
+
+fn overlaps_range(values: &[f64], spec: &AxisSpec) -> bool {
+    let [from, to] = spec.range.unwrap_or([f64::NEG_INFINITY, f64::INFINITY]);
+    values.iter().any(|value| *value >= from) && values.iter().any(|value| *value <= to)
+}
+
+/// The y axis includes the ends of intervals up to this factor beyond all points.
+const INTERVAL_REACH: f64 = 1.6;

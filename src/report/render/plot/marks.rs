@@ -1,0 +1,200 @@
+//! Lines, markers and filled bars in the style of a series.
+
+use super::canvas::{Canvas, Dash, Position, Rect};
+use super::style::{Marker, Pattern, SeriesStyle};
+use plotters::style::{BLACK, Color as _, RGBColor, WHITE};
+
+/// The fill of a marker or a bar.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fill {
+    Solid,
+    /// Errors above the bound, or a load that was not served in full.
+    Hollow,
+    /// Simulated or calculated: open, with a dot.
+    Dotted,
+}
+
+impl Fill {
+    /// The fill of a series, as opposed to that of a single point.
+    pub fn for_series(style: SeriesStyle) -> Self {
+        if style.is_simulated { Self::Dotted } else { Self::Solid }
+    }
+}
+
+pub(super) fn draw_line(canvas: &mut Canvas, path: &[Position], style: SeriesStyle) {
+    let width = if style.is_simulated { 8 } else { 14 };
+    canvas.line(path, style.dash, style.colour.stroke_width(width));
+}
+
+/// Draws the line of the theoretical bound with this index.
+pub(super) fn draw_bound(canvas: &mut Canvas, path: &[Position], index: usize) {
+    canvas.line(path, BOUND_DASHES[index % BOUND_DASHES.len()], BLACK.stroke_width(9));
+}
+
+pub(super) fn draw_marker(canvas: &mut Canvas, centre: Position, style: SeriesStyle, fill: Fill) {
+    let inside = match fill {
+        Fill::Solid => style.colour,
+        Fill::Hollow | Fill::Dotted => WHITE,
+    };
+    let edge = style.colour.stroke_width(12);
+    if let Some(offsets) = marker_corners(style.marker) {
+        let mut outline: Vec<_> = offsets.iter().map(|&(dx, dy)| centre.offset(dx, dy)).collect();
+        canvas.fill_polygon(&outline, inside.to_rgba());
+        // The edge repeats its first side, so that the first corner is joined like the others.
+        outline.extend_from_within(..2);
+        canvas.polyline(&outline, edge);
+    } else {
+        canvas.circle(centre, 34, inside.filled());
+        canvas.circle(centre, 34, edge);
+    }
+    if fill == Fill::Dotted {
+        canvas.circle(centre, 11, style.colour.filled());
+    }
+}
+
+/// The corners of a marker relative to its centre; None for a circle.
+fn marker_corners(marker: Marker) -> Option<&'static [(i32, i32)]> {
+    match marker {
+        Marker::Circle => None,
+        Marker::Square => Some(&[(-30, -30), (30, -30), (30, 30), (-30, 30)]),
+        Marker::TriangleUp => Some(&[(0, -41), (37, 28), (-37, 28)]),
+        Marker::Diamond => Some(&[(0, -43), (43, 0), (0, 43), (-43, 0)]),
+        Marker::TriangleDown => Some(&[(0, 41), (37, -28), (-37, -28)]),
+        Marker::Pentagon => Some(&[(0, -38), (36, -12), (22, 31), (-22, 31), (-36, -12)]),
+        Marker::Plus => Some(&[
+            (-14, -38),
+            (14, -38),
+            (14, -14),
+            (38, -14),
+            (38, 14),
+            (14, 14),
+            (14, 38),
+            (-14, 38),
+            (-14, 14),
+            (-38, 14),
+            (-38, -14),
+            (-14, -14),
+        ]),
+    }
+}
+
+/// Draws a bar. Unless `fill` is solid, the bar is light and has an edge in its colour.
+pub(super) fn draw_bar(canvas: &mut Canvas, bar: Rect, style: SeriesStyle, fill: Fill) {
+    let background = match fill {
+        Fill::Solid => style.colour,
+        Fill::Hollow => WHITE,
+        Fill::Dotted => tint(style.colour),
+    };
+    canvas.rectangle(bar, background.filled());
+
+    let is_solid = fill == Fill::Solid;
+    let foreground = if is_solid { WHITE } else { style.colour };
+    // A plain pattern would be invisible on a light bar, so the bar has dots.
+    if style.pattern == Pattern::Plain && !is_solid {
+        for centre in dots(bar) {
+            canvas.circle(centre, 9, foreground.filled());
+        }
+    }
+    for line in hatching(style.pattern, bar) {
+        canvas.polyline(&line, foreground.stroke_width(9));
+    }
+
+    let edge = if is_solid { BLACK.stroke_width(4) } else { style.colour.stroke_width(9) };
+    canvas.rectangle(bar, edge);
+}
+
+/// A quarter of the colour and three quarters of white.
+fn tint(colour: RGBColor) -> RGBColor {
+    let RGBColor(red, green, blue) = colour;
+    RGBColor(191 + red / 4, 191 + green / 4, 191 + blue / 4)
+}
+
+/// Dots on every second position of a grid.
+fn dots(bar: Rect) -> Vec<Position> {
+    let mut dots = Vec::new();
+    for y in multiples_between(bar.top + 10, bar.bottom - 10, DOT_STEP) {
+        for x in multiples_between(bar.left + 10, bar.right - 10, DOT_STEP) {
+            if (x / DOT_STEP + y / DOT_STEP) % 2 == 0 {
+                dots.push(Position::new(x, y));
+            }
+        }
+    }
+    dots
+}
+
+fn hatching(pattern: Pattern, bar: Rect) -> Vec<[Position; 2]> {
+    match pattern {
+        Pattern::Plain => Vec::new(),
+        Pattern::Rising => diagonals(bar, 1),
+        Pattern::Falling => diagonals(bar, -1),
+        Pattern::Crossed => [diagonals(bar, 1), diagonals(bar, -1)].concat(),
+        Pattern::Horizontal => horizontals(bar, HATCH_STEP),
+        Pattern::WideHorizontal => horizontals(bar, 2 * HATCH_STEP),
+        Pattern::Vertical => multiples_between(bar.left, bar.right, HATCH_STEP)
+            .map(|x| [Position::new(x, bar.top), Position::new(x, bar.bottom)])
+            .collect(),
+    }
+}
+
+fn horizontals(bar: Rect, step: i32) -> Vec<[Position; 2]> {
+    multiples_between(bar.top, bar.bottom, step)
+        .map(|y| [Position::new(bar.left, y), Position::new(bar.right, y)])
+        .collect()
+}
+
+/// The lines x + `sign` * y = c inside the bar. They rise if `sign` is 1, and fall if it is -1.
+fn diagonals(bar: Rect, sign: i32) -> Vec<[Position; 2]> {
+    let min_y_term = (sign * bar.top).min(sign * bar.bottom);
+    let max_y_term = (sign * bar.top).max(sign * bar.bottom);
+    let mut lines = Vec::new();
+    for c in multiples_between(bar.left + min_y_term, bar.right + max_y_term, HATCH_STEP) {
+        let left = (c - max_y_term).max(bar.left);
+        let right = (c - min_y_term).min(bar.right);
+        if left < right {
+            let at = |x: i32| Position::new(x, sign * (c - x));
+            lines.push([at(left), at(right)]);
+        }
+    }
+    lines
+}
+
+fn multiples_between(from: i32, to: i32, step: i32) -> impl Iterator<Item = i32> {
+    (from / step + 1..).map(move |index| index * step).take_while(move |multiple| *multiple < to)
+}
+
+const HATCH_STEP: i32 = 52;
+const DOT_STEP: i32 = 34;
+
+const BOUND_DASHES: [Dash; 4] = [
+    Dash::Dashed { length: 18, gap: 22 },
+    Dash::Dashed { length: 60, gap: 26 },
+    Dash::Dashed { length: 110, gap: 40 },
+    Dash::Dashed { length: 30, gap: 60 },
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BAR: Rect = Rect { left: 100, top: 200, right: 340, bottom: 900 };
+
+    #[test]
+    fn a_plain_bar_on_white_has_dots_inside_it() {
+        let dots = dots(BAR);
+        assert!(dots.len() > 50);
+        assert!(dots.iter().all(|dot| (105..335).contains(&dot.x) && (205..895).contains(&dot.y)));
+    }
+
+    #[test]
+    fn hatching_stays_inside_its_bar() {
+        for pattern in [Pattern::Rising, Pattern::Falling, Pattern::Crossed, Pattern::Horizontal] {
+            let lines = hatching(pattern, BAR);
+            assert!(lines.len() > 5, "{pattern:?}");
+            for end in lines.into_iter().flatten() {
+                assert_eq!(BAR.clamp(end), end);
+            }
+        }
+        let without_width = Rect { left: 10, top: 10, right: 10, bottom: 40 };
+        assert!(hatching(Pattern::Rising, without_width).is_empty());
+    }
+}
