@@ -1,13 +1,14 @@
 //! The answer of each experiment of a run, as the terminal, `summary.md` and the report give it.
 
+use crate::analysis::predictions::Prediction;
 use crate::choices::Choices;
 use crate::cost::Prices;
 use crate::data::FigureData;
 use crate::peak;
-use crate::predictions::{self, Prediction, Verdict};
 use crate::result::TrialResult;
 use crate::sentences::{self, Said};
 use crate::table::{Table, WIDTH, wrapped};
+use crate::text::predictions;
 use distkv_experiment::Experiment;
 use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_store::system::quoting::one_line;
@@ -57,10 +58,10 @@ impl<'a> Answered<'a> {
         if main.is_empty() && !further.is_empty() {
             main.push(further.remove(0));
         }
-        let is_own = |one: &&Prediction| !one.check && one.experiment == *id;
+        let is_own = |one: &&Prediction| !one.is_check && one.experiment == *id;
         let predictions = Vec::from_iter(predictions.iter().filter(is_own));
         let mut said = if main.is_empty() {
-            let measured = predictions.iter().find_map(|one| one.sentence());
+            let measured = predictions.iter().find_map(|one| predictions::sentence(one));
             let open = predictions.first().map(|_| "Nothing is measured yet.".to_owned());
             Said { sentences: measured.or(open).into_iter().collect(), ..Said::default() }
         } else {
@@ -121,7 +122,7 @@ impl<'a> Answered<'a> {
 pub(crate) fn plain(answers: &[Answered<'_>], all: &[Prediction], budget: Option<&str>) -> String {
     let mut text = String::from_iter(answers.iter().map(Answered::plain));
     let mut listed = Vec::from_iter(answers.iter().flat_map(|one| one.predictions.iter().copied()));
-    listed.retain(|one| answers.len() == 1 || one.verdict() == Verdict::Failed);
+    listed.retain(|one| answers.len() == 1 || one.outcome.has_failed());
     if !listed.is_empty() {
         text += &predictions::brief_table(&listed).plain();
         text += "\n";

@@ -12,7 +12,8 @@ use super::remarks::{
 use super::result::TrialResult;
 use super::sentences::{Said, finding};
 use super::table::{Field, Table};
-use super::{cost_table, findings, model_error, noise_floor, predictions};
+use super::{cost_table, findings, model_error, noise_floor};
+use crate::text::predictions;
 use distkv_bench::Phase;
 use distkv_experiment::spec::Experiment;
 use std::collections::BTreeMap;

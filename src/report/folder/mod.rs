@@ -4,6 +4,7 @@
 mod budget_tests;
 mod definitions;
 mod live;
+pub(crate) mod reproduction;
 #[cfg(test)]
 mod tests;
 mod verdicts;
@@ -11,7 +12,9 @@ mod wishes;
 
 pub use definitions::Definitions;
 pub use live::LiveReport;
+pub(crate) use verdicts::stored_claims_json;
 
+use crate::analysis::predictions::{claims_json, next_budget};
 use crate::answers::{self, Answered, Sources};
 use crate::claims::ClaimsFileError;
 use crate::data::FigureData;
@@ -20,7 +23,7 @@ use crate::figure::{self, FigureError};
 use crate::page::{self, PageError};
 use crate::paper::{self, PaperError};
 use crate::result::{ResultError, SET_ASIDE, TrialResult, write_atomically};
-use crate::{hlog, load_curve, predictions, results_json, summary};
+use crate::{hlog, load_curve, results_json, summary};
 use distkv_core::config::NamedPolicy;
 use distkv_experiment::Sweep;
 use distkv_experiment::effort::Efforts;
@@ -222,8 +225,8 @@ impl<'a> RunFolder<'a> {
             return Ok(Drawn { text: summary::sentences(&figures), places });
         }
         distkv_experiment::trials_csv::write(out, results)?;
-        let decided = predictions::text_of(self.dir)?;
-        let predictions = &predictions::read(decided.as_deref()).map_err(PageError::from)?;
+        let decided = stored_claims_json(self.dir)?;
+        let predictions = &claims_json::read(decided.as_deref()).map_err(PageError::from)?;
         let sources = Sources { experiments: chosen, catalogue, results, prices, predictions };
         let answers = Answered::all(sources, &Vec::from_iter(&figures));
         for choices in answers.iter().flat_map(|answer| &answer.choices) {
@@ -240,7 +243,8 @@ impl<'a> RunFolder<'a> {
             .replace("\n\n", "\n")
             .trim_start()
             .to_owned();
-        let budget = predictions::next_budget(predictions, &self.efforts);
+        let budget =
+            next_budget(predictions, &self.efforts).map(distkv_experiment::effort::budget_text);
         let text = answers::plain(&answers, predictions, budget.as_deref()) + &warnings;
         Ok(Drawn { text, places })
     }

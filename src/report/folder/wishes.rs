@@ -2,9 +2,11 @@
 //! intervals in the main figures.
 
 use super::LiveReport;
+use crate::analysis::predictions::{FurtherPairs, decide};
 use crate::data::{Row, estimates};
 use crate::result::TrialResult;
-use crate::sequential::gain;
+use crate::statistics::sequential::gain;
+use crate::trials::Trial;
 use distkv_experiment::{Guide, Wish};
 
 impl Guide for LiveReport<'_> {
@@ -20,17 +22,21 @@ impl Guide for LiveReport<'_> {
             |id: &str| !is_for_claims || plan.request.claims.iter().any(|claim| claim.id == id);
         let mut wishes = Vec::new();
         if !plan.overrides.is_of(experiment) {
-            let answers =
-                self.defined.claims.answer(results, &plan.efforts, &self.defined.wordings);
-            let asked = answers
-                .into_iter()
-                .flatten()
-                .filter(|one| !one.is_aside && is_asked(&one.decided.id));
-            wishes.extend(asked.filter_map(|answer| {
-                let (points, pairs) = answer.more?;
-                let points = points.into_iter().map(Into::into).collect();
-                Some(Wish::Answer { points, pairs, is_check: answer.decided.check })
-            }));
+            let trials = Trial::from_results(results);
+            let defined = self.defined;
+            for prediction in decide(&defined.claims, &defined.wordings, &trials, &plan.efforts) {
+                if !prediction.is_aside
+                    && is_asked(&prediction.id)
+                    && let Some(FurtherPairs { points, count }) = prediction.further_pairs
+                {
+                    let points = points.into_iter().map(Into::into).collect();
+                    wishes.push(Wish::Answer {
+                        points,
+                        pairs: count,
+                        is_check: prediction.is_check,
+                    });
+                }
+            }
         }
         let is_listed =
             plan.efforts.0.get(experiment).is_some_and(|effort| effort.figures.is_some());

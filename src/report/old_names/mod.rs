@@ -1,6 +1,10 @@
 //! Released names that this crate does not use itself, by the module that offers them.
 
 mod conversions;
+pub mod answer;
+pub mod claims;
+pub mod paired;
+pub mod reproduced;
 
 pub mod draw {
     /// True, because every build draws PDFs.

@@ -3,9 +3,9 @@
 
 use super::shown::Shown;
 use super::{Content, Page, PageError, RunState, environment, written};
+use crate::analysis::predictions::{Prediction, claims_json};
 use crate::data::FigureData;
 use crate::paper;
-use crate::predictions::{self, Prediction};
 use crate::result::write_atomically;
 use crate::table::tex_escaped;
 use askama::Template;
@@ -60,7 +60,7 @@ pub(crate) fn write(
 ) -> Result<PathBuf, PageError> {
     let Content { run, results, .. } = *content;
     let (state, efforts, shown) = (&RunState::read(run)?, &Efforts::read(run)?, Shown::of(content));
-    let mut verdicts = predictions::read(predictions::text_of(run)?.as_deref())?;
+    let mut verdicts = claims_json::read(crate::folder::stored_claims_json(run)?.as_deref())?;
     verdicts.sort_by_key(|one| catalogue.rank(&one.experiment));
     let trials = |id: &str| results.iter().filter(|one| one.trial.experiment == id).count();
     let mut ran = Vec::from_iter(content.experiments.iter().filter(|one| trials(&one.id) > 0));
@@ -92,7 +92,7 @@ pub(crate) fn write(
         experiments: ran.iter().map(row).collect(),
         trials: ran.iter().map(|one| trials(&one.id)).sum(),
         minutes: minutes(&ran),
-        claims: verdicts.iter().filter(|one| !one.check).collect(),
+        claims: verdicts.iter().filter(|one| !one.is_check).collect(),
         shown,
         main: paper::chosen(content.figures.iter().map(|figure| figure.0)),
     };
@@ -134,7 +134,7 @@ fn commands(page: &Page<'_>, ran: &[&Experiment], catalogue: &Catalogue) -> Vec<
         }
         commands.push(format!("distkv reproduce{} --out {again}", written(&options)));
     }
-    let claims = if page.predictions.iter().all(|one| one.check) { "" } else { " --claims" };
+    let claims = if page.predictions.iter().all(|one| one.is_check) { "" } else { " --claims" };
     commands.push(format!("distkv compare {} {again}{claims}", shell_word(run)));
     commands.push(format!("distkv plot --results {again} --paper"));
     commands

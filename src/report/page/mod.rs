@@ -10,7 +10,7 @@ mod figures;
 mod shown;
 mod state;
 
-pub use crate::predictions::ClaimsError;
+pub use crate::analysis::predictions::ClaimsError;
 pub use state::{Given, RunState, Unfinished};
 
 use super::answers::{Answered, Sources};
@@ -22,8 +22,9 @@ use super::figure::FigureError;
 use super::findings::built_in_catalogue;
 use super::result::TrialResult;
 use super::result::{ResultError, write_atomically};
-use crate::predictions::{self, Prediction};
+use crate::analysis::predictions::{Prediction, claims_json, need_trials, next_budget};
 use crate::table::Table;
+use crate::text::predictions;
 use askama::Template;
 use askama::filters::Escaper;
 use distkv_experiment::effort::Efforts;
@@ -105,7 +106,7 @@ pub(crate) fn write_listed(
     for data in figures {
         drawn.push((data, theme.for_page(data, true)?));
     }
-    let claims = predictions::text_of(run)?;
+    let claims = crate::folder::stored_claims_json(run)?;
     let claims = claims.as_deref();
     let content =
         Content { run, experiments, figures: &drawn, results, claims, prices, stated_claims };
@@ -155,12 +156,12 @@ fn page_of(
 ) -> Result<String, ClaimsError> {
     let Content { experiments, results, prices, .. } = *content;
     let data: Vec<&FigureData> = content.figures.iter().map(|figure| figure.0).collect();
-    let predictions = &predictions::read(content.claims)?;
+    let predictions = &claims_json::read(content.claims)?;
     let sources = Sources { experiments, catalogue, results, prices, predictions };
     let answers = Answered::all(sources, &data);
     let page = Page { content, state, efforts, predictions, workloads };
     let is_elsewhere = |one: &&Prediction| {
-        one.check || answers.iter().all(|answer| answer.experiment.id != one.experiment)
+        one.is_check || answers.iter().all(|answer| answer.experiment.id != one.experiment)
     };
     let html = Html {
         run: content.run_name(),
@@ -168,7 +169,7 @@ fn page_of(
         results,
         prices,
         tallies: predictions::tallies(predictions).join(" "),
-        more: predictions::need_trials(predictions).then(|| page.command_for_more()),
+        more: need_trials(predictions).then(|| page.command_for_more()),
         checks: predictions::table(&Vec::from_iter(predictions.iter().filter(is_elsewhere))),
         sections: answers.iter().map(|answer| page.section(answer)).collect(),
     };
@@ -286,7 +287,8 @@ impl Page<'_> {
         let had = had.filter(|option| option.0 == CLAIM_REPEATS);
         let had = had.filter_map(|option| option.1.parse::<u32>().ok()).max();
         let had = had.filter(|had| *had > 0);
-        let budget = predictions::next_budget(self.predictions, self.efforts);
+        let budget =
+            next_budget(self.predictions, self.efforts).map(distkv_experiment::effort::budget_text);
         options.retain(|option| option.0 != CLAIM_REPEATS && option.0 != "--budget");
         // A whole profile names none of its experiments, and so draws only its own figures.
         let has_list = |one: &&Experiment| {

@@ -1,9 +1,9 @@
 //! The figure that shows each claim.
 
 use super::Content;
+use crate::analysis::predictions::Prediction;
 use crate::claims::{Claim, Claims};
 use crate::data::FigureData;
-use crate::predictions::Prediction;
 use distkv_experiment::figure_spec::FigureSpec;
 use std::cmp::Reverse;
 
@@ -23,10 +23,10 @@ impl<'a> Shown<'a> {
     /// The same metric counts more than the same parameters, and the first of equal fits is taken.
     pub fn figure_of(&self, row: &Prediction) -> Option<&'a FigureData> {
         let figures = || self.content.figures.iter().map(|figure| figure.0);
-        if let Some(named) = figures().find(|data| data.id == row.figure) {
+        if let Some(named) = figures().find(|data| Some(&data.id) == row.figure.as_ref()) {
             return Some(named);
         }
-        let is_it = |claim: &&Claim| claim.id == row.id && claim.claim == row.claim;
+        let is_it = |claim: &&Claim| claim.id == row.id && claim.claim == row.statement;
         let claim = self.claims.iter().find(is_it);
         let fit = |data: &&FigureData| {
             let Some(claim) = claim else { return Reverse(0) };

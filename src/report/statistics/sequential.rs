@@ -8,8 +8,8 @@
 #[cfg(test)]
 mod tests;
 
-use crate::paired::Tested;
-use crate::stats::Estimate;
+use super::paired::Tested;
+use distkv_experiment::stats::Estimate;
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
 
 /// The mixture's precision, g. It must not depend on the data.
@@ -25,12 +25,12 @@ fn half_width(count: usize, alpha: f64) -> Option<f64> {
     let count = count as f64;
     let prior = MIXING / (MIXING + count);
     let root = (prior * alpha * alpha).powf(1.0 / count);
-    (root > prior).then(|| ((count - 1.0) * (1.0 - root) / (root - prior)).sqrt())
+    if root > prior { Some(((count - 1.0) * (1.0 - root) / (root - prior)).sqrt()) } else { None }
 }
 
 /// What is known of a ratio and its threshold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Known {
+pub enum Known {
     /// The interval excludes the threshold.
     Apart,
     /// The interval includes the threshold, and has the wanted precision.
@@ -41,7 +41,7 @@ pub(crate) enum Known {
 
 /// The question that a sequence of pairs is to answer.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Sequence {
+pub struct Sequence {
     pub threshold: f64,
     /// The probability of a wrong interval, at any time.
     pub alpha: f64,
@@ -56,12 +56,13 @@ impl Sequence {
     }
 
     /// The number of further pairs that an answer takes if they are like those so far.
-    pub fn more_pairs(&self, tested: Option<&Tested>, had: usize) -> usize {
+    pub fn more_pairs(&self, tested: Option<&Tested>, pairs_so_far: usize) -> usize {
         let is_enough = |pairs: &usize| match tested {
             Some(tested) => self.known_after(tested, *pairs) != Known::Open,
             None => half_width(*pairs, self.alpha).is_some(),
         };
-        (had + 1..PAIRS_MAX).find(is_enough).unwrap_or(PAIRS_MAX).saturating_sub(had).max(1)
+        let needed = (pairs_so_far + 1..PAIRS_MAX).find(is_enough).unwrap_or(PAIRS_MAX);
+        needed.saturating_sub(pairs_so_far).max(1)
     }
 
     /// Repeats do not reduce the systematic error, so it does not count against the precision.
@@ -90,12 +91,15 @@ impl Tested {
 ///
 /// That is judged by the confidence sequence, which is wider than the interval that is drawn. To stop
 /// as soon as the drawn one is narrow would favour points whose trials agree by chance.
-pub(crate) fn gain(point: &Estimate, precision: f64) -> Option<f64> {
+pub fn gain(point: &Estimate, precision: f64) -> Option<f64> {
     let Some((low, high)) = point.low.zip(point.high) else { return Some(1.0) };
     let width = if low > 0.0 { (high / low).ln() / 2.0 } else { 1.0 };
     let student = StudentsT::new(0.0, 1.0, point.trials as f64 - 1.0).ok()?;
     let error = width / student.inverse_cdf(0.975);
     let is_narrow = point.trials >= TRIALS_MIN
         && half_width(point.trials, 0.05).is_some_and(|errors| errors * error <= precision.ln_1p());
-    (!is_narrow && !point.is_exact()).then(|| width.min(1.0).powi(2) / (point.trials + 1) as f64)
+    if is_narrow || point.is_exact() {
+        return None;
+    }
+    Some(width.min(1.0).powi(2) / (point.trials + 1) as f64)
 }

@@ -5,26 +5,8 @@
 //! corrected by Holm's method. One pair decides nothing, and neither do two: with one degree of
 //! freedom the width of their interval is a matter of chance.
 
-use super::result::{Provenance, TrialResult};
-use super::stats::{TRIALS_MIN, mean_and_error};
+use distkv_experiment::stats::{TRIALS_MIN, mean_and_error};
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
-
-/// True if two trials may form a pair. False if the run was resumed between them with another
-/// program or on another machine, whose difference would count for one of them, and false for
-/// different models of links.
-pub fn stand_together(one: &TrialResult, other: &TrialResult) -> bool {
-    if let [Some(one), Some(other)] =
-        [one, other].map(|result| result.trial.parameters().link_model())
-        && one != other
-    {
-        return false;
-    }
-    let [one, other] = [one, other].map(|result| &result.provenance);
-    let machine = |origin: &'_ Provenance| {
-        (origin.cpu_model.clone(), origin.cores, origin.file_system.clone())
-    };
-    (&one.source, &one.rustc) == (&other.source, &other.rustc) && machine(one) == machine(other)
-}
 
 /// A ratio over pairs, tested against a threshold.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -102,7 +84,8 @@ impl Tested {
     }
 }
 
-pub(crate) fn is_informative([low, high]: &[f64; 2]) -> bool {
+/// False if the ends of an interval are more than a hundredfold apart.
+pub fn is_informative([low, high]: &[f64; 2]) -> bool {
     *high <= 100.0 * low
 }
 
@@ -111,14 +94,12 @@ pub const PAIRS_MIN: usize = TRIALS_MIN;
 
 /// The p values in the given order, after Holm's correction.
 pub fn holm(ps: &[f64]) -> Vec<f64> {
-    let mut order: Vec<usize> = (0..ps.len()).collect();
-    order.sort_by(|a, b| ps[*a].total_cmp(&ps[*b]));
     let mut corrected = vec![0.0; ps.len()];
     let mut highest: f64 = 0.0;
-    for (rank, place) in order.into_iter().enumerate() {
-        let worth = ps[place] * (ps.len() - rank) as f64;
-        highest = highest.max(worth).min(1.0);
-        corrected[place] = highest;
+    for (rank, index) in ascending_order(ps).into_iter().enumerate() {
+        let scaled = ps[index] * (ps.len() - rank) as f64;
+        highest = highest.max(scaled).min(1.0);
+        corrected[index] = highest;
     }
     corrected
 }
@@ -126,13 +107,18 @@ pub fn holm(ps: &[f64]) -> Vec<f64> {
 /// The level at which Holm's method tests each p value, if the level of all together is
 /// [`SIGNIFICANT`]. An interval at this level agrees with the decision of the test.
 pub fn holm_levels(ps: &[f64]) -> Vec<f64> {
-    let mut order: Vec<usize> = (0..ps.len()).collect();
-    order.sort_by(|a, b| ps[*a].total_cmp(&ps[*b]));
     let mut levels = vec![SIGNIFICANT; ps.len()];
-    for (rank, place) in order.into_iter().enumerate() {
-        levels[place] = SIGNIFICANT / (ps.len() - rank) as f64;
+    for (rank, index) in ascending_order(ps).into_iter().enumerate() {
+        levels[index] = SIGNIFICANT / (ps.len() - rank) as f64;
     }
     levels
+}
+
+/// The indices of the p values, from the smallest value to the largest.
+fn ascending_order(ps: &[f64]) -> Vec<usize> {
+    let mut order: Vec<usize> = (0..ps.len()).collect();
+    order.sort_by(|left, right| ps[*left].total_cmp(&ps[*right]));
+    order
 }
 
 /// Least standard error that is assumed for a log ratio: a tenth of a percent.

@@ -57,8 +57,8 @@ fn the_sequence_has_the_published_value_and_needs_five_pairs_for_ten_claims() {
 
 #[test]
 fn a_ratio_on_its_threshold_rarely_gets_a_verdict_however_often_it_is_tested() {
-    let (mut rng, sequence) =
-        (Rng::new(1), Sequence { threshold: 2.0, alpha: 0.05, precision: 0.0 });
+    let mut rng = Rng::new(1);
+    let sequence = Sequence { threshold: 2.0, alpha: 0.05, precision: 0.0 };
     for (name, noise) in NOISES {
         let ends = (0..RUNS).map(|_| answered(sequence, 2.0, 60, || noise(&mut rng)).0);
         let wrong = ends.filter(|known| *known == Known::Apart).count();
@@ -67,7 +67,7 @@ fn a_ratio_on_its_threshold_rarely_gets_a_verdict_however_often_it_is_tested() {
     }
     // Student's t, repeated in the same way, is what the sequence replaces.
     let is_misled = |_: &usize| {
-        let pairs = Vec::from_iter((0..60).map(|_| (normal(&mut rng).exp(), 1.0)));
+        let pairs: Vec<(f64, f64)> = (0..60).map(|_| (normal(&mut rng).exp(), 1.0)).collect();
         (3..=60).any(|count| Tested::of(&pairs[..count], 1.0).unwrap().p < 0.05)
     };
     assert!((0..100).filter(is_misled).count() > 20);
@@ -75,25 +75,26 @@ fn a_ratio_on_its_threshold_rarely_gets_a_verdict_however_often_it_is_tested() {
 
 #[test]
 fn every_ratio_ends_in_an_answer_whose_interval_holds_it() {
-    let (mut rng, sequence) =
-        (Rng::new(2), Sequence { threshold: 1.0, alpha: 0.05, precision: 0.05 });
-    for ((name, noise), ratio) in
-        NOISES.into_iter().flat_map(|one| [1.0, 1.04, 1.5].map(|ratio| (one, ratio)))
-    {
-        let (mut missed, mut near) = (0, 0);
-        for _ in 0..RUNS / 2 {
-            let (known, tested) = answered(sequence, ratio, 2000, || noise(&mut rng));
-            let [low, high] = tested.sequential(sequence.alpha).unwrap();
-            assert_eq!(known == Known::Near, low <= 1.0 && 1.0 <= high, "{known:?} {tested:?}");
-            assert!(known == Known::Apart || high / tested.ratio <= 1.05 + 1e-9, "{tested:?}");
-            missed += usize::from(ratio < low || high < ratio);
-            near += usize::from(known == Known::Near);
+    let mut rng = Rng::new(2);
+    let sequence = Sequence { threshold: 1.0, alpha: 0.05, precision: 0.05 };
+    for (name, noise) in NOISES {
+        for ratio in [1.0, 1.04, 1.5] {
+            let mut missed = 0;
+            let mut near = 0;
+            for _ in 0..RUNS / 2 {
+                let (known, tested) = answered(sequence, ratio, 2000, || noise(&mut rng));
+                let [low, high] = tested.sequential(sequence.alpha).unwrap();
+                assert_eq!(known == Known::Near, low <= 1.0 && 1.0 <= high, "{known:?} {tested:?}");
+                assert!(known == Known::Apart || high / tested.ratio <= 1.05 + 1e-9, "{tested:?}");
+                missed += usize::from(ratio < low || high < ratio);
+                near += usize::from(known == Known::Near);
+            }
+            println!("{name}, {ratio}: {missed} missed and {near} near in {}", RUNS / 2);
+            assert!(
+                missed <= RUNS / 40 && (ratio < 1.1 || near == 0),
+                "{name}, {ratio}: {missed}, {near}"
+            );
         }
-        println!("{name}, {ratio}: {missed} missed and {near} near in {}", RUNS / 2);
-        assert!(
-            missed <= RUNS / 40 && (ratio < 1.1 || near == 0),
-            "{name}, {ratio}: {missed}, {near}"
-        );
     }
 }
 
@@ -116,17 +117,19 @@ fn the_intervals_of_figures_cover_with_fixed_repeats_and_with_chosen_ones() {
     let covers = |estimate: Estimate| estimate.low.unwrap() <= 1.0 && 1.0 <= estimate.high.unwrap();
     for (name, noise) in NOISES {
         let mut covered = |estimate: &dyn Fn(&[f64]) -> Estimate| {
-            let mut values = || Vec::from_iter((0..40).map(|_| noise(&mut rng).exp()));
-            (0..RUNS).filter(|_| covers(estimate(&values()))).count()
+            let mut sample = || -> Vec<f64> { (0..40).map(|_| noise(&mut rng).exp()).collect() };
+            (0..RUNS).filter(|_| covers(estimate(&sample()))).count()
         };
         let fixed =
-            [3, 5, 9].map(|count| covered(&|all| Estimate::of_mean(&all[..count]).unwrap()));
-        let medians = [6, 9].map(|count| covered(&|all| Estimate::of(&all[..count]).unwrap()));
+            [3, 5, 9].map(|count| covered(&|values| Estimate::of_mean(&values[..count]).unwrap()));
+        let medians =
+            [6, 9].map(|count| covered(&|values| Estimate::of(&values[..count]).unwrap()));
         let chosen = [0.05, 0.1, 0.2].map(|precision| {
-            covered(&|all| {
-                let each = (3..=all.len()).map(|count| Estimate::of_mean(&all[..count]).unwrap());
-                let narrow = each.clone().find(|point| gain(point, precision).is_none());
-                narrow.unwrap_or_else(|| Estimate::of_mean(all).unwrap())
+            covered(&|values| {
+                let mut points =
+                    (3..=values.len()).map(|count| Estimate::of_mean(&values[..count]).unwrap());
+                let narrow = points.find(|point| gain(point, precision).is_none());
+                narrow.unwrap_or_else(|| Estimate::of_mean(values).unwrap())
             })
         });
         println!("{name}: fixed {fixed:?}, medians {medians:?}, chosen {chosen:?} of {RUNS}");

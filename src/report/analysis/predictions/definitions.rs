@@ -1,0 +1,262 @@
+//! The definitions of predictions and sanity checks, as `claims.toml` states them.
+//!
+//! A claim compares a ratio of one metric at two points (or one number) with a threshold that was
+//! committed before the run. A check is decided in the same way but is no finding: it tests that
+//! the harness and the code do what arithmetic or their design predicts.
+
+use distkv_experiment::Trial as PlannedTrial;
+use distkv_experiment::metric::Metric;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use thiserror::Error;
+
+/// The words that `claims.toml` has for a claim, beside those of its [`Claim`].
+#[derive(Clone, Debug, Default, Deserialize)]
+#[non_exhaustive]
+pub struct Wording {
+    /// The id of the claim.
+    pub id: String,
+    /// Its name for people.
+    pub name: Option<String>,
+    /// A sentence that tells what was measured, with `{}` in the place of the ratio.
+    pub answer: Option<String>,
+}
+
+/// The wordings of claims by their ids.
+pub type Wordings = BTreeMap<String, Wording>;
+
+/// The values of the parameters that select a point.
+pub(super) type Select = BTreeMap<String, toml::Value>;
+
+/// The contents of `claims.toml`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Claims {
+    /// The claims in the order of the file.
+    pub claims: Vec<Claim>,
+}
+
+/// A statement about an experiment, with the threshold that decides it.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Claim {
+    /// Identifier: `T1` from the thesis, `P1` from a paper.
+    pub id: String,
+    /// The claim in words.
+    pub claim: String,
+    /// Source of the claim.
+    pub source: String,
+    /// The experiment whose trials decide the claim.
+    pub experiment: String,
+    /// The metric that is compared.
+    pub metric: Metric,
+    /// Parameters of both points.
+    #[serde(default)]
+    pub at: Select,
+    /// Parameters of the point in the numerator.
+    pub above: Select,
+    /// Parameters of the point in the denominator; None if the number itself is compared with the
+    /// threshold.
+    #[serde(default)]
+    pub below: Option<Select>,
+    /// The side of the threshold on which the ratio must be.
+    pub direction: Direction,
+    /// Threshold for the ratio (or the number).
+    pub threshold: f64,
+    /// True for a check, which is no finding: it states what the harness or the code must do, or
+    /// repeats another claim.
+    #[serde(default)]
+    pub check: bool,
+    /// The best ratio (or number) that arithmetic allows.
+    #[serde(default)]
+    pub bound: Option<f64>,
+}
+
+/// The side of the threshold on which a claim holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Direction {
+    /// The threshold or more.
+    AtLeast,
+    /// The threshold or less.
+    AtMost,
+}
+
+/// A file of claims, or the file of prices beside it, cannot be read.
+#[derive(Debug, Error)]
+#[error("{file}: {reason}")]
+pub struct ClaimsFileError {
+    /// Name of the file.
+    pub file: String,
+    /// The problem and its place.
+    pub reason: String,
+}
+
+impl Claims {
+    /// The claims that are built into the program.
+    pub fn built_in() -> Result<Self, ClaimsFileError> {
+        let text = distkv_experiment::spec::BUILT_IN_CLAIMS;
+        Self::parse("experiments/claims/claims.toml", text)
+    }
+
+    /// Reads the text of a claims file.
+    pub fn parse(file: &str, text: &str) -> Result<Self, ClaimsFileError> {
+        let (claims, _) = Self::parse_named(file, text)?;
+        Ok(claims)
+    }
+
+    /// Like [`Self::parse`], and also returns the wordings of the claims.
+    pub(crate) fn parse_named(file: &str, text: &str) -> Result<(Self, Wordings), ClaimsFileError> {
+        parse(text)
+            .map_err(|error| ClaimsFileError { file: file.to_owned(), reason: error.to_string() })
+    }
+
+    /// True if a claim needs this trial. Checks are simple enough to need only the first
+    /// `CHECK_REPEATS` repeats of each point.
+    pub fn need(&self, trial: &PlannedTrial) -> bool {
+        self.claims.iter().any(|claim| {
+            let is_wanted = !claim.check || trial.repeat < CHECK_REPEATS;
+            is_wanted && claim.is_about(trial)
+        })
+    }
+
+    /// The number of claims that are no checks.
+    pub(crate) fn prediction_count(&self) -> usize {
+        self.claims.len() - self.check_count()
+    }
+
+    pub(crate) fn check_count(&self) -> usize {
+        self.claims.iter().filter(|claim| claim.check).count()
+    }
+}
+
+impl Claim {
+    /// The parameters that select each of its points.
+    pub(crate) fn sides(&self) -> Vec<Select> {
+        let mut sides = vec![self.side(&self.above)];
+        if let Some(below) = &self.below {
+            sides.push(self.side(below));
+        }
+        sides
+    }
+
+    fn side(&self, select: &Select) -> Select {
+        let mut side = self.at.clone();
+        side.extend(select.clone());
+        side
+    }
+
+    /// True if the trial is of one of its points.
+    fn is_about(&self, trial: &PlannedTrial) -> bool {
+        if self.experiment != trial.experiment {
+            return false;
+        }
+        let parameters = trial.parameters();
+        self.sides().iter().any(|side| parameters.has(side))
+    }
+}
+
+/// Why the text of a claims file is refused.
+#[derive(Debug, Error)]
+enum ParseError {
+    #[error(transparent)]
+    Toml(#[from] toml::de::Error),
+    #[error("{id}: bound must be above 0")]
+    BoundNotPositive { id: String },
+    #[error("{id}: answer needs {{}} where the ratio is to stand")]
+    NoPlaceholder { id: String },
+}
+
+fn parse(text: &str) -> Result<(Claims, Wordings), ParseError> {
+    let file: ClaimsFile = toml::from_str(text)?;
+    let mut claims = Vec::new();
+    let mut wordings = Wordings::new();
+    for block in file.claims {
+        let (claim, wording) = block.split();
+        if claim.bound.is_some_and(|bound| bound.is_nan() || bound <= 0.0) {
+            return Err(ParseError::BoundNotPositive { id: claim.id });
+        }
+        claims.push(claim);
+        wordings.insert(wording.id.clone(), wording);
+    }
+    for wording in wordings.values() {
+        if wording.answer.as_ref().is_some_and(|answer| !answer.contains("{}")) {
+            return Err(ParseError::NoPlaceholder { id: wording.id.clone() });
+        }
+    }
+    Ok((Claims { claims }, wordings))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ClaimsFile {
+    claims: Vec<ClaimBlock>,
+}
+
+/// A claim as its file has it.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ClaimBlock {
+    id: String,
+    name: Option<String>,
+    claim: String,
+    answer: Option<String>,
+    source: String,
+    experiment: String,
+    metric: Metric,
+    #[serde(default)]
+    at: Select,
+    above: Select,
+    below: Option<Select>,
+    direction: Direction,
+    threshold: f64,
+    #[serde(default)]
+    check: bool,
+    bound: Option<f64>,
+}
+
+impl ClaimBlock {
+    fn split(self) -> (Claim, Wording) {
+        let claim = Claim {
+            id: self.id.clone(),
+            claim: self.claim,
+            source: self.source,
+            experiment: self.experiment,
+            metric: self.metric,
+            at: self.at,
+            above: self.above,
+            below: self.below,
+            direction: self.direction,
+            threshold: self.threshold,
+            check: self.check,
+            bound: self.bound,
+        };
+        (claim, Wording { id: self.id, name: self.name, answer: self.answer })
+    }
+}
+
+/// Largest number of repeats that a check needs.
+const CHECK_REPEATS: u32 = 5;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CLAIM: &str = "[[claims]]\nid = 'T9'\nclaim = 'c'\nsource = 's'\nexperiment = 'E1'\n\
+        metric = 'throughput'\nabove = {}\ndirection = 'at_least'\nthreshold = 1\n";
+
+    #[test]
+    fn a_bound_must_be_positive() {
+        let text = format!("{CLAIM}bound = 0.0");
+        let error = parse(&text).unwrap_err();
+        assert!(matches!(&error, ParseError::BoundNotPositive { id } if id == "T9"), "{error}");
+        let message = Claims::parse("x.toml", &text).unwrap_err().to_string();
+        assert_eq!(message, format!("x.toml: {error}"));
+    }
+
+    #[test]
+    fn an_answer_needs_a_placeholder() {
+        let error = parse(&format!("{CLAIM}answer = 'It is fast'")).unwrap_err();
+        assert!(matches!(&error, ParseError::NoPlaceholder { id } if id == "T9"), "{error}");
+    }
+}

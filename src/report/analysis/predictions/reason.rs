@@ -1,0 +1,93 @@
+//! The reasons for which a prediction is undecided.
+//!
+//! `claims.json` stores a reason as a phrase, and reports show that phrase. It is therefore worded
+//! here, below the module of that file.
+
+use distkv_experiment::effort::budget_text;
+use std::fmt;
+use std::time::Duration;
+use thiserror::Error;
+
+/// Why a prediction has neither held nor failed.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Reason {
+    Ambiguous(AmbiguousSelection),
+    /// The throughput of a trial is zero, so there is no ratio.
+    NothingCompleted,
+    /// Another metric of a trial is zero, so there is no ratio.
+    MeasuredZero,
+    /// There is no pair of trials.
+    NoResults,
+    /// This number of pairs is too small for a test.
+    TooFewPairs(usize),
+    /// The interval that is corrected for all claims includes the threshold.
+    IntervalCoversThreshold,
+    /// The interval includes the threshold, and has this precision, which is a share.
+    NearThreshold {
+        precision: f64,
+    },
+    /// Further trials of this duration are expected to decide it.
+    NeedsMoreTime(Duration),
+    /// The phrase that a stored row gives.
+    Stored(String),
+}
+
+/// One side of a claim selects two valid trials of the same repeat.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("trials {trial_id} and {other_id} are both selected: they differ in {}", differing.join(", "))]
+pub struct AmbiguousSelection {
+    pub trial_id: String,
+    pub other_id: String,
+    /// The parameters in which the trials differ.
+    pub differing: Vec<String>,
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Ambiguous(selection) => selection.fmt(formatter),
+            Self::NothingCompleted => formatter.write_str("a trial completed nothing: no ratio"),
+            Self::MeasuredZero => formatter.write_str("a trial measured 0: no ratio"),
+            Self::NoResults => formatter.write_str("no results"),
+            Self::TooFewPairs(1) => formatter.write_str("one pair of trials decides nothing"),
+            Self::TooFewPairs(count) => write!(formatter, "{count} pairs of trials decide nothing"),
+            Self::IntervalCoversThreshold => {
+                formatter.write_str("the interval, corrected for all claims, covers the threshold")
+            }
+            Self::NearThreshold { precision } => {
+                let percent = (precision * 1e3).round() / 10.0;
+                write!(formatter, "near the threshold, and known to within {percent} %")
+            }
+            Self::NeedsMoreTime(time) => {
+                write!(formatter, "it needs about {} more", budget_text(*time))
+            }
+            Self::Stored(phrase) => formatter.write_str(phrase),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wording() {
+        let reasons = [
+            Reason::Ambiguous(AmbiguousSelection {
+                trial_id: "a".to_owned(),
+                other_id: "b".to_owned(),
+                differing: vec!["clients".to_owned(), "nodes".to_owned()],
+            }),
+            Reason::NothingCompleted,
+            Reason::MeasuredZero,
+            Reason::NoResults,
+            Reason::TooFewPairs(1),
+            Reason::TooFewPairs(2),
+            Reason::IntervalCoversThreshold,
+            Reason::NearThreshold { precision: 0.025 },
+            Reason::NeedsMoreTime(Duration::from_secs(170)),
+        ];
+        let phrases: Vec<String> = reasons.iter().map(Reason::to_string).collect();
+        insta::assert_snapshot!(phrases.join("\n"));
+    }
+}

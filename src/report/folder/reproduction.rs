@@ -1,0 +1,70 @@
+//! Reads the folders of two runs, to compare their predictions.
+
+use super::{FolderError, RunFolder};
+use crate::analysis::predictions::{Prediction, claims_json};
+use crate::analysis::reproduction::{ComparedRun, Reproduction, Setups, compare};
+use crate::trials::Trial;
+use distkv_store::system::quoting::shell_word;
+use std::io;
+use std::path::{Path, PathBuf};
+use thiserror::Error;
+
+/// Judges every claim that the run in the folder `first` has measured. Checks are left out.
+pub fn compare_folders(
+    first: &Path,
+    second: &Path,
+    tolerance: f64,
+) -> Result<Vec<Reproduction>, FolderError> {
+    let other = |error: UnreadableVerdicts| FolderError::Other(error.to_string());
+    let first = read_run(first).map_err(other)?;
+    let second = read_run(second).map_err(other)?;
+    Ok(compare(&first, &second, tolerance))
+}
+
+/// The `claims.json` of a run is missing or malformed.
+#[derive(Debug, Error)]
+#[error(
+    "{}: {source}; give the folder of a run, or write this file with: distkv claims --results {}",
+    run.join(claims_json::FILE_NAME).display(),
+    shell_word(run.display())
+)]
+struct UnreadableVerdicts {
+    run: PathBuf,
+    source: io::Error,
+}
+
+fn read_run(run: &Path) -> Result<ComparedRun, UnreadableVerdicts> {
+    let predictions = read_predictions(run)
+        .map_err(|source| UnreadableVerdicts { run: run.to_owned(), source })?;
+    Ok(ComparedRun { predictions, setups: read_setups(run) })
+}
+
+fn read_predictions(run: &Path) -> io::Result<Vec<Prediction>> {
+    let text = std::fs::read_to_string(run.join(claims_json::FILE_NAME))?;
+    Ok(claims_json::read_complete(&text)?)
+}
+
+/// A folder may have only verdicts, so one whose trials cannot be read has no setups.
+fn read_setups(run: &Path) -> Setups {
+    match RunFolder::read(run, None, |_| true, &|_| ()) {
+        Ok(folder) => Setups::new(&folder.defined.claims, &Trial::from_results(&folder.results)),
+        Err(_) => Setups::default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::reproduction::Agreement;
+
+    #[test]
+    fn a_folder_needs_verdicts_but_no_trials() {
+        let run = tempfile::tempdir().unwrap();
+        let compared = || compare_folders(run.path(), run.path(), 0.15);
+        assert!(compared().is_err());
+        let rows = r#"[{"id": "T1", "claim": "c", "source": "s", "experiment": "E1", "pairs": 6,
+            "verdict": "holds", "ratio": 2.1, "threshold": "at least 2", "simulated": false}]"#;
+        std::fs::write(run.path().join(claims_json::FILE_NAME), rows).unwrap();
+        assert_eq!(compared().unwrap()[0].agreement, Agreement::Reproduced);
+    }
+}
