@@ -1,8 +1,8 @@
 //! Released names that this crate does not use itself, by the module that offers them.
 
-mod conversions;
 pub mod answer;
 pub mod claims;
+mod conversions;
 pub mod paired;
 pub mod reproduced;
 

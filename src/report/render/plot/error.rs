@@ -1,5 +1,6 @@
 //! The reasons why a figure cannot be drawn.
 
+use plotters::drawing::DrawingAreaErrorKind;
 use resvg::usvg;
 use thiserror::Error;
 
@@ -16,6 +17,8 @@ pub(crate) enum PlotError {
     NoSize,
     #[error("the built-in font cannot be read")]
     Font,
+    #[error(transparent)]
+    Backend(#[from] DrawingAreaErrorKind<std::io::Error>),
     #[error(transparent)]
     Svg(#[from] usvg::Error),
     #[error(transparent)]

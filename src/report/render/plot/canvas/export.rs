@@ -26,7 +26,7 @@ impl Drawing {
             fontdb: font_database(),
             ..usvg::Options::default()
         };
-        let tree = usvg::Tree::from_str(&svg::document(canvas), &options)?;
+        let tree = usvg::Tree::from_str(&svg::document(canvas)?, &options)?;
         Ok(Self {
             svg: to_outlined_svg(&tree),
             png: to_png(&tree, PNG_DOTS_PER_INCH / options.dpi)?,

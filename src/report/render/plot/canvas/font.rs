@@ -9,7 +9,7 @@ pub(super) const FONT_FILE: &[u8] = include_bytes!("../../../fonts/DejaVuSansCon
 /// The name of the family in the font file.
 pub(super) const FAMILY: &str = "DejaVu Sans";
 /// The name of the family in plotters.
-const PLOTTERS_FAMILY: &str = "sans-serif";
+pub(super) const PLOTTERS_FAMILY: &str = "sans-serif";
 
 /// The sizes by which plotters measures text are this multiple of SVG's `font-size`.
 pub(super) const SIZE_PER_EM: f64 = 1.24;

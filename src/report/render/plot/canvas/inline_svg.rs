@@ -4,7 +4,9 @@
 //! `x,y,series` of every plotted value, and the groups of a series have its index as `data-s`.
 
 use super::font::{SIZE_PER_EM, text_width};
-use super::{Canvas, Element, Position, Shape, Text, svg};
+use super::{Canvas, Element, Position, Rect, Shape, Text};
+use crate::format::escape;
+use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{Color as _, RGBAColor, ShapeStyle};
 
 /// A figure as an `<svg>` element without a fixed size.
@@ -81,14 +83,14 @@ impl Writer {
     }
 
     fn shape(&mut self, shape: &Shape, style: &ShapeStyle) {
-        let attributes = paint_attributes(style) + &svg::stroke_width_attribute(shape, style);
+        let attributes = paint_attributes(style) + &stroke_width_attribute(shape, style);
         let tag = match shape {
             Shape::Polyline(path) => return self.polyline(path, attributes),
             Shape::Polygon(outline) => {
                 format!("path d=\"M{}z\"", relative_steps(outline, &mut Position::default()))
             }
-            Shape::Rectangle(rect) => svg::rect_tag(rect),
-            Shape::Circle { centre, radius } => svg::circle_tag(*centre, *radius),
+            Shape::Rectangle(rect) => rect_tag(rect),
+            Shape::Circle { centre, radius } => circle_tag(*centre, *radius),
         };
         self.close_path();
         self.body.push_str(&format!("<{tag}{attributes}/>"));
@@ -128,9 +130,9 @@ impl Writer {
         self.body.push_str(&format!(
             "<text {} font-size=\"{font_size:.0}\" textLength=\"{}\" \
              lengthAdjust=\"spacingAndGlyphs\">{}</text>",
-            svg::text_placement(text),
+            text_placement(text),
             text_width(line, font_size * SIZE_PER_EM),
-            svg::escape(line),
+            escape::html(line).replace('\'', "&apos;"),
         ));
     }
 }
@@ -157,7 +159,7 @@ fn page_colour(colour: RGBAColor) -> String {
         (90, 90, 90) | (110, 110, 110) => "grey",
         (86, 180, 233) => "sky",
         (230, 159, 0) => "amber",
-        _ => return svg::hex_colour(colour),
+        _ => return hex_colour(colour),
     };
     format!("var(--{variable})")
 }
@@ -184,6 +186,52 @@ fn relative_steps(path: &[Position], end: &mut Position) -> String {
 
 /// Further series are drawn, but have no group.
 const MAX_SERIES_GROUPS: usize = 256;
+
+fn rect_tag(rect: &Rect) -> String {
+    let Rect { left, top, .. } = rect;
+    format!("rect x=\"{left}\" y=\"{top}\" width=\"{}\" height=\"{}\"", rect.width(), rect.height())
+}
+
+fn circle_tag(centre: Position, radius: u32) -> String {
+    format!("circle cx=\"{}\" cy=\"{}\" r=\"{radius}\"", centre.x, centre.y)
+}
+
+/// The attribute `stroke-width` behind a space, or nothing if the shape has the default width.
+fn stroke_width_attribute(shape: &Shape, style: &ShapeStyle) -> String {
+    match shape {
+        Shape::Polyline(_) | Shape::Circle { .. } if !style.filled => {
+            format!(" stroke-width=\"{}\"", style.stroke_width)
+        }
+        Shape::Polyline(_) | Shape::Circle { .. } | Shape::Polygon(_) | Shape::Rectangle(_) => {
+            String::new()
+        }
+    }
+}
+
+/// The attributes that position, align and rotate a text.
+fn text_placement(text: &Text) -> String {
+    let Position { x, y } = text.position;
+    let dy = match text.style.vertical {
+        VPos::Top => "0.76em",
+        VPos::Center => "0.5ex",
+        VPos::Bottom => "-0.5ex",
+    };
+    let anchor = match text.style.horizontal {
+        HPos::Left => "",
+        HPos::Center => " text-anchor=\"middle\"",
+        HPos::Right => " text-anchor=\"end\"",
+    };
+    let mut attributes = format!("x=\"{x}\" y=\"{y}\" dy=\"{dy}\"{anchor}");
+    if text.style.is_rotated {
+        attributes.push_str(&format!(" transform=\"rotate(270, {x}, {y})\""));
+    }
+    attributes
+}
+
+fn hex_colour(colour: RGBAColor) -> String {
+    let RGBAColor(red, green, blue, _) = colour;
+    format!("#{red:02X}{green:02X}{blue:02X}")
+}
 
 #[cfg(test)]
 mod tests {

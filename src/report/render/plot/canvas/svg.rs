@@ -1,108 +1,63 @@
-//! A canvas as a standalone SVG document with text as text, from which all files are converted.
+//! Draws a canvas with plotters, as an SVG document with text as text. All files are converted from it.
 
-use super::font::{FAMILY, SIZE_PER_EM};
-use super::{Canvas, Element, Position, Rect, Shape, Text};
-use plotters::style::text_anchor::{HPos, VPos};
-use plotters::style::{RGBAColor, ShapeStyle};
+use super::font::{FAMILY, PLOTTERS_FAMILY};
+use super::{Canvas, Element, Position, Shape, Text};
+use crate::render::plot::PlotError;
+use plotters::coord::Shift;
+use plotters::drawing::{DrawingArea, IntoDrawingArea as _};
+use plotters::element::{Circle, PathElement, Polygon, Rectangle};
+use plotters::prelude::SVGBackend;
+use plotters::style::text_anchor::Pos;
+use plotters::style::{BLACK, FontTransform, IntoFont as _, ShapeStyle};
 
-pub(super) fn document(canvas: &Canvas) -> String {
-    let Canvas { width, height, inches_per_unit, elements } = canvas;
-    let mut svg = format!(
-        "<svg width=\"{:.3}in\" height=\"{:.3}in\" viewBox=\"0 0 {width} {height}\" \
-         xmlns=\"http://www.w3.org/2000/svg\">\n",
-        f64::from(*width) * inches_per_unit,
-        f64::from(*height) * inches_per_unit,
-    );
-    for element in elements {
+type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
+
+pub(super) fn document(canvas: &Canvas) -> Result<String, PlotError> {
+    let mut svg = String::new();
+    let size = (canvas.width.unsigned_abs(), canvas.height.unsigned_abs());
+    let area = SVGBackend::with_string(&mut svg, size).into_drawing_area();
+    for element in &canvas.elements {
         match element {
-            Element::Shape(shape, style) => svg.push_str(&shape_element(shape, style)),
-            Element::Text(text) => svg.push_str(&text_element(text)),
+            Element::Shape(shape, style) => draw_shape(&area, shape, *style)?,
+            Element::Text(text) => draw_text(&area, text)?,
             Element::Point(_) | Element::SeriesStart(_) | Element::SeriesEnd => {}
         }
     }
-    svg + "</svg>\n"
+    area.present()?;
+    drop(area);
+    // plotters knows neither physical sizes nor the real name of the font.
+    for (name, units) in [("width", canvas.width), ("height", canvas.height)] {
+        let inches = f64::from(units) * canvas.inches_per_unit;
+        svg = svg.replacen(&format!("{name}=\"{units}\""), &format!("{name}=\"{inches:.3}in\""), 1);
+    }
+    let family = |name: &str| format!("font-family=\"{name}\"");
+    Ok(svg.replace(&family(PLOTTERS_FAMILY), &family(FAMILY)))
 }
 
-fn shape_element(shape: &Shape, style: &ShapeStyle) -> String {
-    let geometry = match shape {
-        Shape::Polyline(path) => format!("polyline points=\"{}\"", point_list(path)),
-        Shape::Polygon(outline) => format!("polygon points=\"{}\"", point_list(outline)),
-        Shape::Rectangle(rect) => rect_tag(rect),
-        Shape::Circle { centre, radius } => circle_tag(*centre, *radius),
-    };
-    let RGBAColor(.., opacity) = style.color;
-    let colour = hex_colour(style.color);
-    let paint = if style.filled {
-        format!("fill=\"{colour}\"")
-    } else {
-        format!("fill=\"none\" stroke=\"{colour}\"{}", stroke_width_attribute(shape, style))
-    };
-    format!("<{geometry} opacity=\"{opacity}\" {paint}/>\n")
-}
-
-fn text_element(text: &Text) -> String {
-    format!(
-        "<text {} font-family=\"{FAMILY}\" font-size=\"{}\" fill=\"#000000\">\n{}\n</text>\n",
-        text_placement(text),
-        text.style.size / SIZE_PER_EM,
-        escape(&text.content),
-    )
-}
-
-fn point_list(path: &[Position]) -> String {
-    path.iter().map(|Position { x, y }| format!("{x},{y} ")).collect()
-}
-
-pub(super) fn rect_tag(rect: &Rect) -> String {
-    let Rect { left, top, .. } = rect;
-    format!("rect x=\"{left}\" y=\"{top}\" width=\"{}\" height=\"{}\"", rect.width(), rect.height())
-}
-
-pub(super) fn circle_tag(centre: Position, radius: u32) -> String {
-    format!("circle cx=\"{}\" cy=\"{}\" r=\"{radius}\"", centre.x, centre.y)
-}
-
-/// The attribute `stroke-width` behind a space, or nothing if the shape has the default width.
-pub(super) fn stroke_width_attribute(shape: &Shape, style: &ShapeStyle) -> String {
+fn draw_shape(area: &Area<'_>, shape: &Shape, style: ShapeStyle) -> Result<(), PlotError> {
+    let pairs = |path: &[Position]| path.iter().copied().map(pair).collect::<Vec<_>>();
     match shape {
-        Shape::Polyline(_) | Shape::Circle { .. } if !style.filled => {
-            format!(" stroke-width=\"{}\"", style.stroke_width)
+        Shape::Polyline(path) => area.draw(&PathElement::new(pairs(path), style))?,
+        Shape::Polygon(outline) => area.draw(&Polygon::new(pairs(outline), style))?,
+        Shape::Rectangle(rect) => {
+            area.draw(&Rectangle::new([(rect.left, rect.top), (rect.right, rect.bottom)], style))?;
         }
-        Shape::Polyline(_) | Shape::Circle { .. } | Shape::Polygon(_) | Shape::Rectangle(_) => {
-            String::new()
+        Shape::Circle { centre, radius } => {
+            area.draw(&Circle::new(pair(*centre), *radius, style))?
         }
     }
+    Ok(())
 }
 
-/// The attributes that position, align and rotate a text.
-pub(super) fn text_placement(text: &Text) -> String {
-    let Position { x, y } = text.position;
-    let dy = match text.style.vertical {
-        VPos::Top => "0.76em",
-        VPos::Center => "0.5ex",
-        VPos::Bottom => "-0.5ex",
-    };
-    let anchor = match text.style.horizontal {
-        HPos::Left => "",
-        HPos::Center => " text-anchor=\"middle\"",
-        HPos::Right => " text-anchor=\"end\"",
-    };
-    let mut attributes = format!("x=\"{x}\" y=\"{y}\" dy=\"{dy}\"{anchor}");
+fn draw_text(area: &Area<'_>, text: &Text) -> Result<(), PlotError> {
+    let mut font = (PLOTTERS_FAMILY, text.style.size).into_font();
     if text.style.is_rotated {
-        attributes.push_str(&format!(" transform=\"rotate(270, {x}, {y})\""));
+        font = font.transform(FontTransform::Rotate270);
     }
-    attributes
+    let style = font.color(&BLACK).pos(Pos::new(text.style.horizontal, text.style.vertical));
+    Ok(area.draw_text(&text.content, &style, pair(text.position))?)
 }
 
-pub(super) fn hex_colour(colour: RGBAColor) -> String {
-    let RGBAColor(red, green, blue, _) = colour;
-    format!("#{red:02X}{green:02X}{blue:02X}")
-}
-
-pub(super) fn escape(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
-        .replace('"', "&quot;")
-        .replace('\'', "&apos;")
+const fn pair(position: Position) -> (i32, i32) {
+    (position.x, position.y)
 }

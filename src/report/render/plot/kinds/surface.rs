@@ -3,7 +3,7 @@
 
 use super::{LegendItem, PlotKind};
 use crate::figures::{self, Cell, Coordinate, Panel, Surface};
-use crate::names::{legend_name, parameter_text};
+use crate::names::legend_name;
 use crate::render::plot::canvas::font::{NOTE_SIZE, TEXT_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Rect, TextStyle};
 use crate::render::plot::context::PanelContext;
@@ -101,10 +101,8 @@ fn draw_ratio(canvas: &mut Canvas, frame: &Frame<'_>, cell: &Cell) {
 
 fn cell_axis(axis: &figures::Axis, coordinates: &[Coordinate], label: String) -> Axis {
     let mut names = Vec::new();
-    for (position, (coordinate, value)) in coordinates.iter().zip(&axis.values).enumerate() {
-        // A number of nodes whose text adds its code also gets the mark of a simulation.
-        let has_addition = value.text != parameter_text(&axis.key, &value.value);
-        names.push(legend_name(&axis.tick(position), coordinate.is_simulated || has_addition));
+    for (position, coordinate) in coordinates.iter().enumerate() {
+        names.push(legend_name(&axis.tick(position), coordinate.is_simulated));
     }
     Axis::categorical(names, label)
 }
