@@ -30,8 +30,24 @@ const EXPERIMENT: Layers = &[
     &["measure"],
     &["run"],
 ];
-const LAYERED: [(&str, Layers); 3] =
-    [("src/core/", CORE), ("src/bench/", BENCH), ("src/experiment/", EXPERIMENT)];
+const REPORT: Layers = &[
+    &["format", "statistics"],
+    &["trials"],
+    &["names"],
+    &["figures"],
+    &["analysis"],
+    &["text"],
+    &["model"],
+    &["render"],
+    &["output"],
+    &["folder"],
+];
+const LAYERED: [(&str, Layers); 4] = [
+    ("src/core/", CORE),
+    ("src/bench/", BENCH),
+    ("src/experiment/", EXPERIMENT),
+    ("src/report/", REPORT),
+];
 
 /// The file of a crate that passes on released names. Any module may take its own from there.
 const OLD_NAMES: &str = "old_names";
@@ -50,7 +66,6 @@ const WIDE_FILES: &[(&str, &str)] = &[
     ("src/bench/workload/choices.rs", "a macro's arm that rustfmt cannot break"),
     ("src/bench/workload/mod.rs", "a message in a string"),
     ("src/store/client/blocking.rs", "messages in strings"),
-    ("src/report/figure.rs", "a line of LaTeX"),
     ("src/core/storage/disk.rs", "a message in a string"),
     ("src/core/transport/wire.rs", "the datagram format as a table"),
     ("src/core/types/sets.rs", "a macro's arm that rustfmt cannot break"),
@@ -230,6 +245,26 @@ fn imports_point_downward() {
             let imported = imports(&text);
             let found = imported.iter().filter_map(|other| import_problem(layers, module, other));
             problems.extend(found.map(|problem| format!("{}: {problem}", source.path)));
+        }
+    }
+    report(&problems);
+}
+
+/// The report's released types are made from its model, and must not flow back into it.
+#[test]
+fn the_layers_of_the_report_use_no_released_type_and_parse_each_trial_in_one_place() {
+    let mut problems = Vec::new();
+    for source in sources(&["src/report"]).iter().filter(|source| !source.is_test()) {
+        if source.module("src/report/").is_none() {
+            continue;
+        }
+        let code = production(&source.text);
+        if code.contains(OLD_NAMES) {
+            problems.push(format!("{} imports a released name", source.path));
+        }
+        let parses = code.contains(".trial.parameters()") || code.contains(".typed()");
+        if parses && source.path != "src/report/trials/trial.rs" {
+            problems.push(format!("{} parses a trial again: use `Trial`", source.path));
         }
     }
     report(&problems);

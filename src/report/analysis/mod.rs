@@ -1,4 +1,18 @@
-//! What follows from a run's trials, as typed values.
+//! What follows from the trials and figures of a run, as typed values.
 
+pub mod agreement;
+pub mod caveat;
+pub mod comparison;
+pub mod configurations;
+pub mod costs;
+pub mod dataset;
+pub mod environment;
+pub mod figure;
+pub mod point;
 pub mod predictions;
+pub mod published;
+pub mod quality;
+pub mod regression;
 pub mod reproduction;
+#[cfg(test)]
+pub mod samples;

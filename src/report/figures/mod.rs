@@ -27,5 +27,5 @@ pub use panel::{
 };
 pub use plot::{
     Cell, Coordinate, Distribution, Event, Line, Plot, Point, Points, Stack, StackedBars, Surface,
-    Timeline, TimelinePoint, XKind,
+    Timeline, TimelinePoint, XKind, are_on_one_side, quantile,
 };

@@ -3,6 +3,7 @@
 use super::{Figure, build_all};
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
+use distkv_experiment::quantity::CLIENTS_COUNT;
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::sample::sample;
 use distkv_experiment::spec::catalogue::Catalogue;
@@ -71,4 +72,30 @@ pub fn add_third_repeat(results: &mut Vec<TrialResult>) {
 /// The first figure of `experiment`.
 pub fn figure(experiment: &Experiment, results: &[TrialResult]) -> Figure {
     figures_of(std::slice::from_ref(experiment), results).remove(0)
+}
+
+/// The load curves of two value sizes, with 1, 2 and 4 clients. Each client adds 100 ops/s, up to 150
+/// with replication and 300 with erasure coding.
+pub fn load_curve() -> Figure {
+    let text = "id = 'X'\nrepeats = 1\nfixed.peak = true\n\
+        axes.policy = ['replicate', 'craft']\naxes.value_bytes = [1024, 4096]";
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("x.toml");
+    std::fs::write(&file, text).unwrap();
+    let (experiments, catalogue) = Catalogue::read(&file).unwrap();
+    let mut trials = Vec::new();
+    for trial in experiments[0].trials(1).unwrap() {
+        let peak = if trial.config.policy == "craft" { 300.0 } else { 150.0 };
+        let mut result = sample("X", 0, trial.config, 900);
+        for clients in [1.0, 2.0, 4.0] {
+            let mut step = result.phases[1].clone();
+            step.name = "step".to_owned();
+            step.throughput_ops_per_s = f64::min(100.0 * clients, peak);
+            step.numbers.insert(CLIENTS_COUNT.to_owned(), clients);
+            result.phases.push(step);
+        }
+        trials.push(Trial::new(result));
+    }
+    let figures = build_all(&experiments, &catalogue, &trials).unwrap();
+    figures.into_iter().find(Figure::is_load_curve).unwrap()
 }

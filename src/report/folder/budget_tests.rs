@@ -1,13 +1,18 @@
 //! Tests of whole runs that choose their repeats, with a launcher that makes its numbers up.
 
 use super::*;
+use crate::analysis::predictions::claims_json::{Decided, Verdict};
+use crate::model::{FigureReport, Report};
 use distkv_core::rng::Rng;
+use distkv_experiment::result::TrialResult;
 use distkv_experiment::runner::RunTally;
 use distkv_experiment::sample::sample;
 use distkv_experiment::{
     CancelFlag, Request, TrialConfig, TrialError, TrialLauncher, TrialOutcome,
 };
 use serde_json::Value;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// Coding is three times as fast with 1 KiB, half as fast with 2 KiB, and else as fast as copies.
@@ -115,7 +120,7 @@ impl Bench {
     fn outcomes(&self) -> Vec<(String, u64)> {
         let text = std::fs::read_to_string(self.out().join("claims.json")).unwrap();
         // A program of the last release reads the file, too.
-        serde_json::from_str::<Vec<crate::claims::Decided>>(&text).unwrap();
+        serde_json::from_str::<Vec<Decided>>(&text).unwrap();
         let rows: Vec<Value> = serde_json::from_str(&text).unwrap();
         let read_row = |row: &Value| {
             (row["outcome"].as_str().unwrap().to_owned(), row["pairs"].as_u64().unwrap())
@@ -241,25 +246,31 @@ fn committed_runs_keep_their_verdicts_and_have_short_answers() {
     for name in
         ["tests/released/results-packed", "tests/released/results-budget", "results/published"]
     {
-        let (dir, out) = (root.join(name), tempfile::tempdir().unwrap());
+        let dir = root.join(name);
+        let out = tempfile::tempdir().unwrap();
         let mut folder = RunFolder::read(&dir, None, |_| true, &|_| ()).unwrap();
         folder.dir = out.path();
         folder.decide().unwrap();
-        let [before, now] = [dir.as_path(), out.path()].map(|dir| {
-            let text = std::fs::read_to_string(dir.join("claims.json")).unwrap();
-            let rows: Vec<crate::claims::Decided> = serde_json::from_str(&text).unwrap();
-            BTreeSet::from_iter(rows.into_iter().map(|row| (row.id, row.verdict, row.pairs)))
-        });
+        let before = stored_verdicts(&dir);
+        let now = stored_verdicts(out.path());
         assert!(before.is_subset(&now), "{name}: {:?}", before.difference(&now));
-        let Definitions { experiments, catalogue, prices, .. } = &folder.defined;
-        let results = &folder.results;
-        let figures = figure::listed_data((experiments, catalogue), results).unwrap();
-        let sources = Sources { experiments, catalogue, results, prices, predictions: &[] };
-        let answers = Answered::all(sources, &Vec::from_iter(&figures));
-        assert!(!answers.is_empty(), "{name}");
-        for Answered { said, .. } in answers {
-            let is_short = |text: &String| text.split(' ').count() <= 32 && !text.contains(';');
-            assert!(said.sentences.len() <= 3 && said.sentences.iter().all(is_short), "{said:?}");
-        }
+        let figures = folder.figures(&folder.definitions.experiments).unwrap();
+        let check = |report: &Report<'_>| {
+            let mut answered = report.answered();
+            answered.retain(|experiment| !experiment.figures.is_empty());
+            assert!(!answered.is_empty(), "{name}");
+            for sentences in answered.iter().map(|experiment| &experiment.answer.sentences) {
+                let is_short = |text: &String| text.split(' ').count() <= 32 && !text.contains(';');
+                assert!(sentences.len() <= 3 && sentences.iter().all(is_short), "{sentences:?}");
+            }
+            Ok(())
+        };
+        folder.with_report(&FigureReport::for_all(&figures), &[], check).unwrap();
     }
+}
+
+fn stored_verdicts(dir: &Path) -> BTreeSet<(String, Verdict, usize)> {
+    let text = std::fs::read_to_string(dir.join("claims.json")).unwrap();
+    let rows: Vec<Decided> = serde_json::from_str(&text).unwrap();
+    rows.into_iter().map(|row| (row.id, row.verdict, row.pairs)).collect()
 }

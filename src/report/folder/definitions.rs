@@ -1,13 +1,14 @@
 //! What experiment files and the files beside them define: figures, questions, claims and prices.
 
 use super::FolderError;
-use crate::claims::{Claim, Claims, ClaimsFileError, Wordings};
-use crate::cost::Prices;
-use crate::figure;
-use crate::page::RunState;
-use crate::result::TrialResult;
-use distkv_experiment::folder::{USUAL, folder_of, resolved_with};
-use distkv_experiment::spec::catalogue::{Catalogue, Entry};
+use super::error::RunError;
+use crate::analysis::costs::Prices;
+use crate::analysis::predictions::{Claim, Claims, ClaimsFileError, Wordings};
+use crate::figures::diagnostics::check_plan;
+use crate::model::RunState;
+use crate::trials::Trial;
+use distkv_experiment::folder::{DEFAULT_EXPERIMENTS_DIR, folder_of, resolved_with};
+use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_experiment::spec::recorded::WorkloadSource;
 use distkv_experiment::spec::{BUILT_IN_CLAIMS, BUILT_IN_PRICES, Experiment, kept};
 use distkv_experiment::{ClaimPoints, Plan, PlanError, Request};
@@ -15,6 +16,9 @@ use distkv_store::system::quoting::file_name_part;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::Path;
+
+/// The number of the last claim of the versions whose runs keep no copy of their claims.
+const LAST_CLAIM_WITHOUT_COPIES: u32 = 67;
 
 /// The definitions of some experiments.
 #[derive(Clone, Debug)]
@@ -38,6 +42,47 @@ impl Definitions {
         Self::read_with(path, WorkloadSource::Files)
     }
 
+    /// The prices beside the experiments at `path`, or the built-in ones.
+    pub fn prices_at(path: &Path) -> Result<Prices, ClaimsFileError> {
+        read_beside(path, "prices.toml", BUILT_IN_PRICES, Prices::parse)
+    }
+
+    /// Plans `request`, whose `only` may also name claims, by their ids or names.
+    pub fn plan(&self, mut request: Request, notice: &dyn Fn(&str)) -> Result<Plan, PlanError> {
+        for given in std::mem::take(&mut request.only) {
+            match self.claim_named(given.trim()) {
+                Some(claim) => request.claims.push(ClaimPoints {
+                    name: given.trim().to_owned(),
+                    id: claim.id.clone(),
+                    experiment: claim.experiment.clone(),
+                    sides: claim.sides(),
+                }),
+                None => request.only.push(given),
+            }
+        }
+        self.note_unknown_claims(&request.profile, notice);
+        Plan::new(request, |trial| self.claims.need(trial), notice)
+    }
+
+    /// Refuses a figure of `plan` that cannot be drawn. `notice` gets a line for each that this run
+    /// will not draw whole.
+    pub fn check_figures(plan: &Plan, notice: &dyn Fn(&str)) -> Result<(), FolderError> {
+        let mut experiments = plan.experiments.clone();
+        plan.overrides.let_follow(&mut experiments);
+        plan.efforts.keep_wanted_figures(&mut experiments);
+        for (planned, file) in experiments.iter().zip(&plan.files) {
+            if planned.repeats == 0 {
+                continue;
+            }
+            let lines = check_plan(planned, file)
+                .map_err(|source| RunError::UndrawablePlan { file: file.file.clone(), source })?;
+            for line in lines {
+                notice(&line);
+            }
+        }
+        Ok(())
+    }
+
     /// Like [`Self::read`], with these `workloads`.
     pub(super) fn read_with(
         path: &Path,
@@ -46,178 +91,180 @@ impl Definitions {
         let (experiments, catalogue) = Catalogue::read_with(path, workloads)?;
         let (mut claims, mut wordings) =
             read_beside(path, "claims.toml", BUILT_IN_CLAIMS, Claims::parse_named)?;
-        let has_claims = |one: &(_, &Entry)| !one.1.claims.is_empty();
-        for (Experiment { file, .. }, entry) in
-            experiments.iter().zip(&catalogue.entries).filter(has_claims)
-        {
+        for (experiment, entry) in experiments.iter().zip(&catalogue.entries) {
+            if entry.claims.is_empty() {
+                continue;
+            }
             // Claims about other experiments would only widen the intervals of a user's own.
             claims.claims.retain(|claim| catalogue.get(&claim.experiment).is_some());
-            let text = toml::Table::from_iter([("claims".to_owned(), entry.claims.clone().into())]);
-            let (own, words) =
-                Claims::parse_named(&format!("the claims of {file}"), &text.to_string())?;
-            claims.claims.extend(own.claims);
-            wordings.extend(words);
+            let mut table = toml::Table::new();
+            table.insert("claims".to_owned(), entry.claims.clone().into());
+            let origin = format!("the claims of {}", experiment.file);
+            let (of_file, their_wordings) = Claims::parse_named(&origin, &table.to_string())?;
+            claims.claims.extend(of_file.claims);
+            wordings.extend(their_wordings);
         }
         Ok(Self { experiments, catalogue, claims, wordings, prices: Self::prices_at(path)? })
     }
 
-    /// The prices beside the experiments at `path`, or the built-in ones.
-    pub fn prices_at(path: &Path) -> Result<Prices, ClaimsFileError> {
-        read_beside(path, "prices.toml", BUILT_IN_PRICES, Prices::parse)
-    }
-
-    /// Plans `request`, whose `only` may also name claims, by their ids or names.
-    pub fn plan(&self, mut request: Request, notice: &dyn Fn(&str)) -> Result<Plan, PlanError> {
-        let all = &self.experiments;
-        request.only.retain(|given| {
-            let given = given.trim();
-            let is_it = |claim: &&Claim| {
-                let name = self.wordings.get(&claim.id).and_then(|wording| wording.name.as_ref());
-                [&claim.id].into_iter().chain(name).any(|own| own.eq_ignore_ascii_case(given))
-                    && all.iter().any(|one| one.id == claim.experiment)
-            };
-            let is_experiment = all.iter().any(|one| one.is_selected(all, given));
-            let claim = self.claims.claims.iter().find(is_it).filter(|_| !is_experiment);
-            request.claims.extend(claim.map(|claim| ClaimPoints {
-                name: given.to_owned(),
-                id: claim.id.clone(),
-                experiment: claim.experiment.clone(),
-                sides: claim.sides(),
-            }));
-            claim.is_none()
-        });
-        for entry in &self.catalogue.entries {
-            let own = self.wordings.values().filter(|wording| {
-                self.claims
-                    .claims
-                    .iter()
-                    .any(|one| one.id == wording.id && one.experiment == entry.id)
-            });
-            let is_known = |name: &&String| {
-                own.clone().any(|one| one.id == **name || one.name.as_ref() == Some(name))
-            };
-            // A file of claims may be for other experiments altogether.
-            let asked = entry.claims_of(&request.profile).filter(|_| own.clone().next().is_some());
-            for name in asked.into_iter().flatten().filter(|name| !is_known(name)) {
-                notice(&format!(
-                    "{}: its profile asks the claim '{name}', which it does not have",
-                    entry.id
-                ));
-            }
-        }
-        Plan::new(request, |trial| self.claims.need(trial), notice)
-    }
-
-    /// Refuses a figure of `plan` that cannot be drawn. `notice` gets a line for each that this run
-    /// will not draw whole.
-    pub fn check_figures(plan: &Plan, notice: &dyn Fn(&str)) -> Result<(), FolderError> {
-        let mut planned = plan.experiments.clone();
-        plan.overrides.let_follow(&mut planned);
-        plan.efforts.keep_wanted_figures(&mut planned);
-        for (planned, file) in planned.iter().zip(&plan.files).filter(|one| one.0.repeats > 0) {
-            let in_file = |error| FolderError::Other(format!("{}: {error}", file.file));
-            figure::check_plan(planned, file)
-                .map_err(in_file)?
-                .iter()
-                .for_each(|line| notice(line));
-        }
-        Ok(())
-    }
-
-    /// The definitions for `results`, which are in `dir`. Each experiment and its claims are from the
+    /// The definitions for `trials`, which are in `dir`. Each experiment and its claims are from the
     /// path that it was run from. All else is from the first of these paths, whichever was run last:
-    /// from the usual one if any experiment was run from there.
-    pub(super) fn of_run(
+    /// from the default one if any experiment was run from there.
+    pub(super) fn for_run(
         dir: &Path,
-        results: &[TrialResult],
+        trials: &[Trial],
         workloads: WorkloadSource<'_>,
         notice: &dyn Fn(&str),
     ) -> Result<Self, FolderError> {
-        let usual = Path::new(USUAL);
-        let options = RunState::read(dir)?.options;
-        let given = |id: &str| options.get(id)?.iter().find(|option| option.0 == "--experiments");
-        let ids = results.iter().map(|result| result.trial.experiment.as_str());
-        let known: BTreeMap<&str, &Path> =
-            ids.map(|id| (id, given(id).map_or(usual, |option| Path::new(&option.1)))).collect();
-        let paths: BTreeSet<(bool, &Path)> =
-            known.values().map(|path| (folder_of(path) != usual, *path)).collect();
-        let first = paths.first().map_or(usual, |first| first.1);
-        let path_of = |id: &str| known.get(id).copied().unwrap_or(first);
-        let mut all = Self {
+        let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
+        let state = RunState::read(dir)?;
+        let mut paths_by_id = BTreeMap::new();
+        for id in trials.iter().map(Trial::experiment) {
+            paths_by_id
+                .insert(id, state.option(id, "--experiments").map_or(default_dir, Path::new));
+        }
+        let mut paths: Vec<&Path> = paths_by_id.values().copied().collect();
+        paths.sort_by_key(|path| (folder_of(path) != default_dir, *path));
+        paths.dedup();
+        let first = paths.first().copied().unwrap_or(default_dir);
+        let mut definitions = Self {
             experiments: Vec::new(),
             catalogue: Catalogue::default(),
             claims: Claims { claims: Vec::new() },
             wordings: Wordings::new(),
             prices: Prices::built_in()?,
         };
-        for (_, path) in paths {
-            let copy = kept::in_place_of_with(dir, path, workloads).map(|own| dir.join(own));
-            let found = copy.as_deref().unwrap_or(path);
-            let Some(mut own) = Self::readable(found, workloads, notice) else { continue };
-            let is_own = |id: &str| path_of(id) == path;
-            all.experiments.extend(own.experiments.into_iter().filter(|one| is_own(&one.id)));
-            let entries = own.catalogue.entries.into_iter();
-            all.catalogue.entries.extend(entries.filter(|one| is_own(&one.id)));
-            for claim in own.claims.claims.into_iter().filter(|one| is_own(&one.experiment)) {
-                all.wordings.extend(own.wordings.remove_entry(&claim.id));
-                all.claims.claims.push(claim);
-            }
+        for path in paths {
+            let copy = kept::in_place_of_with(dir, path, workloads).map(|copy| dir.join(copy));
+            let Some(found) =
+                Self::read_or_default(copy.as_deref().unwrap_or(path), workloads, notice)
+            else {
+                continue;
+            };
             if path == first {
-                all.prices = own.prices;
+                definitions.prices = found.prices.clone();
+            }
+            definitions.adopt(found, |id| paths_by_id.get(id).copied().unwrap_or(first) == path);
+        }
+        if !kept::has_copies(dir) {
+            definitions.remove_later_claims(trials);
+        }
+        definitions.make_figure_ids_unique();
+        Ok(definitions)
+    }
+
+    /// The definitions at `path` or, if it is missing or broken, those at the default path.
+    fn read_or_default(
+        path: &Path,
+        workloads: WorkloadSource<'_>,
+        notice: &dyn Fn(&str),
+    ) -> Option<Self> {
+        let default_dir = Path::new(DEFAULT_EXPERIMENTS_DIR);
+        if path == default_dir || resolved_with(path, workloads).exists() {
+            match Self::read_with(path, workloads) {
+                Ok(definitions) => return Some(definitions),
+                Err(error) => notice(&error.to_string()),
+            }
+        } else {
+            notice(&format!("{}: not found", path.display()));
+        }
+        if path == default_dir {
+            None
+        } else {
+            Self::read_or_default(default_dir, workloads, notice)
+        }
+    }
+
+    /// Takes from `other` all about the experiments whose id `is_wanted`.
+    fn adopt(&mut self, mut other: Self, is_wanted: impl Fn(&str) -> bool) {
+        other.experiments.retain(|experiment| is_wanted(&experiment.id));
+        self.experiments.extend(other.experiments);
+        other.catalogue.entries.retain(|entry| is_wanted(&entry.id));
+        self.catalogue.entries.extend(other.catalogue.entries);
+        for claim in other.claims.claims {
+            if is_wanted(&claim.experiment) {
+                self.wordings.extend(other.wordings.remove_entry(&claim.id));
+                self.claims.claims.push(claim);
             }
         }
-        // Every claim widens the intervals of all, so later ones would undo the verdicts of older runs.
-        let is_later = |id: &str| {
-            id.strip_prefix('T').and_then(|number| number.parse().ok()) > Some(LAST_WITHOUT_COPIES)
+    }
+
+    /// Every claim widens the intervals of all, so later ones would undo the verdicts of older runs.
+    /// Removes them, unless some of `trials` are for such a claim.
+    fn remove_later_claims(&mut self, trials: &[Trial]) {
+        let is_later = |claim: &Claim| {
+            let number = claim.id.strip_prefix('T').and_then(|number| number.parse::<u32>().ok());
+            number.is_some_and(|number| number > LAST_CLAIM_WITHOUT_COPIES)
         };
         let was_run = |claim: &Claim| {
-            results.iter().any(|result| {
-                result.trial.experiment == claim.experiment
-                    && claim.sides().iter().any(|side| result.trial.parameters().has(side))
-            })
+            let sides = claim.sides();
+            let mut trials = trials.iter().filter(|trial| trial.experiment() == claim.experiment);
+            trials.any(|trial| sides.iter().any(|side| trial.parameters().has(side)))
         };
-        if !kept::has_copies(dir)
-            && !all.claims.claims.iter().any(|claim| is_later(&claim.id) && was_run(claim))
-        {
-            all.claims.claims.retain(|claim| !is_later(&claim.id));
+        if !self.claims.claims.iter().any(|claim| is_later(claim) && was_run(claim)) {
+            self.claims.claims.retain(|claim| !is_later(claim));
         }
-        // Figures are stored by their ids, which are unique only among the files of one path.
+    }
+
+    /// Figures are stored by their ids, which are unique only among the files of one path.
+    fn make_figure_ids_unique(&mut self) {
         let mut taken = BTreeSet::new();
-        for one in &mut all.experiments {
-            for figure in &mut one.figures {
-                if !taken.insert(figure.id.to_ascii_lowercase()) {
-                    let new = format!("{}-{}", file_name_part(&one.id), figure.id);
-                    let old = std::mem::replace(&mut figure.id, new.clone());
-                    for entry in all.catalogue.entries.iter_mut().filter(|entry| entry.id == one.id)
+        for experiment in &mut self.experiments {
+            for figure in &mut experiment.figures {
+                if taken.insert(figure.id.to_ascii_lowercase()) {
+                    continue;
+                }
+                let new_id = format!("{}-{}", file_name_part(&experiment.id), figure.id);
+                for entry in &mut self.catalogue.entries {
+                    if entry.id == experiment.id
+                        && let Some(panels) = entry.panels.remove(&figure.id)
                     {
-                        let panels = entry.panels.remove(&old);
-                        entry.panels.extend(panels.map(|panels| (new.clone(), panels)));
+                        entry.panels.insert(new_id.clone(), panels);
                     }
+                }
+                figure.id = new_id;
+            }
+        }
+    }
+
+    /// The claim with this id or name, unless that selects an experiment or a figure.
+    fn claim_named(&self, name: &str) -> Option<&Claim> {
+        let experiments = &self.experiments;
+        if experiments.iter().any(|experiment| experiment.is_selected(experiments, name)) {
+            return None;
+        }
+        self.claims.claims.iter().find(|claim| {
+            self.names_of(claim).any(|known| known.eq_ignore_ascii_case(name))
+                && experiments.iter().any(|experiment| experiment.id == claim.experiment)
+        })
+    }
+
+    /// The id of `claim`, and its name if it has one.
+    fn names_of<'a>(&'a self, claim: &'a Claim) -> impl Iterator<Item = &'a str> {
+        let name = self.wordings.get(&claim.id).and_then(|wording| wording.name.as_deref());
+        std::iter::once(claim.id.as_str()).chain(name)
+    }
+
+    /// Gives a notice for each claim that `profile` asks of an experiment which does not have it.
+    fn note_unknown_claims(&self, profile: &str, notice: &dyn Fn(&str)) {
+        for entry in &self.catalogue.entries {
+            let claims = self.claims.claims.iter().filter(|claim| claim.experiment == entry.id);
+            let known: Vec<&str> = claims.flat_map(|claim| self.names_of(claim)).collect();
+            // A file of claims may be for other experiments altogether.
+            if known.is_empty() {
+                continue;
+            }
+            for name in entry.claims_of(profile).into_iter().flatten() {
+                if !known.contains(&name.as_str()) {
+                    let id = &entry.id;
+                    notice(&format!(
+                        "{id}: its profile asks the claim '{name}', which it does not have"
+                    ));
                 }
             }
         }
-        Ok(all)
-    }
-
-    /// The definitions at `path` or, if it is missing or broken, those at the usual path.
-    fn readable(path: &Path, workloads: WorkloadSource<'_>, notice: &dyn Fn(&str)) -> Option<Self> {
-        let usual = Path::new(USUAL);
-        let found = if path == usual || resolved_with(path, workloads).exists() {
-            Self::read_with(path, workloads).map_err(|error| error.to_string())
-        } else {
-            Err(format!("{}: not found", path.display()))
-        };
-        let found = found.inspect_err(|problem| notice(problem)).ok();
-        if found.is_some() || path == usual {
-            found
-        } else {
-            Self::readable(usual, workloads, notice)
-        }
     }
 }
-
-/// The number of the last claim of the versions whose runs keep no copy of their claims.
-const LAST_WITHOUT_COPIES: u32 = 67;
 
 /// Parses the file `name` in the folder of claims, or `built_in` if there is no such file.
 fn read_beside<T>(

@@ -4,38 +4,48 @@
 //! next trial starts. The files of single figures are written only at the end of the run.
 
 use super::{Definitions, FolderError, RunFolder};
-use crate::figure;
-use crate::page::{Given, RunState, Unfinished};
-use crate::result::{ResultError, TrialResult};
+use crate::model::{CLAIM_REPEATS, Given, RunState, Unfinished, option_value, option_values};
+use distkv_experiment::result::{ResultError, TrialResult};
 use distkv_experiment::{Experiment, Plan, Trial};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
+
+/// The time until the first drawing, and the shortest time between two drawings.
+const DRAWING_INTERVAL: Duration = Duration::from_secs(20);
+/// The pause after a drawing is at least so many times as long as the drawing took.
+const PAUSE_FACTOR: u32 = 50;
 
 /// Keeps `run.json` and the report of a run up to date. Of a share it keeps only the options, because
 /// a share does not know the progress of the others.
 pub struct LiveReport<'a> {
     pub(super) plan: &'a Plan,
-    pub(super) defined: &'a Definitions,
+    pub(super) definitions: &'a Definitions,
     /// The time from which the report is drawn again.
-    pub(super) next: Instant,
+    pub(super) next_drawing: Instant,
 }
 
-/// Time until the first drawing, and the shortest time between two drawings.
-const FIRST: Duration = Duration::from_secs(20);
-/// Drawing takes at most one part in `SHARE` of the time of a run.
-const SHARE: u32 = 50;
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Progress {
+    Running,
+    Stopped,
+    Complete,
+}
 
 impl<'a> LiveReport<'a> {
     /// Stores the options of the planned experiments, which the report shows in the commands under
     /// its figures.
     pub fn begin(plan: &'a Plan, defined: &'a Definitions) -> Result<Self, ResultError> {
-        let (mut state, options) = (RunState::read(&plan.out)?, plan.request.options());
+        let mut state = RunState::read(&plan.out)?;
+        let options = plan.request.options();
         let is_share = plan.request.share.is_some();
-        let has_trials =
-            |one: &&Experiment| plan.trials.iter().any(|trial| trial.experiment == one.id);
-        for one in plan.files.iter().filter(|one| is_share || has_trials(one)) {
-            let all = state.options.get(&one.id).map(|earlier| joined(one, &options, earlier));
-            state.options.insert(one.id.clone(), all.unwrap_or_else(|| options.clone()));
+        for experiment in &plan.files {
+            if is_share || plan.trials.iter().any(|trial| trial.experiment == experiment.id) {
+                let merged = match state.options.get(&experiment.id) {
+                    Some(earlier) => merged_options(experiment, &options, earlier),
+                    None => options.clone(),
+                };
+                state.options.insert(experiment.id.clone(), merged);
+            }
         }
         if is_share {
             state.unfinished = None;
@@ -43,85 +53,91 @@ impl<'a> LiveReport<'a> {
         std::fs::create_dir_all(&plan.out)
             .map_err(|source| ResultError::Io { path: plan.out.clone(), source })?;
         state.write(&plan.out)?;
-        Ok(Self { plan, defined, next: Instant::now() + FIRST })
+        Ok(Self { plan, definitions: defined, next_drawing: Instant::now() + DRAWING_INTERVAL })
+    }
+
+    /// Notes the end of the run. If the run was stopped, draws the figures so far.
+    pub fn end(&self, is_stopped: bool) -> Result<(), ResultError> {
+        self.update(if is_stopped { Progress::Stopped } else { Progress::Complete })
     }
 
     /// Draws the report if the last drawing is long enough ago.
     pub(super) fn draw_if_due(&mut self) {
         let started = Instant::now();
-        if started >= self.next {
+        if started >= self.next_drawing {
             // An error does not end the run, because its end reports the same.
-            let _ = self.update(Some(false));
-            self.next = Instant::now() + FIRST.max(started.elapsed() * SHARE);
+            let _ = self.update(Progress::Running);
+            let pause = DRAWING_INTERVAL.max(started.elapsed() * PAUSE_FACTOR);
+            self.next_drawing = Instant::now() + pause;
         }
     }
 
-    /// Notes the end of the run. If the run was stopped, draws the figures so far.
-    pub fn end(&self, is_stopped: bool) -> Result<(), ResultError> {
-        self.update(is_stopped.then_some(true))
-    }
-
-    /// Stores the progress of the run, and draws an unfinished one. `is_stopped` is None if the run is
-    /// complete.
-    fn update(&self, is_stopped: Option<bool>) -> Result<(), ResultError> {
-        let Plan { request, trials: planned, out, .. } = self.plan;
-        if request.share.is_some() {
+    /// Stores the progress of the run, and draws an unfinished one.
+    fn update(&self, progress: Progress) -> Result<(), ResultError> {
+        if self.plan.request.share.is_some() {
             return Ok(());
         }
-        let mut state = RunState::read(out)?;
-        let trials = out.join("trials");
-        let (packed, _) = TrialResult::read_packs(&trials).unwrap_or_default();
-        let is_there =
-            |id: &String| packed.contains_key(id) || trials.join(format!("{id}.json")).exists();
-        state.unfinished = is_stopped.map(|stopped| Unfinished {
-            done: planned.iter().map(Trial::id).filter(is_there).count(),
-            planned: planned.len(),
-            stopped,
-            experiments: planned.iter().map(|trial| trial.experiment.clone()).collect(),
-        });
-        state.write(out)?;
-        if is_stopped.is_some() {
+        let mut state = RunState::read(&self.plan.out)?;
+        state.unfinished = match progress {
+            Progress::Running | Progress::Stopped => Some(self.unfinished(progress)),
+            Progress::Complete => None,
+        };
+        state.write(&self.plan.out)?;
+        if progress != Progress::Complete {
             // There may be no result yet.
-            let _ = self.draw_page();
+            let _ = self.draw();
         }
         Ok(())
     }
 
-    fn draw_page(&self) -> Result<(), FolderError> {
+    fn unfinished(&self, progress: Progress) -> Unfinished {
+        let folder = self.plan.out.join("trials");
+        let (packed, _) = TrialResult::read_packs(&folder).unwrap_or_default();
+        let has_result =
+            |id: &String| packed.contains_key(id) || folder.join(format!("{id}.json")).exists();
+        let planned = &self.plan.trials;
+        Unfinished {
+            done: planned.iter().map(Trial::id).filter(has_result).count(),
+            planned: planned.len(),
+            stopped: progress == Progress::Stopped,
+            experiments: planned.iter().map(|trial| trial.experiment.clone()).collect(),
+        }
+    }
+
+    fn draw(&self) -> Result<(), FolderError> {
         let folder = RunFolder::read(&self.plan.out, None, self.plan.drawn(), &|_| ())?;
         folder.decide()?;
-        let defined = (&folder.defined.experiments[..], &folder.defined.catalogue);
-        crate::results_json::write(&self.plan.out, defined, &folder.results)?;
-        let listed = (&folder.wanted_experiments()[..], &folder.defined.catalogue);
-        let figures = figure::listed_data(listed, &folder.results)?;
-        Ok(folder.write_page(&self.plan.out, &figures).map(drop)?)
+        folder.draw_progress()
     }
 }
 
-/// The options that give an experiment the trials of two calls: `earlier` if `options` only select
-/// some of its points, otherwise `options`. Both have the larger number of repeats for claims.
-fn joined(experiment: &Experiment, options: &[Given], earlier: &[Given]) -> Vec<Given> {
-    let values = |given: &[Given], name: &str| -> Vec<String> {
-        given.iter().filter(|one| one.0 == name).map(|one| one.1.clone()).collect()
-    };
-    let points = |given: &[Given]| {
-        let set = Experiment { overridden: values(given, "--set"), ..experiment.clone() };
-        let profiles = values(given, "--profile");
-        profiles.first().map_or_else(BTreeSet::new, |name| set.points_under(name))
-    };
-    let has_same = |name: &str| values(options, name) == values(earlier, name);
-    if !["--profile", "--experiments", "--seed", "--hosts"].into_iter().all(has_same) {
-        return options.to_vec();
+/// The options that give an experiment the trials of two calls: `earlier` if `later` only select some
+/// of its points, otherwise `later`. Both get the larger number of repeats for predictions.
+fn merged_options(experiment: &Experiment, later: &[Given], earlier: &[Given]) -> Vec<Given> {
+    let is_same = |name: &str| option_values(later, name) == option_values(earlier, name);
+    if !["--profile", "--experiments", "--seed", "--hosts"].into_iter().all(is_same) {
+        return later.to_vec();
     }
-    let (some, all) = (points(options), points(earlier));
-    let is_part = some.len() < all.len() && some.is_subset(&all);
-    let mut joined = if is_part { earlier.to_vec() } else { options.to_vec() };
-    let repeats = [options, earlier].into_iter().flat_map(|given| values(given, CLAIM_REPEATS));
-    let most = repeats.max_by_key(|count| count.parse::<u32>().ok());
-    for (own, most) in joined.iter_mut().filter(|own| own.0 == CLAIM_REPEATS).zip(most) {
-        own.1 = most;
+    let later_points = selected_points(experiment, later);
+    let earlier_points = selected_points(experiment, earlier);
+    let is_part =
+        later_points.len() < earlier_points.len() && later_points.is_subset(&earlier_points);
+    let mut merged = if is_part { earlier.to_vec() } else { later.to_vec() };
+    let most_repeats = [later, earlier]
+        .into_iter()
+        .filter_map(|options| option_value(options, CLAIM_REPEATS))
+        .max_by_key(|count| count.parse::<u32>().ok());
+    if let Some(most) = most_repeats
+        && let Some((_, count)) = merged.iter_mut().find(|(name, _)| name == CLAIM_REPEATS)
+    {
+        most.clone_into(count);
     }
-    joined
+    merged
 }
 
-const CLAIM_REPEATS: &str = "--claim-repeats";
+/// The keys of the points that `experiment` has under `options`.
+fn selected_points(experiment: &Experiment, options: &[Given]) -> BTreeSet<String> {
+    let Some(profile) = option_value(options, "--profile") else { return BTreeSet::new() };
+    let overridden = option_values(options, "--set").into_iter().map(str::to_owned).collect();
+    Experiment { overridden, ..experiment.clone() }.points_under(profile)
+}

@@ -3,7 +3,6 @@
 use super::{FolderError, RunFolder};
 use crate::analysis::predictions::{Prediction, claims_json};
 use crate::analysis::reproduction::{ComparedRun, Reproduction, Setups, compare};
-use crate::trials::Trial;
 use distkv_store::system::quoting::shell_word;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -47,7 +46,7 @@ fn read_predictions(run: &Path) -> io::Result<Vec<Prediction>> {
 /// A folder may have only verdicts, so one whose trials cannot be read has no setups.
 fn read_setups(run: &Path) -> Setups {
     match RunFolder::read(run, None, |_| true, &|_| ()) {
-        Ok(folder) => Setups::new(&folder.defined.claims, &Trial::from_results(&folder.results)),
+        Ok(folder) => Setups::new(&folder.definitions.claims, &folder.trials),
         Err(_) => Setups::default(),
     }
 }

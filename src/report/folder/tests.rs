@@ -1,11 +1,12 @@
 //! Tests of a run's folder: its definitions, its verdicts, and its report while it runs.
 
 use super::*;
-use crate::claims::{Claims, Decided};
-use crate::page::RunState;
+use crate::analysis::predictions::{Claims, Decided};
+use crate::model::RunState;
 use distkv_experiment::sample::sample;
 use distkv_experiment::spec::{BUILT_IN, BUILT_IN_PRICES};
 use distkv_experiment::{Plan, Request, Trial, TrialConfig};
+use std::collections::BTreeSet;
 
 /// A folder with one result for each of `experiments`.
 fn run_of(experiments: &[&str]) -> tempfile::TempDir {
@@ -84,7 +85,7 @@ fn the_usual_files_come_first_and_a_figure_of_another_file_gets_an_id_of_its_own
     let own = vec![("--experiments".to_owned(), mine.display().to_string())];
     let state = RunState { options: [("MINE".to_owned(), own)].into(), unfinished: None };
     state.write(run.path()).unwrap();
-    let input = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap().defined;
+    let input = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap().definitions;
     assert_eq!(input.prices.currency, "USD");
     assert_eq!(input.claims.claims.len(), Claims::built_in().unwrap().claims.len());
     let has_figure = |id: &str, figure: &str| {
@@ -98,7 +99,7 @@ fn the_usual_files_come_first_and_a_figure_of_another_file_gets_an_id_of_its_own
 fn every_claim_has_a_name_of_its_own_which_its_verdict_shows() {
     let run = run_of(&["E1"]);
     let folder = RunFolder::read(run.path(), None, |_| true, &|_| ()).unwrap();
-    let Definitions { claims, wordings, .. } = &folder.defined;
+    let Definitions { claims, wordings, .. } = &folder.definitions;
     assert_eq!(
         BTreeSet::from_iter(wordings.values().flat_map(|wording| &wording.name)).len(),
         claims.claims.len()
@@ -116,7 +117,7 @@ fn a_page_is_there_before_the_run_is_over_and_says_how_far_it_is() {
     plan.trials = [0, 1].map(|repeat| Trial { repeat, ..done.clone() }).into();
     let defined = built_in();
     let mut run = LiveReport::begin(&plan, &defined).unwrap();
-    run.next = std::time::Instant::now();
+    run.next_drawing = std::time::Instant::now();
     run.draw_if_due();
     let page = || std::fs::read_to_string(out.path().join("report.html")).unwrap();
     assert!(page().contains("Under way: 1 of 2 trials are there, 50 %."));
@@ -170,6 +171,6 @@ fn trials_from_before_the_peaks_are_read_with_the_copy_of_their_file() {
     }
     let notice = |text: &str| panic!("{text}");
     let folder = RunFolder::read(run.path(), Some(&new), |_| true, &notice).unwrap();
-    let policies = folder.results.iter().map(|result| result.trial.parameters().policy);
+    let policies = folder.trials.iter().map(|trial| &trial.parameters().policy);
     assert_eq!(BTreeSet::from_iter(policies).len(), 2);
 }

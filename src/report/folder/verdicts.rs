@@ -1,9 +1,9 @@
 //! The verdicts of a run's folder: `claims.json`, `claims.md` and `checks.md`.
 
 use super::{Definitions, FolderError, RunFolder};
-use crate::analysis::predictions::{claims_json, decide};
+use crate::analysis::predictions::{Prediction, claims_json, decide};
 use crate::output::claims::{checks_md, claims_md};
-use crate::trials::Trial;
+use crate::output::html::PageError;
 use distkv_experiment::result::{ResultError, write_atomically};
 use std::io::ErrorKind;
 use std::path::Path;
@@ -13,9 +13,9 @@ impl RunFolder<'_> {
     /// checks. Claims are about the parameters in the experiment files, so experiments with overrides
     /// do not count.
     pub fn decide(&self) -> Result<[String; 2], FolderError> {
-        let Definitions { claims, wordings, .. } = &self.defined;
-        let trials = Trial::from_results(&self.results);
-        let as_written = trials.iter().filter(|trial| !self.overrides.is_of(trial.experiment()));
+        let Definitions { claims, wordings, .. } = &self.definitions;
+        let as_written =
+            self.trials.iter().filter(|trial| !self.overrides.is_of(trial.experiment()));
         let predictions = decide(claims, wordings, as_written, &self.efforts);
 
         let json = claims_json::write(&predictions)
@@ -31,12 +31,12 @@ impl RunFolder<'_> {
     }
 }
 
-/// The text of a run's `claims.json`, if it has one.
-pub(crate) fn stored_claims_json(run: &Path) -> Result<Option<String>, ResultError> {
+/// The predictions as a run's `claims.json` has them; none if it has no such file.
+pub(crate) fn read_predictions(run: &Path) -> Result<Vec<Prediction>, PageError> {
     let path = run.join(claims_json::FILE_NAME);
     match std::fs::read_to_string(&path) {
-        Ok(text) => Ok(Some(text)),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(ResultError::Io { path, source }),
+        Ok(text) => Ok(claims_json::read(Some(&text))?),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        Err(source) => Err(ResultError::Io { path, source }.into()),
     }
 }

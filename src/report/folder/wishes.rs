@@ -1,63 +1,92 @@
-//! Tells the runner where more repeats are wanted: for claims without an answer, and for wide
-//! intervals in the main figures.
+//! Tells the runner where more repeats are wanted: for undecided predictions, and for wide intervals
+//! in the main figures.
 
 use super::LiveReport;
 use crate::analysis::predictions::{FurtherPairs, decide};
-use crate::data::{Row, estimates};
-use crate::result::TrialResult;
+use crate::figures::plotted_estimates;
 use crate::statistics::sequential::gain;
 use crate::trials::Trial;
-use distkv_experiment::{Guide, Wish};
+use distkv_experiment::figure_spec::FigureSpec;
+use distkv_experiment::result::TrialResult;
+use distkv_experiment::{Experiment, Guide, Wish};
 
 impl Guide for LiveReport<'_> {
     fn wishes(&self, experiment: &str, results: &[TrialResult]) -> Vec<Wish> {
-        let plan = self.plan;
-        let mut own =
-            Vec::from_iter(plan.experiments.iter().filter(|file| file.id == experiment).cloned());
-        plan.overrides.let_follow(&mut own);
-        plan.efforts.keep_wanted_figures(&mut own);
-        let Some(own) = own.first() else { return Vec::new() };
-        let is_for_claims = plan.request.is_for_claims(own);
-        let is_asked =
-            |id: &str| !is_for_claims || plan.request.claims.iter().any(|claim| claim.id == id);
+        let Some(experiment) = self.planned(experiment) else { return Vec::new() };
+        let trials = Trial::from_results(results);
         let mut wishes = Vec::new();
-        if !plan.overrides.is_of(experiment) {
-            let trials = Trial::from_results(results);
-            let defined = self.defined;
-            for prediction in decide(&defined.claims, &defined.wordings, &trials, &plan.efforts) {
-                if !prediction.is_aside
-                    && is_asked(&prediction.id)
-                    && let Some(FurtherPairs { points, count }) = prediction.further_pairs
-                {
-                    let points = points.into_iter().map(Into::into).collect();
-                    wishes.push(Wish::Answer {
-                        points,
-                        pairs: count,
-                        is_check: prediction.is_check,
-                    });
-                }
-            }
+        if !self.plan.overrides.is_of(&experiment.id) {
+            wishes.extend(self.wishes_of_predictions(&experiment, &trials));
         }
-        let is_listed =
-            plan.efforts.0.get(experiment).is_some_and(|effort| effort.figures.is_some());
-        let is_named =
-            |id: &str| plan.request.only.iter().any(|named| named.trim().eq_ignore_ascii_case(id));
-        let has_main = own.figures.iter().any(|spec| spec.adjusted.paper);
-        let rows: Vec<Row<'_>> = results.iter().map(Row::of).collect();
-        for (index, spec) in own.figures.iter().enumerate().filter(|_| !is_for_claims) {
-            if is_listed || is_named(&spec.id) || spec.adjusted.paper || !has_main && index == 0 {
-                let twin = crate::peak::twin(spec);
-                let all = twin.iter().chain([spec]).flat_map(|spec| estimates(own, spec, &rows));
-                wishes.extend(all.filter_map(|(point, estimate)| {
-                    let gain = gain(&estimate, plan.request.wanted_precision())?;
-                    Some(Wish::Narrower { point: Box::new(point.into()), gain })
-                }));
-            }
+        if !self.plan.request.is_for_claims(&experiment) {
+            wishes.extend(self.wishes_of_figures(&experiment, &trials));
         }
         wishes
     }
 
     fn after_comparison(&mut self) {
         self.draw_if_due();
+    }
+}
+
+impl LiveReport<'_> {
+    /// The experiment with this id, and with the figures that the run draws.
+    fn planned(&self, id: &str) -> Option<Experiment> {
+        let planned = self.plan.experiments.iter().find(|experiment| experiment.id == id)?;
+        let mut experiments = [planned.clone()];
+        self.plan.overrides.let_follow(&mut experiments);
+        self.plan.efforts.keep_wanted_figures(&mut experiments);
+        experiments.into_iter().next()
+    }
+
+    fn wishes_of_predictions(&self, experiment: &Experiment, trials: &[Trial]) -> Vec<Wish> {
+        let request = &self.plan.request;
+        let is_for_claims = request.is_for_claims(experiment);
+        let definitions = self.definitions;
+        let mut wishes = Vec::new();
+        for prediction in
+            decide(&definitions.claims, &definitions.wordings, trials, &self.plan.efforts)
+        {
+            let is_named = request.claims.iter().any(|claim| claim.id == prediction.id);
+            if !prediction.is_aside
+                && (is_named || !is_for_claims)
+                && let Some(FurtherPairs { points, count }) = prediction.further_pairs
+            {
+                let points = points.into_iter().map(Into::into).collect();
+                wishes.push(Wish::Answer { points, pairs: count, is_check: prediction.is_check });
+            }
+        }
+        wishes
+    }
+
+    fn wishes_of_figures(&self, experiment: &Experiment, trials: &[Trial]) -> Vec<Wish> {
+        let trials: Vec<&Trial> = trials.iter().collect();
+        let precision = self.plan.request.wanted_precision();
+        let mut wishes = Vec::new();
+        for spec in self.figures_to_narrow(experiment) {
+            for (point, estimate) in plotted_estimates(experiment, spec, &trials) {
+                if let Some(gain) = gain(&estimate, precision) {
+                    wishes.push(Wish::Narrower { point: Box::new(point.clone().into()), gain });
+                }
+            }
+        }
+        wishes
+    }
+
+    /// The figures that the profile lists, those that `--only` names, and the main ones.
+    fn figures_to_narrow<'e>(&self, experiment: &'e Experiment) -> Vec<&'e FigureSpec> {
+        let effort = self.plan.efforts.0.get(&experiment.id);
+        let are_listed = effort.is_some_and(|effort| effort.figures.is_some());
+        let has_marked = experiment.figures.iter().any(|spec| spec.adjusted.paper);
+        let only = &self.plan.request.only;
+        let mut figures = Vec::new();
+        for (index, spec) in experiment.figures.iter().enumerate() {
+            let is_named = only.iter().any(|name| name.trim().eq_ignore_ascii_case(&spec.id));
+            let is_main = if has_marked { spec.adjusted.paper } else { index == 0 };
+            if are_listed || is_named || is_main {
+                figures.push(spec);
+            }
+        }
+        figures
     }
 }

@@ -1,77 +1,57 @@
-//! Released names that this crate does not use itself, by the module that offers them.
+//! The released paths and types, as re-exports of the layers and as conversions to and from their
+//! types. Each public module here is one of the crate's. No layer imports any of this.
 
+pub mod across;
 pub mod answer;
+pub mod bound;
+pub mod caption;
 pub mod claims;
+pub mod compare;
 mod conversions;
+pub mod cost;
+pub mod data;
+pub mod draw;
+pub mod figure;
+pub mod findings;
+pub mod page;
 pub mod paired;
+pub mod paper;
 pub mod reproduced;
+pub mod summary;
+pub mod table;
 
-pub mod draw {
-    /// True, because every build draws PDFs.
-    pub const fn has_pdf() -> bool {
-        true
+pub mod benchmarks {
+    //! Figures of the JSON files of `distkv bench`, side by side.
+
+    pub use crate::folder::benchmarks::{draw, draw_as};
+}
+
+pub mod hlog {
+    //! The latency histograms of a run's trials as interval logs (`.hlog`), for other tools.
+
+    pub use crate::output::hlog::HlogError;
+
+    use crate::trials::Trial;
+    use distkv_experiment::result::TrialResult;
+    use std::path::Path;
+
+    /// Writes `folder/EXPERIMENT-TRIAL.PHASE.hlog` for each phase of `results` that has latencies,
+    /// and returns the number of files. A file has one line per kind of operation, in nanoseconds, the
+    /// unit that other tools expect.
+    pub fn write_all(folder: &Path, results: &[TrialResult]) -> Result<usize, HlogError> {
+        crate::output::hlog::write(folder, &Trial::from_results(results))
     }
 }
 
-pub mod data {
-    pub use crate::data::BarPart as Part;
-    pub use crate::data::Timeline as Course;
-    pub use crate::data::TimelineEstimate as CoursePoint;
+use crate::figures::Figure;
+use data::FigureData;
+use distkv_experiment::spec::catalogue::Catalogue;
+
+/// The released functions take no catalogue, and use that of the built-in experiments.
+fn built_in_catalogue() -> Catalogue {
+    Catalogue::built_in().map(|(_, catalogue)| catalogue).unwrap_or_default()
 }
 
-pub mod findings {
-    /// The chapters of reports up to commit 4a5afaf7. Questions and their order now stand in the
-    /// experiment files.
-    #[rustfmt::skip]
-    pub const STORY: [(&str, &[&str]); 4] = [
-        ("When does coding pay?", &[
-            "E2", "E18", "E18-size", "E19", "E1", "E6", "E6-seven", "E20", "E11-capacity", "E11",
-            "E8", "E8-best", "E8-puts", "E8-floors", "E8-new", "E8-aged", "E8-aged-small",
-            "E8-reads", "E8-unsynced", "E8-sockets", "E1-storage", "E1-data", "E1-growth",
-            "E1-stalls", "E1-cores", "E1-direct", "E1-compaction", "E1-large", "E1-sockets", "S2",
-            "S3", "S4",
-        ]),
-        ("What does it cost?", &[
-            "E3", "S5", "E4", "E4-policies", "E4-sealed", "E12-reads", "E14", "E12", "E7", "E7-e2e",
-            "E16", "E16-pipelines", "E16-latency", "E16-connections", "E16-reads",
-        ]),
-        ("What happens under failures?", &[
-            "E9", "E9-time", "E10", "E10-many", "E10-repair", "E10-return", "E5", "E13", "E17",
-            "E15", "E16-failures",
-        ]),
-        ("How is it checked?", &[
-            "AA", "S1"
-        ]),
-    ];
-
-    /// The position of an experiment in [`STORY`].
-    pub fn rank(experiment: &str) -> usize {
-        let all = STORY.iter().flat_map(|chapter| chapter.1);
-        all.clone().position(|known| *known == experiment).unwrap_or(all.count())
-    }
-}
-
-pub mod caption {
-    use crate::caption::panels;
-    use crate::data::{FigureData, Plot};
-    use crate::stats::RANGE_BELOW;
-
-    /// True if the points with few trials are the rarer kind.
-    pub fn marks_few(data: &FigureData) -> bool {
-        let trial_counts = |one: &&FigureData| -> Vec<usize> {
-            match &one.plot {
-                Plot::Points(points) => {
-                    let all = points.series.iter().flat_map(|line| &line.points);
-                    all.map(|point| point.y.trials).collect()
-                }
-                Plot::Stacked(bars) => bars.stacks.iter().map(|stack| stack.total.trials).collect(),
-                Plot::Surface(surface) => {
-                    surface.cells.iter().map(|cell| cell.ratio.trials).collect()
-                }
-                Plot::Timeline(_) | Plot::Distributions(_) | Plot::Facets(_) => Vec::new(),
-            }
-        };
-        let all: Vec<usize> = panels(data).iter().flat_map(trial_counts).collect();
-        2 * all.iter().filter(|trials| **trials < RANGE_BELOW).count() <= all.len()
-    }
+fn to_figures(figures: &[FigureData]) -> Vec<Figure> {
+    figures.iter().map(FigureData::to_figure).collect()
 }

@@ -1,3 +1,11 @@
-//! The contents of the files that a report consists of.
+//! The files of a run, and what the terminal shows of it. Each module is one format or file.
 
 pub mod claims;
+pub mod configurations;
+pub mod figure_files;
+pub mod hlog;
+pub mod html;
+pub mod latex;
+pub mod results_json;
+pub mod summary;
+pub mod terminal;

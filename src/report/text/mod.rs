@@ -1,5 +1,11 @@
 //! The words for what the analysis has found: captions, answers, predictions and warnings.
 
+pub mod answer;
 pub mod caption;
+pub mod configurations;
+pub mod costs;
+pub mod environment;
+pub mod finding;
 pub mod predictions;
+pub mod quality;
 pub mod reproduction;

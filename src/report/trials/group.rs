@@ -22,15 +22,6 @@ pub struct PairedRatio {
 }
 
 impl<'a> TrialGroup<'a> {
-    /// Groups `trials` by their points, in the order of the points' keys.
-    pub fn by_point(trials: impl IntoIterator<Item = &'a Trial>) -> Vec<Self> {
-        let mut points: BTreeMap<&str, Self> = BTreeMap::new();
-        for trial in trials {
-            points.entry(trial.point_key()).or_default().0.push(trial);
-        }
-        points.into_values().collect()
-    }
-
     /// Adds a trial in the order of repeats. If the group has that repeat already, returns that trial.
     pub fn insert(&mut self, trial: &'a Trial) -> Result<(), &'a Trial> {
         match self.0.binary_search_by_key(&trial.repeat(), |known| known.repeat()) {

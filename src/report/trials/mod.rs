@@ -9,7 +9,7 @@ mod parameters;
 pub mod sites;
 mod trial;
 
-pub use group::{PairedRatio, TrialGroup};
+pub use group::TrialGroup;
 pub use note::Note;
 pub use parameters::{ParameterList, ParameterValues, matches, same};
 pub use trial::{Trial, peak_metric};

@@ -6,5 +6,4 @@ mod problem;
 mod results;
 
 pub use plan::check_plan;
-pub use problem::Problem;
-pub use results::{messages, problems};
+pub use results::{FigureProblem, find_problems, messages, problems};

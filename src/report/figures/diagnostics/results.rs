@@ -11,10 +11,33 @@ use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
 use std::collections::BTreeSet;
 
-/// One message for each distinct problem of the figures of `experiments`, which names those figures.
-pub fn messages<'a>(problems: impl IntoIterator<Item = (&'a str, &'a Problem)>) -> Vec<String> {
+/// A problem of the figure with this id.
+#[derive(Clone, Debug)]
+pub struct FigureProblem {
+    pub experiment: String,
+    pub figure: String,
+    pub problem: Problem,
+}
+
+/// The problems of all figures of `experiments`.
+pub fn find_problems(experiments: &[Experiment], trials: &[Trial]) -> Vec<FigureProblem> {
+    let trials: Vec<&Trial> = trials.iter().collect();
+    let mut found = Vec::new();
+    for experiment in experiments {
+        for spec in &experiment.figures {
+            for problem in problems(experiment, spec, &trials) {
+                let experiment = experiment.id.clone();
+                found.push(FigureProblem { experiment, figure: spec.id.clone(), problem });
+            }
+        }
+    }
+    found
+}
+
+/// One message for each distinct problem, which names the figures that have it.
+pub fn messages<'a>(problems: impl IntoIterator<Item = &'a FigureProblem>) -> Vec<String> {
     let mut grouped: Vec<(String, Vec<&str>)> = Vec::new();
-    for (id, problem) in problems {
+    for FigureProblem { figure: id, problem, .. } in problems {
         let text = problem.to_string();
         match grouped.iter_mut().find(|(known, _)| *known == text) {
             Some((_, ids)) => ids.push(id),

@@ -18,7 +18,7 @@ impl Table {
     }
 
     /// The `tabular` under a heading for all columns. Tables with as many columns continue it `below`.
-    pub(crate) fn tabular(&self, heading: Option<&str>, below: &[Self]) -> String {
+    fn tabular(&self, heading: Option<&str>, below: &[Self]) -> String {
         let (headings, rows) = self.read_by_people();
         let alignment: String = (0..headings.len())
             .map(|index| if rows.iter().all(|row| is_numeric(row[index])) { 'r' } else { 'l' })

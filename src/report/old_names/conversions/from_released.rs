@@ -3,8 +3,6 @@
 //! A name that the data does not explain becomes a series or a position without parameters.
 
 use super::{BASELINES, LOAD_CURVE_X, MEASURED_BY, TOLERANCE};
-use crate::data as released;
-use crate::data::{AxisValues, FigureData, SeriesKey};
 use crate::figures::bounds::{Bound, BoundPoint};
 use crate::figures::published::Publication;
 use crate::figures::{
@@ -13,13 +11,15 @@ use crate::figures::{
     Timeline, XKind,
 };
 use crate::names::{Quantity, Setting, axis_label, legend_name, policy_text};
+use crate::old_names::data as released;
+use crate::old_names::data::{AxisValues, FigureData, SeriesKey};
 use crate::trials::Note;
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::spec::panel::Calculated;
 use serde_json::Value;
 
 impl FigureData {
-    pub(crate) fn to_figure(&self) -> Figure {
+    pub(in crate::old_names) fn to_figure(&self) -> Figure {
         let mut split = None;
         let mut panels = Vec::new();
         if let released::Plot::Facets(facets) = &self.plot {
@@ -105,11 +105,27 @@ impl<'a> PanelReader<'a> {
             let nodes = nodes.as_u64().and_then(|nodes| nodes.try_into().ok()).unwrap_or(0);
             sizes.push(BaselineSize { nodes, system: system.clone() });
         }
+        Some(Baseline { selector: self.selector(&name), name, sizes })
+    }
+
+    /// The value by which the experiment file selects the baseline that has this `name`.
+    fn selector(&self, name: &str) -> String {
         let of_series = self.series.iter().flat_map(|series| series.parameters.iter());
         let on_axis = self.x_axis.values.iter().map(|x| &x.value);
-        let mut names = of_series.map(|(_, value)| value).chain(on_axis).filter_map(Value::as_str);
-        let selector = names.find(|value| policy_text(value) == name).unwrap_or(&name).to_owned();
-        Some(Baseline { name, selector, sizes })
+        let values: Vec<&str> =
+            of_series.map(|(_, value)| value).chain(on_axis).filter_map(Value::as_str).collect();
+        let written = self.name_before_renaming(name);
+        if let Some(value) = values.iter().find(|value| policy_text(value) == written) {
+            return (*value).to_owned();
+        }
+        let is_replication = written.ends_with(" copies") && values.contains(&"replicate");
+        if is_replication { "replicate" } else { written }.to_owned()
+    }
+
+    /// Undoes the `names` of the figure's block.
+    fn name_before_renaming<'n>(&'n self, name: &'n str) -> &'n str {
+        let mut names = self.data.adjusted.names.iter();
+        names.find(|(_, given)| *given == name).map_or(name, |(original, _)| original)
     }
 
     fn plot(&mut self) -> Plot {
@@ -158,7 +174,7 @@ impl<'a> PanelReader<'a> {
                 };
                 bound_points.push(BoundPoint { position, x, y });
             }
-            let is_of_replication = bound.name.contains("full copies");
+            let is_of_replication = self.name_before_renaming(&bound.name).contains("full copies");
             bounds.push(Bound {
                 name: bound.name.clone(),
                 is_of_replication,

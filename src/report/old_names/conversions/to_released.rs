@@ -1,17 +1,17 @@
 //! Makes the released types from a figure.
 
 use super::{BASELINES, LOAD_CURVE_X, MEASURED_BY, TOLERANCE};
-use crate::data as released;
-use crate::data::{AxisValues, FigureData, SeriesKey};
 use crate::figures::bounds::Bound;
 use crate::figures::{
     Axis, BaselineSize, Coordinate, Figure, Origin, Panel, Plot, Points, Series, StackedBars,
     Surface, XKind,
 };
 use crate::names::{Setting, legend_name};
+use crate::old_names::data as released;
+use crate::old_names::data::{AxisValues, FigureData, SeriesKey};
 
 impl FigureData {
-    pub(crate) fn from_figure(figure: &Figure) -> Self {
+    pub(in crate::old_names) fn from_figure(figure: &Figure) -> Self {
         let mut data = Self::from_panel(figure, figure.first_panel());
         data.adjusted = figure.style.clone();
         let Some(split) = &figure.split else { return data };
@@ -56,8 +56,8 @@ impl FigureData {
     }
 }
 
-impl From<&Bound> for crate::bound::Bound {
-    fn from(bound: &Bound) -> Self {
+impl crate::old_names::bound::Bound {
+    pub(in crate::old_names) fn from_model(bound: &Bound) -> Self {
         let points = bound.points.iter().map(|point| (point.x, point.y)).collect();
         Self { name: bound.name.clone(), points }
     }
@@ -182,7 +182,7 @@ fn points(panel: &Panel, points: &Points) -> released::Points {
         categories: points.categories().map(|positions| positions.iter().map(text).collect()),
         as_bars: points.as_bars,
         series: all_series,
-        bounds: points.bounds.iter().map(Into::into).collect(),
+        bounds: points.bounds.iter().map(crate::old_names::bound::Bound::from_model).collect(),
     }
 }
 

@@ -1,0 +1,279 @@
+//! The numbers of any kind of figure in one form: observations of systems in scenarios.
+//!
+//! A system is what is compared, such as a policy with its code. All other parameters that vary are
+//! conditions, whether they stand on an axis, above a panel or in the legend. A scenario is a list
+//! of conditions.
+
+mod baseline;
+mod reader;
+
+use crate::figures::{Axis, Figure, Panel, Series, Split};
+use crate::names::{Setting, axis_text};
+use crate::trials::{Note, ParameterList, matches};
+use distkv_experiment::figure_spec::Adjusted;
+use distkv_experiment::metric::Metric;
+use distkv_experiment::stats::Estimate;
+use serde_json::Value;
+
+/// The numbers of a figure, or of one of its panels if each has a metric of its own.
+#[derive(Debug)]
+pub struct Dataset<'a> {
+    pub figure: &'a Figure,
+    /// That panel; None if the dataset covers the whole figure.
+    pub panel: Option<&'a Panel>,
+    pub measure: Measure,
+    pub systems: Vec<System>,
+    /// The conditions that vary. In each scenario, that of the x axis comes first.
+    pub scenarios: Vec<Vec<Condition>>,
+    pub observations: Vec<Observation<'a>>,
+    /// The index of the system that is the baseline, if exactly one is.
+    pub baseline: Option<usize>,
+    /// True if the scenarios lie along one numeric axis.
+    pub is_ordered: bool,
+    /// True if each observation that has a baseline has a ratio.
+    pub is_paired: bool,
+}
+
+/// What the values of a dataset are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Measure {
+    /// The figure's metric. For a timeline, that is its mean between two events.
+    Metric,
+    /// The ratio of that metric to the baseline's.
+    Ratio,
+    /// The median of a distribution.
+    Median,
+    /// The highest offered load up to which all operations were served.
+    ServedLoad,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct System {
+    /// The name for readers.
+    pub name: String,
+    pub parameters: ParameterList,
+    pub is_simulated: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Condition {
+    Parameter {
+        key: String,
+        value: Value,
+        /// The value as an axis shows it.
+        text: String,
+    },
+    /// The part of a timeline up to the next event.
+    Phase {
+        /// The number of events before it.
+        number: usize,
+        /// The name of the event that begins it; None for the first phase.
+        event: Option<String>,
+    },
+}
+
+/// The value of one system in one scenario, both given by their indices.
+#[derive(Clone, Debug)]
+pub struct Observation<'a> {
+    pub system: usize,
+    pub scenario: usize,
+    /// Its series, if that consists of its system and some of its conditions.
+    pub series_with_conditions: Option<&'a Series>,
+    pub value: Estimate,
+    /// The ratio to its baseline, from paired trials.
+    pub ratio: Option<Estimate>,
+    /// The reasons for which it is no plain measurement.
+    pub flaws: Vec<Note>,
+    /// True if it is the baseline of another observation.
+    pub is_baseline: bool,
+    /// True if its value is only a lower bound.
+    pub is_lower_bound: bool,
+    /// True if the value of its baseline is only a lower bound.
+    pub has_bounded_baseline: bool,
+}
+
+impl<'a> Dataset<'a> {
+    /// The dataset of all panels of a figure that has one metric.
+    pub(super) fn from_figure(figure: &'a Figure) -> Self {
+        let mut dataset = Self::empty(figure, None);
+        for panel in &figure.panels {
+            reader::read(&mut dataset, panel, panel_condition(figure, panel));
+        }
+        dataset.finished()
+    }
+
+    /// The dataset of a panel that has a metric of its own.
+    pub(super) fn from_panel(figure: &'a Figure, panel: &'a Panel) -> Self {
+        let mut dataset = Self::empty(figure, Some(panel));
+        reader::read(&mut dataset, panel, None);
+        dataset.finished()
+    }
+
+    fn empty(figure: &'a Figure, panel: Option<&'a Panel>) -> Self {
+        let style = panel.map_or(&figure.style, |panel| &panel.style);
+        Self {
+            figure,
+            panel,
+            measure: if style.ratio { Measure::Ratio } else { Measure::Metric },
+            systems: Vec::new(),
+            scenarios: Vec::new(),
+            observations: Vec::new(),
+            baseline: None,
+            is_ordered: false,
+            is_paired: false,
+        }
+    }
+
+    fn finished(mut self) -> Self {
+        // The conditions that all scenarios share are part of the setup.
+        let mut common = self.scenarios.first().cloned().unwrap_or_default();
+        common.retain(|condition| self.scenarios.iter().all(|other| other.contains(condition)));
+        for scenario in &mut self.scenarios {
+            scenario.retain(|condition| !common.contains(condition));
+        }
+        self.baseline = baseline::find(&self);
+        self
+    }
+
+    /// Its own panel, or else the first one of the figure.
+    pub fn first_panel(&self) -> &'a Panel {
+        self.panel.unwrap_or_else(|| self.figure.first_panel())
+    }
+
+    pub fn metric(&self) -> &'a Metric {
+        &self.first_panel().metric
+    }
+
+    pub fn x_axis(&self) -> &'a Axis {
+        &self.first_panel().x_axis
+    }
+
+    pub fn style(&self) -> &'a Adjusted {
+        self.panel.map_or(&self.figure.style, |panel| &panel.style)
+    }
+
+    /// The parameters that all its trials have in common.
+    pub fn setup(&self) -> Vec<&'a Setting> {
+        match self.panel {
+            Some(panel) => panel.setup.iter().collect(),
+            None => self.figure.setup(),
+        }
+    }
+
+    /// The baseline as a sentence names it.
+    pub fn baseline_name(&self) -> &'a str {
+        self.panel.map_or_else(|| self.figure.baseline_name(), Panel::baseline_name)
+    }
+
+    /// True if its systems have baselines of different sizes.
+    pub fn has_several_baselines(&self) -> bool {
+        !self.panel.map_or_else(|| self.figure.baseline_sizes(), Panel::baseline_sizes).is_empty()
+    }
+
+    /// True if a greater value is better; None if neither direction is.
+    pub fn is_more_better(&self) -> Option<bool> {
+        if self.measure == Measure::ServedLoad {
+            return Some(true);
+        }
+        self.metric().more_is_better()
+    }
+
+    /// True if paired trials have given ratios to the baseline.
+    pub fn has_ratios(&self) -> bool {
+        self.observations.iter().any(|observation| observation.ratio.is_some())
+    }
+
+    pub fn observation(&self, system: usize, scenario: usize) -> Option<&Observation<'a>> {
+        let mut observations = self.observations.iter();
+        observations.find(|found| found.system == system && found.scenario == scenario)
+    }
+
+    pub fn conditions(&self, observation: &Observation<'_>) -> &[Condition] {
+        &self.scenarios[observation.scenario]
+    }
+
+    /// The index of the system that an experiment file calls `name`.
+    pub fn system_named(&self, name: &str) -> Option<usize> {
+        self.systems.iter().position(|system| system.is_named(name))
+    }
+
+    /// True if the scenario has the `wanted` values, in its conditions or else in the setup.
+    pub fn is_at(&self, scenario: usize, wanted: &ParameterList) -> bool {
+        wanted.iter().all(|(key, wanted)| {
+            let mut conditions = self.scenarios[scenario].iter();
+            let value = conditions.find_map(|condition| condition.value_of(key));
+            value.or_else(|| self.common_value(key)).is_some_and(|value| matches(value, wanted))
+        })
+    }
+
+    fn common_value(&self, key: &str) -> Option<&'a Value> {
+        match self.panel {
+            Some(panel) => panel.common_value(key),
+            None => self.figure.common_value(key),
+        }
+    }
+}
+
+impl System {
+    /// True if an experiment file may refer to it by `name`: as readers see it, or by its
+    /// parameters.
+    fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.parameters.written() == name
+    }
+}
+
+impl Condition {
+    fn from_parameter(key: &str, value: &Value) -> Self {
+        Self::Parameter { key: key.to_owned(), value: value.clone(), text: axis_text(key, value) }
+    }
+
+    /// The value at `position` of `axis`; None if the axis is shorter.
+    pub fn from_axis(axis: &Axis, position: usize) -> Option<Self> {
+        let on_axis = axis.values.get(position)?.clone();
+        Some(Self::Parameter { key: axis.key.clone(), value: on_axis.value, text: on_axis.text })
+    }
+
+    /// True if it is a value of the parameter `key`.
+    pub fn is_of(&self, key: &str) -> bool {
+        self.value_of(key).is_some()
+    }
+
+    /// Its value, if it is one of the parameter `wanted`.
+    pub fn value_of(&self, wanted: &str) -> Option<&Value> {
+        match self {
+            Self::Parameter { key, value, .. } if key == wanted => Some(value),
+            Self::Parameter { .. } | Self::Phase { .. } => None,
+        }
+    }
+}
+
+/// The condition that tells `panel` from the others of its figure, if a parameter does.
+fn panel_condition(figure: &Figure, panel: &Panel) -> Option<Condition> {
+    let Some(Split::Parameter(key)) = &figure.split else { return None };
+    Some(Condition::from_parameter(key, &panel.label.as_ref()?.value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples::{experiment, figure, results};
+
+    #[test]
+    fn a_latency_over_the_offered_load_gives_the_highest_load_that_was_served() {
+        let mut all_results = Vec::new();
+        // A made-up trial serves 1,000 operations in 1.5 s.
+        for offered in [300.0, 600.0, 5000.0] {
+            for mut result in results(&[(1024, 0.0)]) {
+                result.trial.config.offered_ops_per_s = offered;
+                result.phases[1].not_started = u64::from(offered > 1000.0);
+                all_results.push(result);
+            }
+        }
+        let figure = figure(&experiment("x = 'offered_ops_per_s'\ny = 'put_p99'"), &all_results);
+        let dataset = Dataset::from_figure(&figure);
+        let served: Vec<f64> =
+            dataset.observations.iter().map(|observation| observation.value.value()).collect();
+        assert_eq!(dataset.measure, Measure::ServedLoad);
+        assert_eq!(served, [600.0; 2]);
+    }
+}

@@ -1,0 +1,174 @@
+//! Where the trials of a run come from: their machines, builds and days.
+
+use crate::names::store_name;
+use crate::trials::Trial;
+use distkv_experiment::hosts::facts::machines;
+use distkv_experiment::result::Provenance;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Default)]
+pub struct Environment {
+    pub trial_count: usize,
+    pub simulated_count: usize,
+    /// True if some trial, simulated or not, had all its nodes on one machine.
+    pub has_shared_machine: bool,
+    /// True if some measured trial had.
+    pub has_measured_on_shared_machine: bool,
+    /// The numbers of machines of the other measured trials.
+    pub machine_counts: BTreeSet<usize>,
+    pub has_uncommitted_changes: bool,
+    /// The number of builds, told apart by their source where that is known.
+    pub build_count: usize,
+    /// The builds as a citation names them.
+    pub cited_builds: BTreeSet<Build>,
+    /// The year in which the last trial started.
+    pub year: String,
+    /// The number of trials with each value of each property.
+    pub properties: BTreeMap<Property, BTreeMap<String, usize>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Build {
+    Commit(String),
+    /// The digest of the source stands in for a commit that is unknown.
+    SourceDigest(String),
+}
+
+/// A property of a trial's machine or build.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Property {
+    Commit,
+    SourceDigest,
+    Compiler,
+    Versions,
+    OtherStore,
+    Cpu,
+    Memory,
+    Kernel,
+    Governor,
+    Disk,
+    FileSystem,
+    Durability,
+    Placement,
+    Target,
+    Day,
+}
+
+impl Environment {
+    pub fn new(trials: &[Trial]) -> Self {
+        let mut environment = Self { trial_count: trials.len(), ..Self::default() };
+        let mut builds = BTreeSet::new();
+        for trial in trials {
+            let provenance = &trial.result().provenance;
+            builds.insert(provenance.source.as_ref().unwrap_or(&provenance.commit));
+            environment.add(provenance);
+            for (property, value) in properties(trial) {
+                if !value.is_empty() {
+                    let values = environment.properties.entry(property).or_default();
+                    *values.entry(value).or_default() += 1;
+                }
+            }
+        }
+        environment.build_count = builds.len();
+        let last_start = trials.iter().map(|trial| &trial.result().provenance.started_at).max();
+        let year = last_start.and_then(|start| start.split('-').next());
+        year.unwrap_or_default().clone_into(&mut environment.year);
+        environment
+    }
+
+    fn add(&mut self, provenance: &Provenance) {
+        self.has_shared_machine |= provenance.shared_machine;
+        if provenance.simulated {
+            self.simulated_count += 1;
+        } else if provenance.shared_machine {
+            self.has_measured_on_shared_machine = true;
+        } else {
+            self.machine_counts.insert(machines(&provenance.hosts));
+        }
+        self.has_uncommitted_changes |= provenance.dirty && known_commit(provenance).is_some();
+        self.cited_builds.insert(match (known_commit(provenance), &provenance.source) {
+            (None, Some(digest)) => Build::SourceDigest(digest.clone()),
+            (Some(_), _) | (None, None) => Build::Commit(provenance.commit.clone()),
+        });
+    }
+}
+
+/// The commit of the binary. None if its checkout was gone or had changed at the time of the trial;
+/// `dirty` then says nothing about the build.
+fn known_commit(provenance: &Provenance) -> Option<&str> {
+    if provenance.commit == "unknown" { None } else { Some(&provenance.commit) }
+}
+
+/// The value of each property; empty if it is unknown.
+fn properties(trial: &Trial) -> [(Property, String); 15] {
+    let provenance = &trial.result().provenance;
+    let commit = match known_commit(provenance) {
+        Some(commit) if provenance.dirty => format!("{commit} with uncommitted changes"),
+        Some(commit) => commit.to_owned(),
+        None => String::new(),
+    };
+    let versions = provenance.crate_versions.iter();
+    let versions: Vec<String> =
+        versions.map(|(name, version)| format!("{name} {version}")).collect();
+    let placement = match machines(&provenance.hosts) {
+        0 | 1 if provenance.shared_machine => "one machine".to_owned(),
+        0 | 1 => "a machine each".to_owned(),
+        count => format!("{count} machines"),
+    };
+    let memory_gib = provenance.memory_bytes as f64 / f64::from(1 << 30);
+    let target = if provenance.simulated { "simulated" } else { "measured" };
+    let day = provenance.started_at.split('T').next().unwrap_or_default();
+    [
+        (Property::Commit, commit),
+        (Property::SourceDigest, provenance.source.clone().unwrap_or_default()),
+        (Property::Compiler, provenance.rustc.clone().unwrap_or_default()),
+        (Property::Versions, versions.join(", ")),
+        (Property::OtherStore, other_store(trial).unwrap_or_default()),
+        (Property::Cpu, format!("{} ({} logical cores)", provenance.cpu_model, provenance.cores)),
+        (Property::Memory, format!("{memory_gib:.1} GiB")),
+        (Property::Kernel, provenance.kernel.clone()),
+        (Property::Governor, provenance.governor.clone()),
+        (Property::Disk, provenance.disk.clone()),
+        (Property::FileSystem, provenance.file_system.clone()),
+        (Property::Durability, provenance.durability.clone()),
+        (Property::Placement, placement),
+        (Property::Target, target.to_owned()),
+        (Property::Day, day.to_owned()),
+    ]
+}
+
+fn other_store(trial: &Trial) -> Option<String> {
+    let version = trial.result().provenance.store_version.as_ref()?;
+    match trial.parameters().own_store_name() {
+        // The version that a script prints may have any form, so it stays whole.
+        Some(name) => Some(format!("{name} {version}")),
+        None => store_name(trial),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use distkv_experiment::TrialConfig;
+    use distkv_experiment::sample::sample;
+
+    fn dirty_build(commit: &str) -> Environment {
+        let mut result = sample("X", 0, TrialConfig::default(), 900);
+        result.provenance.commit = commit.to_owned();
+        result.provenance.dirty = true;
+        result.provenance.source = Some("d1".to_owned());
+        Environment::new(&[Trial::new(result)])
+    }
+
+    #[test]
+    fn a_checkout_that_changed_after_the_build_is_not_taken_for_a_changed_build() {
+        let known = dirty_build("c1");
+        assert!(known.has_uncommitted_changes);
+        assert!(known.properties[&Property::Commit].keys().all(|text| text != "c1"));
+        assert_eq!(known.cited_builds, [Build::Commit("c1".to_owned())].into());
+        let unknown = dirty_build("unknown");
+        assert!(!unknown.has_uncommitted_changes);
+        assert!(!unknown.properties.contains_key(&Property::Commit));
+        assert_eq!(unknown.cited_builds, [Build::SourceDigest("d1".to_owned())].into());
+    }
+}

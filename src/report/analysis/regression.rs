@@ -1,0 +1,421 @@
+//! The comparison of two runs, point by point.
+//!
+//! A point is a configuration without its seed; trials of one repeat are paired. All points are one
+//! family for Holm's correction. A difference below the threshold counts as equal, whatever its p
+//! value.
+
+use super::costs::Cost;
+use crate::statistics::paired::{PAIRS_MIN, SIGNIFICANT, Tested, holm};
+use crate::trials::Trial;
+use distkv_experiment::Parameters;
+use distkv_experiment::metric::Metric;
+use distkv_experiment::stats::median;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::sync::LazyLock;
+
+/// One point that both runs have.
+#[derive(Clone, Debug, Serialize)]
+pub struct Compared {
+    /// The experiment, and the parameters that differ from their defaults.
+    pub point: String,
+    /// Ratio of the second run to the first.
+    pub ratio: f64,
+    /// 95 % interval; None for one or two pairs, or if the ends are a hundredfold apart.
+    pub interval: Option<[f64; 2]>,
+    /// The p value, corrected over all points.
+    pub p_holm: Option<f64>,
+    /// Which run is better, if the interval tells.
+    pub verdict: CompareVerdict,
+    /// Cost of an operation in the first run, and in the second.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cost: Option<[Cost; 2]>,
+}
+
+/// Verdict on the second run at a point.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CompareVerdict {
+    /// Better by more than the threshold, and not by chance.
+    Better,
+    /// Worse by more than the threshold, and not by chance.
+    Worse,
+    /// The whole interval is within the threshold.
+    Equal,
+    /// None of the other verdicts is certain.
+    Undecided,
+}
+
+/// What two runs are compared by.
+#[derive(Clone, Copy, Debug)]
+pub struct Criterion<'a> {
+    pub metric: &'a Metric,
+    pub is_more_better: bool,
+    /// The difference below which runs are equal, as a share: 0.05 for five percent.
+    pub threshold: f64,
+}
+
+/// The result of comparing two runs.
+#[derive(Clone, Debug)]
+pub struct RunComparison {
+    pub compared: Vec<Compared>,
+    /// The names of the points that only the first run has.
+    pub missing: Vec<String>,
+}
+
+/// The valid trials of one point in one run.
+#[derive(Default)]
+struct Point<'a> {
+    /// By repeat; only trials that have the metric.
+    measurements: BTreeMap<u32, Measurement<'a>>,
+    costs: Vec<Cost>,
+}
+
+struct Measurement<'a> {
+    trial: &'a Trial,
+    value: f64,
+    /// See [`Metric::slack`].
+    systematic_error: f64,
+}
+
+/// The change at a point of both runs, before all p values are corrected together.
+struct Change {
+    point: String,
+    /// It stands for the ratio if there are too few pairs for a test.
+    median_ratio: f64,
+    has_same_trials: bool,
+    /// Some if every pair rises from 0, or every pair falls to 0.
+    step_at_zero: Option<Direction>,
+    tested: Option<Tested>,
+    cost: Option<[Cost; 2]>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Up,
+    Down,
+}
+
+impl RunComparison {
+    /// Compares every point that the runs `first` and `second` both have.
+    ///
+    /// `again` is a second run of the first binary, and may be empty. The difference between the
+    /// two runs of that binary shows how much the machine itself may have changed between runs,
+    /// which repeats within a run cannot show.
+    pub fn new(
+        first: &[Trial],
+        second: &[Trial],
+        again: &[Trial],
+        criterion: Criterion<'_>,
+    ) -> Self {
+        let second = points(second, criterion.metric);
+        let again = points(again, criterion.metric);
+        let mut changes = Vec::new();
+        let mut missing = Vec::new();
+        for (name, before) in points(first, criterion.metric) {
+            if before.measurements.is_empty() {
+                continue;
+            }
+            let drift = again.get(&name).map_or(0.0, |again| drift(&before, again));
+            match second.get(&name).and_then(|after| Change::new(&name, &before, after, drift)) {
+                Some(change) => changes.push(change),
+                None => missing.push(name),
+            }
+        }
+        let p_values: Vec<f64> =
+            changes.iter().filter_map(|change| Some(change.tested?.p)).collect();
+        let mut corrected = holm(&p_values).into_iter();
+        let mut compared = Vec::new();
+        for change in changes {
+            let p_holm = if change.tested.is_some() { corrected.next() } else { None };
+            compared.push(change.judge(p_holm, criterion));
+        }
+        Self { compared, missing }
+    }
+}
+
+impl Change {
+    /// None if the two runs have no repeat of the point in common.
+    fn new(name: &str, before: &Point<'_>, after: &Point<'_>, drift: f64) -> Option<Self> {
+        let mut pairs = Vec::new();
+        let mut systematic_error: f64 = 0.0;
+        let mut has_same_trials = true;
+        for (repeat, new) in &after.measurements {
+            let Some(old) = before.measurements.get(repeat) else { continue };
+            // Two values of 0 are equal.
+            let are_both_zero = new.value == 0.0 && old.value == 0.0;
+            pairs.push(if are_both_zero { (1.0, 1.0) } else { (new.value, old.value) });
+            systematic_error = systematic_error.max(new.systematic_error + old.systematic_error);
+            has_same_trials &= new.trial.result() == old.trial.result();
+        }
+        let ratios: Vec<f64> = pairs.iter().map(|(new, old)| new / old).collect();
+        let costs = Cost::median(&before.costs).zip(Cost::median(&after.costs));
+        Some(Self {
+            point: name.to_owned(),
+            median_ratio: median(&ratios).or_else(|| ratios.first().copied())?,
+            has_same_trials,
+            step_at_zero: step_at_zero(&pairs),
+            tested: Tested::of_bracketed(&pairs, 1.0, systematic_error + drift),
+            cost: costs.map(|(before, after)| [before, after]),
+        })
+    }
+
+    fn judge(self, p_holm: Option<f64>, criterion: Criterion<'_>) -> Compared {
+        let interval = if self.has_same_trials {
+            Some([1.0, 1.0])
+        } else {
+            self.tested.and_then(|tested| tested.telling(0.05))
+        };
+        Compared {
+            ratio: self.tested.map_or(self.median_ratio, |tested| tested.ratio),
+            interval,
+            p_holm,
+            verdict: self.verdict(p_holm, criterion),
+            cost: self.cost,
+            point: self.point,
+        }
+    }
+
+    fn verdict(&self, p_holm: Option<f64>, criterion: Criterion<'_>) -> CompareVerdict {
+        let upper = 1.0 + criterion.threshold;
+        let lower = 1.0 / upper;
+        let is_within = |ratio: f64| (lower..=upper).contains(&ratio);
+        // If both runs have the same trials, nothing is uncertain.
+        if self.has_same_trials && is_within(1.0) {
+            return CompareVerdict::Equal;
+        }
+        let Some(Tested { ratio, low, high, .. }) = self.tested else {
+            return self
+                .step_at_zero
+                .map_or(CompareVerdict::Undecided, |step| criterion.rate(step));
+        };
+        let is_significant = p_holm.is_some_and(|p| p < SIGNIFICANT);
+        if is_within(low) && is_within(high) {
+            CompareVerdict::Equal
+        } else if is_significant && (low > upper || high < lower) {
+            criterion.rate(if ratio > 1.0 { Direction::Up } else { Direction::Down })
+        } else {
+            CompareVerdict::Undecided
+        }
+    }
+}
+
+impl Criterion<'_> {
+    /// The verdict on a change that is certain.
+    const fn rate(self, direction: Direction) -> CompareVerdict {
+        match (direction, self.is_more_better) {
+            (Direction::Up, true) | (Direction::Down, false) => CompareVerdict::Better,
+            (Direction::Up, false) | (Direction::Down, true) => CompareVerdict::Worse,
+        }
+    }
+}
+
+/// A short name for each point of `trials`, by its full name. It consists of the experiment and the
+/// parameters that vary within that.
+pub fn short_names(trials: &[Trial]) -> BTreeMap<String, String> {
+    let mut experiments: BTreeMap<&str, BTreeMap<String, ParameterTexts>> = BTreeMap::new();
+    for trial in trials {
+        let points = experiments.entry(trial.experiment()).or_default();
+        points.insert(point_name(trial), trial.parameters().texts());
+    }
+    let mut names = BTreeMap::new();
+    for (experiment, points) in &experiments {
+        for (full_name, texts) in points {
+            let mut name = (*experiment).to_owned();
+            for (key, text) in texts {
+                if points.values().any(|other| other.get(key) != Some(text)) {
+                    let _ = write!(name, " {key}={}", text.trim_matches('"'));
+                }
+            }
+            names.insert(full_name.clone(), name);
+        }
+    }
+    names
+}
+
+/// The values of parameters as text, by their names.
+type ParameterTexts = BTreeMap<String, String>;
+
+/// The name of a trial's point: its experiment, and the parameters that differ from their defaults.
+fn point_name(trial: &Trial) -> String {
+    static DEFAULTS: LazyLock<ParameterTexts> = LazyLock::new(|| Parameters::default().texts());
+    let changed: Vec<String> = trial
+        .parameters()
+        .texts()
+        .iter()
+        .filter(|(key, text)| DEFAULTS.get(*key) != Some(text))
+        .map(|(key, text)| format!("{key}={text}"))
+        .collect();
+    format!("{} {}", trial.experiment(), changed.join(" "))
+}
+
+/// The points of a run, by their names.
+fn points<'a>(trials: &'a [Trial], metric: &Metric) -> BTreeMap<String, Point<'a>> {
+    let mut points: BTreeMap<String, Point<'a>> = BTreeMap::new();
+    for trial in trials.iter().filter(|trial| trial.is_valid()) {
+        let point = points.entry(point_name(trial)).or_default();
+        if let Some(cost) = Cost::from_trial(trial) {
+            point.costs.push(cost);
+        }
+        if let Some(value) = metric.known_of(trial.result()) {
+            let systematic_error = metric.slack(trial.result());
+            let measurement = Measurement { trial, value, systematic_error };
+            point.measurements.insert(trial.repeat(), measurement);
+        }
+    }
+    points
+}
+
+/// The mean ratio of two runs of one binary, as the absolute value of its logarithm.
+fn drift(first: &Point<'_>, again: &Point<'_>) -> f64 {
+    let mut logarithms = Vec::new();
+    for (repeat, repeated) in &again.measurements {
+        let Some(original) = first.measurements.get(repeat) else { continue };
+        let ratio = repeated.value / original.value;
+        if ratio > 0.0 && ratio.is_finite() {
+            logarithms.push(ratio.ln());
+        }
+    }
+    (logarithms.iter().sum::<f64>() / (logarithms.len() as f64).max(1.0)).abs()
+}
+
+/// A change from 0 or to 0 has no ratio to test, but is certain if there are enough `pairs` of a
+/// new and an old value, and all of them show it.
+fn step_at_zero(pairs: &[(f64, f64)]) -> Option<Direction> {
+    if pairs.len() < PAIRS_MIN {
+        None
+    } else if pairs.iter().all(|&(new, old)| new > 0.0 && old <= 0.0) {
+        Some(Direction::Up)
+    } else if pairs.iter().all(|&(new, old)| new <= 0.0 && old > 0.0) {
+        Some(Direction::Down)
+    } else {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use distkv_experiment::result::TrialResult;
+    use distkv_experiment::sample::sample;
+    use distkv_experiment::{TrialConfig, TrialKind};
+
+    const THROUGHPUT: Criterion<'static> =
+        Criterion { metric: &Metric::Throughput, is_more_better: true, threshold: 0.05 };
+
+    /// Five repeats of one point whose operations take about `us` microseconds.
+    fn run(us: u64) -> Vec<TrialResult> {
+        let result = |repeat: u32| {
+            let config = TrialConfig { seed: u64::from(repeat), ..TrialConfig::default() };
+            sample("E1", repeat, config, us + u64::from(repeat))
+        };
+        (0..5).map(result).collect()
+    }
+
+    fn compare(
+        first: &[TrialResult],
+        second: &[TrialResult],
+        criterion: Criterion<'_>,
+    ) -> RunComparison {
+        let first = Trial::from_results(first);
+        let second = Trial::from_results(second);
+        RunComparison::new(&first, &second, &[], criterion)
+    }
+
+    fn verdict_on(second: &[TrialResult]) -> CompareVerdict {
+        compare(&run(1000), second, THROUGHPUT).compared[0].verdict
+    }
+
+    #[test]
+    fn a_slower_run_is_worse_and_the_same_is_equal() {
+        assert_eq!(verdict_on(&run(1000)), CompareVerdict::Equal);
+        assert_eq!(verdict_on(&run(1500)), CompareVerdict::Worse);
+        assert_eq!(verdict_on(&run(700)), CompareVerdict::Better);
+        assert_eq!(verdict_on(&run(1500)[..1]), CompareVerdict::Undecided);
+    }
+
+    #[test]
+    fn a_drop_to_zero_is_worse_only_if_all_pairs_show_it() {
+        let mut stalled = run(1000);
+        for phase in stalled.iter_mut().flat_map(|result| &mut result.phases) {
+            phase.throughput_ops_per_s = 0.0;
+        }
+        assert_eq!(verdict_on(&stalled), CompareVerdict::Worse);
+        stalled[1] = run(1000).remove(1);
+        assert_eq!(verdict_on(&stalled), CompareVerdict::Undecided);
+    }
+
+    #[test]
+    fn a_point_that_the_second_run_lacks_is_named() {
+        let comparison = compare(&run(1000), &[], THROUGHPUT);
+        assert!(comparison.compared.is_empty());
+        assert_eq!(comparison.missing.len(), 1);
+    }
+
+    #[test]
+    fn a_point_is_named_by_plain_parameters() {
+        let given = serde_json::json!({ "label": "mine", "rest_ms": 5, "seed": 3 });
+        let trial = Trial::new(sample("E1", 0, TrialConfig::from_parameters(given).unwrap(), 900));
+        assert_eq!(point_name(&trial), "E1 label=\"mine\" rest_ms=5");
+        let trials = [trial, Trial::new(run(900).remove(0))];
+        let names: Vec<String> = short_names(&trials).into_values().collect();
+        assert_eq!(names, ["E1 label= rest_ms=0", "E1 label=mine rest_ms=5"]);
+    }
+
+    #[test]
+    fn a_run_is_equal_to_itself_whatever_was_measured() {
+        let config = |kind| TrialConfig { kind, ..TrialConfig::default() };
+        let mut stalled = sample("E15", 0, config(TrialKind::Cluster), 900);
+        stalled.phases[1].throughput_ops_per_s = 0.0;
+        let failover = sample("E9", 0, config(TrialKind::Failover), 900);
+        let mut results =
+            vec![stalled.clone(), failover, sample("E1", 0, config(TrialKind::Cluster), 900)];
+        results.extend(run(1000));
+        for threshold in [0.05, 0.0] {
+            let RunComparison { compared, missing } =
+                compare(&results, &results, Criterion { threshold, ..THROUGHPUT });
+            // Trials that kill the leader have no throughput, and are not reported as missing.
+            assert!(compared.len() == 2 && missing.is_empty(), "{compared:?} {missing:?}");
+            for point in compared {
+                assert_eq!(point.verdict, CompareVerdict::Equal, "{point:?}");
+            }
+        }
+        // Two different trials without throughput are one pair, which decides nothing.
+        let mut other = stalled.clone();
+        other.provenance.started_at = "later".to_owned();
+        let point = compare(&[stalled], &[other], THROUGHPUT).compared.remove(0);
+        assert_eq!(point.ratio, 1.0);
+        assert_eq!(point.verdict, CompareVerdict::Undecided);
+    }
+
+    #[test]
+    fn errors_where_there_were_none_are_worse() {
+        let mut failing = run(1000);
+        for result in &mut failing {
+            result.phases[1].errors = 50;
+        }
+        let errors = Criterion { metric: &Metric::ErrorShare, is_more_better: false, ..THROUGHPUT };
+        let verdict = |first: &[TrialResult], second: &[TrialResult]| {
+            let RunComparison { compared, missing } = compare(first, second, errors);
+            assert!(missing.is_empty(), "{missing:?}");
+            compared[0].verdict
+        };
+        assert_eq!(verdict(&run(1000), &failing), CompareVerdict::Worse);
+        assert_eq!(verdict(&failing, &run(1000)), CompareVerdict::Better);
+        assert_eq!(verdict(&run(1000), &run(1000)), CompareVerdict::Equal);
+    }
+
+    #[test]
+    fn a_machine_that_has_drifted_is_no_slower_binary() {
+        let first = Trial::from_results(&run(1000));
+        let second = Trial::from_results(&run(1100));
+        let verdict = |again: &[TrialResult]| {
+            let again = Trial::from_results(again);
+            RunComparison::new(&first, &second, &again, THROUGHPUT).compared[0].verdict
+        };
+        assert_eq!(verdict(&[]), CompareVerdict::Worse);
+        assert_eq!(verdict(&run(1000)), CompareVerdict::Worse);
+        assert_ne!(verdict(&run(1095)), CompareVerdict::Worse);
+    }
+}

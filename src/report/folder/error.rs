@@ -1,0 +1,68 @@
+//! Why a folder cannot be read, decided or drawn.
+
+use crate::analysis::predictions::ClaimsFileError;
+use crate::figures::FigureError;
+use crate::output::hlog::HlogError;
+use crate::output::html::PageError;
+use crate::output::latex::paper::PaperError;
+use distkv_experiment::SpecError;
+use distkv_experiment::result::ResultError;
+use std::path::PathBuf;
+use thiserror::Error;
+
+/// Why a folder cannot be read, decided or drawn.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "the messages describe the variants")]
+pub enum FolderError {
+    #[error(transparent)]
+    Spec(#[from] SpecError),
+    #[error(transparent)]
+    Claims(#[from] ClaimsFileError),
+    #[error(transparent)]
+    File(#[from] ResultError),
+    #[error(transparent)]
+    Figure(#[from] FigureError),
+    #[error(transparent)]
+    Page(#[from] PageError),
+    #[error(transparent)]
+    Paper(#[from] PaperError),
+    #[error("{0}")]
+    Other(String),
+}
+
+/// The errors for which the released [`FolderError`] has no variant. Callers get them as
+/// [`FolderError::Other`].
+#[derive(Debug, Error)]
+pub(super) enum RunError {
+    #[error("{dir}: no results; run 'distkv reproduce --out DIR' first or give --results DIR")]
+    NoResults { dir: PathBuf },
+    #[error("{dir}: its sweep has no results yet; run the sweep again to resume it")]
+    EmptySweep { dir: PathBuf },
+    #[error(
+        "{dir}: no experiment file defines {}: give its path as --experiments",
+        .ids.join(", ")
+    )]
+    UnknownExperiments { dir: PathBuf, ids: Vec<String> },
+    #[error("--only {name}: no such figure or experiment; there are {}", .known.join(", "))]
+    UnknownFigure { name: String, known: Vec<String> },
+    #[error("--only {}: there are no results for it", .only.join(","))]
+    UnmeasuredFigures { only: Vec<String> },
+    #[error("--only: there are no results for it")]
+    NoExperimentChosen,
+    #[error("--metric: no trial has enough values of it")]
+    UnmeasuredMetric,
+    /// An experiment has refused the figures of `--x` and `--metric`, with this message.
+    #[error("{0}")]
+    UnsuitableAxes(String),
+    #[error("{file}: {source}")]
+    UndrawablePlan { file: String, source: FigureError },
+    #[error(transparent)]
+    Histograms(#[from] HlogError),
+}
+
+impl From<RunError> for FolderError {
+    fn from(error: RunError) -> Self {
+        Self::Other(error.to_string())
+    }
+}

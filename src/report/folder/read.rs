@@ -1,0 +1,223 @@
+//! Reads the folder of a run, and leaves out the trials that do not belong to its experiments as they
+//! are now defined.
+
+use super::error::RunError;
+use super::{Definitions, FolderError, RunFolder};
+use crate::model::{RunState, option_value};
+use crate::trials::Trial;
+use distkv_core::config::NamedPolicy;
+use distkv_experiment::Sweep;
+use distkv_experiment::effort::Efforts;
+use distkv_experiment::result::{ResultError, SET_ASIDE, TrialResult};
+use distkv_experiment::spec::overrides::Overrides;
+use distkv_experiment::spec::recorded::{RecordedWorkloads, WorkloadSource};
+use distkv_experiment::spec::{Experiment, kept, seed_of_repeat};
+use distkv_experiment::trial::DISTKV;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+impl<'a> RunFolder<'a> {
+    /// Reads the results in `dir` for which `is_wanted` holds, with the experiments at `given`.
+    /// Without it, each experiment is read from the path that it was run from. `notice` gets a line for
+    /// everything that is left out, now and when figures are drawn.
+    ///
+    /// # Errors
+    /// Also if none of the results is of a known experiment: a new report would not show them.
+    pub fn read(
+        dir: &'a Path,
+        given: Option<&Path>,
+        is_wanted: impl Fn(&TrialResult) -> bool,
+        notice: &'a dyn Fn(&str),
+    ) -> Result<Self, FolderError> {
+        let results = read_results(&dir.join("trials"), &is_wanted, notice)?;
+        let set_aside = read_results(&dir.join(SET_ASIDE), &is_wanted, notice)?;
+        if results.is_empty() {
+            return Err(RunError::NoResults { dir: dir.to_owned() }.into());
+        }
+        let trials = Trial::from_results(&results);
+        note_unknown_policies(&trials, notice);
+        let overrides = Overrides::read(dir)?;
+        let workloads = RecordedWorkloads::from_results(dir, &results);
+        let source = WorkloadSource::Recorded(&workloads);
+        let mut definitions = match given {
+            Some(path) => Definitions::read_with(path, source)?,
+            None => Definitions::for_run(dir, &trials, source, notice)?,
+        };
+        for experiment in &mut definitions.experiments {
+            experiment.keep_costs(&results);
+        }
+        overrides.let_follow(&mut definitions.experiments);
+        let mut folder = Self {
+            dir,
+            definitions,
+            overrides,
+            efforts: Efforts::read(dir)?,
+            workloads,
+            trials,
+            set_aside: set_aside.into_iter().map(Trial::new).collect(),
+            notice,
+        };
+        folder.note_unreadable_points();
+        folder.keep_former_defaults();
+        folder.remove_stale_trials();
+        if folder.trials.is_empty() {
+            return Err(RunError::EmptySweep { dir: dir.to_owned() }.into());
+        }
+        folder.remove_other_seeds()?;
+        folder.check_experiments_are_known(given.is_some())?;
+        Ok(folder)
+    }
+
+    /// An experiment without figures of its own gets those that its points call for, and so may lack
+    /// some if a point cannot be read.
+    fn note_unreadable_points(&self) {
+        let workloads = WorkloadSource::Recorded(&self.workloads);
+        for experiment in &self.definitions.experiments {
+            if self.trials.iter().any(|trial| trial.experiment() == experiment.id)
+                && let Err(error) = experiment.check_points_with(workloads)
+            {
+                (self.notice)(&format!("{}: figures may be left out: {error}", experiment.file));
+            }
+        }
+    }
+
+    /// Reads an experiment with the links that were the default when its trials ran, and without peaks
+    /// if its trials are older than these.
+    fn keep_former_defaults(&mut self) {
+        let workloads = WorkloadSource::Recorded(&self.workloads);
+        for experiment in &mut self.definitions.experiments {
+            let trials: Vec<&Trial> =
+                self.trials.iter().filter(|trial| trial.experiment() == experiment.id).collect();
+            if trials.is_empty() {
+                continue;
+            }
+            let measured: BTreeSet<&str> = trials.iter().map(|trial| trial.point_key()).collect();
+            let measured_points = |version: &Experiment| {
+                let mut points = version.all_points_with(workloads);
+                points.retain(|point| measured.contains(point.as_str()));
+                points
+            };
+            if experiment.asks_for_peaks() && !trials.iter().any(|trial| trial.parameters().peak) {
+                *experiment = experiment.clone().without_peaks();
+                // Such a file also had other durations, which the folder's copy still has.
+                let matching = measured_points(experiment).len();
+                let better_copy =
+                    kept::experiments_with(self.dir, workloads).into_iter().find(|copy| {
+                        copy.id == experiment.id && measured_points(copy).len() > matching
+                    });
+                if let Some(copy) = better_copy {
+                    *experiment = copy;
+                }
+            }
+            let former = experiment.clone().with_former_links();
+            let of_present = measured_points(experiment);
+            let of_former = measured_points(&former);
+            if of_present.len() < of_former.len() && of_present.is_subset(&of_former) {
+                *experiment = former;
+            }
+        }
+    }
+
+    /// Removes trials whose parameters are no longer in the file of their experiment, if other trials
+    /// match the file. The file was changed after they ran, and figures would show both in the same
+    /// points. The trials of an earlier sweep never stand for those of the present one.
+    fn remove_stale_trials(&mut self) {
+        for experiment in &self.definitions.experiments {
+            let id = &experiment.id;
+            let points = experiment.all_points_with(WorkloadSource::Recorded(&self.workloads));
+            let has_current_trials = self
+                .trials
+                .iter()
+                .any(|trial| trial.experiment() == id && points.contains(trial.point_key()));
+            if !has_current_trials && !Sweep::has_replaced_one(self.dir, experiment) {
+                continue;
+            }
+            let before = self.trials.len();
+            self.trials
+                .retain(|trial| trial.experiment() != id || points.contains(trial.point_key()));
+            let removed = before - self.trials.len();
+            if removed > 0 {
+                (self.notice)(&format!(
+                    "{id}: {removed} trials of other parameters than in its file are left out"
+                ));
+            }
+        }
+    }
+
+    /// Where runs with several seeds have measured the same repeat of a point, removes the trials of
+    /// all but the last run of that experiment.
+    fn remove_other_seeds(&mut self) -> Result<(), ResultError> {
+        for (id, options) in RunState::read(self.dir)?.options {
+            let Some(Ok(seed)) = option_value(&options, "--seed").map(str::parse) else { continue };
+            let has_other_seed = |trial: &Trial| {
+                trial.experiment() == id
+                    && trial.parameters().seed != seed_of_repeat(seed, trial.repeat())
+            };
+            let removed = self.trials.iter().filter(|trial| has_other_seed(trial)).count();
+            if removed > 0 && has_repeat_twice(&self.trials, &id) {
+                self.trials.retain(|trial| !has_other_seed(trial));
+                (self.notice)(&format!(
+                    "{id}: {removed} trials of other seeds than {seed} are left out; to draw them, \
+                     run it with their --seed again"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses a run without any known experiment. If some are unknown, gives a notice, unless the
+    /// user chose the experiments.
+    fn check_experiments_are_known(&self, is_chosen: bool) -> Result<(), RunError> {
+        let ids: BTreeSet<&str> = self.trials.iter().map(Trial::experiment).collect();
+        let defined = &self.definitions.experiments;
+        let (known, unknown): (Vec<&str>, Vec<&str>) =
+            ids.into_iter().partition(|id| defined.iter().any(|experiment| experiment.id == *id));
+        let error = RunError::UnknownExperiments {
+            dir: self.dir.to_owned(),
+            ids: unknown.iter().map(|id| (*id).to_owned()).collect(),
+        };
+        if known.is_empty() {
+            return Err(error);
+        }
+        if !unknown.is_empty() && !is_chosen {
+            (self.notice)(&error.to_string());
+        }
+        Ok(())
+    }
+}
+
+/// The wanted results in `folder`; none if it does not exist.
+fn read_results(
+    folder: &Path,
+    is_wanted: &dyn Fn(&TrialResult) -> bool,
+    notice: &dyn Fn(&str),
+) -> Result<Vec<TrialResult>, ResultError> {
+    if !folder.is_dir() {
+        return Ok(Vec::new());
+    }
+    let mut results = TrialResult::read_noting(folder, notice)?;
+    results.retain(is_wanted);
+    Ok(results)
+}
+
+fn note_unknown_policies(trials: &[Trial], notice: &dyn Fn(&str)) {
+    let policies: BTreeSet<&str> = trials
+        .iter()
+        .map(Trial::parameters)
+        .filter(|parameters| parameters.store == DISTKV)
+        .map(|parameters| parameters.policy.as_str())
+        .collect();
+    for policy in policies.into_iter().filter(|policy| policy.parse::<NamedPolicy>().is_err()) {
+        notice(&format!(
+            "this program lacks the policy {policy}, and so leaves out its code and what it \
+             tolerates: draw these results with the program that has measured them"
+        ));
+    }
+}
+
+/// True if two trials of `experiment` have the same point and repeat.
+fn has_repeat_twice(trials: &[Trial], experiment: &str) -> bool {
+    let mut seen = BTreeSet::new();
+    let mut trials = trials.iter().filter(|trial| trial.experiment() == experiment);
+    trials.any(|trial| !seen.insert((trial.point_key(), trial.repeat())))
+}

@@ -1,0 +1,185 @@
+//! The results of one experiment: its points, figures, answer and predictions.
+
+use super::{FigureReport, Given, Run, commands};
+use crate::analysis::figure::FigureAnalysis;
+use crate::analysis::point::PointSummary;
+use crate::analysis::predictions::Prediction;
+use crate::figures::diagnostics::FigureProblem;
+use crate::figures::ids;
+use crate::format::table::Table;
+use crate::text::answer::{AnswerText, answer};
+use crate::text::configurations::ConfigurationTable;
+use crate::text::costs::cost_table;
+use crate::text::predictions;
+use crate::trials::Trial;
+use distkv_experiment::Experiment;
+use distkv_experiment::spec::PROFILES;
+use distkv_experiment::spec::catalogue::Entry;
+use std::collections::BTreeSet;
+
+pub struct ExperimentReport<'a> {
+    pub experiment: &'a Experiment,
+    pub question: Option<&'a str>,
+    /// Its position in the catalogue.
+    pub rank: usize,
+    pub trial_count: usize,
+    pub invalid_count: usize,
+    /// The number of further trials that were invalid and were repeated.
+    pub repeated_count: usize,
+    /// The time that it has taken. Older runs and shares have not recorded it.
+    pub seconds: Option<f64>,
+    /// The narrowest profile that has all its measured points.
+    pub profile: Option<&'static str>,
+    /// The profile that its user gave, if that says more than [`Self::profile`].
+    pub given_profile: Option<&'a str>,
+    /// The options that give it the trials and the repeats that it has.
+    pub options: Vec<Given>,
+    pub points: Vec<PointSummary<'a>>,
+    /// Its main figures come first. The answer is about the very first.
+    pub figures: Vec<&'a FigureReport<'a>>,
+    pub problems: Vec<&'a FigureProblem>,
+    /// Without sentences if it has neither a figure nor a prediction.
+    pub answer: AnswerText,
+    /// Its table of configurations, if its file asks for one.
+    pub configurations: Option<ConfigurationTable>,
+    pub costs: Option<Table>,
+    /// Its predictions, without sanity checks.
+    pub predictions: Vec<&'a Prediction>,
+}
+
+impl<'a> ExperimentReport<'a> {
+    pub(super) fn new(run: &Run<'a>, experiment: &'a Experiment) -> Self {
+        let id = experiment.id.as_str();
+        let entry = run.catalogue.get(id);
+        let trials: Vec<&Trial> =
+            run.trials.iter().filter(|trial| trial.experiment() == id).collect();
+        let points = PointSummary::for_experiment(experiment, entry, &trials);
+        let figures = main_figures_first(run.figures, id);
+        let predictions: Vec<&Prediction> = run
+            .predictions
+            .iter()
+            .filter(|prediction| !prediction.is_check && prediction.experiment == id)
+            .collect();
+        let configurations =
+            entry.and_then(|entry| configurations(run, experiment, entry, &points, &figures));
+        let mut answer = if figures.is_empty() {
+            answer_from_predictions(&predictions)
+        } else {
+            let analyses: Vec<&FigureAnalysis<'_>> =
+                figures.iter().map(|report| &report.analysis).collect();
+            answer(experiment, entry, &analyses, &trials)
+        };
+        if let Some((entry, table)) = entry.zip(configurations.as_ref())
+            && entry.answers.is_empty()
+            && !table.is_of_panels
+        {
+            let (table, mut notes) = table.narrow();
+            notes.extend(entry.remark.clone());
+            answer.table = Some(table);
+            answer.notes = notes;
+        }
+        let profile = narrowest_profile(run, experiment, &trials);
+        // Several profiles can have the same points, so the one that the user gave counts. But
+        // `quick` may have run last in a folder that also holds the points of a wider profile.
+        let given_profile = run.state.option(id, "--profile").filter(|name| *name != PROFILES[0]);
+        Self {
+            experiment,
+            question: run.catalogue.question(id),
+            rank: run.catalogue.rank(id),
+            trial_count: trials.len(),
+            invalid_count: trials.iter().filter(|trial| !trial.is_valid()).count(),
+            repeated_count: run.set_aside.iter().filter(|trial| trial.experiment() == id).count(),
+            seconds: run.efforts.0.get(id).map(|effort| effort.seconds),
+            profile,
+            given_profile,
+            options: commands::options_with_repeats(run, experiment, profile, &trials),
+            costs: cost_table(experiment, &points, run.prices),
+            points,
+            figures,
+            problems: run.problems.iter().filter(|problem| problem.experiment == id).collect(),
+            answer,
+            configurations,
+            predictions,
+        }
+    }
+
+    /// Its question, or else its id and title.
+    pub fn heading(&self) -> String {
+        let Experiment { id, title, .. } = self.experiment;
+        match self.question {
+            Some(question) => question.to_owned(),
+            None if title == id => id.clone(),
+            None => format!("{id}: {title}"),
+        }
+    }
+
+    /// Each figure with what it shows. That is empty for the first, since the answer has said it.
+    pub fn findings(&self) -> impl Iterator<Item = (&'a FigureReport<'a>, &'a str)> {
+        let numbered = self.figures.iter().copied().enumerate();
+        numbered.map(|(index, report)| (report, if index == 0 { "" } else { &*report.finding }))
+    }
+}
+
+/// Those of `experiments` that have trials, in the order of the catalogue.
+pub(super) fn measured<'r, 'a>(
+    experiments: &'r [ExperimentReport<'a>],
+) -> Vec<&'r ExperimentReport<'a>> {
+    let mut measured: Vec<_> = experiments.iter().filter(|report| report.trial_count > 0).collect();
+    measured.sort_by_key(|report| report.rank);
+    measured
+}
+
+/// The figures of an experiment. The main ones have `paper = true`, and give way to their peak.
+fn main_figures_first<'a>(
+    all: &'a [FigureReport<'a>],
+    experiment: &str,
+) -> Vec<&'a FigureReport<'a>> {
+    let has_peak = |id: &str| all.iter().any(|other| other.figure.id == ids::peak(id));
+    let mut figures: Vec<_> =
+        all.iter().filter(|report| report.figure.experiment == experiment).collect();
+    figures.sort_by_key(|report| !report.figure.style.paper || has_peak(&report.figure.id));
+    figures
+}
+
+fn configurations(
+    run: &Run<'_>,
+    experiment: &Experiment,
+    entry: &Entry,
+    points: &[PointSummary<'_>],
+    figures: &[&FigureReport<'_>],
+) -> Option<ConfigurationTable> {
+    if let Some(disks) = entry.disks {
+        return ConfigurationTable::from_points(experiment, points, disks, run.prices);
+    }
+    let (spec, panels) =
+        experiment.figures.iter().find_map(|spec| Some((spec, entry.panels.get(&spec.id)?)))?;
+    let mut figures = figures.iter().map(|report| report.figure);
+    let figure = figures.find(|figure| figure.id == spec.id && figure.has_several_metrics())?;
+    ConfigurationTable::from_panels(figure, panels)
+}
+
+/// The answer of an experiment without figures.
+fn answer_from_predictions(predictions: &[&Prediction]) -> AnswerText {
+    let mut answer = AnswerText::default();
+    if !predictions.is_empty() {
+        let measured = predictions.iter().find_map(|prediction| predictions::sentence(prediction));
+        answer.sentences.push(measured.unwrap_or_else(|| "Nothing is measured yet.".to_owned()));
+    }
+    answer
+}
+
+/// The first profile whose points include all of these trials; seeds are ignored.
+fn narrowest_profile(
+    run: &Run<'_>,
+    experiment: &Experiment,
+    trials: &[&Trial],
+) -> Option<&'static str> {
+    if trials.is_empty() {
+        return Some(PROFILES[0]);
+    }
+    let measured: BTreeSet<&str> = trials.iter().map(|trial| trial.point_key()).collect();
+    PROFILES.into_iter().find(|profile| {
+        let planned = experiment.points_under_with(profile, run.workloads);
+        measured.iter().all(|point| planned.contains(*point))
+    })
+}

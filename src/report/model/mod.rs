@@ -1,0 +1,149 @@
+//! The model of a run's results. It is computed once, and every output reads nothing else.
+
+mod commands;
+mod evidence;
+mod experiment;
+mod state;
+
+pub use experiment::ExperimentReport;
+pub use state::{CLAIM_REPEATS, Given, RunState, Unfinished, option_value, option_values};
+
+use crate::analysis::costs::Prices;
+use crate::analysis::environment::Environment;
+use crate::analysis::figure::FigureAnalysis;
+use crate::analysis::predictions::{self, Claims, Prediction};
+use crate::analysis::quality::Quality;
+use crate::figures::Figure;
+use crate::figures::diagnostics::FigureProblem;
+use crate::text::finding::finding;
+use crate::trials::Trial;
+use distkv_experiment::Experiment;
+use distkv_experiment::effort::{Efforts, budget_text};
+use distkv_experiment::spec::catalogue::Catalogue;
+use distkv_experiment::spec::recorded::WorkloadSource;
+use std::path::Path;
+
+/// All that a report is made from.
+#[derive(Clone, Copy)]
+pub struct Run<'a> {
+    /// The folder of the run, which commands name.
+    pub dir: &'a Path,
+    /// The experiments as their files define them, before a profile is applied.
+    pub experiments: &'a [Experiment],
+    pub catalogue: &'a Catalogue,
+    pub workloads: WorkloadSource<'a>,
+    pub claims: &'a Claims,
+    pub prices: &'a Prices,
+    /// All trials, including invalid ones.
+    pub trials: &'a [Trial],
+    /// The invalid trials that were repeated.
+    pub set_aside: &'a [Trial],
+    pub figures: &'a [FigureReport<'a>],
+    pub problems: &'a [FigureProblem],
+    /// The predictions and sanity checks, as they were decided.
+    pub predictions: &'a [Prediction],
+    pub state: &'a RunState,
+    pub efforts: &'a Efforts,
+}
+
+/// The results of a run.
+pub struct Report<'a> {
+    /// The folder of the run, as a reader may see it.
+    pub name: String,
+    /// In the order of their definitions, with or without trials.
+    pub experiments: Vec<ExperimentReport<'a>>,
+    pub figures: &'a [FigureReport<'a>],
+    pub predictions: &'a [Prediction],
+    /// For each of `predictions`, the figure that shows it.
+    pub figures_of_predictions: Vec<Option<&'a Figure>>,
+    pub invalid_trials: Vec<&'a Trial>,
+    pub quality: Quality,
+    pub environment: Environment,
+    pub catalogue: &'a Catalogue,
+    pub prices: &'a Prices,
+    pub unfinished: Option<&'a Unfinished>,
+    /// The budget with which the undecided predictions are expected to be decided.
+    pub next_budget: Option<String>,
+    /// The command that adds trials; None unless they may decide a prediction.
+    pub command_for_more: Option<String>,
+    /// The commands that install DistKV, repeat the run, and check the outcome.
+    pub commands_to_repeat: Vec<String>,
+}
+
+/// A figure, and what it shows.
+pub struct FigureReport<'a> {
+    pub figure: &'a Figure,
+    pub analysis: FigureAnalysis<'a>,
+    /// What it shows, in words.
+    pub finding: String,
+}
+
+impl<'a> Report<'a> {
+    pub fn new(run: Run<'a>) -> Self {
+        let experiments: Vec<ExperimentReport<'a>> = run
+            .experiments
+            .iter()
+            .map(|experiment| ExperimentReport::new(&run, experiment))
+            .collect();
+        let next_budget = predictions::next_budget(run.predictions, run.efforts).map(budget_text);
+        let command_for_more = predictions::need_trials(run.predictions)
+            .then(|| commands::for_more(&run, &experiments, next_budget.as_deref()));
+        Self {
+            name: run.name(),
+            figures: run.figures,
+            predictions: run.predictions,
+            figures_of_predictions: evidence::figures_of_predictions(&run),
+            invalid_trials: run.trials.iter().filter(|trial| !trial.is_valid()).collect(),
+            quality: Quality::new(run.trials),
+            environment: Environment::new(run.trials),
+            catalogue: run.catalogue,
+            prices: run.prices,
+            unfinished: run.state.unfinished.as_ref(),
+            next_budget,
+            command_for_more,
+            commands_to_repeat: commands::to_repeat(&run, &experiments),
+            experiments,
+        }
+    }
+
+    /// The experiments that have an answer: first those with a question, each kind in the order of the
+    /// catalogue.
+    pub fn answered(&self) -> Vec<&ExperimentReport<'a>> {
+        let mut answered: Vec<_> =
+            self.experiments.iter().filter(|report| !report.answer.sentences.is_empty()).collect();
+        answered.sort_by_key(|report| (report.question.is_none(), report.rank));
+        answered
+    }
+
+    /// The experiments that have trials, in the order of the catalogue.
+    pub fn measured(&self) -> Vec<&ExperimentReport<'a>> {
+        experiment::measured(&self.experiments)
+    }
+
+    /// The command that reproduces `figure` of `experiment`. It names a new folder, because that of
+    /// this run has all trials already.
+    pub fn command_for(&self, experiment: &ExperimentReport<'_>, figure: &Figure) -> String {
+        commands::for_figure(&self.name, experiment, figure)
+    }
+}
+
+impl<'a> FigureReport<'a> {
+    pub fn new(figure: &'a Figure) -> Self {
+        let analysis = FigureAnalysis::new(figure);
+        Self { figure, finding: finding(&analysis), analysis }
+    }
+
+    pub fn for_all(figures: &'a [Figure]) -> Vec<Self> {
+        figures.iter().map(Self::new).collect()
+    }
+}
+
+impl Run<'_> {
+    /// The folder as given; of an absolute path only the last part, because reports are passed on.
+    fn name(&self) -> String {
+        match self.dir.file_name() {
+            Some(name) if self.dir.is_absolute() => name.display().to_string(),
+            Some(_) | None => self.dir.display().to_string(),
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Lays out the numbers of a figure as a table for print, with a row for each position on the axes
+//! and a column for each series. Each cell holds an estimate with its interval.
+//!
+//! The table with all columns, which programs read, is [`super::table`].
+
+use super::data::FigureData;
+use crate::format::table::{Field, PageLayout, Table};
+use crate::render::tables::print_table;
+use serde_json::Value;
+
+/// A table with a column for each series.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Across {
+    /// What the fields contain.
+    pub what: String,
+    /// Headings of the first columns, which name the place.
+    pub places: Vec<String>,
+    /// Headings of the other columns, one for each series.
+    pub series: Vec<String>,
+    /// The place of each row, and a field for each series; a field without a value is empty.
+    pub rows: Vec<(Vec<String>, Vec<String>)>,
+}
+
+impl Across {
+    /// The table of any figure.
+    pub fn of(data: &FigureData) -> Self {
+        let PageLayout { table, heading, label_columns } = print_table(&data.to_figure());
+        let headings = table.columns.iter().map(|column| match column.heading.as_str() {
+            " " => String::new(),
+            heading => heading.to_owned(),
+        });
+        let mut places: Vec<String> = headings.collect();
+        let series = places.split_off(label_columns);
+        let mut rows = Vec::new();
+        for row in &table.rows {
+            let mut labels: Vec<String> = row.iter().map(text_or_empty).collect();
+            let values = labels.split_off(label_columns);
+            rows.push((labels, values));
+        }
+        Self { what: heading, places, series, rows }
+    }
+
+    /// A `tabular` with booktabs' rules, `title` as a comment above it. Series that do not fit side by
+    /// side continue below, and rows that do not fit on a page continue in a further `tabular`.
+    pub fn tex(&self, title: &str) -> String {
+        self.to_layout().tex(title)
+    }
+
+    /// Approximate width of [`Self::tex`] in characters.
+    pub fn width(&self) -> usize {
+        self.to_layout().width()
+    }
+
+    fn to_layout(&self) -> PageLayout {
+        let mut rows = Vec::new();
+        for (labels, values) in &self.rows {
+            let mut row: Vec<Field> = labels.iter().cloned().map(Field::Text).collect();
+            row.resize(self.places.len(), Field::plain(""));
+            row.extend(values.iter().map(|text| value_field(text)));
+            row.resize(self.places.len() + self.series.len(), Field::Empty);
+            rows.push(row);
+        }
+        let headings = self.places.iter().chain(&self.series).map(String::as_str);
+        PageLayout {
+            table: Table::for_people(headings, rows),
+            heading: self.what.clone(),
+            label_columns: self.places.len(),
+        }
+    }
+}
+
+fn text_or_empty(field: &Field) -> String {
+    if *field == Field::Empty { String::new() } else { field.text() }
+}
+
+fn value_field(text: &str) -> Field {
+    if text.is_empty() { Field::Empty } else { Field::Named(Value::Null, text.to_owned()) }
+}

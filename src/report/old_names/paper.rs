@@ -1,0 +1,50 @@
+//! The directory `paper/`: the selected figures as PDF with their tables, and a LaTeX file that
+//! includes them all.
+//!
+//! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. A caption
+//! has the title of its figure, the finding and the setup.
+
+pub use crate::output::latex::paper::PaperError;
+
+use super::data::FigureData;
+use super::to_figures;
+use crate::model::FigureReport;
+use crate::output::latex::paper;
+use crate::render::plot::Theme;
+use std::path::{Path, PathBuf};
+
+/// Writes `paper/` into the directory of a run and returns the path of `main.tex`.
+///
+/// # Errors
+/// [`PaperError`].
+pub fn write(run: &Path, figures: &[FigureData]) -> Result<PathBuf, PaperError> {
+    let (main, _) = write_figures(run, figures)?;
+    paper::write_main(run, &FigureReport::for_all(&to_figures(figures)))?;
+    Ok(main)
+}
+
+/// Like [`write()`], but leaves `main.tex` as it is. Also returns the figures written.
+///
+/// # Errors
+/// As [`write()`].
+pub fn write_figures(
+    run: &Path,
+    figures: &[FigureData],
+) -> Result<(PathBuf, Vec<FigureData>), PaperError> {
+    let converted = to_figures(figures);
+    paper::write_figures(run, &FigureReport::for_all(&converted), &Theme::new(&converted, &[]))?;
+    Ok((paper::main_path(run), chosen(figures.iter()).into_iter().cloned().collect()))
+}
+
+/// The figures marked `paper = true`, or all figures if none is marked.
+pub fn chosen<'a>(figures: impl Iterator<Item = &'a FigureData> + Clone) -> Vec<&'a FigureData> {
+    let marked: Vec<&FigureData> = figures.clone().filter(|data| data.adjusted.paper).collect();
+    if marked.is_empty() { figures.collect() } else { marked }
+}
+
+/// The text of `main.tex`, which includes every figure with its caption and its table.
+pub fn main_tex(figures: &[FigureData]) -> String {
+    let figures = to_figures(figures);
+    let reports = FigureReport::for_all(&figures);
+    paper::main_tex(&reports.iter().collect::<Vec<_>>())
+}

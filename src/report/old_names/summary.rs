@@ -1,0 +1,80 @@
+//! `summary.md`, which has the answers of a run with their methods, and the warnings about its trials.
+
+use super::data::FigureData;
+use super::{built_in_catalogue, findings, to_figures};
+use crate::analysis::costs::Prices;
+use crate::analysis::predictions::Claims;
+use crate::analysis::quality::Quality;
+use crate::figures::diagnostics::find_problems;
+use crate::model::{FigureReport, Report, Run, RunState};
+use crate::output::summary::{self, Costs};
+use crate::output::terminal;
+use crate::text::quality;
+use crate::trials::Trial;
+use distkv_experiment::Experiment;
+use distkv_experiment::effort::Efforts;
+use distkv_experiment::result::TrialResult;
+use distkv_experiment::spec::recorded::WorkloadSource;
+use std::path::Path;
+
+/// The text of `summary.md` without costs; figures are linked relative to the output directory.
+pub fn markdown(
+    experiments: &[Experiment],
+    figures: &[FigureData],
+    results: &[TrialResult],
+    set_aside: &[TrialResult],
+) -> String {
+    priced(experiments, figures, results, set_aside, None)
+}
+
+/// Same as [`markdown`], with the cost of operations if there are `prices`.
+pub fn priced(
+    experiments: &[Experiment],
+    figures: &[FigureData],
+    results: &[TrialResult],
+    set_aside: &[TrialResult],
+    prices: Option<&Prices>,
+) -> String {
+    let costs = if prices.is_some() { Costs::Shown } else { Costs::Hidden };
+    let Some(prices) = prices.cloned().or_else(|| Prices::built_in().ok()) else {
+        return String::new();
+    };
+    let trials = Trial::from_results(results);
+    let figures = to_figures(figures);
+    let run = Run {
+        dir: Path::new(""),
+        experiments,
+        catalogue: &built_in_catalogue(),
+        workloads: WorkloadSource::Files,
+        claims: &Claims { claims: Vec::new() },
+        prices: &prices,
+        trials: &trials,
+        set_aside: &Trial::from_results(set_aside),
+        figures: &FigureReport::for_all(&figures),
+        problems: &find_problems(experiments, &trials),
+        predictions: &[],
+        state: &RunState::default(),
+        efforts: &Efforts::default(),
+    };
+    summary::text(&Report::new(run), costs)
+}
+
+/// A paragraph for each condition of the machine that has distorted valid trials; else empty.
+pub fn warnings(results: &[TrialResult]) -> String {
+    paragraphs(quality::warnings(&Quality::new(&Trial::from_results(results))))
+}
+
+/// A warning if the host of a virtual machine withheld its cores from valid trials; else empty.
+pub fn stolen_time(results: &[TrialResult]) -> String {
+    paragraphs(quality::cpu_steal(&Quality::new(&Trial::from_results(results))))
+}
+
+/// A line per figure, then the findings.
+pub fn brief(figures: &[FigureData]) -> String {
+    let lines = terminal::findings(&FigureReport::for_all(&to_figures(figures)));
+    format!("{lines}\n{}", findings::list(figures))
+}
+
+fn paragraphs(texts: impl IntoIterator<Item = String>) -> String {
+    texts.into_iter().map(|text| format!("\n{text}\n")).collect()
+}

@@ -1,0 +1,37 @@
+//! The files of each figure: SVG, PNG and PDF, with the plotted points as CSV and as a LaTeX table.
+
+use crate::figures::{Figure, FigureError};
+use crate::render::plot::{Drawing, Theme};
+use crate::render::tables::{data_table, print_table};
+use crate::text::caption::full_method;
+use distkv_experiment::result::{ResultError, write_atomically};
+use std::path::Path;
+
+/// Writes the files of each figure into `dir`.
+pub fn write(dir: &Path, figures: &[Figure], theme: &Theme) -> Result<(), FigureError> {
+    create_dir(dir)?;
+    for figure in figures {
+        let drawing = draw(theme, figure, figure.style.bare)?;
+        let path = |extension: &str| dir.join(format!("{}.{extension}", figure.id));
+        write_atomically(&path("svg"), drawing.svg.as_bytes())?;
+        write_atomically(&path("png"), &drawing.png)?;
+        write_atomically(&path("pdf"), &drawing.pdf)?;
+        write_atomically(&path("csv"), data_table(figure).csv().as_bytes())?;
+        write_atomically(&path("tex"), latex_table(figure).as_bytes())?;
+    }
+    Ok(())
+}
+
+/// Draws `figure`; without title and footnote if it `is_bare`.
+pub fn draw(theme: &Theme, figure: &Figure, is_bare: bool) -> Result<Drawing, FigureError> {
+    theme.draw(figure, is_bare).map_err(|error| FigureError::draw(&figure.id, error))
+}
+
+/// The table of `figure` for print, under a comment with its title and its method.
+pub(super) fn latex_table(figure: &Figure) -> String {
+    print_table(figure).tex(&format!("{} ({}); {}", figure.title, figure.id, full_method(figure)))
+}
+
+pub(super) fn create_dir(dir: &Path) -> Result<(), ResultError> {
+    std::fs::create_dir_all(dir).map_err(|source| ResultError::Io { path: dir.to_owned(), source })
+}

@@ -1,0 +1,172 @@
+//! The page `report.html`: one screen with all answers, a section for each with its figures, table and
+//! method, the environment, and the sanity checks. Each figure is there once, with its data and command.
+//!
+//! The page is one file that fetches nothing: styles, script and figures are inline, and its
+//! content security policy forbids all else. The same files of a run give the same bytes.
+
+use crate::analysis::predictions::{ClaimsError, ClaimsFileError, Prediction};
+use crate::figures::{Figure, FigureError};
+use crate::format::table::Table;
+use crate::format::{capitalised, escape};
+use crate::model::{ExperimentReport, Report};
+use crate::render::plot::{InlineSvg, Theme};
+use crate::render::tables::data_table;
+use crate::text::{caption, environment, predictions, quality};
+use askama::Template;
+use askama::filters::Escaper;
+use distkv_experiment::Experiment;
+use distkv_experiment::figure_spec::Width;
+use distkv_experiment::result::{ResultError, write_atomically};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use thiserror::Error;
+
+const STYLE: &str = include_str!("page.css");
+const SCRIPT: &str = include_str!("page.js");
+
+/// The page cannot be written.
+#[derive(Debug, Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
+pub enum PageError {
+    #[error(transparent)]
+    Claims(#[from] ClaimsError),
+    #[error(transparent)]
+    Figure(#[from] FigureError),
+    #[error(transparent)]
+    File(#[from] ResultError),
+    #[error(transparent)]
+    Prices(#[from] ClaimsFileError),
+}
+
+/// The drawing of each figure, by its id.
+pub type Drawings<'a> = BTreeMap<&'a str, InlineSvg>;
+
+#[derive(Template)]
+#[template(path = "page.html")]
+struct Page<'a> {
+    report: &'a Report<'a>,
+    tallies: String,
+    /// The sanity checks, and the predictions of experiments without a section.
+    checks: Table,
+    sections: Vec<Section<'a>>,
+}
+
+struct Section<'a> {
+    results: &'a ExperimentReport<'a>,
+    profile: Option<&'a str>,
+    predictions: Table,
+    /// The figure beside the answer's table.
+    first: Option<FigureElement<'a>>,
+    further: Vec<FigureElement<'a>>,
+}
+
+/// One figure of the page: drawing, controls, caption, data and command.
+#[derive(Template)]
+#[template(path = "figure.html")]
+struct FigureElement<'a> {
+    experiment: &'a Experiment,
+    figure: &'a Figure,
+    drawing: &'a InlineSvg,
+    /// The command that reproduces it.
+    command: String,
+    /// What it shows, unless the answer says that.
+    finding: &'a str,
+}
+
+/// Writes `report.html` into `out`, and returns its path.
+pub fn write(out: &Path, report: &Report<'_>, theme: &Theme) -> Result<PathBuf, PageError> {
+    let mut drawings = Drawings::new();
+    for figure in report.figures.iter().map(|report| report.figure) {
+        let drawing = theme.draw_inline(figure, true);
+        drawings.insert(&figure.id, drawing.map_err(|error| FigureError::draw(&figure.id, error))?);
+    }
+    let path = out.join("report.html");
+    write_atomically(&path, text(report, &drawings).as_bytes())?;
+    Ok(path)
+}
+
+/// The whole page. It leaves out a figure without a drawing.
+pub fn text(report: &Report<'_>, drawings: &Drawings<'_>) -> String {
+    let answered = report.answered();
+    let has_section = |id: &str| answered.iter().any(|results| results.experiment.id == id);
+    let checks: Vec<&Prediction> = report
+        .predictions
+        .iter()
+        .filter(|prediction| prediction.is_check || !has_section(&prediction.experiment))
+        .collect();
+    let page = Page {
+        report,
+        tallies: predictions::tallies(report.predictions).join(" "),
+        checks: predictions::table(&checks),
+        sections: answered.iter().map(|results| Section::new(report, results, drawings)).collect(),
+    };
+    page.to_string() + "\n"
+}
+
+impl<'a> Section<'a> {
+    fn new(
+        report: &Report<'_>,
+        results: &'a ExperimentReport<'a>,
+        drawings: &'a Drawings<'a>,
+    ) -> Self {
+        let mut figures = results.findings().filter_map(|(shown, finding)| {
+            let figure = shown.figure;
+            Some(FigureElement {
+                experiment: results.experiment,
+                figure,
+                drawing: drawings.get(figure.id.as_str())?,
+                command: report.command_for(results, figure),
+                finding,
+            })
+        });
+        Self {
+            results,
+            profile: results.profile.map(|narrowest| results.given_profile.unwrap_or(narrowest)),
+            predictions: predictions::table(&results.predictions),
+            first: figures.next(),
+            further: figures.collect(),
+        }
+    }
+}
+
+impl FigureElement<'_> {
+    /// The drawing after its opening `<svg `, to which the template adds attributes.
+    fn drawing_after_tag_name(&self) -> &str {
+        self.drawing.markup.strip_prefix("<svg ").unwrap_or_default()
+    }
+
+    /// The names of the series that can be switched on and off.
+    fn switches(&self) -> Vec<&str> {
+        let names = self.figure.legend();
+        if names.len() > 1 && self.drawing.has_series { names } else { Vec::new() }
+    }
+
+    /// The end of the slider over the plotted values.
+    const fn last_point(&self) -> Option<usize> {
+        self.drawing.point_count.checked_sub(1)
+    }
+
+    /// The rows are in the order of the points in the drawing.
+    fn table(&self) -> String {
+        data_table(self.figure).html()
+    }
+
+    fn is_wide(&self) -> bool {
+        self.figure.style.width == Width::Text
+    }
+
+    fn footnote(&self) -> String {
+        capitalised(&caption::footnote(self.figure))
+    }
+}
+
+/// Escapes all text in the templates (`askama.toml`).
+#[derive(Clone, Copy)]
+pub struct HtmlEscaper;
+
+impl Escaper for HtmlEscaper {
+    fn write_escaped_str<W: fmt::Write>(&self, mut to: W, text: &str) -> fmt::Result {
+        to.write_str(&escape::html(text))
+    }
+}

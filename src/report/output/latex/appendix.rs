@@ -1,0 +1,145 @@
+//! The artifact appendix, `paper/appendix.tex`: what a reviewer needs to repeat a run. It tells in
+//! two pages of LaTeX what the report knows of the machine, the commands, the times and the
+//! predictions.
+
+use super::{glyph_fallbacks, paper};
+use crate::analysis::environment::Property;
+use crate::analysis::predictions::Prediction;
+use crate::figures::Figure;
+use crate::format::escape;
+use crate::model::{ExperimentReport, Report};
+use crate::text::{environment, predictions, quality};
+use askama::Template;
+use askama::filters::Escaper;
+use distkv_experiment::result::{ResultError, write_atomically};
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+/// The properties of the environment that the appendix names, in its order.
+const PROPERTIES: [Property; 11] = [
+    Property::Cpu,
+    Property::Memory,
+    Property::Placement,
+    Property::FileSystem,
+    Property::Kernel,
+    Property::Compiler,
+    Property::Commit,
+    Property::SourceDigest,
+    Property::Versions,
+    Property::OtherStore,
+    Property::Day,
+];
+
+#[derive(Template)]
+#[template(path = "appendix.tex")]
+struct Appendix<'a> {
+    marks: Vec<String>,
+    warnings: Vec<String>,
+    /// The name and the values of each property.
+    properties: Vec<(&'static str, String)>,
+    commands: &'a [String],
+    experiments: Vec<ExperimentRow<'a>>,
+    trials: usize,
+    minutes: String,
+    predictions: Vec<PredictionRow<'a>>,
+}
+
+struct ExperimentRow<'a> {
+    name: &'a str,
+    question: &'a str,
+    trials: usize,
+    minutes: String,
+}
+
+struct PredictionRow<'a> {
+    prediction: &'a Prediction,
+    figure: String,
+}
+
+/// Writes the appendix into the folder `paper` below `out`, which must exist, and returns its path.
+pub fn write(out: &Path, report: &Report<'_>) -> Result<PathBuf, ResultError> {
+    const BEGIN: &str = "\\begin{document}";
+    let text = Appendix::new(report).to_string() + "\n";
+    let text = text.replacen(BEGIN, &(glyph_fallbacks(&text) + BEGIN), 1);
+    let path = out.join("paper/appendix.tex");
+    write_atomically(&path, text.as_bytes())?;
+    Ok(path)
+}
+
+impl<'a> Appendix<'a> {
+    fn new(report: &'a Report<'_>) -> Self {
+        let mut marks = environment::marks(&report.environment);
+        if report.unfinished.is_some() {
+            marks.push("the run is unfinished".to_owned());
+        }
+        let mut properties = Vec::new();
+        for property in PROPERTIES {
+            if let Some(values) = report.environment.properties.get(&property) {
+                let values: Vec<&str> = values.keys().map(String::as_str).collect();
+                properties.push((environment::property_name(property), values.join("; ")));
+            }
+        }
+        let measured = report.measured();
+        Self {
+            marks,
+            warnings: quality::histories_and_warnings(&report.quality),
+            properties,
+            commands: &report.commands_to_repeat,
+            experiments: measured.iter().map(|experiment| ExperimentRow::new(experiment)).collect(),
+            trials: measured.iter().map(|experiment| experiment.trial_count).sum(),
+            minutes: minutes(measured.iter().map(|experiment| experiment.seconds).sum()),
+            predictions: prediction_rows(report),
+        }
+    }
+}
+
+impl<'a> ExperimentRow<'a> {
+    fn new(report: &'a ExperimentReport<'_>) -> Self {
+        Self {
+            name: report.experiment.name(),
+            question: report.question.unwrap_or(&report.experiment.title),
+            trials: report.trial_count,
+            minutes: minutes(report.seconds),
+        }
+    }
+}
+
+fn prediction_rows<'a>(report: &'a Report<'_>) -> Vec<PredictionRow<'a>> {
+    let mut rows = Vec::new();
+    for (prediction, figure) in report.predictions.iter().zip(&report.figures_of_predictions) {
+        if !prediction.is_check {
+            rows.push(PredictionRow { prediction, figure: figure_reference(report, *figure) });
+        }
+    }
+    rows.sort_by_key(|row| report.catalogue.rank(&row.prediction.experiment));
+    rows
+}
+
+/// The id of a figure, with its number if `main.tex` has it.
+fn figure_reference(report: &Report<'_>, figure: Option<&Figure>) -> String {
+    let Some(Figure { id, .. }) = figure else { return "none".to_owned() };
+    match paper::chosen(report.figures).iter().position(|included| included.figure.id == *id) {
+        Some(index) => format!("{id} (Fig. {})", index + 1),
+        None => id.clone(),
+    }
+}
+
+fn minutes(seconds: Option<f64>) -> String {
+    seconds.map_or_else(|| "unknown".to_owned(), |seconds| format!("{:.1}", seconds / 60.0))
+}
+
+/// Escapes all text in the template. Commands keep their two hyphens and straight quotes, and may
+/// break in a list.
+#[derive(Clone, Copy)]
+pub struct LatexEscaper;
+
+impl Escaper for LatexEscaper {
+    fn write_escaped_str<W: fmt::Write>(&self, mut to: W, text: &str) -> fmt::Result {
+        let text = escape::latex(text)
+            .replace("--", "-{}-")
+            .replace('\'', "\\textquotesingle{}")
+            .replace(',', ",\\allowbreak{}")
+            .replace('[', "{[}");
+        to.write_str(&text)
+    }
+}

@@ -1,0 +1,25 @@
+//! The folder `paper`: figures and tables for LaTeX, a document that includes them, and the artifact
+//! appendix.
+
+pub mod appendix;
+pub mod paper;
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+/// Lines that let pdflatex print the code of a character in `text` for which it has no glyph, where it
+/// would otherwise stop.
+fn glyph_fallbacks(text: &str) -> String {
+    let beyond_latin1: BTreeSet<char> =
+        text.chars().filter(|character| *character > '\u{ff}').collect();
+    let mut lines = String::new();
+    for character in beyond_latin1 {
+        let code = format!("{:04X}", u32::from(character));
+        let _ = writeln!(
+            lines,
+            "\\ifcsname u8:\\detokenize{{{character}}}\\endcsname\\else\
+             \\DeclareUnicodeCharacter{{{code}}}{{{{[U+{code}]}}}}\\fi"
+        );
+    }
+    lines
+}

@@ -1,0 +1,262 @@
+//! `results.json`: every point of a run with its numbers, in a form that needs no library to read.
+//!
+//! The structs here are the released format: their fields are its keys, in order. The summary of a
+//! point documents what the numbers mean.
+
+use crate::analysis::point::{self, LoadStep, PointSummary, PooledLatency};
+use crate::model::Report;
+use crate::trials::{Note, ParameterValues};
+use distkv_experiment::Experiment;
+use distkv_experiment::result::{ResultError, write_atomically};
+use distkv_experiment::stats::Estimate;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+const FORMAT: u32 = 1;
+
+#[derive(Serialize)]
+struct Point<'a> {
+    experiment: &'a str,
+    experiment_id: &'a str,
+    parameters: ParameterValues,
+    simulated: bool,
+    trials: usize,
+    invalid_trials: usize,
+    notes: Vec<&'static str>,
+    throughput_ops_per_s: Option<Number>,
+    operations: Option<Operations>,
+    peak: Option<Peak>,
+    load_curve: Vec<Step>,
+    storage_overhead: Option<Number>,
+    storage_overhead_passing: Option<Number>,
+    latency: BTreeMap<&'static str, Latency>,
+    metrics: BTreeMap<&'a str, Number>,
+}
+
+#[derive(Serialize)]
+struct Peak {
+    ops_per_s: Number,
+    clients: Option<f64>,
+    is_lower_bound: bool,
+    operations: Option<Operations>,
+    notes: Vec<&'static str>,
+}
+
+#[derive(Serialize)]
+struct Step {
+    clients: u32,
+    records: u64,
+    ops_per_s: f64,
+    mean_ms: Option<f64>,
+    p50_ms: Option<f64>,
+    p99_ms: Option<f64>,
+    operations: Option<Operations>,
+    notes: Vec<&'static str>,
+}
+
+#[derive(Serialize)]
+struct Operations {
+    succeeded: u64,
+    failed: u64,
+    timed_out: u64,
+    not_started: u64,
+    failed_share: f64,
+}
+
+/// An estimate with its 95 % interval.
+#[derive(Serialize)]
+struct Number {
+    value: f64,
+    low: Option<f64>,
+    high: Option<f64>,
+}
+
+#[derive(Serialize)]
+struct Latency {
+    count: u64,
+    mean_ms: f64,
+    p50_ms: f64,
+    p90_ms: Option<f64>,
+    p99_ms: Option<f64>,
+    p999_ms: Option<f64>,
+    max_ms: f64,
+    histogram: Vec<Bucket>,
+}
+
+/// The operations that took more than `gt_ms` and at most `le_ms`.
+#[derive(Serialize)]
+struct Bucket {
+    gt_ms: f64,
+    le_ms: f64,
+    count: u64,
+}
+
+/// Writes the file into `out`, and returns its path.
+pub fn write(out: &Path, report: &Report<'_>) -> Result<PathBuf, ResultError> {
+    let experiments =
+        report.experiments.iter().map(|results| (results.experiment, results.points.as_slice()));
+    let path = out.join("results.json");
+    write_atomically(&path, text(experiments).as_bytes())?;
+    Ok(path)
+}
+
+/// The text of the file, with one point on each line.
+fn text<'a>(experiments: impl Iterator<Item = (&'a Experiment, &'a [PointSummary<'a>])>) -> String {
+    let mut lines = Vec::new();
+    for (experiment, points) in experiments {
+        for summary in points {
+            let point = Point::new(experiment, summary);
+            lines.push(serde_json::to_string(&point).expect("all keys are strings"));
+        }
+    }
+    format!("{{\"format\": {FORMAT}, \"points\": [\n{}\n]}}\n", lines.join(",\n"))
+}
+
+impl<'a> Point<'a> {
+    fn new(experiment: &'a Experiment, summary: &'a PointSummary<'_>) -> Self {
+        let mut parameters = summary.figure_values().clone();
+        parameters.retain(|key, _| !["seed", "costs", "copies"].contains(&key.as_str()));
+        let mut notes = keys(&summary.notes);
+        if summary.storage.is_before_failures {
+            notes.insert(0, Note::STORED_BEFORE_FAILURES.key());
+        }
+        let latencies = summary.pooled_latencies.iter();
+        let metrics = summary.further_metrics.iter();
+        Self {
+            experiment: experiment.name(),
+            experiment_id: &experiment.id,
+            parameters,
+            simulated: summary.is_simulated(),
+            trials: summary.trials.len(),
+            invalid_trials: summary.invalid_count,
+            notes,
+            throughput_ops_per_s: summary.throughput.map(Number::from),
+            operations: summary.operations.map(Operations::from),
+            peak: summary.peak.as_ref().map(Peak::from),
+            load_curve: summary.load_curve.iter().map(Step::from).collect(),
+            storage_overhead: summary.storage.overhead.map(Number::from),
+            storage_overhead_passing: summary.storage.transient_overhead.map(Number::from),
+            latency: latencies.map(|(&kind, latency)| (kind, latency.into())).collect(),
+            metrics: metrics.map(|(name, &estimate)| (name.as_str(), estimate.into())).collect(),
+        }
+    }
+}
+
+impl From<&point::Peak> for Peak {
+    fn from(peak: &point::Peak) -> Self {
+        Self {
+            ops_per_s: peak.throughput.into(),
+            clients: peak.clients,
+            is_lower_bound: peak.is_lower_bound,
+            operations: peak.operations.map(Operations::from),
+            notes: keys(&peak.notes),
+        }
+    }
+}
+
+impl From<&LoadStep> for Step {
+    fn from(step: &LoadStep) -> Self {
+        Self {
+            clients: step.clients,
+            records: step.records,
+            ops_per_s: step.ops_per_s,
+            mean_ms: step.mean_ms,
+            p50_ms: step.percentiles.p50_ms,
+            p99_ms: step.percentiles.p99_ms,
+            operations: step.operations.map(Operations::from),
+            notes: keys(&step.notes),
+        }
+    }
+}
+
+impl From<point::Operations> for Operations {
+    fn from(operations: point::Operations) -> Self {
+        Self {
+            succeeded: operations.succeeded,
+            failed: operations.failed,
+            timed_out: operations.timed_out,
+            not_started: operations.not_started,
+            failed_share: operations.failed_share(),
+        }
+    }
+}
+
+impl From<Estimate> for Number {
+    fn from(estimate: Estimate) -> Self {
+        Self { value: estimate.value(), low: estimate.low, high: estimate.high }
+    }
+}
+
+impl From<&PooledLatency> for Latency {
+    fn from(latency: &PooledLatency) -> Self {
+        let buckets = latency.histogram.iter().map(|(bucket, &count)| Bucket {
+            gt_ms: milliseconds(bucket.above_us),
+            le_ms: milliseconds(bucket.up_to_us),
+            count,
+        });
+        Self {
+            count: latency.count,
+            mean_ms: latency.mean_ms,
+            p50_ms: latency.p50_ms,
+            p90_ms: latency.p90_ms,
+            p99_ms: latency.p99_ms,
+            p999_ms: latency.p999_ms,
+            max_ms: milliseconds(latency.max_us),
+            histogram: buckets.collect(),
+        }
+    }
+}
+
+fn keys(notes: &[Note]) -> Vec<&'static str> {
+    notes.iter().map(|note| note.key()).collect()
+}
+
+fn milliseconds(us: u64) -> f64 {
+    us as f64 / 1000.0
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::trials::Trial;
+    use distkv_experiment::TrialConfig;
+    use distkv_experiment::metric::Metric;
+    use distkv_experiment::sample::sample;
+    use serde_json::Value;
+
+    #[test]
+    fn a_point_has_its_valid_trials_in_plain_numbers() {
+        let experiment = Experiment::parse("x.toml", "id = 'X'\naxes.clients = [8]").unwrap();
+        let result = |repeat, us| sample("X", repeat, TrialConfig::default(), us);
+        let mut results = [result(0, 900), result(1, 2000), result(2, 50_000)];
+        results[0].phases[1].errors = 300;
+        results[1].phases[1].timeouts = 200;
+        results[2].invalid_reasons.push("late".to_owned());
+        let trials = Trial::from_results(&results);
+        let trials: Vec<&Trial> = trials.iter().collect();
+        let points = PointSummary::for_experiment(&experiment, None, &trials);
+
+        let text = text(std::iter::once((&experiment, points.as_slice())));
+        let json: Value = serde_json::from_str(&text).unwrap();
+        let [point] = &json["points"].as_array().unwrap()[..] else { panic!("{json}") };
+        assert_eq!(point["trials"], 2);
+        assert_eq!(point["invalid_trials"], 1);
+        assert_eq!(point["parameters"]["k"], 3);
+        assert_eq!(point["operations"]["succeeded"], 2000);
+        assert_eq!(point["operations"]["failed"], 500);
+        assert_eq!(point["operations"]["timed_out"], 200);
+        assert_eq!(point["operations"]["failed_share"], 0.2);
+        let stored = Metric::RecordsAfterLoad.of(&results[0]).unwrap();
+        assert_eq!(point["storage_overhead"]["value"], stored);
+
+        let puts = &point["latency"]["put"];
+        let buckets = puts["histogram"].as_array().unwrap();
+        let counted: u64 = buckets.iter().map(|bucket| bucket["count"].as_u64().unwrap()).sum();
+        let measured: u64 =
+            results[..2].iter().map(|result| result.phases[1].latency["put"].count).sum();
+        assert_eq!(counted, measured);
+        assert_eq!(puts["count"], measured);
+        assert!(buckets.iter().all(|bucket| bucket["le_ms"].as_f64().unwrap() < 50.0), "{point}");
+    }
+}

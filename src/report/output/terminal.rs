@@ -1,0 +1,64 @@
+//! What a run prints at its end: the answers, the predictions, and the warnings.
+
+use crate::analysis::predictions::Prediction;
+use crate::format::table::TERMINAL_WIDTH;
+use crate::format::wrapped;
+use crate::model::{ExperimentReport, FigureReport, Report};
+use crate::text::{predictions, quality};
+use distkv_store::system::quoting::one_line;
+use std::fmt::Write as _;
+
+/// The answers, with the tally of the predictions. Those that failed are listed, and all if there is
+/// one question.
+pub fn report(report: &Report<'_>) -> String {
+    let answered = report.answered();
+    let mut text: String = answered.iter().map(|experiment| answer(experiment)).collect();
+    let listed: Vec<&Prediction> = answered
+        .iter()
+        .flat_map(|experiment| experiment.predictions.iter().copied())
+        .filter(|prediction| answered.len() == 1 || prediction.outcome.has_failed())
+        .collect();
+    if !listed.is_empty() {
+        let _ = writeln!(text, "{}", predictions::brief_table(&listed).plain());
+    }
+    let mut lines = predictions::tallies(report.predictions);
+    if let Some(budget) = &report.next_budget {
+        lines.push(format!("To decide more, go on with --budget {budget}."));
+    }
+    lines.extend(quality::histories_and_warnings(&report.quality));
+    for line in lines {
+        let _ = writeln!(text, "{line}");
+    }
+    text
+}
+
+/// A line for each figure.
+pub fn findings(figures: &[FigureReport<'_>]) -> String {
+    figures.iter().map(|report| format!("{}: {}\n", report.figure.id, report.finding)).collect()
+}
+
+/// The answer of one experiment, which ends with an empty line.
+fn answer(experiment: &ExperimentReport<'_>) -> String {
+    let answer = &experiment.answer;
+    let mut text = format!("{}\n", one_line(&experiment.heading()));
+    for sentence in &answer.sentences {
+        text.push_str(&paragraph(sentence));
+    }
+    if let Some(table) = &answer.table {
+        text.push('\n');
+        text.extend(table.plain().lines().map(indented));
+    }
+    if !answer.notes.is_empty() {
+        text.push('\n');
+        text.push_str(&paragraph(&answer.notes.join(" ")));
+    }
+    text + "\n"
+}
+
+fn paragraph(text: &str) -> String {
+    wrapped(&one_line(text), TERMINAL_WIDTH).iter().map(|line| indented(line)).collect()
+}
+
+fn indented(line: &str) -> String {
+    format!("  {line}\n")
+}

@@ -1,0 +1,130 @@
+//! The answers to questions of agreement, which name no winner.
+
+use super::Draft;
+use super::sentence::Sentence;
+use super::table::ratio_field;
+use crate::analysis::agreement::{
+    StoreValues, greatest_difference, panel_agreements, store_values,
+};
+use crate::figures::Figure;
+use crate::format::table::{Field, Table};
+use crate::format::{capitalised, factor_text, number_text};
+use crate::names::metric_label;
+
+/// Where the sentences stand.
+#[derive(Clone, Copy)]
+enum Context {
+    AfterQuestion,
+    /// A caption has no question, so "Yes" and "No" are left out.
+    Caption,
+}
+
+impl Context {
+    fn reply(self, agrees: bool, clause: &str) -> Sentence {
+        Sentence::new(match self {
+            Self::AfterQuestion if agrees => format!("Yes: {clause}"),
+            Self::AfterQuestion => format!("No: {clause}"),
+            Self::Caption => capitalised(clause),
+        })
+    }
+}
+
+/// The answer from figures of ratios, or from one of stores and codes; None for other figures.
+pub(super) fn answer(figures: &[&Figure]) -> Option<Draft> {
+    draft(figures, Context::AfterQuestion)
+}
+
+/// The sentences of the answer from one figure, for its caption; empty if there is no answer.
+pub fn without_question(figure: &Figure) -> Vec<Sentence> {
+    draft(&[figure], Context::Caption).map(|draft| draft.sentences).unwrap_or_default()
+}
+
+fn draft(figures: &[&Figure], context: Context) -> Option<Draft> {
+    let tolerance = figures[0].tolerance?;
+    about_ratios(figures, tolerance, context)
+        .or_else(|| about_stores(figures[0], tolerance, context))
+}
+
+fn about_ratios(figures: &[&Figure], tolerance: f64, context: Context) -> Option<Draft> {
+    let panels = panel_agreements(figures[0], tolerance);
+    let worst = panels.iter().max_by_key(|panel| panel.count - panel.agreeing_count)?;
+    let agreeing: usize = panels.iter().map(|panel| panel.agreeing_count).sum();
+    let count: usize = panels.iter().map(|panel| panel.count).sum();
+    let percent = percent_text(tolerance);
+    let metric = figures[0].metric().what();
+    let sentences = if agreeing == count {
+        let baseline = figures[0].baseline_name();
+        let clause =
+            format!("the {metric} is within {percent} % of that of '{baseline}' at all points");
+        vec![context.reply(true, &clause)]
+    } else {
+        vec![
+            Sentence::new(format!(
+                "They agree within {percent} % in {metric} at {agreeing} of {count} points"
+            )),
+            Sentence::new(format!(
+                "At {}, only {} of {} points agree",
+                worst.panel.name(),
+                worst.agreeing_count,
+                worst.count
+            )),
+        ]
+    };
+    Some(Draft { sentences, table: Some(ratio_table(figures, tolerance)), notes: Vec::new() })
+}
+
+fn ratio_table(figures: &[&Figure], tolerance: f64) -> Table {
+    let mut rows = Vec::new();
+    for figure in figures {
+        for agreement in panel_agreements(figure, tolerance) {
+            rows.push(vec![
+                Field::Text(format!("{}, {}", figure.metric().what(), agreement.panel.name())),
+                Field::count(agreement.count),
+                Field::count(agreement.agreeing_count),
+                ratio_field(agreement.least),
+                ratio_field(agreement.greatest),
+            ]);
+        }
+    }
+    let within = format!("within {} %", percent_text(tolerance));
+    Table::for_people(["", "points", &within, "least ratio", "greatest ratio"], rows)
+}
+
+fn about_stores(figure: &Figure, tolerance: f64, context: Context) -> Option<Draft> {
+    let stores = store_values(figure);
+    let difference = greatest_difference(&stores)?;
+    let clause = format!(
+        "coding gains {} times in {}, where it gains {} times in ours",
+        factor_text(difference.theirs),
+        difference.store.legend,
+        factor_text(difference.ours)
+    );
+    let mut sentences = vec![context.reply(difference.share() <= tolerance, &clause)];
+    let over_spread = stores.iter().filter_map(|store| store.speedup_over_spread);
+    if let Some(greatest) = over_spread.reduce(f64::max) {
+        sentences.push(Sentence::new(format!(
+            "Over fewer copies that are spread over the same nodes, it gains at most {} times",
+            factor_text(greatest)
+        )));
+    }
+    let metric = metric_label(figure.metric());
+    let headings = [&metric, "copies", "coded", "gain", "spread copies", "gain over these"];
+    let table = Table::for_people(headings, stores.iter().map(store_row)).without_empty_columns();
+    Some(Draft { sentences, table: Some(table), notes: Vec::new() })
+}
+
+fn store_row(store: &StoreValues<'_>) -> Vec<Field> {
+    vec![
+        Field::Text(format!("{}, {}", store.series.legend, store.panel.name())),
+        store.replicated.map_or(Field::Empty, Field::Number),
+        store.coded.map_or(Field::Empty, Field::Number),
+        store.speedup().map_or(Field::Empty, ratio_field),
+        store.spread.map_or(Field::Empty, Field::Number),
+        store.speedup_over_spread.map_or(Field::Empty, ratio_field),
+    ]
+}
+
+fn percent_text(share: f64) -> String {
+    let percent = 100.0 * share;
+    if percent >= 1.0 { format!("{percent:.0}") } else { number_text(percent) }
+}

@@ -1,0 +1,232 @@
+//! The small table of an answer: the values of a figure without their intervals.
+
+use super::phrases;
+use super::written::wanted_values;
+use crate::analysis::comparison::Comparison;
+use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
+use crate::analysis::figure::FigureAnalysis;
+use crate::format::table::{Field, Pivot, Table};
+use crate::format::{Bounded, LargerUnit, capitalised, number_text, ratio_number, with_unit};
+use crate::names::legend_name;
+use crate::trials::{Note, ParameterList};
+use distkv_experiment::spec::wording::Wording;
+use std::collections::BTreeSet;
+
+/// It stands before a value with flaws.
+const FLAW_MARK: &str = "\u{2020}";
+/// A wider table is transposed if that makes it narrower.
+const WIDTH_MAX: usize = 88;
+
+/// The table of a figure, and the notes on its marks. If each panel has a metric of its own,
+/// `block` may select panels and scenarios.
+pub fn build(
+    analysis: &FigureAnalysis<'_>,
+    block: Option<&Wording>,
+) -> (Option<Table>, Vec<String>) {
+    let Some(first) = analysis.datasets.first() else { return (None, Vec::new()) };
+    let mut builder = Builder::default();
+    if analysis.figure.has_several_metrics() {
+        builder.add_metrics(&analysis.datasets, block.unwrap_or(&Wording::default()));
+    } else if first.scenarios.len() == 1 {
+        builder.add_values_and_ratios(first);
+    } else {
+        builder.add_scenarios(first);
+    }
+    (builder.table(), builder.notes())
+}
+
+pub fn ratio_field(ratio: f64) -> Field {
+    Field::Named(ratio.into(), ratio_number(ratio))
+}
+
+#[derive(Default)]
+struct Builder {
+    /// The heading above the names of the rows.
+    corner: String,
+    pivot: Pivot,
+    /// The row and column of each field in `pivot`.
+    filled: BTreeSet<(String, String)>,
+    flaws: Vec<Note>,
+}
+
+/// What the values of a dataset are.
+struct Heading {
+    text: String,
+    /// The size of the unit that it names, in the unit of the values.
+    factor: f64,
+}
+
+impl Builder {
+    /// Adds a column for each metric that `block` selects.
+    fn add_metrics(&mut self, datasets: &[Dataset<'_>], block: &Wording) {
+        let at = wanted_values(block);
+        for dataset in datasets {
+            let Some(label) = &dataset.first_panel().label else { continue };
+            if block.columns.is_empty() || block.columns.iter().any(|name| label.value == *name) {
+                self.add_metric(dataset, &label.name, &at);
+            }
+        }
+        let first = &datasets[0];
+        let selected: Vec<usize> =
+            (0..first.scenarios.len()).filter(|scenario| first.is_at(*scenario, &at)).collect();
+        if let [only] = selected[..] {
+            self.corner = phrases::scenario(first, &first.scenarios[only]);
+        }
+    }
+
+    fn add_metric(&mut self, dataset: &Dataset<'_>, column: &str, at: &ParameterList) {
+        let mut selected: Vec<&Observation<'_>> = dataset.observations.iter().collect();
+        selected.retain(|observation| dataset.is_at(observation.scenario, at));
+        let has_one_scenario = selected.iter().all(|other| other.scenario == selected[0].scenario);
+        for observation in selected {
+            let conditions = if has_one_scenario { &[] } else { dataset.conditions(observation) };
+            let field = self.field(dataset, observation, 1.0);
+            self.insert(row_name(dataset, observation, conditions), column, field);
+        }
+    }
+
+    /// Adds a column for the values in the only scenario, and one for their ratios.
+    fn add_values_and_ratios(&mut self, dataset: &Dataset<'_>) {
+        let heading = Heading::new(dataset);
+        for observation in &dataset.observations {
+            let field = self.field(dataset, observation, heading.factor);
+            self.insert(phrases::system(dataset, observation.system), &heading.text, field);
+        }
+        if dataset.measure == Measure::Ratio {
+            return;
+        }
+        let column = format!("over {}", short_baseline_name(dataset));
+        for system in 0..dataset.systems.len() {
+            let Some(comparison) = Comparison::with_baseline(dataset, system) else { continue };
+            let point = comparison.best();
+            let bounded = Bounded::new(point.observation.is_lower_bound, point.is_upper_bound);
+            let field = ratio_field(point.ratio.value()).bounded(bounded);
+            self.insert(phrases::system(dataset, system), &column, field);
+        }
+    }
+
+    /// Adds a column for each value of the first condition. Further conditions get rows.
+    fn add_scenarios(&mut self, dataset: &Dataset<'_>) {
+        let heading = Heading::new(dataset);
+        for observation in &dataset.observations {
+            let (column, rest) = match dataset.conditions(observation).split_first() {
+                Some((first, rest)) => (column_name(dataset, first), rest),
+                None => (String::new(), &[][..]),
+            };
+            let field = self.field(dataset, observation, heading.factor);
+            self.insert(row_name(dataset, observation, rest), &column, field);
+        }
+        let first = dataset.scenarios.first().and_then(|conditions| conditions.first());
+        let has_cases = first.is_some_and(|condition| condition.is_of("label"));
+        self.corner = match &dataset.style().x.label {
+            Some(label) if has_cases => format!("{} by {label}", heading.text),
+            Some(_) | None => heading.text,
+        };
+    }
+
+    /// The value of `observation` divided by `factor`. Its flaws are kept for the notes.
+    fn field(
+        &mut self,
+        dataset: &Dataset<'_>,
+        observation: &Observation<'_>,
+        factor: f64,
+    ) -> Field {
+        for flaw in &observation.flaws {
+            if !self.flaws.contains(flaw) {
+                self.flaws.push(*flaw);
+            }
+        }
+        let is_ratio = dataset.measure == Measure::Ratio;
+        let value = observation.value.value() / factor;
+        let number = if is_ratio {
+            ratio_number(value)
+        } else if value.fract() == 0.0 {
+            value.to_string()
+        } else {
+            number_text(value)
+        };
+        let mark = if observation.flaws.is_empty() { "" } else { FLAW_MARK };
+        let bounded =
+            Bounded::new(observation.is_lower_bound, is_ratio && observation.has_bounded_baseline);
+        Field::Named(value.into(), format!("{mark}{}{number}", bounded.sign()))
+    }
+
+    /// Of several values whose rows and columns read the same, the first one stays.
+    fn insert(&mut self, row: String, column: &str, field: Field) {
+        if self.filled.insert((row.clone(), column.to_owned())) {
+            self.pivot.insert(vec![row], column, field);
+        }
+    }
+
+    fn table(&self) -> Option<Table> {
+        if self.filled.is_empty() {
+            return None;
+        }
+        let upright = self.pivot.table(&[&self.corner]);
+        let transposed = self.pivot.transposed().table(&[&self.corner]);
+        let is_transposed = upright.width() > WIDTH_MAX && transposed.width() < upright.width();
+        Some(if is_transposed { transposed } else { upright })
+    }
+
+    fn notes(&self) -> Vec<String> {
+        if self.flaws.is_empty() {
+            return Vec::new();
+        }
+        vec![format!("{FLAW_MARK} {}.", capitalised(&Note::join(&self.flaws, ", ")))]
+    }
+}
+
+impl Heading {
+    fn new(dataset: &Dataset<'_>) -> Self {
+        let what = phrases::measure(dataset);
+        if dataset.measure == Measure::Ratio {
+            let text = format!("{what} over {}", short_baseline_name(dataset));
+            return Self { text, factor: 1.0 };
+        }
+        let unit = phrases::unit(dataset);
+        let values = dataset.observations.iter().map(|observation| observation.value.value());
+        match LargerUnit::for_amount(unit, values.fold(0.0, f64::max)) {
+            Some(larger) => {
+                Self { text: format!("{what} ({})", larger.symbol), factor: larger.factor }
+            }
+            None => Self { text: with_unit(&what, unit), factor: 1.0 },
+        }
+    }
+}
+
+fn column_name(dataset: &Dataset<'_>, condition: &Condition) -> String {
+    match condition {
+        Condition::Phase { number, event: Some(event) } => format!("{number}: {event}"),
+        Condition::Parameter { key, text, .. } if key == "label" || key == "sites" => text.clone(),
+        Condition::Phase { .. } | Condition::Parameter { .. } => {
+            phrases::condition(dataset, condition)
+        }
+    }
+}
+
+/// The system of `observation` with these of its `conditions`.
+fn row_name(
+    dataset: &Dataset<'_>,
+    observation: &Observation<'_>,
+    conditions: &[Condition],
+) -> String {
+    let mut name = phrases::system(dataset, observation.system);
+    let mut unnamed: Vec<&Condition> = conditions.iter().collect();
+    // The name of such a series has some of the conditions already.
+    if let Some(series) = observation.series_with_conditions
+        && !conditions.is_empty()
+    {
+        let is_marked = phrases::is_marked_as_simulated(dataset, observation.system);
+        name = legend_name(&series.name, is_marked);
+        unnamed.retain(|condition| !series.parameters.iter().any(|(key, _)| condition.is_of(key)));
+    }
+    for condition in unnamed {
+        name.push_str(", ");
+        name.push_str(&phrases::condition(dataset, condition));
+    }
+    name
+}
+
+fn short_baseline_name<'a>(dataset: &Dataset<'a>) -> &'a str {
+    if dataset.has_several_baselines() { "its baseline" } else { dataset.baseline_name() }
+}

@@ -1,0 +1,197 @@
+//! A sentence with placeholders in braces, which a comparison fills.
+
+use super::phrases;
+use super::sentence::Sentence;
+use crate::analysis::comparison::{ComparedPoint, Comparison, Standing};
+use crate::analysis::dataset::Condition;
+use crate::format::{Bounded, factor_range, listed};
+
+/// More points than these are counted instead of listed.
+const LISTED_POINTS_MAX: usize = 3;
+
+#[derive(Debug)]
+pub struct Template {
+    parts: Vec<Part>,
+    ending: String,
+}
+
+#[derive(Debug)]
+enum Part {
+    Text(String),
+    Placeholder(Placeholder),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Placeholder {
+    Of,
+    Over,
+    Ratio,
+    Best,
+    BestAt,
+    Worst,
+    WorstAt,
+    From,
+    Value,
+    OverValue,
+    What,
+    OthersAt,
+    // Experiment files may not use the following ones.
+    Peers,
+    Range,
+    Panel,
+    Wins,
+    Losses,
+    Points,
+}
+
+impl Template {
+    /// A name in braces that is no placeholder stays as it is.
+    pub fn parse(text: &str) -> Self {
+        let Sentence { body, ending } = Sentence::parse(text);
+        let mut pieces = body.split('{');
+        let mut parts = vec![Part::Text(pieces.next().unwrap_or_default().to_owned())];
+        for piece in pieces {
+            let (name, rest) = piece.split_once('}').unwrap_or((piece, ""));
+            parts.push(match Placeholder::from_name(name) {
+                Some(placeholder) => Part::Placeholder(placeholder),
+                None => Part::Text(format!("{{{name}}}")),
+            });
+            parts.push(Part::Text(rest.to_owned()));
+        }
+        Self { parts, ending }
+    }
+
+    /// True if it speaks of the worst point, or of those at which the subject is not ahead.
+    pub fn mentions_weak_points(&self) -> bool {
+        use Placeholder::{OthersAt, Worst, WorstAt};
+        self.parts.iter().any(|part| matches!(part, Part::Placeholder(Worst | WorstAt | OthersAt)))
+    }
+
+    pub fn fill(&self, comparison: &Comparison<'_>) -> Sentence {
+        let mut body = String::new();
+        for part in &self.parts {
+            match part {
+                Part::Text(text) => body.push_str(text),
+                Part::Placeholder(placeholder) => body.push_str(&placeholder.text(comparison)),
+            }
+        }
+        Sentence { body, ending: self.ending.clone() }
+    }
+}
+
+impl Placeholder {
+    fn from_name(name: &str) -> Option<Self> {
+        Some(match name {
+            "of" => Self::Of,
+            "over" => Self::Over,
+            "ratio" => Self::Ratio,
+            "best" => Self::Best,
+            "best_at" => Self::BestAt,
+            "worst" => Self::Worst,
+            "worst_at" => Self::WorstAt,
+            "from" => Self::From,
+            "value" => Self::Value,
+            "over_value" => Self::OverValue,
+            "what" => Self::What,
+            "others_at" => Self::OthersAt,
+            "peers" => Self::Peers,
+            "range" => Self::Range,
+            "panel" => Self::Panel,
+            "wins" => Self::Wins,
+            "losses" => Self::Losses,
+            "points" => Self::Points,
+            _ => return None,
+        })
+    }
+
+    fn text(self, comparison: &Comparison<'_>) -> String {
+        let dataset = comparison.dataset;
+        match self {
+            Self::Of => phrases::system(dataset, comparison.subject),
+            Self::Over => match comparison.reference {
+                Some(reference) => phrases::system(dataset, reference),
+                None => dataset.baseline_name().to_owned(),
+            },
+            Self::Ratio => ratio_range(&comparison.deciding_points()),
+            Self::Best => ratio_range(&[comparison.best()]),
+            Self::BestAt => point_text(comparison, comparison.best()),
+            Self::Worst => ratio_range(&[comparison.worst()]),
+            Self::WorstAt => point_text(comparison, comparison.worst()),
+            Self::From => {
+                let conditions = dataset.conditions(comparison.deciding_points()[0].observation);
+                phrases::scenario(dataset, conditions.get(..1).unwrap_or_default())
+            }
+            Self::Value => phrases::observed_value(dataset, comparison.best().observation),
+            Self::OverValue => reference_value(comparison),
+            Self::What => phrases::measure(dataset),
+            Self::OthersAt => points_not_ahead(comparison),
+            Self::Peers => subject_and_peers(comparison),
+            Self::Range => ratio_range(&comparison.points.iter().collect::<Vec<_>>()),
+            Self::Panel => match dataset.panel {
+                Some(panel) => panel.name().to_owned(),
+                None => phrases::measure(dataset),
+            },
+            Self::Wins => comparison.count(Standing::Ahead).to_string(),
+            Self::Losses => comparison.count(Standing::Behind).to_string(),
+            Self::Points => comparison.points.len().to_string(),
+        }
+    }
+}
+
+/// The range of the ratios of `points`, which says so if all are bounds on the same side.
+fn ratio_range(points: &[&ComparedPoint<'_>]) -> String {
+    let range = factor_range(points.iter().map(|point| point.ratio.value()));
+    if points.iter().all(|point| point.observation.is_lower_bound) {
+        format!("at least {range}")
+    } else if points.iter().all(|point| point.is_upper_bound) {
+        format!("at most {range}")
+    } else {
+        range
+    }
+}
+
+/// The scenario of `point`, without the conditions that all points of `comparison` share.
+fn point_text(comparison: &Comparison<'_>, point: &ComparedPoint<'_>) -> String {
+    let dataset = comparison.dataset;
+    let conditions = dataset.conditions(point.observation);
+    let mut varying: Vec<Condition> = conditions.to_vec();
+    varying.retain(|condition| {
+        let mut points = comparison.points.iter();
+        points.any(|other| !dataset.conditions(other.observation).contains(condition))
+    });
+    phrases::scenario(dataset, if varying.is_empty() { conditions } else { &varying })
+}
+
+fn points_not_ahead(comparison: &Comparison<'_>) -> String {
+    let points = comparison.points.iter().filter(|point| point.standing != Standing::Ahead);
+    let texts: Vec<String> = points.map(|point| point_text(comparison, point)).collect();
+    if texts.len() > LISTED_POINTS_MAX {
+        return format!("{} points", texts.len());
+    }
+    texts.join(" and at ")
+}
+
+/// The value of the reference at the best point. If the dataset lacks it, the ratio implies it.
+fn reference_value(comparison: &Comparison<'_>) -> String {
+    let dataset = comparison.dataset;
+    let best = comparison.best();
+    let reference = comparison.reference.or(dataset.baseline);
+    let value =
+        match reference.and_then(|system| dataset.observation(system, best.observation.scenario)) {
+            Some(observation) => observation.value.value(),
+            None => best.observation.value.value() / best.ratio.value(),
+        };
+    let bounded = Bounded::new(best.is_upper_bound, false);
+    format!("{}{}", bounded.sign(), phrases::value(dataset, value))
+}
+
+fn subject_and_peers(comparison: &Comparison<'_>) -> String {
+    let mut systems = vec![comparison.subject];
+    systems.extend(comparison.peers().iter().filter_map(|peer| peer.reference));
+    let mut names = Vec::new();
+    for system in systems {
+        let name = phrases::system(comparison.dataset, system);
+        names.push(if name.contains(',') { format!("'{name}'") } else { name });
+    }
+    listed(&names)
+}

@@ -1,0 +1,168 @@
+//! Snapshots of the wording. `INSTA_UPDATE=always cargo test` writes them again.
+
+use super::*;
+use crate::analysis::samples::{LossSweep, THREE_SITES};
+use crate::figures::build_all;
+use crate::text::caption::setup_sentence;
+use crate::text::finding::finding;
+use distkv_experiment::quantity::{
+    CLIENTS_COUNT, CURVE_RECORDS_COUNT, IDLE_SHARE, SEARCH_CUT_COUNT,
+};
+use distkv_experiment::result::{PhaseResult, TrialResult};
+use distkv_experiment::spec::catalogue::Catalogue;
+use std::path::Path;
+
+fn answer_from(
+    experiment: &Experiment,
+    entry: Option<&Entry>,
+    figures: &[Figure],
+    trials: &[Trial],
+) -> AnswerText {
+    let figures = figures.iter().filter(|figure| figure.experiment == experiment.id);
+    let mut analyses: Vec<FigureAnalysis<'_>> = figures.map(FigureAnalysis::new).collect();
+    analyses.sort_by_key(|analysis| !analysis.figure.style.paper);
+    let analyses: Vec<&FigureAnalysis<'_>> = analyses.iter().collect();
+    let trials: Vec<&Trial> =
+        trials.iter().filter(|trial| trial.experiment() == experiment.id).collect();
+    answer(experiment, entry, &analyses, &trials)
+}
+
+fn sweep_answer(sweep: &LossSweep, entry: Option<&Entry>) -> AnswerText {
+    answer_from(&sweep.experiment, entry, &sweep.figures(), &Trial::from_results(&sweep.results))
+}
+
+/// An entry with one `[[answer]]` and one `[[catch]]` block.
+fn entry_with(answer: &str, caveat: &str) -> Entry {
+    let (_, mut catalogue) = Catalogue::built_in().unwrap();
+    let mut entry = catalogue.entries.remove(0);
+    entry.answers = vec![toml::from_str(answer).unwrap()];
+    entry.catches = vec![toml::from_str(caveat).unwrap()];
+    entry
+}
+
+fn plain(answer: &AnswerText) -> String {
+    let table = answer.table.as_ref().map(Table::plain).unwrap_or_default();
+    format!("{}\n{table}{}\n", answer.sentences.join("\n"), answer.notes.join(" "))
+}
+
+fn caption(figure: &Figure) -> String {
+    format!("{} {}", finding(&FigureAnalysis::new(figure)), setup_sentence(figure))
+}
+
+#[test]
+fn fixed_forms() {
+    let sweeps = [
+        LossSweep::new(&[("craft", &[2.3])]),
+        LossSweep::new(&[("craft", &[0.7, 1.0, 1.3, 1.4])]),
+        LossSweep::new(&[("craft", &[1.3, 1.0, 1.3])]),
+        LossSweep::new(&[("craft", &[1.01, 0.72, 0.98])]),
+        LossSweep::new(&[("craft", &[1.04, 0.98])]),
+        LossSweep::noisy(&[("craft", &[1.4])]),
+        LossSweep::new(&[("craft", &[2.0, 2.0]), ("hybrid", &[2.0, 2.02])]),
+        LossSweep::new(&[("rs-paxos", &[2.0, 0.5])]),
+        LossSweep::with_fixed(THREE_SITES, &[("rs-paxos", &[2.0])]),
+    ];
+    let mut text: String = sweeps.iter().map(|sweep| plain(&sweep_answer(sweep, None))).collect();
+    text.push_str(&caption(&sweeps[1].figures()[0]));
+    insta::assert_snapshot!(text);
+}
+
+#[test]
+fn the_sentences_of_a_file_are_chosen_by_the_trend_and_not_used_for_another_setup() {
+    let entry = entry_with(
+        "from = 'From {from}: {ratio}, {value} over {over_value}.'",
+        "figure = 'absent'\nunmeasured = 'Not measured.'",
+    );
+    let mut rising = LossSweep::new(&[("craft", &[1.0, 1.3, 1.4])]);
+    assert_eq!(
+        sweep_answer(&rising, Some(&entry)).sentences,
+        ["From 1 % loss: 1.3 to 1.4, 140 op/s over 100 op/s.", "Not measured."]
+    );
+
+    let ahead = LossSweep::new(&[("craft", &[2.0])]);
+    let generic = finding(&FigureAnalysis::new(&ahead.figures()[0]));
+    assert_eq!(sweep_answer(&ahead, Some(&entry)).sentences, [generic]);
+
+    rising.experiment.overridden = vec!["clients=1".to_owned()];
+    let generic = sweep_answer(&rising, None).sentences;
+    assert_eq!(sweep_answer(&rising, Some(&entry)).sentences, generic);
+}
+
+/// The published trials are real data for every built-in question.
+#[test]
+#[ignore = "long"]
+fn answers_of_the_published_runs() {
+    let published = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published");
+    let (experiments, catalogue) = Catalogue::built_in().unwrap();
+    let mut text = String::new();
+    for folder in ["", "thesis", "kernel-links", "other-stores"] {
+        let path = published.join(folder).join("trials");
+        let trials = Trial::from_results(&TrialResult::read_noting(&path, &|_| ()).unwrap());
+        let figures = build_all(&experiments, &catalogue, &trials).unwrap();
+        for experiment in &experiments {
+            if let Some(entry) = catalogue.get(&experiment.id)
+                && figures.iter().any(|figure| figure.experiment == experiment.id)
+            {
+                let answer = answer_from(experiment, Some(entry), &figures, &trials);
+                text += &format!("{}\n{}\n", entry.question.as_ref().unwrap(), plain(&answer));
+            }
+        }
+    }
+    insta::assert_snapshot!(text);
+}
+
+/// A sweep in which the number of records has limited the peaks of the `limited` policies.
+fn with_limited_peaks(speedup: f64, limited: &[&str]) -> LossSweep {
+    let mut sweep = LossSweep::with_fixed("peak = true", &[("craft", &[speedup])]);
+    for result in &mut sweep.results {
+        let is_limited = limited.contains(&result.trial.config.policy.as_str());
+        let mut peak = PhaseResult { name: "peak".to_owned(), ..result.phases[1].clone() };
+        peak.numbers.insert(CLIENTS_COUNT.to_owned(), 64.0);
+        peak.numbers.insert(CURVE_RECORDS_COUNT.to_owned(), 100.0);
+        peak.numbers.insert(SEARCH_CUT_COUNT.to_owned(), is_limited.into());
+        result.phases.push(peak);
+    }
+    sweep
+}
+
+#[test]
+fn a_limited_peak_is_a_lower_bound_that_can_win_but_neither_lose_nor_tie() {
+    let mut text = String::new();
+    for sweep in [
+        with_limited_peaks(2.0, &["craft"]),
+        with_limited_peaks(0.7, &["craft"]),
+        with_limited_peaks(2.0, &["replicate"]),
+        with_limited_peaks(0.7, &["replicate"]),
+        with_limited_peaks(2.0, &["craft", "replicate"]),
+    ] {
+        text.push_str(&plain(&sweep_answer(&sweep, None)));
+        for point in sweep.figures()[0].all_points().filter(|point| point.ratio.is_some()) {
+            text.push_str(point.ratio_bounded().sign());
+        }
+        text.push_str("\n\n");
+    }
+    insta::assert_snapshot!(text);
+}
+
+#[test]
+fn the_peak_answers_and_says_if_the_shared_cores_have_ended_its_search() {
+    let mut sweep = LossSweep::with_fixed("peak = true", &[("craft", &[1.1])]);
+    for result in &mut sweep.results {
+        let is_coded = result.trial.config.policy == "craft";
+        let mut peak = PhaseResult { name: "peak".to_owned(), ..result.phases[1].clone() };
+        peak.throughput_ops_per_s *= if is_coded { 4.0 } else { 2.0 };
+        peak.numbers.insert(CLIENTS_COUNT.to_owned(), 128.0);
+        peak.numbers.insert(IDLE_SHARE.to_owned(), if is_coded { 0.0 } else { 0.9 });
+        result.phases.push(peak);
+        result.provenance.shared_machine = true;
+    }
+    let mut text = plain(&sweep_answer(&sweep, None));
+    for figure in sweep.figures() {
+        text.push_str(&caption(&figure));
+        text.push('\n');
+    }
+    insta::assert_snapshot!(text);
+
+    let entry = entry_with("otherwise = '{ratio}'", "below_peak = true\notherwise = '{ratio}'");
+    assert_eq!(sweep_answer(&sweep, Some(&entry)).sentences[..2], ["2.2", "1.10"]);
+}

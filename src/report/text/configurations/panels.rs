@@ -1,0 +1,114 @@
+//! The columns for a figure whose panels each compare the same systems under one condition.
+
+use super::definition::{ColumnDefinition, Topic};
+use super::notes;
+use crate::figures::{Figure, Panel, Point};
+use crate::format::listed;
+use crate::format::table::Field;
+use crate::text::caption::setup_sentence;
+use crate::trials::{Note, peak_metric};
+use distkv_experiment::metric::Metric;
+use distkv_experiment::spec::catalogue::DiskFailures;
+use distkv_experiment::spec::panel::{Calculated, Panel as PanelSpec};
+use std::collections::BTreeMap;
+
+/// A column for each panel, with a row for each system; None for any other kind of figure.
+pub fn columns(figure: &Figure, specs: &[PanelSpec]) -> Option<Vec<ColumnDefinition>> {
+    let has_one_condition = figure.panels.iter().all(|panel| panel.x_axis.values.len() <= 1);
+    if !figure.has_several_metrics() || !has_one_condition {
+        return None;
+    }
+    let systems = figure.legend();
+    let names = systems.iter().map(|system| Field::plain(system)).collect();
+    let mut columns = vec![
+        ColumnDefinition::new("configuration", "configuration", names)
+            .notes(Topic::Meaning, figure.panels.iter().filter_map(bottlenecks))
+            .notes(Topic::Meaning, specs.iter().filter_map(|spec| spec.note.clone()))
+            .note(Topic::Assumptions, setup_sentence(figure))
+            .note_if(
+                figure.panels.iter().any(shows_nines),
+                Topic::Assumptions,
+                notes::disk_failures(DiskFailures::default()),
+            ),
+    ];
+    columns.extend(figure.panels.iter().map(|panel| panel_column(panel, &systems)));
+    let notes = systems.iter().map(|system| Field::Text(hollow_notes(figure, system))).collect();
+    columns.push(ColumnDefinition::new("notes", "", notes));
+    Some(columns)
+}
+
+fn panel_column(panel: &Panel, systems: &[&str]) -> ColumnDefinition {
+    let fields = systems
+        .iter()
+        .map(|system| point_of(panel, system).map_or(Field::Empty, |point| field(panel, point)))
+        .collect();
+    if shows_nines(panel) {
+        return ColumnDefinition::new("yearly_loss", "loss a year", fields);
+    }
+    let name = panel.label.as_ref().and_then(|label| label.value.as_str()).unwrap_or_default();
+    ColumnDefinition::new(name, panel.name(), fields)
+}
+
+fn field(panel: &Panel, point: &Point) -> Field {
+    let value = point.y.value();
+    if shows_nines(panel) {
+        Field::Number(10_f64.powf(-value))
+    } else if value.is_finite() {
+        Field::measured(Some(value))
+    } else {
+        Field::Number(value)
+    }
+}
+
+/// True if the panel plots nines of durability, for which the table has the probability of a loss.
+fn shows_nines(panel: &Panel) -> bool {
+    panel.calculated == Some(Calculated::YearlyNines)
+}
+
+/// The notes of each hollow point of `system`, after the name of its panel.
+fn hollow_notes(figure: &Figure, system: &str) -> String {
+    let mut parts = Vec::new();
+    for panel in &figure.panels {
+        if let Some(point) = point_of(panel, system)
+            && point.is_hollow
+        {
+            parts.push(format!("{}: {}", panel.name(), Note::join(&point.notes, ", ")));
+        }
+    }
+    parts.join("; ")
+}
+
+/// What limited each system; None unless the panel shows throughputs with known bottlenecks.
+fn bottlenecks(panel: &Panel) -> Option<String> {
+    if panel.metric != Metric::Throughput && panel.metric != peak_metric() {
+        return None;
+    }
+    let mut systems_by_bottleneck: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (system, point) in points(panel) {
+        if let Some(bottleneck) = point.notes.iter().find_map(|note| note.bottleneck()) {
+            systems_by_bottleneck.entry(bottleneck).or_default().push(system);
+        }
+    }
+    if systems_by_bottleneck.is_empty() {
+        return None;
+    }
+    let is_common = systems_by_bottleneck.len() == 1;
+    let mut clauses = Vec::new();
+    for (bottleneck, systems) in systems_by_bottleneck {
+        let systems = if is_common { "all".to_owned() } else { listed(&systems) };
+        clauses.push(format!("{bottleneck} for {systems}"));
+    }
+    Some(format!("Limits in {}: {}.", panel.name(), clauses.join("; ")))
+}
+
+/// The point of each system, with the system's name in the legend.
+fn points(panel: &Panel) -> impl Iterator<Item = (&str, &Point)> {
+    let lines = panel.points().map_or(&[][..], |points| &points.lines);
+    lines
+        .iter()
+        .filter_map(|line| Some((panel.series[line.series].legend.as_str(), line.points.first()?)))
+}
+
+fn point_of<'a>(panel: &'a Panel, system: &str) -> Option<&'a Point> {
+    points(panel).find(|(name, _)| *name == system).map(|(_, point)| point)
+}

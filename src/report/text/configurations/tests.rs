@@ -1,0 +1,94 @@
+//! Tests of the table of configurations.
+
+use super::*;
+use crate::figures::samples;
+use crate::format::table::TERMINAL_WIDTH;
+use crate::trials::Trial;
+use distkv_experiment::result::TrialResult;
+use distkv_experiment::sample::sample;
+use distkv_experiment::spec::catalogue::Catalogue;
+use std::collections::BTreeSet;
+
+fn table(results: &[TrialResult], disks: DiskFailures) -> ConfigurationTable {
+    let experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
+    let trials = Trial::from_results(results);
+    let trials: Vec<&Trial> = trials.iter().collect();
+    let points = PointSummary::for_experiment(&experiment, None, &trials);
+    let prices = Prices::built_in().unwrap();
+    ConfigurationTable::from_points(&experiment, &points, disks, &prices).unwrap()
+}
+
+fn results() -> Vec<TrialResult> {
+    let mut results = samples::results(&[(1024, 200.0), (65_536, 200.0)]);
+    samples::add_third_repeat(&mut results);
+    results
+}
+
+fn results_at_sites() -> Vec<TrialResult> {
+    let at_sites = |result: TrialResult| {
+        let mut parameters = result.trial.parameters();
+        parameters.sites = "east-us,central-us,west-europe".to_owned();
+        parameters.leader_site = "east-us".to_owned();
+        parameters.client_site = "east-us".to_owned();
+        sample("X", result.trial.repeat, parameters.into(), 40_000)
+    };
+    results().into_iter().map(at_sites).collect()
+}
+
+fn shows(table: &Table, name: &str) -> bool {
+    table.columns.iter().any(|column| column.name == name && column.is_visible())
+}
+
+#[test]
+fn no_two_columns_share_a_name_or_a_priority() {
+    let table = table(&results_at_sites(), DiskFailures::default());
+    let mut names = BTreeSet::new();
+    let mut priorities = BTreeSet::new();
+    for ColumnDefinition { column, priority, .. } in &table.columns {
+        assert!(names.insert(&column.name), "{column:?}");
+        assert!(priority.is_none() || priorities.insert(priority), "{column:?}");
+    }
+}
+
+#[test]
+fn a_terminal_keeps_a_column_whose_assumptions_the_user_has_given() {
+    let (usual, _) = table(&results(), DiskFailures::default()).narrow();
+    assert!(!shows(&usual, "yearly_loss"));
+
+    let mut disks = DiskFailures::default();
+    disks.replacement_days = 1.0;
+    let (requested, _) = table(&results(), disks).narrow();
+    assert!(shows(&requested, "yearly_loss") && shows(&requested, "throughput_ops_per_s"));
+    assert!(requested.plain().lines().all(|line| line.chars().count() <= TERMINAL_WIDTH));
+}
+
+#[test]
+fn wording() {
+    let mut lines = Vec::new();
+    for results in [results(), results_at_sites()] {
+        let table = table(&results, DiskFailures::default());
+        let (narrow, notes) = table.narrow();
+        lines.push(table.table.without_empty_columns().markdown());
+        lines.push(table.note_list().join("\n") + "\n");
+        lines.push(narrow.plain());
+        lines.push(notes.join("\n") + "\n");
+    }
+    insta::assert_snapshot!(lines.join("\n"));
+}
+
+#[test]
+fn a_figure_with_several_metrics_has_a_row_for_each_system_and_a_column_for_each_panel() {
+    let (_, catalogue) = Catalogue::built_in().unwrap();
+    let (_, figures) = samples::built_in(&["E23"]);
+    let figure = figures.iter().find(|figure| figure.has_several_metrics()).unwrap();
+    let panels = &catalogue.get(&figure.experiment).unwrap().panels[&figure.id];
+    let table = ConfigurationTable::from_panels(figure, panels).unwrap();
+    assert!(table.is_of_panels);
+    let (headings, rows) = table.table.read_by_people();
+    assert_eq!(headings.len(), 1 + figure.panels.len());
+    assert_eq!(rows.len(), figure.legend().len());
+
+    let experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
+    let plain = samples::figure(&experiment, &results());
+    assert!(ConfigurationTable::from_panels(&plain, &[]).is_none());
+}

@@ -1,0 +1,82 @@
+//! The table of what an operation costs at each point of an experiment.
+
+use crate::analysis::costs::{CostComparison, CostRow, Prices, RelativePrice};
+use crate::analysis::point::PointSummary;
+use crate::format::ratio_text;
+use crate::format::table::{Field, Table};
+use crate::names::plain_value;
+use distkv_experiment::Experiment;
+
+/// The cost of an operation at every point; None if no point can be compared with the baseline.
+pub fn cost_table(
+    experiment: &Experiment,
+    points: &[PointSummary<'_>],
+    prices: &Prices,
+) -> Option<Table> {
+    let CostComparison { baseline, rows } = CostComparison::new(experiment, points, prices)?;
+    let currency = &prices.currency;
+    let headings = [
+        "at",
+        "CPU (\u{b5}s)",
+        "written (B)",
+        "sent (B)",
+        &format!("{currency} for a million"),
+        &format!("over {baseline}"),
+        &format!("{currency} a month for a GB"),
+    ];
+    Some(Table::for_people(headings, rows.iter().map(fields)))
+}
+
+fn fields(row: &CostRow) -> Vec<Field> {
+    let relative_price = match &row.relative_price {
+        RelativePrice::NoBaseline => Field::Empty,
+        RelativePrice::Unknown => Field::plain("unknown"),
+        RelativePrice::Ratio(ratio) => Field::Text(ratio_text(ratio)),
+    };
+    vec![
+        Field::Text(point_name(row)),
+        Field::Number(row.cost.cpu_us),
+        Field::Number(row.cost.written_bytes),
+        number_or_unknown(row.cost.sent_bytes),
+        number_or_unknown(row.price_of_million),
+        relative_price,
+        number_or_unknown(row.price_of_gb_month),
+    ]
+}
+
+fn point_name(row: &CostRow) -> String {
+    let parts: Vec<String> = row
+        .parameters
+        .iter()
+        .filter(|(key, _)| !IMPLIED_BY_POLICY.contains(key))
+        .map(|(key, value)| format!("{key} {}", plain_value(value)))
+        .collect();
+    parts.join(", ")
+}
+
+/// People read NaN as an unknown number.
+fn number_or_unknown(number: Option<f64>) -> Field {
+    Field::Number(number.unwrap_or(f64::NAN))
+}
+
+/// The policy of another store is its name, so these parameters add nothing.
+const IMPLIED_BY_POLICY: [&str; 3] = ["command", "needs", "store"];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples;
+    use crate::trials::Trial;
+
+    #[test]
+    fn wording() {
+        let experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
+        let mut results = samples::results(&[(1000, 0.0)]);
+        samples::add_third_repeat(&mut results);
+        let trials = Trial::from_results(&results);
+        let trials: Vec<&Trial> = trials.iter().collect();
+        let points = PointSummary::for_experiment(&experiment, None, &trials);
+        let table = cost_table(&experiment, &points, &Prices::built_in().unwrap()).unwrap();
+        insta::assert_snapshot!(table.markdown());
+    }
+}
