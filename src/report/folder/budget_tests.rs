@@ -1,6 +1,7 @@
 //! Tests of whole runs that choose their repeats, with a launcher that makes its numbers up.
 
 use super::*;
+use crate::analysis::predictions::Outcome;
 use crate::analysis::predictions::claims_json::{Decided, Verdict};
 use crate::model::{FigureReport, Report};
 use distkv_core::rng::Rng;
@@ -8,9 +9,9 @@ use distkv_experiment::result::TrialResult;
 use distkv_experiment::runner::RunTally;
 use distkv_experiment::sample::sample;
 use distkv_experiment::{
-    CancelFlag, Request, TrialConfig, TrialError, TrialLauncher, TrialOutcome,
+    CancelFlag, PlanError, Request, TrialConfig, TrialError, TrialLauncher, TrialOutcome,
 };
-use serde_json::Value;
+use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -57,7 +58,7 @@ impl TrialLauncher for Noisy {
         trials: &[(&TrialConfig, &Path)],
         cancel: &CancelFlag,
     ) -> Vec<Result<TrialOutcome, TrialError>> {
-        self.together.push(trials.iter().map(|trial| trial.0.clone()).collect());
+        self.together.push(trials.iter().map(|&(config, _)| config.clone()).collect());
         if self.cancel_at == Some(self.together.len()) {
             cancel.cancel();
             return vec![Err(TrialError::Cancelled); trials.len()];
@@ -73,141 +74,188 @@ const EXPERIMENT: &str = "id = 'X'\ntitle = 'x'\nquestion = 'Does it pay?'\nclai
     y = 'throughput'\nseries = ['policy']\nratio = true\n[[figures]]\nid = 'tail'\ntitle = 'x'\n\
     x = 'value_bytes'\ny = 'put_p95'\nseries = ['policy']\n";
 
-struct Bench(tempfile::TempDir);
+/// The claim that coding is at least as fast as replication with values of this size.
+fn claim_at(bytes: u32) -> String {
+    format!(
+        "[[claims]]\nid = 'C{bytes}'\nname = 'of-{bytes}'\nclaim = 'c'\nsource = 's'\n\
+         answer = 'Coding is {{}} times as fast'\nexperiment = 'X'\nmetric = 'throughput'\n\
+         at = {{ value_bytes = {bytes} }}\nabove = {{ policy = 'craft' }}\n\
+         below = {{ policy = 'replicate' }}\ndirection = 'at_least'\nthreshold = 1\n"
+    )
+}
+
+/// A row of `claims.json`, as far as these tests read it.
+#[derive(Debug, Deserialize)]
+struct ClaimRow {
+    outcome: Outcome,
+    pairs: usize,
+    more_seconds: Option<u64>,
+}
+
+#[derive(Debug)]
+struct FinishedRun {
+    tally: RunTally,
+    /// The end of the terminal's text.
+    text: String,
+}
+
+struct Bench {
+    dir: tempfile::TempDir,
+}
 
 impl Bench {
     /// A folder with the experiment and a claim for each size, the last for one that it lacks.
     fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let claim = |bytes: u32| {
-            format!(
-                "[[claims]]\nid = 'C{bytes}'\nname = 'of-{bytes}'\nclaim = 'c'\nsource = 's'\n\
-                 answer = 'Coding is {{}} times as fast'\nexperiment = 'X'\nmetric = 'throughput'\n\
-                 at = {{ value_bytes = {bytes} }}\nabove = {{ policy = 'craft' }}\n\
-                 below = {{ policy = 'replicate' }}\ndirection = 'at_least'\nthreshold = 1\n"
-            )
-        };
         std::fs::create_dir(dir.path().join("claims")).unwrap();
-        let claims = [1024, 2048, 4096, 8192].map(claim).concat();
+        let claims: String = [1024, 2048, 4096, 8192].into_iter().map(claim_at).collect();
         std::fs::write(dir.path().join("claims/claims.toml"), claims).unwrap();
         std::fs::write(dir.path().join("x.toml"), EXPERIMENT).unwrap();
-        Self(dir)
+        Self { dir }
     }
 
     fn out(&self) -> PathBuf {
-        self.0.path().join("out")
+        self.dir.path().join("out")
     }
 
-    /// Runs as `distkv reproduce` does. Returns the tally and the end of the terminal's text.
+    /// Runs as `distkv reproduce` does.
     fn run(
         &self,
         launcher: &mut Noisy,
         change: impl FnOnce(&mut Request),
-    ) -> Result<(RunTally, String), String> {
+    ) -> Result<FinishedRun, PlanError> {
         let mut request = Request::new("quick");
-        (request.experiments, request.out) = (self.0.path().to_owned(), Some(self.out()));
+        request.experiments = self.dir.path().into();
+        request.out = Some(self.out());
         change(&mut request);
-        let defined = Definitions::read(self.0.path()).unwrap();
-        let plan = defined.plan(request, &|_| ()).map_err(|error| error.to_string())?;
+        let defined = Definitions::read(self.dir.path()).unwrap();
+        let plan = defined.plan(request, &|_| ())?;
         let mut report = LiveReport::begin(&plan, &defined).unwrap();
         let tally = plan.run(launcher, &CancelFlag::default(), &mut report).unwrap().tally;
         let folder = RunFolder::read(&plan.out, None, plan.drawn(), &|_| ()).unwrap();
         folder.decide().unwrap();
-        Ok((tally, folder.draw(&Wanted::default()).unwrap().text))
+        Ok(FinishedRun { tally, text: folder.draw(&Wanted::default()).unwrap().text })
     }
 
-    /// The outcome and the pairs of each claim.
-    fn outcomes(&self) -> Vec<(String, u64)> {
+    /// The reason for which a request is refused.
+    fn refusal(&self, launcher: &mut Noisy, change: impl FnOnce(&mut Request)) -> String {
+        let result = self.run(launcher, change);
+        let Err(PlanError::Refused(reason)) = result else { panic!("{result:?}") };
+        reason
+    }
+
+    fn claims(&self) -> Vec<ClaimRow> {
         let text = std::fs::read_to_string(self.out().join("claims.json")).unwrap();
         // A program of the last release reads the file, too.
         serde_json::from_str::<Vec<Decided>>(&text).unwrap();
-        let rows: Vec<Value> = serde_json::from_str(&text).unwrap();
-        let read_row = |row: &Value| {
-            (row["outcome"].as_str().unwrap().to_owned(), row["pairs"].as_u64().unwrap())
-        };
-        rows.iter().map(read_row).collect()
+        serde_json::from_str(&text).unwrap()
+    }
+
+    fn outcomes(&self) -> Vec<Outcome> {
+        self.claims().iter().map(|row| row.outcome).collect()
+    }
+
+    fn pairs(&self) -> Vec<usize> {
+        self.claims().iter().map(|row| row.pairs).collect()
     }
 }
 
 #[test]
 fn every_claim_gets_an_answer_and_pairs_go_where_it_is_open() {
-    let (bench, mut launcher) = (Bench::new(), Noisy::default());
-    let (_, text) = bench.run(&mut launcher, |request| request.precision = Some(0.08)).unwrap();
-    let (outcomes, pairs): (Vec<String>, Vec<u64>) = bench.outcomes().into_iter().unzip();
-    assert_eq!(outcomes, ["holds", "does_not_hold", "near_threshold"]);
+    let bench = Bench::new();
+    let mut launcher = Noisy::default();
+    let text = bench.run(&mut launcher, |request| request.precision = Some(0.08)).unwrap().text;
+    assert_eq!(bench.outcomes(), [Outcome::Holds, Outcome::DoesNotHold, Outcome::NearThreshold]);
+    let pairs = bench.pairs();
     assert!(pairs[0] <= 6 && pairs[1] <= 6 && pairs[2] > 10, "{pairs:?}");
     let is_pair =
         |both: &Vec<TrialConfig>| both.len() == 2 && both[0].value_bytes == both[1].value_bytes;
     assert!(launcher.together.iter().all(is_pair));
-    assert_eq!(launcher.together.len() as u64, pairs.iter().sum::<u64>());
+    assert_eq!(launcher.together.len(), pairs.iter().sum::<usize>());
     insta::assert_snapshot!(text);
     let has = |id: &str| bench.out().join(format!("figures/{id}.svg")).exists();
     assert!(has("gain") && !has("tail"), "the profile names its figures");
     let again = bench.run(&mut launcher, |request| request.precision = Some(0.08)).unwrap();
-    assert_eq!((again.0.run, again.1), (0, text));
+    assert_eq!(again.tally.run, 0);
+    assert_eq!(again.text, text);
     bench.run(&mut launcher, |request| request.only = vec!["x".to_owned()]).unwrap();
     assert!(has("tail"));
 }
 
 #[test]
 fn a_claim_is_undecided_only_until_a_larger_budget_goes_on() {
-    let (bench, mut launcher) = (Bench::new(), Noisy::default());
+    let bench = Bench::new();
+    let mut launcher = Noisy::default();
     let budget =
         |seconds| move |request: &mut Request| request.budget = Some(Duration::from_secs(seconds));
-    let refused = bench.run(&mut launcher, budget(5)).unwrap_err();
-    let least = refused.split("at least --budget ").nth(1).unwrap().split('s').next().unwrap();
+    let refusal = bench.refusal(&mut launcher, budget(5));
+    // The refusal names the given budget, and then the least one that would do.
+    let (_, advice) = refusal.rsplit_once("--budget ").unwrap();
+    let (least, _) = advice.split_once('s').unwrap();
     let least: u64 = least.parse().unwrap();
     assert!(bench.run(&mut launcher, budget(least - 1)).is_err() && !bench.out().exists());
     let first = bench.run(&mut launcher, |request| {
         budget(least)(request);
         request.set = vec!["repeats=3".to_owned()];
     });
-    assert_eq!(first.unwrap().0.run, 18, "the number of repeats is fixed");
+    assert_eq!(first.unwrap().tally.run, 18, "the number of repeats is fixed");
     // The first round is said to have taken the whole of the usual budget.
     let mut efforts = Efforts::read(&bench.out()).unwrap();
     efforts.0.get_mut("X").unwrap().seconds = 720.0;
     efforts.write(&bench.out()).unwrap();
-    let (tally, text) = bench.run(&mut launcher, |_| ()).unwrap();
-    assert_eq!((tally.run, bench.outcomes()), (0, vec![("undecided".to_owned(), 3); 3]));
+    let FinishedRun { tally, text } = bench.run(&mut launcher, |_| ()).unwrap();
+    assert_eq!(tally.run, 0);
+    assert_eq!(bench.outcomes(), [Outcome::Undecided; 3]);
+    assert_eq!(bench.pairs(), [3; 3]);
+    assert!(bench.claims().iter().any(|row| row.more_seconds.is_some()));
     assert!(text.contains(" --budget "), "{text}");
-    let (tally, text) = bench.run(&mut launcher, budget(3600)).unwrap();
+    let FinishedRun { tally, text } = bench.run(&mut launcher, budget(3600)).unwrap();
     assert!(tally.reused == 18 && tally.run > 0 && !text.contains("--budget"), "{text}");
-    assert!(bench.outcomes().iter().all(|(outcome, _)| outcome != "undecided"));
+    assert!(!bench.outcomes().contains(&Outcome::Undecided));
 }
 
 #[test]
 fn only_takes_a_claim_by_its_name_or_id() {
-    let (bench, mut launcher) = (Bench::new(), Noisy::default());
+    let bench = Bench::new();
+    let mut launcher = Noisy::default();
     let only =
         |name: &'static str| move |request: &mut Request| request.only = vec![name.to_owned()];
     bench.run(&mut launcher, only("of-2048")).unwrap();
-    assert_eq!(bench.outcomes(), [("does_not_hold".to_owned(), 5)]);
-    assert_eq!(bench.run(&mut launcher, only("c2048")).unwrap().0.run, 0);
+    assert_eq!(bench.outcomes(), [Outcome::DoesNotHold]);
+    assert_eq!(bench.pairs(), [5]);
+    assert_eq!(bench.run(&mut launcher, only("c2048")).unwrap().tally.run, 0);
     assert!(launcher.together.iter().flatten().all(|trial| trial.value_bytes == 2048));
-    assert!(bench.run(&mut launcher, only("of-8192")).unwrap_err().contains("lacks its points"));
-    assert!(bench.run(&mut launcher, only("of-1")).unwrap_err().contains("no such claim"));
+    let without_points = bench.refusal(&mut launcher, only("of-8192"));
+    let unknown = bench.refusal(&mut launcher, only("of-1"));
+    insta::assert_snapshot!("refused_claims", format!("{without_points}\n{unknown}"));
 }
 
 #[test]
 fn a_stop_loses_only_the_pair_under_way_and_half_a_pair_is_measured_again_whole() {
-    let (bench, mut launcher) = (Bench::new(), Noisy { cancel_at: Some(5), ..Noisy::default() });
+    let bench = Bench::new();
+    let mut launcher = Noisy { cancel_at: Some(5), ..Noisy::default() };
     let fixed = |request: &mut Request| request.claim_repeats = Some(0);
-    let (tally, _) = bench.run(&mut launcher, fixed).unwrap();
-    assert_eq!((tally.run, tally.cancelled), (8, true));
+    let tally = bench.run(&mut launcher, fixed).unwrap().tally;
+    assert_eq!(tally.run, 8);
+    assert!(tally.cancelled);
     // A kill may come between the two files of a pair.
     let half = TrialResult::read_all(&bench.out().join("trials")).unwrap().remove(0);
     std::fs::remove_file(bench.out().join(format!("trials/{}.json", half.id))).unwrap();
-    let (tally, _) = bench.run(&mut launcher, fixed).unwrap();
-    assert_eq!((tally.reused, tally.run), (6, 12));
+    let tally = bench.run(&mut launcher, fixed).unwrap().tally;
+    assert_eq!(tally.reused, 6);
+    assert_eq!(tally.run, 12);
     assert_eq!(TrialResult::read_all(&bench.out().join("replaced")).unwrap().len(), 1);
 }
 
 #[test]
 fn a_point_that_always_fails_is_given_up() {
     let fails = |trial: &TrialConfig| trial.policy == "craft" && trial.value_bytes == 1024;
-    let (bench, mut launcher) = (Bench::new(), Noisy { fails, ..Noisy::default() });
-    let (tally, _) = bench.run(&mut launcher, |_| ()).unwrap();
-    assert_eq!((tally.invalid, &bench.outcomes()[0]), (5, &("undecided".to_owned(), 0)));
+    let bench = Bench::new();
+    let mut launcher = Noisy { fails, ..Noisy::default() };
+    let tally = bench.run(&mut launcher, |_| ()).unwrap().tally;
+    assert_eq!(tally.invalid, 5);
+    assert_eq!(bench.outcomes()[0], Outcome::Undecided);
+    assert_eq!(bench.pairs()[0], 0);
 }
 
 #[test]
@@ -225,16 +273,17 @@ fn quick_asks_nine_questions_in_fourteen_figures_and_leaves_time_for_its_claims(
     let mut plan = plan_of("quick");
     Definitions::check_figures(&plan, &|notice| panic!("{notice}")).unwrap();
     plan.efforts.keep_wanted_figures(&mut plan.experiments);
-    let run = plan.experiments.iter().filter(|one| plan.open.contains(&one.id) && one.repeats == 3);
-    let figures: Vec<usize> = run.map(|one| one.figures.len()).collect();
+    let run = plan
+        .experiments
+        .iter()
+        .filter(|experiment| plan.open.contains(&experiment.id) && experiment.repeats == 3);
+    let figures: Vec<usize> = run.map(|experiment| experiment.figures.len()).collect();
     assert!(figures.len() == 9 && figures.iter().sum::<usize>() <= 14, "{figures:?}");
+    let is_planned = |experiment: &str, side| {
+        plan.trials.iter().any(|trial| trial.experiment == experiment && trial.config.has(&side))
+    };
     let claims = defined.claims.claims.iter().filter(|claim| {
-        let has = |side| {
-            plan.trials
-                .iter()
-                .any(|trial| trial.experiment == claim.experiment && trial.config.has(side))
-        };
-        !claim.check && claim.sides().iter().all(has)
+        !claim.check && claim.sides().into_iter().all(|side| is_planned(&claim.experiment, side))
     });
     let asked: Vec<&String> = claims.map(|claim| &claim.experiment).collect();
     assert!(asked.len() <= 17 && plan.open.iter().all(|id| asked.contains(&id)), "{asked:?}");
@@ -256,16 +305,20 @@ fn committed_runs_keep_their_verdicts_and_have_short_answers() {
         assert!(before.is_subset(&now), "{name}: {:?}", before.difference(&now));
         let figures = folder.figures(&folder.definitions.experiments).unwrap();
         let check = |report: &Report<'_>| {
-            let mut answered = report.answered();
-            answered.retain(|experiment| !experiment.figures.is_empty());
-            assert!(!answered.is_empty(), "{name}");
-            for sentences in answered.iter().map(|experiment| &experiment.answer.sentences) {
-                let is_short = |text: &String| text.split(' ').count() <= 32 && !text.contains(';');
-                assert!(sentences.len() <= 3 && sentences.iter().all(is_short), "{sentences:?}");
-            }
+            assert_short_answers(name, report);
             Ok(())
         };
         folder.with_report(&FigureReport::for_all(&figures), &[], check).unwrap();
+    }
+}
+
+fn assert_short_answers(run_name: &str, report: &Report<'_>) {
+    let mut answered = report.answered();
+    answered.retain(|experiment| !experiment.figures.is_empty());
+    assert!(!answered.is_empty(), "{run_name}");
+    for sentences in answered.iter().map(|experiment| &experiment.answer.sentences) {
+        let is_short = |text: &String| text.split(' ').count() <= 32 && !text.contains(';');
+        assert!(sentences.len() <= 3 && sentences.iter().all(is_short), "{sentences:?}");
     }
 }
 

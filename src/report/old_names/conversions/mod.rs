@@ -5,6 +5,8 @@
 //! by their names. No other module knows of these conventions.
 
 mod from_released;
+#[cfg(test)]
+mod tests;
 mod to_released;
 
 /// The key of the axis that lists baselines of several sizes.

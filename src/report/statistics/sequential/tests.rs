@@ -60,17 +60,20 @@ fn a_ratio_on_its_threshold_rarely_gets_a_verdict_however_often_it_is_tested() {
     let mut rng = Rng::new(1);
     let sequence = Sequence { threshold: 2.0, alpha: 0.05, precision: 0.0 };
     for (name, noise) in NOISES {
-        let ends = (0..RUNS).map(|_| answered(sequence, 2.0, 60, || noise(&mut rng)).0);
-        let wrong = ends.filter(|known| *known == Known::Apart).count();
+        let ends = (0..RUNS).map(|_| answered(sequence, 2.0, 60, || noise(&mut rng)));
+        let wrong = ends.filter(|(known, _)| *known == Known::Apart).count();
         println!("{name}: {wrong} false verdicts in {RUNS}");
         assert!(wrong <= RUNS / 20, "{name}: {wrong}");
     }
     // Student's t, repeated in the same way, is what the sequence replaces.
-    let is_misled = |_: &usize| {
+    let mut misled = 0;
+    for _ in 0..100 {
         let pairs: Vec<(f64, f64)> = (0..60).map(|_| (normal(&mut rng).exp(), 1.0)).collect();
-        (3..=60).any(|count| Tested::of(&pairs[..count], 1.0).unwrap().p < 0.05)
-    };
-    assert!((0..100).filter(is_misled).count() > 20);
+        if (3..=60).any(|count| Tested::of(&pairs[..count], 1.0).unwrap().p < 0.05) {
+            misled += 1;
+        }
+    }
+    assert!(misled > 20, "{misled}");
 }
 
 #[test]
@@ -111,30 +114,49 @@ fn the_forecast_is_about_the_number_of_pairs_that_an_answer_takes() {
     assert_eq!(sequence.more_pairs(None, 1), 4);
 }
 
+/// The number of runs in which the interval of `estimate` holds the true value, which is 1.
+fn covering_runs(rng: &mut Rng, noise: Noise, estimate: impl Fn(&[f64]) -> Estimate) -> usize {
+    let mut count = 0;
+    for _ in 0..RUNS {
+        let values: Vec<f64> = (0..40).map(|_| noise(rng).exp()).collect();
+        let Estimate { low, high, .. } = estimate(&values);
+        if low.unwrap() <= 1.0 && 1.0 <= high.unwrap() {
+            count += 1;
+        }
+    }
+    count
+}
+
+/// The mean of the first values that reach `precision`, or else of all.
+fn mean_at_precision(values: &[f64], precision: f64) -> Estimate {
+    for count in 3..values.len() {
+        let mean = Estimate::of_mean(&values[..count]).unwrap();
+        if gain(&mean, precision).is_none() {
+            return mean;
+        }
+    }
+    Estimate::of_mean(values).unwrap()
+}
+
 #[test]
 fn the_intervals_of_figures_cover_with_fixed_repeats_and_with_chosen_ones() {
     let mut rng = Rng::new(3);
-    let covers = |estimate: Estimate| estimate.low.unwrap() <= 1.0 && 1.0 <= estimate.high.unwrap();
     for (name, noise) in NOISES {
-        let mut covered = |estimate: &dyn Fn(&[f64]) -> Estimate| {
-            let mut sample = || -> Vec<f64> { (0..40).map(|_| noise(&mut rng).exp()).collect() };
-            (0..RUNS).filter(|_| covers(estimate(&sample()))).count()
-        };
-        let fixed =
-            [3, 5, 9].map(|count| covered(&|values| Estimate::of_mean(&values[..count]).unwrap()));
-        let medians =
-            [6, 9].map(|count| covered(&|values| Estimate::of(&values[..count]).unwrap()));
-        let chosen = [0.05, 0.1, 0.2].map(|precision| {
-            covered(&|values| {
-                let mut points =
-                    (3..=values.len()).map(|count| Estimate::of_mean(&values[..count]).unwrap());
-                let narrow = points.find(|point| gain(point, precision).is_none());
-                narrow.unwrap_or_else(|| Estimate::of_mean(values).unwrap())
-            })
-        });
-        println!("{name}: fixed {fixed:?}, medians {medians:?}, chosen {chosen:?} of {RUNS}");
         // By chance, 95 % of a thousand runs is as little as 93 % once in three hundred times.
-        assert!(fixed.iter().chain(&medians).all(|count| *count >= 930), "{name}");
-        assert!(chosen.iter().all(|count| *count >= 920), "{name}");
+        for count in [3, 5, 9] {
+            let mean = |values: &[f64]| Estimate::of_mean(&values[..count]).unwrap();
+            let covered = covering_runs(&mut rng, noise, mean);
+            assert!(covered >= 930, "{name}, mean of {count}: {covered} of {RUNS}");
+        }
+        for count in [6, 9] {
+            let median = |values: &[f64]| Estimate::of(&values[..count]).unwrap();
+            let covered = covering_runs(&mut rng, noise, median);
+            assert!(covered >= 930, "{name}, median of {count}: {covered} of {RUNS}");
+        }
+        for precision in [0.05, 0.1, 0.2] {
+            let covered =
+                covering_runs(&mut rng, noise, |values| mean_at_precision(values, precision));
+            assert!(covered >= 920, "{name}, precision {precision}: {covered} of {RUNS}");
+        }
     }
 }

@@ -6,7 +6,9 @@
 //! CI).
 
 use crate::chromium::{BROWSERS, Chromium, installed};
+use crate::lookup::all_figures;
 use crate::synthetic::{built_in, gallery};
+use distkv_experiment::spec::catalogue::Catalogue;
 use distkv_report::claims::Claims;
 use distkv_report::cost::Prices;
 use distkv_report::figure::draw_all;
@@ -36,6 +38,20 @@ fn text_of(run: &Path) -> String {
     std::fs::read_to_string(run.join("report.html")).unwrap()
 }
 
+/// The first line of the page that has `marker`.
+fn line_with<'a>(page: &'a str, marker: &str) -> &'a str {
+    page.lines().find(|line| line.contains(marker)).unwrap_or_else(|| panic!("no {marker}"))
+}
+
+/// The first row of a table that has `marker`.
+fn row_with<'a>(page: &'a str, marker: &str) -> &'a str {
+    line_with(page, marker).split("<tr>").find(|row| row.contains(marker)).unwrap()
+}
+
+fn owned_options(options: &[(&str, &str)]) -> Vec<(String, String)> {
+    options.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect()
+}
+
 #[test]
 #[ignore = "uses other programs"]
 fn a_page_holds_claims_figures_commands_and_what_is_invalid() {
@@ -44,16 +60,20 @@ fn a_page_holds_claims_figures_commands_and_what_is_invalid() {
     let text = text_of(run.path());
     assert_eq!(text.matches("class=\"zoom\"").count(), figures);
     assert_eq!(text.matches("role=\"img\"").count(), figures);
-    for wanted in [
-        "2.10<td class=n>-<td>held<td class=n>0<td>a &lt; b &amp; c",
-        "--only g-size-throughput --out ",
-        "the generator was late: p99 of lag 4.1 ms",
-        "Synthetic CPU &amp; Co &lt;test&gt; (2 logical cores)",
-        "trials simulated</span>",
-        "@software{distkv",
-    ] {
+    let (_, results) = gallery();
+    let invalid = results.iter().find(|result| !result.is_valid()).unwrap();
+    for wanted in
+        ["--only g-size-throughput --out ", &invalid.invalid_reasons[0], "@software{distkv"]
+    {
         assert!(text.contains(wanted), "no {wanted}");
     }
+    // The claim and the processor have names that must be escaped.
+    let excerpts = [
+        row_with(&text, "a &lt; b &amp; c"),
+        row_with(&text, "<td>Synthetic CPU &amp; Co &lt;test&gt;"),
+        line_with(&text, "<span class=\"mark\">"),
+    ];
+    insta::assert_snapshot!("claim_processor_and_marks", excerpts.join("\n"));
     assert!(!text.contains("{{") && !text.contains("id=\"state\""));
     // A page that is written again is the same.
     written(run.path());
@@ -70,15 +90,16 @@ fn a_run_under_way_says_how_far_it_is_and_commands_have_every_option() {
         ("--set", "loss=1%"),
         ("--seed", "7"),
     ];
-    let given = given.map(|(name, value)| (name.to_owned(), value.to_owned()));
     // Files of older versions have no experiments here, and all may be under way.
     let experiments = [].into();
     let unfinished = Some(Unfinished { done: 30, planned: 120, stopped: false, experiments });
-    let options = [("G-size".to_owned(), given.to_vec())].into();
+    let options = [("G-size".to_owned(), owned_options(&given))].into();
     RunState { options, unfinished }.write(run.path()).unwrap();
     written(run.path());
     let text = text_of(run.path());
-    assert!(text.contains("Under way: 30 of 120 trials are there, 25 %."));
+    let state = line_with(&text, "id=\"state\"");
+    assert!(state.contains("<progress value=\"30\" max=\"120\""), "{state}");
+    insta::assert_snapshot!("progress", state);
     let command = "distkv reproduce --profile quick --experiments 'my files' --set loss=1% \
                    --seed 7 --only g-size-throughput --out ";
     assert!(text.contains(command), "no {command}");
@@ -100,13 +121,12 @@ fn the_command_of_a_figure_has_the_repeats_of_its_trials() {
     let claim = "[[claims]]\nid = \"T1\"\nclaim = \"c\"\nsource = \"s\"\nexperiment = \"G-size\"\n\
                  metric = \"throughput\"\nabove = { policy = \"replicate\" }\n\
                  direction = \"at_least\"\nthreshold = 1.0\n";
-    let (of_replicate, none) =
-        (Claims::parse("x.toml", claim).unwrap(), Claims { claims: Vec::new() });
+    let of_replicate = Claims::parse("x.toml", claim).unwrap();
+    let none = Claims { claims: Vec::new() };
     let prices = Prices::built_in().unwrap();
     let figures = draw_all(&experiments, &results, &run.path().join("figures")).unwrap();
     // The options of the last call alone.
     let given = [("--profile", "paper"), ("--set", "repeats=1"), ("--claim-repeats", "10")];
-    let given = given.map(|(name, value)| (name.to_owned(), value.to_owned()));
     for (claims, under_way, repeats) in [
         (&of_replicate, None, "--set repeats=3 --claim-repeats 4"),
         (&none, None, "--set repeats=3"),
@@ -117,7 +137,7 @@ fn the_command_of_a_figure_has_the_repeats_of_its_trials() {
             let experiments = [id.to_owned()].into();
             Unfinished { done: 1, planned: 2, stopped: true, experiments }
         });
-        let options = [("G-size".to_owned(), given.to_vec())].into();
+        let options = [("G-size".to_owned(), owned_options(&given))].into();
         RunState { options, unfinished }.write(run.path()).unwrap();
         let out = run.path();
         page::write_priced(out, out, &experiments, &figures, &results, &prices, claims).unwrap();
@@ -149,26 +169,32 @@ fn trials_are_added_to_the_experiments_of_one_file_and_to_no_parts_of_them() {
 fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
     let (experiments, results) = built_in("paper");
     let run = tempfile::tempdir().unwrap();
-    let rows: Vec<_> = results.iter().map(distkv_report::data::Row::of).collect();
-    let specs = experiments.iter().flat_map(|one| one.figures.iter().map(move |spec| (one, spec)));
-    let figures = specs
-        .filter_map(|(one, spec)| distkv_report::data::FigureData::of(one, spec, &rows).unwrap());
-    let figures: Vec<_> = figures.collect();
+    let figures = all_figures(&experiments, &results);
     page::write(run.path(), &experiments, &figures, &results).unwrap();
     let text = text_of(run.path());
     assert!(text.len() < 3_000_000, "{} bytes", text.len());
-    let questions = ["does coding pay?", "does coding save?", "What do reads cost?"];
-    let places = questions.map(|name| text.find(&format!("{name}</h2>")).unwrap());
+    let (_, catalogue) = Catalogue::built_in().unwrap();
+    let mut places = Vec::new();
+    for id in ["E1", "E3", "E12-reads"] {
+        let question = catalogue.question(id).unwrap();
+        places.push(text.find(&format!("id=\"{id}\"><h2>{question}</h2>")).unwrap());
+    }
     assert!(places.is_sorted(), "{places:?}");
     // The answers lead the page. Each has a section with its figure, and each figure is there once.
-    let parts = Vec::from_iter(text.split("<section class=\"experiment\""));
+    let parts: Vec<&str> = text.split("<section class=\"experiment\"").collect();
     assert_eq!(parts[0].matches("<dd>").count(), parts.len() - 1);
     assert!(!parts[0].contains("<figure ") && parts[1].contains("<figure id=\"e1-gain\""));
     assert!(parts[1..].iter().all(|part| part.contains("<figure ")));
     assert_eq!(text.matches("<figure ").count(), figures.len());
-    for id in ["ycsb", "load-balancer", "slow-disk"] {
-        assert!(text.contains(&format!("<h3>Costs of {id}</h3>")), "{id}");
+    // Only a table of costs has a heading that names its experiment.
+    let mut cost_headings = Vec::new();
+    for name in ["ycsb", "load-balancer", "slow-disk"] {
+        let mut headings =
+            text.split("<h3>").skip(1).map(|rest| rest.split_once("</h3>").unwrap().0);
+        cost_headings
+            .push(headings.find(|heading| heading.split(' ').any(|word| word == name)).unwrap());
     }
+    insta::assert_snapshot!("cost_headings", cost_headings.join("\n"));
 }
 
 /// The directory of a run, its number of figures, and a browser with its page open; None without a
@@ -191,7 +217,7 @@ fn opened() -> Option<(TempDir, usize, Chromium)> {
 /// Asserts that the page requested nothing but itself and reported no error.
 fn assert_quiet(browser: &Chromium) {
     let asked = browser.heard("Network.requestWillBeSent");
-    assert!(asked.iter().all(|one| one["type"] == "Document"), "{asked:?}");
+    assert!(asked.iter().all(|request| request["type"] == "Document"), "{asked:?}");
     let wrong = [browser.heard("Runtime.exceptionThrown"), browser.heard("Log.entryAdded")];
     assert!(wrong.iter().all(Vec::is_empty), "{wrong:?}");
 }
@@ -218,7 +244,8 @@ fn the_keyboard_alone_reaches_the_theme_answers_values_series_and_the_large_figu
     let first = browser.eval(tip);
     browser.press("ArrowRight");
     let second = browser.eval(tip);
-    assert!(first != second && second.as_str().unwrap().contains("trials: "), "{first} {second}");
+    assert_ne!(first, second);
+    insta::assert_snapshot!("tooltip", second.as_str().unwrap());
     assert_eq!(browser.eval("document.activeElement.ariaValueText"), second);
     // A series that is switched off is hidden, and its values are skipped.
     browser.tab_to("focus.dataset.of === '0'");
@@ -273,9 +300,10 @@ fn a_pointer_finds_every_value_and_the_filter_its_figures() {
     assert_eq!(browser.eval("document.querySelector('.tip').textContent"), place["say"]);
     browser.tab_to("focus.id === 'filter'");
     browser.call("Input.insertText", &json!({"text": "G-size latency"}));
-    let left = browser.eval("all('figure').filter((one) => one.offsetParent).length").as_u64();
+    let left = browser.eval("all('figure').filter((node) => node.offsetParent).length").as_u64();
     assert!((1..figures as u64).contains(&left.unwrap()), "{left:?}");
-    assert_eq!(browser.eval("one('found').textContent"), format!("{} of {figures}", left.unwrap()));
+    let counts = browser.eval(r"one('found').textContent.match(/\d+/g).map(Number)");
+    assert_eq!(counts, json!([left, figures]));
     // A link shows its figure even if the filter hides it.
     browser.eval("location.hash = 'g-codec'");
     browser.eval("new Promise((done) => setTimeout(done, 50))");
@@ -288,8 +316,8 @@ const FAINT: &str = "(() => {
   const light = (colour) => colour.match(/[\\d.]+/g).slice(0, 3).map((part) => part / 255)
     .map((part) => (part > 0.04045 ? ((part + 0.055) / 1.055) ** 2.4 : part / 12.92))
     .reduce((sum, part, index) => sum + part * [0.2126, 0.7152, 0.0722][index], 0);
-  const behind = (node) => { const own = getComputedStyle(node).backgroundColor;
-    return own !== 'rgba(0, 0, 0, 0)' || !node.parentElement ? own : behind(node.parentElement); };
+  const behind = (node) => { const fill = getComputedStyle(node).backgroundColor;
+    return fill !== 'rgba(0, 0, 0, 0)' || !node.parentElement ? fill : behind(node.parentElement); };
   const ink = (node) => getComputedStyle(node)[node.closest('svg') ? 'fill' : 'color'];
   const faint = (node) => {
     const [more, less] = [ink(node), behind(node)].map(light).sort((a, b) => b - a);
@@ -313,17 +341,17 @@ fn it_is_read_on_a_phone_a_projector_in_the_dark_and_on_paper() {
         let over = "((page) => page.scrollWidth - page.clientWidth)(document.documentElement)";
         assert_eq!(browser.eval(over), 0, "at {width}");
     }
-    let nameless = "all('button, input, svg[role=img], dialog, nav').filter((one) => \
-        !(one.ariaLabel || one.textContent.trim() || one.labels?.length)).length";
+    let nameless = "all('button, input, svg[role=img], dialog, nav').filter((node) => \
+        !(node.ariaLabel || node.textContent.trim() || node.labels?.length)).length";
     assert_eq!(browser.eval(nameless), 0);
     // Print shows all figures and series, dark on white and without controls, whatever was chosen.
     browser.eval("filter.value = 'G-size'; choose(); document.querySelector('[data-of]').click()");
     browser.media("print", "dark");
     let seen =
-        "(what) => all(what).filter((one) => one.checkVisibility({checkVisibilityCSS: true}))";
+        "(what) => all(what).filter((node) => node.checkVisibility({checkVisibilityCSS: true}))";
     assert_eq!(browser.eval(&format!("({seen})('figure svg').length")), figures);
     assert_eq!(browser.eval(&format!("({seen})('button, input, details').length")), 0);
-    assert_eq!(browser.eval("all('.off').every((one) => one.checkVisibility())"), true);
+    assert_eq!(browser.eval("all('.off').every((node) => node.checkVisibility())"), true);
     let paper = "getComputedStyle(document.body).backgroundColor";
     assert_eq!(browser.eval(paper), "rgb(255, 255, 255)");
     assert_quiet(&browser);

@@ -26,14 +26,16 @@ pub struct Chromium {
 pub fn installed() -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     let places = std::env::split_paths(&path).collect::<Vec<_>>();
-    let all = BROWSERS.iter().flat_map(|name| places.iter().map(move |place| place.join(name)));
-    all.into_iter().find(|file| file.is_file())
+    let mut candidates =
+        BROWSERS.iter().flat_map(|name| places.iter().map(move |place| place.join(name)));
+    candidates.find(|file| file.is_file())
 }
 
 impl Chromium {
     /// Starts a browser with its files under `dir`; it is ended after two minutes.
     pub fn start(program: &Path, dir: &Path) -> Self {
-        let [to, from] = ["to", "from"].map(|name| dir.join(name));
+        let to = dir.join("to");
+        let from = dir.join("from");
         assert!(Command::new("mkfifo").args([&to, &from]).status().unwrap().success());
         let script = "exec timeout -k 1 120 \"$@\" 3<\"$TO\" 4>\"$FROM\"";
         let mut command = Command::new("sh");
@@ -46,14 +48,14 @@ impl Chromium {
         let child = quiet.spawn().unwrap();
         let to = File::options().write(true).open(to).unwrap();
         let from = BufReader::new(File::open(from).unwrap());
-        let mut own = Self { child, to, from, sent: 0, session: None, heard: Vec::new() };
-        let target = own.call("Target.createTarget", &json!({"url": "about:blank"}));
+        let mut browser = Self { child, to, from, sent: 0, session: None, heard: Vec::new() };
+        let target = browser.call("Target.createTarget", &json!({"url": "about:blank"}));
         let target = json!({"targetId": target["targetId"], "flatten": true});
-        own.session = Some(own.call("Target.attachToTarget", &target)["sessionId"].clone());
+        browser.session = Some(browser.call("Target.attachToTarget", &target)["sessionId"].clone());
         for domain in ["Page", "Runtime", "Network", "Log"] {
-            own.call(&format!("{domain}.enable"), &json!({}));
+            browser.call(&format!("{domain}.enable"), &json!({}));
         }
-        own
+        browser
     }
 
     pub fn call(&mut self, method: &str, params: &Value) -> Value {
@@ -91,8 +93,8 @@ impl Chromium {
 
     /// The parameters of the events of this kind.
     pub fn heard(&self, method: &str) -> Vec<&Value> {
-        let own = self.heard.iter().filter(|one| one["method"] == method);
-        own.map(|one| &one["params"]).collect()
+        let events = self.heard.iter().filter(|event| event["method"] == method);
+        events.map(|event| &event["params"]).collect()
     }
 
     /// Evaluates a script and returns its value.

@@ -21,12 +21,16 @@ fn every_histogram_is_whole_in_its_log() {
             for entry in IntervalLogIterator::new(&text) {
                 let LogEntry::Interval(interval) = entry.unwrap() else { continue };
                 let bytes = base64(interval.encoded_histogram());
-                let one: Histogram<u64> =
+                let histogram: Histogram<u64> =
                     Deserializer::new().deserialize(&mut bytes.as_slice()).unwrap();
                 let latency = &phase.latency[interval.tag().unwrap().as_str()];
                 let max_ms = latency.max_us as f64 / 1000.0;
-                assert_eq!(one.len(), latency.count, "{name}");
-                assert!((one.max() as f64 / 1e6 / max_ms - 1.0).abs() < 0.002, "{}", one.max());
+                assert_eq!(histogram.len(), latency.count, "{name}");
+                assert!(
+                    (histogram.max() as f64 / 1e6 / max_ms - 1.0).abs() < 0.002,
+                    "{}",
+                    histogram.max()
+                );
                 assert!((interval.max() / max_ms - 1.0).abs() < 0.002, "{} ms", interval.max());
                 read += 1;
             }

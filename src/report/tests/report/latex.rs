@@ -5,9 +5,32 @@
 
 use crate::synthetic::gallery;
 use distkv_report::across::Across;
+use distkv_report::data::FigureData;
 use distkv_report::figure::draw_all;
 use distkv_report::paper;
+use std::fmt::Write as _;
 use std::process::{Command, Stdio};
+
+/// Every table also fits on a page of its own. One of many series and rows has pieces that do.
+fn document_of_tables(figures: &[FigureData]) -> String {
+    let field = "1234 (1000-1500)";
+    let large = Across {
+        what: "y".to_owned(),
+        places: vec!["x".to_owned()],
+        series: vec!["coded 10+4".to_owned(); 9],
+        rows: vec![(vec!["256 KiB".to_owned()], vec![field.to_owned(); 9]); 60],
+    };
+    let mut tables: Vec<String> = figures.iter().map(|data| Across::of(data).tex("t")).collect();
+    tables.push(large.tex("t"));
+    assert_eq!(tables.last().unwrap().matches(field).count(), 60 * 9);
+
+    let mut document =
+        "\\documentclass{article}\\usepackage{booktabs}\\begin{document}\n".to_owned();
+    for piece in tables.iter().flat_map(|table| table.split("\\medskip")) {
+        writeln!(document, "\\begin{{table}}\n{piece}\\end{{table}}\\clearpage").unwrap();
+    }
+    document + "\\end{document}\n"
+}
 
 #[test]
 #[ignore = "uses other programs"]
@@ -17,20 +40,7 @@ fn pdflatex_sets_the_paper() {
     let drawn = draw_all(&experiments, &results, &run.path().join("figures")).unwrap();
     let main = paper::write(run.path(), &drawn).unwrap();
     let dir = main.parent().unwrap();
-    // Every table also fits on a page of its own. One of many series and rows has pieces that do.
-    let (series, fields) =
-        (vec!["coded 10+4".to_owned(); 9], vec!["1234 (1000-1500)".to_owned(); 9]);
-    let rows = vec![(vec!["256 KiB".to_owned()], fields); 60];
-    let large = Across { what: "y".to_owned(), places: vec!["x".to_owned()], series, rows };
-    let tables = drawn.iter().map(Across::of).chain([large]);
-    let texts = Vec::from_iter(tables.map(|table| table.tex("t")));
-    assert_eq!(texts.last().unwrap().matches("1234 (1000-1500)").count(), 60 * 9);
-    let pieces = texts.iter().flat_map(|text| text.split("\\medskip"));
-    let floats =
-        pieces.map(|piece| format!("\\begin{{table}}\n{piece}\\end{{table}}\\clearpage\n"));
-    let head = "\\documentclass{article}\\usepackage{booktabs}\\begin{document}\n";
-    let page = head.to_owned() + &String::from_iter(floats) + "\\end{document}\n";
-    std::fs::write(dir.join("tables.tex"), page).unwrap();
+    std::fs::write(dir.join("tables.tex"), document_of_tables(&drawn)).unwrap();
     // The second pass resolves the labels of the first.
     for (pass, file) in ["main.tex", "main.tex", "tables.tex"].into_iter().enumerate() {
         let mut latex = Command::new("pdflatex");
@@ -42,9 +52,9 @@ fn pdflatex_sets_the_paper() {
             eprintln!("NOTE: the paper was not compiled: no pdflatex on the PATH");
             return;
         };
-        let said = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success(), "pass {pass} of pdflatex:\n{said}");
-        assert!(!said.contains("Overfull") && !said.contains("too large"), "{file}:\n{said}");
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "pass {pass} of pdflatex:\n{stdout}");
+        assert!(!stdout.contains("Overfull") && !stdout.contains("too large"), "{file}:\n{stdout}");
     }
     let log = std::fs::read(dir.join("main.log")).unwrap();
     let log = String::from_utf8_lossy(&log);

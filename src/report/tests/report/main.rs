@@ -9,4 +9,5 @@ mod chromium;
 mod figures;
 mod hlog;
 mod latex;
+mod lookup;
 mod synthetic;

@@ -44,14 +44,14 @@ pub fn gallery() -> (Vec<Experiment>, Vec<TrialResult>) {
 
 /// The built-in experiments under `profile`, and results of one trial for each point.
 pub fn built_in(profile: &str) -> (Vec<Experiment>, Vec<TrialResult>) {
-    let all = Experiment::built_in().unwrap().into_iter();
-    let under_profile = |experiment: Experiment| {
-        let one = experiment.under_profile(profile).unwrap();
-        // What `paper` leaves out runs by its name.
-        let least = u32::from(profile == "paper");
-        Experiment { repeats: one.repeats.clamp(least, 1), ..one }
-    };
-    let experiments: Vec<Experiment> = all.map(under_profile).collect();
+    // What `paper` leaves out runs by its name.
+    let min_repeats = u32::from(profile == "paper");
+    let mut experiments = Vec::new();
+    for file in Experiment::built_in().unwrap() {
+        let experiment = file.under_profile(profile).unwrap();
+        experiments
+            .push(Experiment { repeats: experiment.repeats.clamp(min_repeats, 1), ..experiment });
+    }
     let results = results_of(&experiments);
     (experiments, results)
 }
@@ -62,10 +62,12 @@ fn results_of(experiments: &[Experiment]) -> Vec<TrialResult> {
 }
 
 fn with_peak(mut result: TrialResult) -> TrialResult {
-    if let Some(run) = result.phase("run").filter(|_| result.trial.parameters().peak) {
+    if result.trial.parameters().peak
+        && let Some(run) = result.phase("run")
+    {
         let mut peak = run.clone();
-        (peak.name, peak.throughput_ops_per_s) =
-            ("peak".to_owned(), 1.2 * run.throughput_ops_per_s);
+        "peak".clone_into(&mut peak.name);
+        peak.throughput_ops_per_s *= 1.2;
         peak.numbers.insert("clients_count".to_owned(), 128.0);
         result.phases.push(peak);
     }
@@ -85,10 +87,11 @@ fn simulated(mut result: TrialResult) -> TrialResult {
 fn result(trial: Trial) -> TrialResult {
     let Trial { experiment, repeat, config } = trial;
     let drift = 1.0 + 0.04 * f64::from(repeat % 5);
-    let own: u32 = config.policy.bytes().chain(config.backend.bytes()).map(u32::from).sum();
-    let noise = drift * (1.0 + 0.03 * f64::from((repeat * own) % 7));
+    let name_sum: u32 = config.policy.bytes().chain(config.backend.bytes()).map(u32::from).sum();
+    let noise = drift * (1.0 + 0.03 * f64::from((repeat * name_sum) % 7));
     let code = config.parsed_code().unwrap();
-    let (n, k) = (f64::from(code.n()), f64::from(code.k()));
+    let n = f64::from(code.n());
+    let k = f64::from(code.k());
     let bytes_per_us = if config.rate_mbit > 0.0 { config.rate_mbit / 8.0 } else { 800.0 };
     let wire_us = config.value_bytes as f64 * (n - 1.0) / k / bytes_per_us;
     let overhead_us = 700.0 + if k > 1.0 { 900.0 } else { 0.0 };
@@ -107,12 +110,12 @@ fn result(trial: Trial) -> TrialResult {
             encodes: 100,
             decodes: 100,
         });
-        let alone = [("library_encode_speed", 3.0 * speed), ("library_decode_speed", speed)];
-        result.phases = vec![PhaseResult {
-            name: "library".to_owned(),
-            numbers: alone.map(|(name, speed)| (name.to_owned(), speed)).into(),
-            ..PhaseResult::default()
-        }];
+        let numbers = BTreeMap::from([
+            ("library_encode_speed".to_owned(), 3.0 * speed),
+            ("library_decode_speed".to_owned(), speed),
+        ]);
+        result.phases =
+            vec![PhaseResult { name: "library".to_owned(), numbers, ..PhaseResult::default() }];
         return result;
     }
     for phase in &mut result.phases {
@@ -149,8 +152,9 @@ fn extend(phase: &mut PhaseResult, config: &TrialConfig, noise: f64) {
         node.counts.insert("turns_over_10ms".to_owned(), 1);
     }
     let put = phase.latency[quantity::PUT].clone();
-    let others = [quantity::GET, quantity::SCAN, quantity::RMW];
-    phase.latency.extend(others.map(|kind| (kind.to_owned(), put.clone())));
+    for kind in [quantity::GET, quantity::SCAN, quantity::RMW] {
+        phase.latency.insert(kind.to_owned(), put.clone());
+    }
     // The figures of the thesis tell its reads from its writes by the latency that a trial has.
     if config.typed().links == distkv_core::netem::LinkModel::Shared {
         phase.latency.remove(if config.read_share > 0.0 { quantity::PUT } else { quantity::GET });
@@ -188,9 +192,9 @@ fn timeline(throughput: f64, us: f64) -> Vec<TimelinePoint> {
 fn events(config: &TrialConfig) -> Vec<TimelineEvent> {
     let event = |at_ms, name: &str| TimelineEvent { at_ms, name: name.to_owned() };
     if config.records == 999 {
-        let all =
+        let changes =
             (1..=9_u64).map(|index| event(900 * index, &format!("rate {} Mbit/s", 50 * index)));
-        return all.collect();
+        return changes.collect();
     }
     vec![event(3000, "kill leader"), event(3600, "restart n0"), event(7000, "rate 50 Mbit/s")]
 }
@@ -198,25 +202,30 @@ fn events(config: &TrialConfig) -> Vec<TimelineEvent> {
 fn samples(k: f64, noise: f64) -> BTreeMap<String, Vec<f64>> {
     let values = (0..30).map(|index| 400.0 * noise + 60.0 * k + 9.0 * f64::from(index % 13));
     let values: Vec<f64> = values.collect();
-    let times = [quantity::FIRST_COMMIT_MS, quantity::NEW_LEADER_MS, quantity::FIRST_READ_MS];
-    let others = [quantity::HEAL_MS, quantity::STALENESS_MS, quantity::REPAIR_SECONDS];
-    let all = times
-        .into_iter()
-        .chain(others)
-        .chain([quantity::REPAIR_BYTES, quantity::REPAIR_THROUGHPUT_SHARE]);
-    all.map(|name| (name.to_owned(), values.clone())).collect()
+    let names = [
+        quantity::FIRST_COMMIT_MS,
+        quantity::NEW_LEADER_MS,
+        quantity::FIRST_READ_MS,
+        quantity::HEAL_MS,
+        quantity::STALENESS_MS,
+        quantity::REPAIR_SECONDS,
+        quantity::REPAIR_BYTES,
+        quantity::REPAIR_THROUGHPUT_SHARE,
+    ];
+    names.into_iter().map(|name| (name.to_owned(), values.clone())).collect()
 }
 
 fn stages(us: f64, wire_us: f64, k: f64) -> BTreeMap<String, f64> {
     let encode = if k > 1.0 { 140.0 } else { 0.0 };
     let parts = [0.2 * us, encode, wire_us, 300.0, 0.5 * us, 20.0];
-    let stages = quantity::STAGES.iter().zip(parts);
-    let availability = (quantity::AVAILABILITY.to_owned(), 0.97);
-    let capacity = (quantity::CAPACITY_OPS_PER_S.to_owned(), 4e6 / us);
-    let stages = stages.map(|(name, value)| ((*name).to_owned(), value));
-    let stale = (quantity::STALE_SHARE.to_owned(), 0.01 * k);
-    let decode = (quantity::STAGE_DECODE_US.to_owned(), 1.0 + encode / 2.0);
-    let delay = (quantity::SNAPSHOT_DELAY_US.to_owned(), 0.2 * us);
-    let left = (quantity::SNAPSHOT_THROUGHPUT_SHARE.to_owned(), 0.8);
-    stages.chain([availability, capacity, decode, stale, delay, left]).collect()
+    let stages = quantity::STAGES.iter().copied().zip(parts);
+    let others = [
+        (quantity::AVAILABILITY, 0.97),
+        (quantity::CAPACITY_OPS_PER_S, 4e6 / us),
+        (quantity::STAGE_DECODE_US, 1.0 + encode / 2.0),
+        (quantity::STALE_SHARE, 0.01 * k),
+        (quantity::SNAPSHOT_DELAY_US, 0.2 * us),
+        (quantity::SNAPSHOT_THROUGHPUT_SHARE, 0.8),
+    ];
+    stages.chain(others).map(|(name, value)| (name.to_owned(), value)).collect()
 }
