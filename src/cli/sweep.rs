@@ -4,11 +4,13 @@ use super::output::notice;
 use super::reproduce::{gain_kernel_links, plan_and_print, reserve, run_plan};
 use super::{CliError, quantity};
 use crate::coding::NamedBackend;
+use crate::experiment::effort::Efforts;
 use crate::experiment::spec::sets_repeats;
 use crate::experiment::{CancelFlag, Experiment, Plan, Request, Sweep, TrialLauncher};
 use crate::report::folder::{Definitions, RunFolder};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 /// Compare codes with full copies, under conditions of your own.
 #[derive(Clone, Debug, clap::Args)]
@@ -227,6 +229,7 @@ pub fn run(
     Definitions::prices_at(&out).map_err(CliError::new)?;
     request.experiments = Sweep::draft(&text, draft.path(), &out)?;
     let drafted = Definitions::read(&request.experiments)?;
+    let contents = FolderContents::read(&out);
     let mut plan = plan_and_print(&drafted, request.clone(), launcher)?;
     drop(draft);
     let wanted = args.axes.wanted();
@@ -238,11 +241,12 @@ pub fn run(
     if args.dry_run {
         return Ok(());
     }
+    let drafted_points = all_points(&drafted);
     let _locks = reserve(&plan, args.wait, cancel)?;
     request.experiments = Sweep::write(&text, &out)?;
     let defined = Definitions::read(&request.experiments)?;
-    if args.wait || !have_same_points(&drafted, &defined) {
-        // The other run may have measured some of these trials, or the folder has changed them.
+    if FolderContents::read(&out) != contents || all_points(&defined) != drafted_points {
+        // Another run has written here since the plan was made, or the trials have changed.
         plan = defined.plan(request, &|_| ())?;
     } else {
         replace_draft(&mut plan, request.experiments);
@@ -256,11 +260,33 @@ pub fn run(
     Ok(())
 }
 
-/// False if the sweep means other trials in its folder than in the draft. A workload file beside an
-/// experiment's file takes precedence over one of the same name in the working directory.
-fn have_same_points(drafted: &Definitions, written: &Definitions) -> bool {
-    let drafted = drafted.experiments.iter().map(Experiment::all_points);
-    drafted.eq(written.experiments.iter().map(Experiment::all_points))
+/// The points of a sweep. They may differ from those of its draft: a workload file beside an
+/// experiment's file takes precedence over one of the same name in the working directory, and a
+/// file may be edited while the sweep waits.
+fn all_points(definitions: &Definitions) -> Vec<BTreeSet<String>> {
+    definitions.experiments.iter().map(Experiment::all_points).collect()
+}
+
+/// What a plan reads from its folder, in a form that is cheap to compare.
+#[derive(PartialEq)]
+struct FolderContents {
+    efforts: Option<Efforts>,
+    /// The files of the results, each with the time of its last change.
+    results: BTreeMap<PathBuf, Option<SystemTime>>,
+}
+
+impl FolderContents {
+    /// Ignores errors, which the planning reports.
+    fn read(out: &Path) -> Self {
+        let mut results = BTreeMap::new();
+        if let Ok(entries) = std::fs::read_dir(out.join("trials")) {
+            for entry in entries.flatten() {
+                results
+                    .insert(entry.path(), entry.metadata().and_then(|file| file.modified()).ok());
+            }
+        }
+        Self { efforts: Efforts::read(out).ok(), results }
+    }
 }
 
 /// Lets a plan that was made from the draft refer to the sweep's `file`.
