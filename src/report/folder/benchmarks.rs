@@ -1,5 +1,6 @@
 //! Figures of the JSON files of `distkv bench`, side by side.
 
+use super::error::message_with_causes;
 use super::{Drawn, FolderError, Wanted};
 use crate::figures::build_all;
 use crate::model::FigureReport;
@@ -42,11 +43,10 @@ pub fn draw_as(files: &[PathBuf], out: &Path, wanted: &Wanted) -> Result<Drawn, 
     let mut trials = Vec::new();
     for (index, file) in files.iter().enumerate() {
         if !files[..index].contains(file) {
-            let trial = read(file, &short_name(file, files));
-            trials.push(
-                trial
-                    .map_err(|error| FolderError::Other(format!("{}: {error}", file.display())))?,
-            );
+            let trial = read(file, &short_name(file, files)).map_err(|error| {
+                FolderError::Other(format!("{}: {}", file.display(), message_with_causes(&error)))
+            })?;
+            trials.push(trial);
         }
     }
     let mut figures = build_all(&[experiment(&trials)?], &Catalogue::default(), &trials)?;

@@ -27,12 +27,14 @@ pub enum FolderError {
     Page(#[from] PageError),
     #[error(transparent)]
     Paper(#[from] PaperError),
+    /// Any other error, as its message with all its causes. It has no `source()`.
     #[error("{0}")]
     Other(String),
 }
 
 /// The errors for which the released [`FolderError`] has no variant. Callers get them as
-/// [`FolderError::Other`].
+/// [`FolderError::Other`], which programs may match. That holds only a text, so these errors lose
+/// their type and their `source()` there.
 #[derive(Debug, Error)]
 pub(super) enum RunError {
     #[error("{dir}: no results; run 'distkv reproduce --out DIR' first or give --results DIR")]
@@ -63,6 +65,34 @@ pub(super) enum RunError {
 
 impl From<RunError> for FolderError {
     fn from(error: RunError) -> Self {
-        Self::Other(error.to_string())
+        Self::Other(message_with_causes(&error))
+    }
+}
+
+/// The message of `error`, followed by each of its causes that it does not quote already.
+pub(super) fn message_with_causes(error: &dyn std::error::Error) -> String {
+    let mut message = error.to_string();
+    for cause in std::iter::successors(error.source(), |cause| cause.source()) {
+        let cause = cause.to_string();
+        if !message.contains(&cause) {
+            message = format!("{message}: {cause}");
+        }
+    }
+    message
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[derive(Debug, Error)]
+    #[error("outer")]
+    struct Outer(#[source] ResultError);
+
+    #[test]
+    fn a_message_has_each_cause_once() {
+        let source = std::io::Error::other("inner");
+        let error = Outer(ResultError::Io { path: "file".into(), source });
+        assert_eq!(message_with_causes(&error), "outer: file: inner");
     }
 }

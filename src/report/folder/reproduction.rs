@@ -1,5 +1,6 @@
 //! Reads the folders of two runs, to compare their predictions.
 
+use super::error::message_with_causes;
 use super::{FolderError, RunFolder};
 use crate::analysis::predictions::{Prediction, claims_json};
 use crate::analysis::reproduction::{ComparedRun, Reproduction, Setups, compare};
@@ -14,7 +15,7 @@ pub fn compare_folders(
     second: &Path,
     tolerance: f64,
 ) -> Result<Vec<Reproduction>, FolderError> {
-    let other = |error: UnreadableVerdicts| FolderError::Other(error.to_string());
+    let other = |error: UnreadableVerdicts| FolderError::Other(message_with_causes(&error));
     let first = read_run(first).map_err(other)?;
     let second = read_run(second).map_err(other)?;
     Ok(compare(&first, &second, tolerance))

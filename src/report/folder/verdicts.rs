@@ -1,5 +1,6 @@
 //! The verdicts of a run's folder: `claims.json`, `claims.md` and `checks.md`.
 
+use super::error::message_with_causes;
 use super::{Definitions, FolderError, RunFolder};
 use crate::analysis::predictions::{Prediction, claims_json, decide};
 use crate::output::claims::{checks_md, claims_md};
@@ -19,7 +20,7 @@ impl RunFolder<'_> {
         let predictions = decide(claims, wordings, as_written, &self.efforts);
 
         let json = claims_json::write(&predictions)
-            .map_err(|error| FolderError::Other(error.to_string()))?;
+            .map_err(|error| FolderError::Other(message_with_causes(&error)))?;
         write_atomically(&self.dir.join(claims_json::FILE_NAME), json.as_bytes())?;
         let claims_text = claims_md(&predictions, claims.prediction_count());
         write_atomically(&self.dir.join("claims.md"), claims_text.as_bytes())?;
