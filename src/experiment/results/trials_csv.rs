@@ -10,26 +10,46 @@ use crate::model::metric::table::METRICS;
 use crate::model::metric::{Metric, QUANTILES};
 use crate::model::parameters::PARAMETERS;
 use crate::model::quantity::OPERATION_KINDS;
-use crate::model::remarks::notes;
+use crate::model::remarks::Assessment;
 use crate::model::result::TrialResult;
+use crate::model::trial::Parameters;
 use distkv_bench::Phase;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
 /// Writes `<folder>/trials.csv`, sorted by experiment, repeat and id.
 pub fn write(folder: &Path, results: &[TrialResult]) -> Result<PathBuf, ResultError> {
+    write_parsed(folder, results.iter().zip(&parse_parameters(results)))
+}
+
+/// Like [`write()`], for results whose parameters are parsed already.
+#[doc(hidden)]
+pub fn write_parsed<'a>(
+    folder: &Path,
+    results: impl Iterator<Item = (&'a TrialResult, &'a Parameters)>,
+) -> Result<PathBuf, ResultError> {
     let path = folder.join("trials.csv");
-    write_atomically(&path, text(results).as_bytes())?;
+    write_atomically(&path, text_of_parsed(results).as_bytes())?;
     Ok(path)
 }
 
 /// The text of the table.
 pub fn text(results: &[TrialResult]) -> String {
-    let mut sorted: Vec<&TrialResult> = results.iter().collect();
-    sorted.sort_by_key(|result| (&result.trial.experiment, result.trial.repeat, &result.id));
+    text_of_parsed(results.iter().zip(&parse_parameters(results)))
+}
+
+fn parse_parameters(results: &[TrialResult]) -> Vec<Parameters> {
+    results.iter().map(|result| result.trial.parameters()).collect()
+}
+
+fn text_of_parsed<'a>(results: impl Iterator<Item = (&'a TrialResult, &'a Parameters)>) -> String {
+    let mut sorted: Vec<_> = results.collect();
+    sorted.sort_by_key(|&(result, _)| (&result.trial.experiment, result.trial.repeat, &result.id));
     let (names, contents): (Vec<_>, Vec<_>) = columns().into_iter().unzip();
     let mut lines = vec![line(&[ORIGIN.map(str::to_owned).to_vec(), names].concat())];
-    lines.extend(sorted.into_iter().map(|result| line(&row(result, &contents))));
+    for (result, parameters) in sorted {
+        lines.push(line(&row(result, parameters, &contents)));
+    }
     lines.concat()
 }
 
@@ -133,8 +153,8 @@ fn parameter_cell(value: Value, divisor: f64) -> String {
     }
 }
 
-fn row(result: &TrialResult, contents: &[Content]) -> Vec<String> {
-    let (config, valid) = (&result.trial.parameters(), result.is_valid().then_some(result));
+fn row(result: &TrialResult, config: &Parameters, contents: &[Content]) -> Vec<String> {
+    let valid = result.is_valid().then_some(result);
     let parameters = config.by_name();
     let latency = |kind: &str| {
         valid?.phase(Phase::Run)?.latency.get(kind).filter(|summary| summary.count > 0)
@@ -145,7 +165,9 @@ fn row(result: &TrialResult, contents: &[Content]) -> Vec<String> {
         Content::Metric(metric, divisor) => {
             cell(valid.and_then(|result| Some(metric.known_of(result)? / divisor)))
         }
-        Content::Notes => valid.map(notes).unwrap_or_default().join("; "),
+        Content::Notes => {
+            valid.map(|result| Assessment::new(result, config).notes.join("; ")).unwrap_or_default()
+        }
         Content::Count(kind) => cell(latency(kind).map(|summary| summary.count as f64)),
         Content::Mean(kind) => cell(latency(kind).map(|summary| summary.mean_us / 1e6)),
     });
@@ -254,7 +276,8 @@ mod tests {
     fn a_list_has_the_unit_of_its_column_too() {
         let config = TrialConfig { node_delays_ms: vec![0.0, 10.0], ..TrialConfig::default() };
         let (names, contents): (Vec<_>, Vec<_>) = columns().into_iter().unzip();
-        let cells = row(&sample("E1", 0, config, 900), &contents).split_off(ORIGIN.len());
+        let result = sample("E1", 0, config, 900);
+        let cells = row(&result, &result.trial.parameters(), &contents).split_off(ORIGIN.len());
         let cells = BTreeMap::from_iter(names.into_iter().zip(cells));
         assert_eq!(
             [&cells["node_delays_s"], &cells["node_delays_ms"]],

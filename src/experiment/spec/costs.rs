@@ -24,10 +24,19 @@ impl Experiment {
     /// changed.
     #[doc(hidden)]
     pub fn keep_costs(&mut self, results: &[TrialResult]) -> bool {
+        self.keep_costs_of(results.iter())
+    }
+
+    /// Like [`Self::keep_costs`], for results that are not in one slice.
+    #[doc(hidden)]
+    pub fn keep_costs_of<'a>(
+        &mut self,
+        results: impl Iterator<Item = &'a TrialResult> + Clone,
+    ) -> bool {
         let built_in = built_in_costs();
         let given =
             self.fixed.get(KEY).map_or(built_in, |own| Costs::deserialize(own.clone()).ok());
-        let own = results.iter().filter(|result| result.trial.experiment == self.id);
+        let own = results.filter(|result| result.trial.experiment == self.id);
         let simulated = own.filter(|result| result.trial.config.costs.is_some());
         if given != built_in || simulated.clone().any(|one| one.trial.config.costs == built_in) {
             return false;

@@ -46,15 +46,25 @@ impl RecordedWorkloads {
     /// The workloads of `results`, which are in the folder `dir`. If a file was measured in several
     /// versions, that of the last run counts.
     pub fn from_results(dir: &Path, results: &[TrialResult]) -> Self {
-        let mut newest_first: Vec<&TrialResult> = results.iter().collect();
-        newest_first.sort_by_key(|result| Reverse(&result.provenance.started_at));
+        let parameters: Vec<Parameters> =
+            results.iter().map(|result| result.trial.parameters()).collect();
+        Self::from_parsed(dir, results.iter().zip(&parameters))
+    }
+
+    /// Like [`Self::from_results`], for results whose parameters are parsed already.
+    #[doc(hidden)]
+    pub fn from_parsed<'a>(
+        dir: &Path,
+        results: impl Iterator<Item = (&'a TrialResult, &'a Parameters)>,
+    ) -> Self {
+        let mut newest_first: Vec<_> = results.collect();
+        newest_first.sort_by_key(|&(result, _)| Reverse(&result.provenance.started_at));
         let mut versions: Vec<Version> = Vec::new();
-        for TrialResult { trial, .. } in newest_first {
-            let point = trial.parameters();
+        for (TrialResult { trial, .. }, point) in newest_first {
             if point.workload_file.is_none() && point.trace.is_none() {
                 continue;
             }
-            let version = Version { experiment: trial.experiment.clone(), point };
+            let version = Version { experiment: trial.experiment.clone(), point: point.clone() };
             let is_known = versions
                 .iter()
                 .any(|known| known.has_same_file(&version) && known.has_same_contents(&version));

@@ -34,17 +34,18 @@ impl<'a> RunFolder<'a> {
         if results.is_empty() {
             return Err(RunError::NoResults { dir: dir.to_owned() }.into());
         }
-        let trials = Trial::from_results(&results);
+        let trials: Vec<Trial> = results.into_iter().map(Trial::new).collect();
         note_unknown_policies(&trials, notice);
         let overrides = Overrides::read(dir)?;
-        let workloads = RecordedWorkloads::from_results(dir, &results);
+        let workloads =
+            RecordedWorkloads::from_parsed(dir, trials.iter().map(Trial::with_parameters));
         let source = WorkloadSource::Recorded(&workloads);
         let mut definitions = match given {
             Some(path) => Definitions::read_with(path, source)?,
             None => Definitions::for_run(dir, &trials, source, notice)?,
         };
         for experiment in &mut definitions.experiments {
-            experiment.keep_costs(&results);
+            experiment.keep_costs_of(trials.iter().map(Trial::result));
         }
         overrides.let_follow(&mut definitions.experiments);
         let mut folder = Self {

@@ -65,6 +65,11 @@ impl Trial {
         &self.parameters
     }
 
+    /// Its result and its parameters, for functions that would otherwise parse these again.
+    pub const fn with_parameters(&self) -> (&TrialResult, &Parameters) {
+        (&self.result, &self.parameters)
+    }
+
     /// The id of its experiment.
     pub fn experiment(&self) -> &str {
         &self.result.trial.experiment
