@@ -11,7 +11,7 @@
 //! 4. `figures`: the data of figures.
 //! 5. `analysis`: points, comparisons, predictions and the quality of a run, as typed values.
 //! 6. `text`: captions, answers and tables in words.
-//! 7. `model`: the report, which holds all of that for one run, and is computed once.
+//! 7. `model`: the report, which holds all of that for one run.
 //! 8. `render`: a figure as a drawing and as tables.
 //! 9. `output`: the terminal, Markdown, HTML, LaTeX and JSON, each of which reads the report.
 //! 10. [`folder`]: reads a run, and writes its files.

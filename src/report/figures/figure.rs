@@ -3,9 +3,11 @@
 use super::panel::{self, Axis, Baseline, BaselineSize, Origin, Panel, Series};
 use super::plot::{Point, XKind};
 use super::published::Publication;
+use crate::format::Bounded;
 use crate::names::{Quantity, Setting};
 use distkv_experiment::figure_spec::Adjusted;
 use distkv_experiment::metric::Metric;
+use distkv_experiment::stats::Estimate;
 use serde_json::Value;
 
 /// All data of one figure.
@@ -24,6 +26,31 @@ pub struct Figure {
     pub split: Option<Split>,
     /// Never empty.
     pub panels: Vec<Panel>,
+    /// None unless the caller has supplied the figure, because all this follows from the panels.
+    pub overall: Option<Overall>,
+}
+
+/// What a caller states about all panels together. It takes precedence over what the panels imply.
+#[derive(Clone, Debug)]
+pub struct Overall {
+    pub metric: Metric,
+    pub baseline: Option<Baseline>,
+    pub ratios: Vec<ListedRatio>,
+    pub setup: Vec<Setting>,
+    pub origin: Origin,
+    pub invalid_count: usize,
+    pub missing_points: Vec<String>,
+}
+
+/// The ratio of one point to its baseline, in the list of all ratios of a figure.
+#[derive(Clone, Debug)]
+pub struct ListedRatio {
+    /// The name of its series in the legend.
+    pub series: String,
+    /// Its value of x, followed by the name of its panel.
+    pub position: String,
+    pub estimate: Estimate,
+    pub bounded: Bounded,
 }
 
 /// What tells the panels of a figure apart.
@@ -55,7 +82,7 @@ impl Figure {
 
     /// The metric of the first panel, which is that of all unless they are split by metric.
     pub fn metric(&self) -> &Metric {
-        &self.first_panel().metric
+        self.overall.as_ref().map_or(&self.first_panel().metric, |overall| &overall.metric)
     }
 
     /// The x axis of the first panel.
@@ -78,33 +105,76 @@ impl Figure {
 
     /// The baseline that all panels share; None if they have none, or several.
     pub fn common_baseline(&self) -> Option<&Baseline> {
-        let first = self.first_panel().baseline.as_ref()?;
-        let is_same = |panel: &Panel| {
-            panel.baseline.as_ref().is_some_and(|baseline| baseline.name == first.name)
-        };
-        self.panels.iter().all(is_same).then_some(first)
+        if self.has_several_baselines() {
+            return None;
+        }
+        match &self.overall {
+            Some(overall) => overall.baseline.as_ref(),
+            None => self.first_panel().baseline.as_ref(),
+        }
     }
 
     pub fn has_baseline(&self) -> bool {
-        self.panels.iter().any(|panel| panel.baseline.is_some())
+        match &self.overall {
+            Some(overall) => overall.baseline.is_some(),
+            None => self.panels.iter().any(|panel| panel.baseline.is_some()),
+        }
+    }
+
+    /// True if its panels differ in their baseline, or only some have one.
+    pub fn has_several_baselines(&self) -> bool {
+        let mut names = self.panels.iter().map(|panel| Some(&panel.baseline.as_ref()?.name));
+        let first = names.next().flatten();
+        names.any(|name| name != first)
     }
 
     /// The baseline as a sentence names it.
     pub fn baseline_name(&self) -> &str {
-        if self.has_baseline() && self.common_baseline().is_none() {
-            return "the baseline of each panel";
+        match &self.overall {
+            Some(overall) => panel::baseline_name(overall.baseline.as_ref()),
+            None if self.has_several_baselines() => "the baseline of each panel",
+            None => self.first_panel().baseline_name(),
         }
-        self.first_panel().baseline_name()
+    }
+
+    /// The ratios of all panels and series.
+    pub fn ratios(&self) -> Vec<ListedRatio> {
+        if let Some(overall) = &self.overall {
+            return overall.ratios.clone();
+        }
+        let mut ratios = Vec::new();
+        for panel in &self.panels {
+            for line in panel.points().into_iter().flat_map(|points| &points.lines) {
+                for point in &line.points {
+                    let Some(estimate) = point.ratio else { continue };
+                    let x = &panel.x_value(point).text;
+                    let position = match &panel.label {
+                        Some(label) => format!("{x}, {}", label.name),
+                        None => x.clone(),
+                    };
+                    let series = panel.series[line.series].legend.clone();
+                    let bounded = point.ratio_bounded();
+                    ratios.push(ListedRatio { series, position, estimate, bounded });
+                }
+            }
+        }
+        ratios
     }
 
     /// The sizes of the baselines, if these differ between systems in the same way in all panels.
     pub fn baseline_sizes(&self) -> &[BaselineSize] {
+        if let Some(overall) = &self.overall {
+            return overall.baseline.as_ref().map_or(&[], |baseline| &baseline.sizes);
+        }
         let sizes = self.first_panel().baseline_sizes();
         if self.panels.iter().all(|panel| panel.baseline_sizes() == sizes) { sizes } else { &[] }
     }
 
     /// The parameters that all its trials have in common.
     pub fn setup(&self) -> Vec<&Setting> {
+        if let Some(overall) = &self.overall {
+            return overall.setup.iter().collect();
+        }
         let is_common =
             |setting: &&Setting| self.panels.iter().all(|panel| panel.setup.contains(setting));
         self.first_panel().setup.iter().filter(is_common).collect()
@@ -150,17 +220,26 @@ impl Figure {
 
     /// How the numbers of this run were produced.
     pub fn origin(&self) -> Origin {
+        if let Some(overall) = &self.overall {
+            return overall.origin.clone();
+        }
         let origins = self.measured_panels().map(|panel| panel.origin.clone());
         origins.reduce(Origin::merged).unwrap_or_default()
     }
 
     /// The number of trials that are left out as invalid.
     pub fn invalid_count(&self) -> usize {
+        if let Some(overall) = &self.overall {
+            return overall.invalid_count;
+        }
         self.measured_panels().map(|panel| panel.invalid_count).sum()
     }
 
     /// The points without a valid trial, in words.
     pub fn missing_points(&self) -> Vec<String> {
+        if let Some(overall) = &self.overall {
+            return overall.missing_points.clone();
+        }
         let mut missing = self.first_panel().missing_points.clone();
         for panel in self.measured_panels().skip(1) {
             let points = panel.missing_points.iter();

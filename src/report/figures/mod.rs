@@ -19,9 +19,9 @@ pub mod samples;
 #[cfg(test)]
 mod tests;
 
-pub use build::{build_all, build_one, plotted_estimates};
+pub use build::{build_all, build_metric_panels, build_one, plotted_estimates};
 pub use error::{FigureError, Mixed};
-pub use figure::{Figure, Split};
+pub use figure::{Figure, ListedRatio, Overall, Split};
 pub use panel::{
     Axis, AxisValue, Baseline, BaselineSize, Origin, Panel, PanelLabel, Series, Source,
 };

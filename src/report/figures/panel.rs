@@ -153,7 +153,7 @@ impl Panel {
 
     /// The baseline as a sentence names it.
     pub fn baseline_name(&self) -> &str {
-        self.baseline.as_ref().map_or("the baseline", |baseline| &baseline.name)
+        baseline_name(self.baseline.as_ref())
     }
 
     pub fn baseline_sizes(&self) -> &[BaselineSize] {
@@ -253,6 +253,10 @@ impl Origin {
     pub(super) fn count_note(&mut self, note: Note, trials: usize) {
         *self.notes.entry(note).or_default() += trials;
     }
+}
+
+pub(super) fn baseline_name(baseline: Option<&Baseline>) -> &str {
+    baseline.map_or("the baseline", |baseline| &baseline.name)
 }
 
 pub(super) fn y_quantity(style: &Adjusted, metric: &Metric, baseline: &str) -> Quantity {

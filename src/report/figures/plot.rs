@@ -73,6 +73,8 @@ pub struct Point {
 pub struct StackedBars {
     /// The sum of all parts.
     pub quantity: Quantity,
+    /// The heading of the heights in a table, with their unit.
+    pub heading: String,
     /// The names of the parts, from the axis upwards.
     pub parts: Vec<String>,
     /// By position, then by series.

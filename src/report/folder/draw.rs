@@ -9,8 +9,9 @@ use crate::output::latex::{appendix, paper};
 use crate::output::summary::{self, Costs};
 use crate::output::{configurations, figure_files, hlog, html, results_json, terminal};
 use crate::render::plot::Theme;
+use crate::trials::Trial;
 use distkv_experiment::metric::Metric;
-use distkv_experiment::result::{TrialResult, write_atomically};
+use distkv_experiment::result::write_atomically;
 use distkv_experiment::spec::recorded::WorkloadSource;
 use distkv_experiment::{Experiment, trials_csv};
 use std::path::{Path, PathBuf};
@@ -95,20 +96,23 @@ impl RunFolder<'_> {
         self.note_problems(problems.iter().filter(|problem| self.is_expected(problem, &figures)));
         let figure_reports = FigureReport::for_all(&figures);
         let mut places = self.write_extras(out, wanted, &figure_reports, &theme)?;
-        let results: Vec<TrialResult> =
-            self.trials.iter().map(|trial| trial.result().clone()).collect();
-        trials_csv::write(out, &results)?;
-        self.with_report(&figure_reports, &problems, |report| {
+        trials_csv::write_parsed(out, self.trials.iter().map(Trial::with_parameters))?;
+        self.with_run(&figure_reports, &problems, |run| {
+            let report = &Report::new(run);
+            // The page and `results.json` describe the experiments as their files define them. The
+            // terminal, the summary and the tables consider only the figures that were asked for.
+            let narrowed = run.narrowed_to(&experiments).map(Report::new);
+            let asked = narrowed.as_ref().unwrap_or(report);
             if wanted.paper {
                 places.push(("appendix", appendix::write(out, report)?));
             }
-            for answered in report.answered() {
+            for answered in asked.answered() {
                 if let Some(table) = &answered.configurations {
                     let path = configurations::write(out, &answered.experiment.id, table)?;
                     places.push(("table", path));
                 }
             }
-            let summary = summary::text(report, Costs::Shown);
+            let summary = summary::text(asked, Costs::Shown);
             write_atomically(&out.join("summary.md"), summary.as_bytes())?;
             places.push(("data", results_json::write(out, report)?));
             for figure in main_sweep_figures(&figures) {
@@ -116,7 +120,7 @@ impl RunFolder<'_> {
             }
             places.push(("figures", out.join("figures")));
             places.push(("report", self.write_page(out, report, &figures)?));
-            Ok(Drawn { text: terminal::report(report), places })
+            Ok(Drawn { text: terminal::report(asked), places })
         })
     }
 
@@ -172,9 +176,19 @@ impl RunFolder<'_> {
         problems: &[FigureProblem],
         write: impl FnOnce(&Report<'_>) -> Result<T, FolderError>,
     ) -> Result<T, FolderError> {
+        self.with_run(figures, problems, |run| write(&Report::new(run)))
+    }
+
+    /// Reads the stored verdicts and the state, and passes all that a report needs to `write`.
+    fn with_run<T>(
+        &self,
+        figures: &[FigureReport<'_>],
+        problems: &[FigureProblem],
+        write: impl FnOnce(Run<'_>) -> Result<T, FolderError>,
+    ) -> Result<T, FolderError> {
         let predictions = read_predictions(self.dir)?;
         let state = RunState::read(self.dir)?;
-        write(&Report::new(Run {
+        write(Run {
             dir: self.dir,
             experiments: &self.definitions.experiments,
             catalogue: &self.definitions.catalogue,
@@ -188,7 +202,7 @@ impl RunFolder<'_> {
             predictions: &predictions,
             state: &state,
             efforts: &self.efforts,
-        }))
+        })
     }
 
     /// The experiments, each with the figures that its runs were asked for.
@@ -300,3 +314,6 @@ fn main_sweep_figures(figures: &[Figure]) -> Vec<&Figure> {
     of_sweep.retain(|figure| figure.id == first || MAIN_SWEEP_FIGURES.contains(&&*figure.id));
     of_sweep
 }
+
+#[cfg(test)]
+mod tests;

@@ -5,7 +5,7 @@ use crate::analysis::figure::FigureAnalysis;
 use crate::analysis::point::PointSummary;
 use crate::analysis::predictions::Prediction;
 use crate::figures::diagnostics::FigureProblem;
-use crate::figures::ids;
+use crate::figures::{build_metric_panels, ids};
 use crate::format::table::Table;
 use crate::text::answer::{AnswerText, answer};
 use crate::text::configurations::ConfigurationTable;
@@ -61,7 +61,7 @@ impl<'a> ExperimentReport<'a> {
             .filter(|prediction| !prediction.is_check && prediction.experiment == id)
             .collect();
         let configurations =
-            entry.and_then(|entry| configurations(run, experiment, entry, &points, &figures));
+            entry.and_then(|entry| configurations(run, experiment, entry, &points, &trials));
         let mut answer = if figures.is_empty() {
             answer_from_predictions(&predictions)
         } else {
@@ -146,16 +146,16 @@ fn configurations(
     experiment: &Experiment,
     entry: &Entry,
     points: &[PointSummary<'_>],
-    figures: &[&FigureReport<'_>],
+    trials: &[&Trial],
 ) -> Option<ConfigurationTable> {
     if let Some(disks) = entry.disks {
         return ConfigurationTable::from_points(experiment, points, disks, run.prices);
     }
     let (spec, panels) =
         experiment.figures.iter().find_map(|spec| Some((spec, entry.panels.get(&spec.id)?)))?;
-    let mut figures = figures.iter().map(|report| report.figure);
-    let figure = figures.find(|figure| figure.id == spec.id && figure.has_several_metrics())?;
-    ConfigurationTable::from_panels(figure, panels)
+    // The table does not depend on which figures the report shows.
+    let figure = build_metric_panels(experiment, spec, panels, trials)?;
+    ConfigurationTable::from_panels(&figure, panels)
 }
 
 /// The answer of an experiment without figures.

@@ -141,7 +141,7 @@ impl<'a> Dataset<'a> {
     }
 
     pub fn metric(&self) -> &'a Metric {
-        &self.first_panel().metric
+        self.panel.map_or_else(|| self.figure.metric(), |panel| &panel.metric)
     }
 
     pub fn x_axis(&self) -> &'a Axis {

@@ -25,6 +25,8 @@ use distkv_experiment::stats::Estimate;
 use distkv_experiment::{Experiment, Parameters};
 use grid::Grid;
 
+pub use metric_panels::build as build_metric_panels;
+
 /// All figures of `experiments` for which `trials` have points.
 pub fn build_all(
     experiments: &[Experiment],
@@ -140,6 +142,7 @@ fn assemble(
         tolerance: None,
         split,
         panels,
+        overall: None,
     })
 }
 

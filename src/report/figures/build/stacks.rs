@@ -27,6 +27,7 @@ pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
     let name = if is_latency { "time of an operation" } else { "sum" };
     Plot::Stacked(StackedBars {
         quantity: Quantity { name: name.to_owned(), unit },
+        heading: format!("{name} ({unit})"),
         parts: parts.iter().map(|part| spec.adjusted.shown(&part.what())).collect(),
         stacks,
     })

@@ -6,10 +6,11 @@ use super::{BASELINES, LOAD_CURVE_X, MEASURED_BY, TOLERANCE};
 use crate::figures::bounds::{Bound, BoundPoint};
 use crate::figures::published::Publication;
 use crate::figures::{
-    Axis, AxisValue, Baseline, BaselineSize, Coordinate, Distribution, Event, Figure, Line, Origin,
-    Panel, PanelLabel, Plot, Point, Points, Series, Source, Split, Stack, StackedBars, Surface,
-    Timeline, XKind,
+    Axis, AxisValue, Baseline, BaselineSize, Coordinate, Distribution, Event, Figure, Line,
+    ListedRatio, Origin, Overall, Panel, PanelLabel, Plot, Point, Points, Series, Source, Split,
+    Stack, StackedBars, Surface, Timeline, XKind,
 };
+use crate::format::Bounded;
 use crate::names::{Quantity, Setting, axis_label, legend_name, policy_text};
 use crate::old_names::data as released;
 use crate::old_names::data::{AxisValues, FigureData, SeriesKey};
@@ -35,7 +36,7 @@ impl FigureData {
             panels.push(PanelReader::read(self));
         }
         let tolerance = self.axes.iter().find(|axis| axis.key == TOLERANCE);
-        Figure {
+        let mut figure = Figure {
             id: self.id.clone(),
             experiment: self.experiment.clone(),
             title: self.title.clone(),
@@ -43,7 +44,46 @@ impl FigureData {
             tolerance: tolerance.and_then(|axis| axis.values.first()?.1.as_f64()),
             split,
             panels,
+            overall: None,
+        };
+        if figure.split.is_some() {
+            figure.overall = Some(self.overall(&figure));
         }
+        figure
+    }
+
+    /// What the fields beside the panels say about all of them. `figure` has these panels.
+    fn overall(&self, figure: &Figure) -> Overall {
+        let y_axis = figure.first_panel().y_axis.clone();
+        let reader = PanelReader { y_axis, ..PanelReader::new(self) };
+        Overall {
+            metric: self.metric.clone(),
+            baseline: reader.baseline(),
+            ratios: self.listed_ratios(&figure.ratios()),
+            setup: reader.setup(),
+            origin: origin(self.origin.clone()),
+            invalid_count: self.invalid_count,
+            missing_points: self.absent.clone(),
+        }
+    }
+
+    /// Only the ratios `of_panels` know whether they are bounds. A renamed ratio is taken for the
+    /// one at its index.
+    fn listed_ratios(&self, of_panels: &[ListedRatio]) -> Vec<ListedRatio> {
+        let mut ratios = Vec::new();
+        for (index, ratio) in self.ratios.iter().enumerate() {
+            let original = of_panels
+                .iter()
+                .find(|listed| listed.series == ratio.series && listed.position == ratio.x_text)
+                .or(of_panels.get(index));
+            ratios.push(ListedRatio {
+                series: ratio.series.clone(),
+                position: ratio.x_text.clone(),
+                estimate: ratio.ratio,
+                bounded: original.map_or(Bounded::new(false, false), |listed| listed.bounded),
+            });
+        }
+        ratios
     }
 }
 
@@ -55,13 +95,17 @@ struct PanelReader<'a> {
 }
 
 impl<'a> PanelReader<'a> {
-    fn read(data: &'a FigureData) -> Panel {
-        let mut reader = Self {
+    fn new(data: &'a FigureData) -> Self {
+        Self {
             data,
             series: data.keys.iter().map(|key| series(key, data)).collect(),
             x_axis: axis(data.axes.first()),
             y_axis: None,
-        };
+        }
+    }
+
+    fn read(data: &'a FigureData) -> Panel {
+        let mut reader = Self::new(data);
         let plot = reader.plot();
         let is_metric = |calculated: &Calculated| {
             data.metric.to_string() == format!("{}_count", calculated.name())
@@ -206,18 +250,29 @@ impl<'a> PanelReader<'a> {
 
     fn stacked_bars(&mut self, bars: &released::StackedBars) -> StackedBars {
         self.x_axis.label.clone_from(&bars.x_label);
-        let positions: Vec<usize> =
-            bars.categories.iter().map(|name| self.position(name)).collect();
-        let series: Vec<usize> =
-            bars.bars.iter().map(|name| self.series_named(name, false)).collect();
+        // The plot has a group for each value of the axis and a bar for each series, so these must
+        // be exactly the listed ones, in their order.
+        let mut values = Vec::new();
+        for name in &bars.categories {
+            let position = self.position(name);
+            values.push(self.x_axis.values[position].clone());
+        }
+        self.x_axis.values = values;
+        let mut series = Vec::new();
+        for name in &bars.bars {
+            let index = self.series_named(name, false);
+            series.push(self.series[index].clone());
+        }
+        self.series = series;
         let stacks = bars.stacks.iter().map(|stack| Stack {
-            position: positions[stack.category],
-            series: series[stack.bar],
+            position: stack.category,
+            series: stack.bar,
             parts: stack.parts.clone(),
             total: stack.total,
         });
         StackedBars {
             quantity: Quantity { name: bars.y_what.clone(), unit: bars.unit_kind() },
+            heading: bars.y_label.clone(),
             parts: bars.parts.iter().map(|part| part.name.clone()).collect(),
             stacks: stacks.collect(),
         }
@@ -294,15 +349,19 @@ fn axis(axis: Option<&AxisValues>) -> Axis {
     Axis { label: axis_label(&key), key, values }
 }
 
-/// The coordinates of a surface along `axis`, which gets a value for each if it lacks some.
+/// The coordinates of a surface along `axis`, whose values become those of the coordinates.
 fn coordinates(axis: &mut Axis, released: &[(f64, String)]) -> Vec<Coordinate> {
+    let known_values = std::mem::take(&mut axis.values);
     let mut coordinates = Vec::new();
-    for (position, (value, text)) in released.iter().enumerate() {
-        if position == axis.values.len() {
-            axis.values.push(AxisValue { value: (*value).into(), text: text.clone() });
-        }
-        let is_simulated = *text == legend_name(&axis.values[position].text, true);
-        coordinates.push(Coordinate { value: *value, is_simulated });
+    for (number, text) in released {
+        let simulated = known_values.iter().find(|known| *text == legend_name(&known.text, true));
+        // A known value keeps its type, so that an integer is not exported as a float.
+        let known = known_values.iter().find(|known| known.value.as_f64() == Some(*number));
+        axis.values.push(AxisValue {
+            value: known.map_or_else(|| (*number).into(), |known| known.value.clone()),
+            text: simulated.map_or(text, |known| &known.text).clone(),
+        });
+        coordinates.push(Coordinate { value: *number, is_simulated: simulated.is_some() });
     }
     coordinates
 }
@@ -320,3 +379,6 @@ fn origin(origin: released::Origin) -> Origin {
         notes: notes.collect(),
     }
 }
+
+#[cfg(test)]
+mod tests;

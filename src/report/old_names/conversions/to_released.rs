@@ -199,7 +199,7 @@ fn stacked_bars(panel: &Panel, bars: &StackedBars) -> released::StackedBars {
         y_what: bars.quantity.name.clone(),
         unit: unit.to_string(),
         unit_of_parts: unit,
-        y_label: format!("{} ({unit})", bars.quantity.name),
+        y_label: bars.heading.clone(),
         categories: panel.x_axis.values.iter().map(|x| x.text.clone()).collect(),
         bars: panel.series.iter().map(|series| series.legend.clone()).collect(),
         parts: bars.parts.iter().map(|name| released::BarPart { name: name.clone() }).collect(),

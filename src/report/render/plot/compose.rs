@@ -53,7 +53,7 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
         }
     }
     let shows_one = subplots.iter().any(|subplot| subplot.y.contains(1.0));
-    if figure.style.ratio && shows_one && !has_several_baselines(figure) {
+    if figure.style.ratio && shows_one && !figure.has_several_baselines() {
         let label = figure.baseline_name().to_owned();
         legend.push(LegendEntry { sample: Sample::Contour, label });
     }
@@ -63,7 +63,7 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
 /// Gives one of several panels its title, and removes from its axes what that title states.
 fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, letter: char) {
     let mut title = format!("({letter}) {}", panel_name(figure, panel));
-    if figure.style.ratio && has_several_baselines(figure) {
+    if figure.style.ratio && figure.has_several_baselines() {
         title.push_str(&format!(", over {}", panel.baseline_name()));
         subplot.y.label = figure.y_quantity().name;
     }
@@ -86,8 +86,4 @@ fn panel_name(figure: &Figure, panel: &Panel) -> String {
         return condition;
     }
     panel.name().to_owned()
-}
-
-fn has_several_baselines(figure: &Figure) -> bool {
-    figure.has_baseline() && figure.common_baseline().is_none()
 }

@@ -124,10 +124,9 @@ fn bound_rows(panel: &Panel, bound: &Bound) -> Vec<Vec<Field>> {
 fn stacks_table(panel: &Panel, bars: &StackedBars) -> Table {
     let quantity = &bars.quantity;
     let name = column_name(&quantity.name, quantity.unit);
-    let heading = format!("{} ({})", quantity.name, quantity.unit);
     let mut columns = series_columns(panel, "bar");
     columns.extend([axis_column(&panel.x_axis), Column::new("part", "part")]);
-    columns.extend(estimate_columns(panel, Column::new(&name, &heading)));
+    columns.extend(estimate_columns(panel, Column::new(&name, &bars.heading)));
     columns.push(Column::for_programs("source"));
     let mut rows = Vec::new();
     for stack in &bars.stacks {
