@@ -57,7 +57,7 @@ fn run(program: &Path, dir: &Path, line: &str, code: i32) -> String {
 fn it_is_simulated(own: &Path, dir: &Path) {
     run(own, dir, "sim --policy cautious --seeds 3", 0);
     let said = run(USUAL.as_ref(), dir, "sim --policy cautious --seeds 3", 2);
-    assert!(said.contains("'cautious' is none of"), "{said}");
+    assert!(said.contains("'cautious' is not one of"), "{said}");
 }
 
 fn it_is_measured_again_after_an_edit(own: &Path, dir: &Path) {
@@ -99,7 +99,7 @@ fn a_node_without_it_is_named(own: &Path, dir: &Path) {
     let (_kept, usual) = ([start(own, 0), start(own, 1)], start(USUAL.as_ref(), 2));
     run(own, dir, "status --wait 60s", 0);
     let said = run(own, dir, "admin policy cautious", 1);
-    assert!(said.contains("the program of n2 lacks the policy cautious"), "{said}");
+    assert!(said.contains("the binary of n2 lacks the policy cautious"), "{said}");
     drop(usual);
     let upgraded = start(own, 2);
     run(own, dir, "status --wait 60s", 0);

@@ -55,7 +55,8 @@ pub struct ImportArgs {
     /// Skip keys that the cluster already has
     #[arg(long)]
     pub only_absent: bool,
-    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    /// Nodes that accept writes of 4 KiB or more: leader, or any (any-node writes, with the same
+    /// guarantees)
     #[arg(long, value_name = "leader|any", default_value = "leader")]
     pub write_to: WriteTo,
 }
@@ -69,7 +70,7 @@ pub fn run_export(args: &ExportArgs, cancel: &CancelFlag) -> Result<(), CliError
     let destination = if is_dash { Ok(Destination::Stdout) } else { Destination::of(&args.file) };
     let destination = destination.map_err(CliError::in_file(&args.file))?;
     if destination == Destination::Stdout && io::stdout().is_terminal() {
-        bail!("the output is binary and not for a terminal: name a file, or use a pipe");
+        bail!("cannot write binary output to a terminal: specify a file, or use a pipe");
     }
     // A pipe, a terminal or the like holds nothing that could be lost.
     if let Destination::File(path) | Destination::Stream(path) = &destination
@@ -175,15 +176,15 @@ pub fn run_import(args: &ImportArgs, cancel: &CancelFlag) -> Result<(), CliError
     let done = imported.map_err(CliError::in_file(&args.file))?;
     let skipped = match done.skipped {
         0 => String::new(),
-        count => format!("; {count} left alone, because their keys exist"),
+        count => format!("; {count} skipped, because their keys exist"),
     };
     println!("{} rows, {} of keys and values{skipped}", done.rows, HumanBytes(done.bytes));
     Ok(())
 }
 
-const UNREADABLE: &str = "too few of their shards can be reached. Start the nodes that are away \
-    ('distkv status'), which may hold more. If all run and none is overloaded, these values are \
-    beyond repair: write them again or delete their keys";
+const UNREADABLE: &str = "too few of their shards can be reached. Start the nodes that are down \
+    ('distkv status'), which may hold more. If all are up and none is overloaded, these values are \
+    unrecoverable: write them again or delete their keys";
 
 const EXPORT_EXAMPLES: &str = "\
 Examples:
@@ -191,7 +192,7 @@ Examples:
   distkv export --cluster old/cluster.toml backup.rows
   distkv export - | gzip > backup.rows.gz
   distkv import --cluster new/cluster.toml backup.rows
-The file is no snapshot of one moment: for a key that is written during the export it has the old
+The file is not a point-in-time snapshot: a key that is written during the export has its old
 or a new value, and a key that is created or deleted meanwhile may be missing. Versions and
 sessions are not exported.
 If values have too few shards to be read, the export saves all others, lists the missing keys on
@@ -202,5 +203,4 @@ Examples:
   distkv import backup.rows
   distkv import --only-absent --cluster new/cluster.toml backup.rows
   gunzip -c backup.rows.gz | distkv import -
-The keys get new versions. An import that was stopped can be repeated: writing a key twice does no
-harm.";
+The keys get new versions. An interrupted import can safely be repeated.";

@@ -17,7 +17,7 @@ pub struct CheckArgs {
     /// Allow reads of values that the history does not write, because the store held data before
     #[arg(long)]
     pub preloaded: bool,
-    /// Judge by the values alone, because 'distkv admin recode' changed their versions meanwhile
+    /// Check only the values, because 'distkv admin recode' changed their versions meanwhile
     #[arg(long)]
     pub recoded: bool,
 }
@@ -45,8 +45,8 @@ fn check(args: &CheckArgs) -> Result<Result<(), String>, CliError> {
             let ends = recorded.early_ends();
             if let Some((file, _)) = ends.iter().find(|(_, end)| *end == FileEnd::Missing) {
                 bail!(
-                    "cannot be judged: {file} ends before its history does, and the missing part \
-                     may explain this problem: {problem}"
+                    "cannot be checked: {file} is truncated, and the missing part may explain this \
+                     problem: {problem}"
                 );
             }
             let is_explained = args.preloaded || !problem.contains("never written");
@@ -69,7 +69,7 @@ fn check(args: &CheckArgs) -> Result<Result<(), String>, CliError> {
     for (file, end) in &summary.early_ends {
         let what = match end {
             FileEnd::BrokenOff => "its run was interrupted; everything before that was checked",
-            FileEnd::Missing => "it is cut off: the missing part of the history was not checked",
+            FileEnd::Missing => "it is truncated: the missing part of the history was not checked",
         };
         eprintln!("warning: {file}: {what}");
     }
@@ -109,5 +109,5 @@ Examples:
     distkv check h.jsonl
   Check two concurrent clients of a store that held data before:
     distkv check --preloaded client-1.jsonl client-2.jsonl
-Exit codes: 0 consistent, 1 not consistent, 2 a file that cannot be read or judged.
+Exit codes: 0 consistent, 1 not consistent, 2 a file that cannot be read or checked.
 docs/history.md describes the format.";

@@ -21,19 +21,21 @@ pub struct KvArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, value_name = "FILE", global = true)]
     pub cluster: Option<PathBuf>,
-    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds [default: 10s, or
-    /// more for far nodes]
+    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds [default: 10s,
+    /// or more for distant nodes]
     #[arg(long, value_name = "TIME", global = true, value_parser = quantity::timeout)]
     pub timeout: Option<Quantity>,
     /// Consistency of get and scan: linearizable; lease (faster, but relies on the clocks of the
-    /// nodes, see 'distkv node --help'); or eventual (any node answers, perhaps with an old value)
+    /// nodes, see 'distkv node --help'); or eventual (any node answers, possibly with a stale
+    /// value)
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable, global = true)]
     pub read: ReadMode,
-    /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
-    /// values of 4 KiB and more itself
+    /// Nodes that serve reads: leader, any (any-node reads), or shards (direct reads: the client
+    /// fetches the shards of erasure-coded values of 4 KiB or more)
     #[arg(long, value_name = "leader|any|shards", default_value = "leader", global = true)]
     pub read_from: ReadFrom,
-    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    /// Nodes that accept writes of 4 KiB or more: leader, or any (any-node writes, with the same
+    /// guarantees)
     #[arg(long, value_name = "leader|any", default_value = "leader", global = true)]
     pub write_to: WriteTo,
     #[command(subcommand)]
@@ -81,9 +83,9 @@ pub enum KvCommand {
     },
     /// Print keys, versions and values in the order of the keys, one per line
     ///
-    /// Backslashes, tabs, line ends and bytes that are not text are escaped as \\, \t, \n and \xff.
+    /// Backslashes, tabs, newlines and bytes that are not text are escaped as \\, \t, \n and \xff.
     Scan {
-        /// First key to print [default: the first of all]
+        /// First key to print [default: the smallest key]
         #[arg(default_value = "")]
         start: String,
         /// Maximum number of keys to print

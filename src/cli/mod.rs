@@ -212,7 +212,7 @@ fn exit_at_once() -> ! {
 /// The file of this program, which is also started for each node.
 fn this_program() -> Result<PathBuf, CliError> {
     own_program().map_err(|error| {
-        CliError::new(format_args!("cannot find this program's own file: {error}"))
+        CliError::new(format_args!("cannot find the path of this binary: {error}"))
     })
 }
 
@@ -254,7 +254,7 @@ fn cluster_option(file: &Path) -> String {
 
 const EXAMPLES: &str = "\
 Examples:
-  Run two YCSB workloads on a code and on full copies (one minute):
+  Run two YCSB workloads with erasure coding and with replication (one minute):
     distkv sweep --workload a,b --value 64KiB --rate 200mbit --budget 1m
   Run the built-in experiments and draw their figures (thirteen minutes):
     distkv reproduce --profile quick

@@ -34,14 +34,15 @@ pub struct NodeArgs {
     /// Data directory of this node, which is created if necessary
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// Print every decision of the node to standard error, beside the log that RUST_LOG selects
+    /// Print every decision of the node to standard error, in addition to the log that RUST_LOG
+    /// selects
     #[arg(long)]
     pub trace: bool,
-    /// Serve /metrics, /ready and /leader by HTTP at this address; /leader has status 200 on the leader
-    /// only
+    /// Serve /metrics, /ready and /leader over HTTP at this address; /leader has status 200 on the
+    /// leader only
     #[arg(long, value_name = "IP:PORT")]
     pub http: Option<SocketAddr>,
-    /// Stop when this process ends
+    /// Stop when this process exits
     #[arg(long, value_name = "PID", hide = true)]
     pub parent: Option<i32>,
 }
@@ -58,7 +59,7 @@ pub fn run(args: NodeArgs) -> Result<(), CliError> {
         }
     };
     on_signals(&[StopSignal::HangUp], hung_up)
-        .map_err(|error| CliError::new(format_args!("cannot listen to signals: {error}")))?;
+        .map_err(|error| CliError::new(format_args!("cannot install signal handlers: {error}")))?;
     let cluster = Arc::new(read_cluster_file(&args.cluster)?);
     let node = NodeId(args.id);
     if let (Some(known), Some(given)) = (cluster.address(node), args.address)
@@ -74,7 +75,7 @@ pub fn run(args: NodeArgs) -> Result<(), CliError> {
         let _ = writeln!(
             std::io::stderr(),
             "{node}: note: this is a virtual machine; after its host has paused it, 'lease' reads \
-             may return old values (see 'distkv node --help')"
+             may return stale values (see 'distkv node --help')"
         );
     }
     let options = NodeOptions {
@@ -91,11 +92,11 @@ pub fn run(args: NodeArgs) -> Result<(), CliError> {
 /// Asks the kernel to kill this process when `parent` ends, for whatever reason.
 pub(super) fn end_with(parent: i32) -> Result<(), CliError> {
     set_parent_process_death_signal(Some(Signal::KILL)).map_err(|error| {
-        CliError::new(format_args!("cannot follow the process that started this node: {error}"))
+        CliError::new(format_args!("cannot monitor the process that started this node: {error}"))
     })?;
     // The parent may have ended before this request.
     if getppid().map(Pid::as_raw_nonzero).map(i32::from) != Some(parent) {
-        bail!("the process {parent} that started this node has ended");
+        bail!("the process {parent} that started this node has exited");
     }
     Ok(())
 }
@@ -118,6 +119,6 @@ Examples:
     distkv admin --cluster cluster.toml replace-node --old 2 --new 5 --address 10.0.0.6:7400
 SIGTERM and Ctrl-C stop the node cleanly; SIGUSR1 writes node-report.json into its data directory.
 'lease' reads rely on the clocks of the nodes. The clock of a virtual machine may stand still while
-its host pauses it, for a snapshot or a migration. A leader that was paused may then return old
+its host pauses it, for a snapshot or a migration. A leader that was paused may then return stale
 values to these reads, until it hears of the next leader. Where hosts pause machines, use the
 default read mode, or set lease_ms = 0 in the [timing] table of the cluster file.";

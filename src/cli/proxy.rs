@@ -28,13 +28,13 @@ pub struct ProxyArgs {
     /// is needed
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:6379")]
     pub listen: SocketAddr,
-    /// Serve /metrics, /ready and /leader by HTTP at this address
+    /// Serve /metrics, /ready and /leader over HTTP at this address
     #[arg(long, value_name = "IP:PORT")]
     pub http: Option<SocketAddr>,
     /// File with the password that clients must give
     #[arg(long, value_name = "FILE", conflicts_with = "without_password")]
     pub password_file: Option<PathBuf>,
-    /// Use TLS, with the chain of certificates in this PEM file
+    /// Use TLS, with the certificate chain in this PEM file
     #[arg(long, value_name = "FILE", requires = "tls_key")]
     pub tls_cert: Option<PathBuf>,
     /// PEM file with the private key of the first certificate
@@ -47,25 +47,26 @@ pub struct ProxyArgs {
     #[arg(long, value_name = "N", default_value_t = 16_000,
         value_parser = clap::value_parser!(u32).range(1..))]
     pub max_clients: u32,
-    /// Disconnect clients that are silent for longer than this, such as 10m; 0 for never
+    /// Disconnect clients that are idle for longer than this, such as 10m; 0 for never
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = quantity::silence)]
     pub idle_timeout: Quantity,
-    /// Time to wait for the cluster before a command fails, such as 5s [default: 10s, or more for far
-    /// nodes]
+    /// Time to wait for the cluster before a command fails, such as 5s [default: 10s, or more for
+    /// distant nodes]
     #[arg(long, value_name = "TIME", value_parser = quantity::timeout)]
     pub timeout: Option<Quantity>,
-    /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
-    /// values of 4 KiB and more itself
+    /// Nodes that serve reads: leader, any (any-node reads), or shards (direct reads: the client
+    /// fetches the shards of erasure-coded values of 4 KiB or more)
     #[arg(long, value_name = "leader|any|shards", default_value = "leader")]
     pub read_from: ReadFrom,
-    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    /// Nodes that accept writes of 4 KiB or more: leader, or any (any-node writes, with the same
+    /// guarantees)
     #[arg(long, value_name = "leader|any", default_value = "leader")]
     pub write_to: WriteTo,
-    /// Maximum memory for requests and answers in progress, in MiB; commands beyond it wait
+    /// Maximum memory for requests and responses in flight, in MiB; commands beyond it wait
     #[arg(long, value_name = "MIB", default_value_t = 1024,
         value_parser = clap::value_parser!(u32).range(128..))]
     pub max_memory: u32,
-    /// End with this process, which started the proxy
+    /// Stop when this process, the proxy's parent, exits
     #[arg(long, value_name = "PID", hide = true)]
     pub parent: Option<i32>,
 }
@@ -80,8 +81,8 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let is_open = password.is_none() && args.tls_cert.is_none() && !args.without_password;
     if is_open && !args.listen.ip().is_loopback() {
         bail!(
-            "{} can be reached from other machines: give --password-file or --tls-cert, or say \
-             --without-password if the network keeps others out",
+            "{} can be reached from other machines: give --password-file or --tls-cert, or pass \
+             --without-password if the network is trusted",
             args.listen
         );
     }
@@ -118,7 +119,7 @@ pub fn run(args: &ProxyArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         let listen = |address| {
             distkv_proxy::listen(address)
-                .map_err(|error| CliError::new(format_args!("cannot listen at {address}: {error}")))
+                .map_err(|error| CliError::new(format_args!("cannot listen on {address}: {error}")))
         };
         let listener = listen(args.listen)?;
         if let Some(address) = args.http {
@@ -144,7 +145,7 @@ fn read_password(path: &Path) -> Result<Vec<u8>, CliError> {
     let text = text::read(path).map_err(CliError::in_file(path))?;
     let password = text.trim_ascii_end();
     if password.is_empty() {
-        bail!("{}: there is no password in it", path.display());
+        bail!("{}: the file contains no password", path.display());
     }
     Ok(password.as_bytes().to_vec())
 }
@@ -154,9 +155,7 @@ fn read_password(path: &Path) -> Result<Vec<u8>, CliError> {
 fn open_files(clients: usize) -> usize {
     let allowed = process::allow_open_files(clients + OWN_FILES).saturating_sub(OWN_FILES).max(1);
     if allowed < clients {
-        eprintln!(
-            "note: the limit of open files (ulimit -n) allows {allowed} clients, not {clients}"
-        );
+        eprintln!("note: the open file limit (ulimit -n) allows {allowed} clients, not {clients}");
     }
     allowed
 }
@@ -168,14 +167,14 @@ const SESSIONS: usize = 64;
 const OWN_FILES: usize = 128;
 const EXAMPLES: &str = "\
 Examples:
-  Before the cluster of 'distkv cluster', for the clients of this machine; then try it:
+  Serve local clients from the cluster that 'distkv cluster' runs, and try it:
     distkv proxy
     redis-cli set hello world
   For a network, with a password and metrics:
     distkv proxy --cluster cluster.toml --listen 0.0.0.0:6379 --password-file password \\
         --http 127.0.0.1:9379
-Any number of proxies may serve one cluster. SIGTERM and Ctrl-C let no new clients in, and end the
-proxy when every command that has come is answered. Commands and limits: docs/proxy.md.";
+Any number of proxies may serve one cluster. SIGTERM and Ctrl-C refuse new clients, and stop the
+proxy once all received commands are answered. Commands and limits: docs/proxy.md.";
 
 #[cfg(test)]
 mod tests {

@@ -39,12 +39,12 @@ impl Quantity {
 
 /// Percent: `5%`, or `5`.
 pub(super) fn percent(text: &str) -> Result<Quantity, String> {
-    within(text, Unit::Percent, (0.0, 100.0), "write a share of all datagrams as 5%, up to 100%")
+    within(text, Unit::Percent, (0.0, 100.0), "write a packet loss rate as 5%, up to 100%")
 }
 
 /// A probability: `0.05`, or `5%`.
 pub(super) fn probability(text: &str) -> Result<Quantity, String> {
-    within(text, Unit::Share, (0.0, 1.0), "write a share of all datagrams as 5% or 0.05")
+    within(text, Unit::Share, (0.0, 1.0), "write a packet loss rate as 5% or 0.05")
 }
 
 /// Milliseconds of a delay: `5ms`, `0.2s`, `300us`, or `5`.
@@ -86,14 +86,14 @@ pub(super) fn budget(text: &str) -> Result<Duration, String> {
 
 /// A precision as a share: `5%`. A number alone could be a share or a percentage, and is refused.
 pub(super) fn precision(text: &str) -> Result<f64, String> {
-    let forms = "write a precision with its sign, as 5%, from 0.1% to 100%";
+    let forms = "write a precision with a percent sign, as 5%, from 0.1% to 100%";
     let share = within(text, Unit::Share, (0.001, 1.0), forms)?;
     share.has_unit.then_some(share.value).ok_or_else(|| format!("'{text}': {forms}"))
 }
 
 /// A share of all disks: `1%`, or `0.01`.
 pub(super) fn failure_rate(text: &str) -> Result<f64, String> {
-    let forms = "write the share of disks that fail in a year as 1% or 0.01";
+    let forms = "write an annual disk failure rate as 1% or 0.01";
     Ok(within(text, Unit::Share, (0.0, 0.99), forms)?.value)
 }
 

@@ -20,7 +20,7 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct SalvageArgs {
-    /// All data directories that are left of the cluster; its nodes must be stopped
+    /// All remaining data directories of the cluster; its nodes must be stopped
     #[arg(required = true, value_name = "DIR")]
     pub directories: Vec<PathBuf>,
     /// Write all keys whose values can be rebuilt to this new file, for 'distkv import'
@@ -86,11 +86,11 @@ fn salvage(args: &SalvageArgs) -> Result<String, CliError> {
     for (count, what) in [
         (
             all.accepted_count,
-            "slots count that no log knows to be chosen: clients may have got no answer",
+            "slots are included that no log records as chosen: their writes may be unacknowledged",
         ),
         (
             all.missing_slots,
-            "slots are in no directory: their writes are lost, and later ones count",
+            "slots are in no directory: their writes are lost, and later ones are included",
         ),
     ] {
         if count > 0 {
@@ -108,12 +108,12 @@ fn salvage(args: &SalvageArgs) -> Result<String, CliError> {
 
 const EXAMPLES: &str = "\
 Examples:
-  List what is left of a cluster whose nodes are stopped:
+  List the recoverable data of a cluster whose nodes are stopped:
     distkv salvage node-0 node-2
   Write it into a new cluster:
     distkv salvage node-0 node-2 --export left.rows
     distkv import --cluster new/cluster.toml left.rows
-Name all directories that are left: a value with the code K+M needs K of its shards.";
+Specify all remaining directories: a value with the code K+M needs K of its shards.";
 
 #[cfg(test)]
 mod tests {
@@ -205,7 +205,7 @@ mod tests {
         assert!(before == after, "a directory was changed");
         assert!(text.contains("n0 of cluster 5, epoch 0, applied up to slot 8"), "{text}");
         assert!(text.contains("8 keys, 5 with a value that can be rebuilt"), "{text}");
-        assert!(text.contains("1 slots count that no log knows to be chosen"), "{text}");
+        assert!(text.contains("1 slots are included that no log records as chosen"), "{text}");
         for slot in 4..=6 {
             assert!(text.contains(&format!("cannot be rebuilt: key{slot}\n")), "{text}");
         }

@@ -5,7 +5,7 @@ use crate::experiment::supervisor;
 use std::ffi::OsString;
 use std::process::Command;
 
-/// Run a program, and end all that it has started when it ends or the parent process does.
+/// Run a program, and terminate all its child processes when it or the parent process exits.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Example:\n  distkv supervise --parent 1 -- sh mine.sh")]
 pub struct SuperviseArgs {

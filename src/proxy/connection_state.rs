@@ -112,7 +112,7 @@ impl ConnectionState {
             Local::ClientReply => match &arguments[2].to_ascii_uppercase()[..] {
                 b"ON" => Reply::OK,
                 b"OFF" | b"SKIP" => {
-                    Reply::error("ERR every command is answered: CLIENT REPLY takes ON alone")
+                    Reply::error("ERR every command is answered: CLIENT REPLY supports only ON")
                 }
                 _ => Reply::error(SYNTAX),
             },

@@ -132,19 +132,19 @@ impl Metrics {
             (
                 "distkv_proxy_connections_accepted_total",
                 "counter",
-                "Connections taken.",
+                "Connections accepted.",
                 self.accepted.value(),
             ),
             (
                 "distkv_proxy_connections_refused_total",
                 "counter",
-                "Connections refused: there were as many as --max-clients.",
+                "Connections rejected because of --max-clients.",
                 self.refused.value(),
             ),
             (
                 "distkv_proxy_overloaded_total",
                 "counter",
-                "Commands refused: too much was under way.",
+                "Commands rejected because of overload.",
                 self.overloaded.value(),
             ),
             (
@@ -156,22 +156,22 @@ impl Metrics {
             (
                 "distkv_proxy_received_bytes_total",
                 "counter",
-                "Bytes from clients.",
+                "Bytes received from clients.",
                 self.received_bytes.value(),
             ),
             (
                 "distkv_proxy_sent_bytes_total",
                 "counter",
-                "Bytes to clients.",
+                "Bytes sent to clients.",
                 self.sent_bytes.value(),
             ),
             (
                 "distkv_proxy_memory_bytes",
                 "gauge",
-                "Requests and answers under way.",
+                "Bytes of requests and responses in flight.",
                 memory_bytes as u64,
             ),
-            (cut, "counter", "Connections cut, by reason.", 0),
+            (cut, "counter", "Connections dropped, by reason.", 0),
         ];
         for (name, kind, help, value) in single {
             head(&mut to, name, kind, help);
@@ -189,7 +189,7 @@ impl Metrics {
             let _ = writeln!(to, "{name}{{command=\"{}\"}} {}", command.name, count.value());
         }
         let name = "distkv_proxy_command_duration_seconds";
-        head(&mut to, name, "histogram", "Time from a command's arrival to its answer.");
+        head(&mut to, name, "histogram", "Command latency, from arrival to response.");
         self.reads.write(&mut to, name, "kind=\"read\"");
         self.writes.write(&mut to, name, "kind=\"write\"");
         to
@@ -203,7 +203,7 @@ type OfNode = fn(&NodeLoad) -> Option<f64>;
 pub fn write_cluster(to: &mut String, stats: &AsyncClientStats) {
     let total = &stats.total;
     let name = "distkv_client_requests_total";
-    head(to, name, "counter", "Requests to the cluster that have ended, by outcome.");
+    head(to, name, "counter", "Completed requests to the cluster, by outcome.");
     let outcomes = [("done", total.done), ("unknown", total.unknown), ("refused", total.failed)];
     for (outcome, count) in outcomes {
         let _ = writeln!(to, "{name}{{outcome=\"{outcome}\"}} {count}");
@@ -212,12 +212,12 @@ pub fn write_cluster(to: &mut String, stats: &AsyncClientStats) {
         ("distkv_client_attempts_total", "Requests sent to nodes.", total.attempts),
         (
             "distkv_client_attempts_lost_total",
-            "Of these, given up for want of an answer.",
+            "Requests to nodes that timed out.",
             total.attempts_lost,
         ),
         (
             "distkv_client_attempts_refused_total",
-            "Of these, refused and tried again.",
+            "Requests to nodes that were rejected and retried.",
             total.refusals,
         ),
     ] {
@@ -225,15 +225,13 @@ pub fn write_cluster(to: &mut String, stats: &AsyncClientStats) {
         let _ = writeln!(to, "{name} {count}");
     }
     let of_nodes: [(&str, &str, OfNode); 3] = [
-        (
-            "distkv_client_node_latency_seconds",
-            "Time to an eventual read's answer, smoothed.",
-            |node| Some(node.latency.as_secs_f64()).filter(|latency| *latency > 0.0),
-        ),
-        ("distkv_client_node_outstanding", "Requests that a node has not answered.", |node| {
+        ("distkv_client_node_latency_seconds", "Smoothed latency of eventual reads.", |node| {
+            Some(node.latency.as_secs_f64()).filter(|latency| *latency > 0.0)
+        }),
+        ("distkv_client_node_outstanding", "Outstanding requests to a node.", |node| {
             Some(node.outstanding as f64)
         }),
-        ("distkv_client_node_silent", "1 for a silent node, until it answers.", |node| {
+        ("distkv_client_node_silent", "1 while a node is unresponsive.", |node| {
             Some(f64::from(u8::from(node.is_suspected)))
         }),
     ];

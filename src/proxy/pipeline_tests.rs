@@ -71,14 +71,14 @@ async fn nothing_runs_between_multi_and_its_end() {
 #[tokio::test(start_paused = true)]
 async fn a_command_on_several_keys_writes_nothing_or_says_that_its_outcome_is_unknown() {
     let mut talk = Talk::of(Memory::default());
-    talk.ask("MSET a 1 '' 2", "-ERR the key is empty or longer than the cluster takes\n").await;
-    talk.ask("MSET busy 1 busy 2", "-ERR overloaded: too many requests are under way; try again\n")
+    talk.ask("MSET a 1 '' 2", "-ERR the key is empty or longer than the cluster allows\n").await;
+    talk.ask("MSET busy 1 busy 2", "-ERR overloaded: too many requests are in flight; try again\n")
         .await;
     assert_eq!(talk.key_count(), 0);
     let partly = "-ERR outcome unknown: some of the keys may have been written, and the others \
         failed: overloaded\n";
     talk.ask("MSET a 1 busy 2", partly).await;
-    talk.ask("DEL a ''", "-ERR the key is empty or longer than the cluster takes\n").await;
+    talk.ask("DEL a ''", "-ERR the key is empty or longer than the cluster allows\n").await;
     assert_eq!(talk.key_count(), 1);
 }
 
@@ -128,7 +128,7 @@ async fn a_command_that_is_too_large_fails_alone() {
     let mut talk = Talk::of(Memory::default());
     let (long, short) = (vec![b'v'; 2 << 20], vec![b'v'; 400_000]);
     for (words, reason) in [
-        (&[b"SET".as_slice(), b"a", &long][..], "longer than the cluster takes"),
+        (&[b"SET".as_slice(), b"a", &long][..], "longer than the cluster allows"),
         (
             &[b"MSET".as_slice(), b"a", &short, b"b", &short, b"c", &short, b"d", &short],
             "fewer keys",
@@ -140,7 +140,7 @@ async fn a_command_that_is_too_large_fails_alone() {
     }
     assert_eq!(talk.key_count(), 0);
     talk.pipe(&command(&[b"SET", b"a", &short]), b"+OK\r\n").await;
-    talk.ask("MGET a a a", "-ERR the command or its answer needs more than a quarter ").await;
+    talk.ask("MGET a a a", "-ERR the command or its response needs more than a quarter ").await;
 }
 
 #[tokio::test(start_paused = true)]

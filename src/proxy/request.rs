@@ -270,7 +270,7 @@ fn hex(digit: u8) -> Option<u8> {
 }
 
 /// The reply for a value above the cluster's limit.
-pub const TOO_LONG: &str = "ERR the value is longer than the cluster takes";
+pub const TOO_LONG: &str = "ERR the value is longer than the cluster allows";
 /// `PROTO_INLINE_MAX_SIZE` of Redis.
 const LINE_BYTES_MAX: usize = 64 << 10;
 /// More room is made as arguments arrive, because a client may announce more than it sends.

@@ -133,10 +133,10 @@ async fn strings_are_written_read_and_changed() {
         ("GETEX c PX 5", NO_EXPIRY),
         ("EXPIRE c 5", NO_EXPIRY),
         ("KEYS [a-c]", "*2\n$1\na\n$1\nc\n"),
-        ("SET busy 1", "-ERR overloaded: too many requests are under way; try again\n"),
+        ("SET busy 1", "-ERR overloaded: too many requests are in flight; try again\n"),
         (
             "SET lost 1",
-            "-ERR outcome unknown: no answer in time, and the write may have been done or ",
+            "-ERR outcome unknown: no answer in time, and the write may have been applied or ",
         ),
     ] {
         talk.ask(line, expected).await;
@@ -168,8 +168,8 @@ async fn parts_of_values_are_read_and_written() {
         ("SETRANGE none 2 x", ":3\n"),
         ("SETRANGE a -1 x", "-ERR offset is out of range\n"),
         ("SETRANGE a x x", "-ERR value is not an integer or out of range\n"),
-        ("SETRANGE a 1048576 x", "-ERR the value is longer than the cluster takes\n"),
-        ("SETRANGE a 1048575 x", "-ERR the command or its answer needs more than a quarter "),
+        ("SETRANGE a 1048576 x", "-ERR the value is longer than the cluster allows\n"),
+        ("SETRANGE a 1048575 x", "-ERR the command or its response needs more than a quarter "),
     ] {
         talk.ask(line, expected).await;
     }
@@ -294,7 +294,7 @@ async fn help_lists_the_subcommands() {
     talk.ask(
         "config HELP",
         "*5\n+CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:\n+GET\n\
-         +    Settings that Redis' tools ask for.\n+HELP\n+    Prints this help.\n",
+         +    Returns settings that Redis tools query.\n+HELP\n+    Prints this help.\n",
     )
     .await;
     for container in ["CLIENT", "COMMAND", "DISTKV"] {

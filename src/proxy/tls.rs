@@ -8,8 +8,8 @@ use thiserror::Error;
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum TlsError {
     #[error(
-        "this program was built without TLS: build it with '--features tls', or put a program that \
-         ends TLS, such as HAProxy or stunnel, before the proxy"
+        "this binary was built without TLS: build it with '--features tls', or terminate TLS in \
+         front of the proxy, for example with HAProxy or stunnel"
     )]
     NotBuilt,
     #[error("{}: {problem}", path.display())]

@@ -108,7 +108,7 @@ async fn answer_one<F: Future<Output = Option<Response>> + Send>(
     let (method, target) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
     let path = target.split('?').next().unwrap_or_default();
     let mut response = match method {
-        _ if !path.starts_with('/') => Response::text(400, "not a request\n"),
+        _ if !path.starts_with('/') => Response::text(400, "malformed request\n"),
         "GET" | "HEAD" | "OPTIONS" => {
             let path = match (method, path) {
                 // The path in health checks that were written for Patroni.
@@ -118,7 +118,9 @@ async fn answer_one<F: Future<Output = Option<Response>> + Send>(
                 (_, path) => path,
             };
             let found = answer(path.to_owned()).await;
-            found.unwrap_or_else(|| Response::text(404, "there are /metrics, /ready and /leader\n"))
+            found.unwrap_or_else(|| {
+                Response::text(404, "not found: use /metrics, /ready or /leader\n")
+            })
         }
         _ => Response::text(405, "only GET, HEAD and OPTIONS\n"),
     };

@@ -28,7 +28,9 @@ pub enum Error {
     #[error("no answer in time: check the cluster with 'distkv status'")]
     TimedOut,
     /// A write got no answer in time. It may have taken effect, or may still do so.
-    #[error("no answer in time: the write may have been done or not; read the key to find out")]
+    #[error(
+        "no answer in time: the write may or may not have been applied; read the key to find out"
+    )]
     OutcomeUnknown,
     /// The cluster has refused the operation.
     #[error("{}", RequestError::Refused(*.0))]

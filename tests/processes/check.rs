@@ -288,7 +288,7 @@ fn a_scan_is_a_read_of_every_key_it_covers() {
     assert_eq!(checked(&[], &[&with(behind)]).0, 0);
     // The search, which does not trust slots, finds it as well.
     let slotless = slotless(&scan(50, 60, 4, &[("a", 1, "one")]));
-    refuted(&with(slotless), "no linear order");
+    refuted(&with(slotless), "no linearization");
     let back = eventual(&scan(50, 60, 2, &[("a", 1, "one"), ("b", 2, "two")]));
     let (code, text) = checked(&[], &[&with(back)]);
     assert!(code == 0, "an eventual scan may be old: {text}");
@@ -331,8 +331,8 @@ fn a_store_without_versions_is_judged_by_its_values() {
     let good = [put(0, 1, "x"), get(2, 3, "x"), put(4, 5, "y"), get(6, 7, "y")];
     let (code, text) = checked(&[], &[&good]);
     assert!(code == 0 && text.contains("consistent: 4 operations on 1 keys; 4 answers"), "{text}");
-    refuted(&[put(0, 1, "x"), put(2, 3, "y"), get(4, 5, "x")], "no linear order");
-    refuted(&[put(0, 1, "x"), get(2, 3, "z")], "no linear order");
+    refuted(&[put(0, 1, "x"), put(2, 3, "y"), get(4, 5, "x")], "no linearization");
+    refuted(&[put(0, 1, "x"), get(2, 3, "z")], "no linearization");
     let read = |digest| [put(0, 1, "x"), put(2, 3, "y"), eventual(&get(4, 5, digest))];
     assert_eq!(checked(&[], &[&read("x")]).0, 0);
     refuted(&read("z"), "never written");
@@ -343,11 +343,11 @@ fn a_cut_history_is_not_blamed_for_what_is_missing() {
     let begin = |line: &str| line.replacen('{', r#"{"begins":true,"#, 1);
     let lines = [begin(&put(0, 1, "x", 5)), get(2, 3, "x", 5, 6)];
     let (code, text) = checked(&[], &[&lines]);
-    assert!(code == 0 && text.contains("h0.jsonl: it is cut"), "{text}");
+    assert!(code == 0 && text.contains("h0.jsonl: it is truncated"), "{text}");
     // The write was under way when the generator was killed.
     let lines = [begin(&put(0, 1, "x", 5)), get(2, 3, "y", 6, 6)];
     let (code, text) = checked(&[], &[&lines]);
-    assert!(code == 2 && text.contains("cannot be judged") && text.contains("never"), "{text}");
+    assert!(code == 2 && text.contains("cannot be checked") && text.contains("never"), "{text}");
 }
 
 #[test]

@@ -293,7 +293,7 @@ fn what_is_odd_or_too_much_is_shown_or_named_and_never_cut_silently() {
     let copied = Command::new("bash").args(["-c", &copy]).output().unwrap();
     assert!(copied.status.success(), "{copied:?}");
     let errors = said(&copied.stderr);
-    assert!(errors.contains("cut short") && errors.contains("rows before that"), "{errors}");
+    assert!(errors.contains("truncated") && errors.contains("rows before that"), "{errors}");
 }
 
 #[test]
@@ -408,11 +408,11 @@ fn all_rows_go_from_one_cluster_to_another() {
     std::fs::write(&cut, &whole[..whole.len() - 1]).unwrap();
     let refused = distkv(&["import", "--cluster", &new_file, &cut.display().to_string()]);
     assert_eq!(refused.status.code(), Some(1));
-    assert!(said(&refused.stderr).contains("cut short"), "{refused:?}");
+    assert!(said(&refused.stderr).contains("truncated"), "{refused:?}");
     assert!(other.scan(b"", 10).unwrap().is_empty());
     other.put(b"empty", Bytes::from_static(b"mine")).unwrap();
     let kept = distkv(&["import", "--only-absent", "--cluster", &new_file, &file]);
-    assert!(said(&kept.stdout).contains("1 left alone"), "{kept:?}");
+    assert!(said(&kept.stdout).contains("1 skipped"), "{kept:?}");
     assert_eq!(other.get(b"empty").unwrap().unwrap().1, Bytes::from_static(b"mine"));
     let imported = distkv(&["import", "--cluster", &new_file, &file]);
     assert!(said(&imported.stdout).starts_with(&format!("{count} rows")), "{imported:?}");
@@ -545,7 +545,7 @@ fn what_cannot_work_is_refused_by_name() {
         }
     }
     let text = refused(good, "0", "node-0");
-    assert!(text.contains("cut short"), "{text}");
+    assert!(text.contains("truncated"), "{text}");
 }
 
 #[test]

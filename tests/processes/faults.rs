@@ -474,7 +474,7 @@ fn links_are_cut_by_command_where_the_cluster_file_allows_it() {
     let (_, text) = admin(&file, &["--heal", "--loss", "0"]);
     assert_eq!(text.matches("up, loss 0,").count(), 4, "{text}");
     let (code, text) = admin(&file, &["--cut", "9"]);
-    assert!(code == Some(1) && text.contains("node 9 is none of its peers"), "{text}");
+    assert!(code == Some(1) && text.contains("node 9 is not one of its peers"), "{text}");
     let refused = std::fs::read_to_string(&file).unwrap().replace("allow_control = true", "");
     assert!(cluster.stop().is_empty());
     std::fs::write(&file, refused).unwrap();

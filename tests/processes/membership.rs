@@ -246,7 +246,7 @@ fn a_newcomer_that_never_comes_up_is_given_up() {
     assert!(errors.contains("cancel-change"), "{errors}");
     write(&mut client, 5..10);
     let text = done(&cluster, &["cancel-change"]);
-    assert!(text.contains("the id 7 is spent"), "{text}");
+    assert!(text.contains("the id 7 cannot be reused"), "{text}");
     let errors = refused(&cluster, &["remove-node", "--id", "1", "--code", "2+1"]);
     assert!(errors.contains("2+1 has 3 shards"), "{errors}");
     check(&mut client, 0..10);
@@ -323,7 +323,7 @@ fn a_wide_code_serves_without_m_machines_and_all_of_them_are_replaced() {
             &cluster,
             &["replace-node", "--old", old, "--new", &new.to_string(), "--address", &address],
         );
-        assert!(old == "3" || text.contains("waiting for silent members ("), "{text}");
+        assert!(old == "3" || text.contains("waiting for unresponsive members ("), "{text}");
     }
     [1, 2].into_iter().for_each(|node| cluster.kill(NodeId(node)).unwrap());
     check(&mut client, 0..30);

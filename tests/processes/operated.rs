@@ -122,7 +122,7 @@ fn the_log_tells_of_leaders_damage_and_refused_peers_with_time_and_level() {
     client.put(b"value", vec![b'#'; 5000].into()).unwrap();
     assert_eq!(command(&cluster, "admin", &["transfer", &next.to_string()]).0, Some(0));
     logged(&cluster, first, &format!("INFO {first}: leads at "));
-    logged(&cluster, first, ": hands over");
+    logged(&cluster, first, ": transfers leadership");
     logged(&cluster, third, &format!("INFO {third}: follows {next}"));
     client.put(b"later", Bytes::from_static(b"1")).unwrap();
     await_status(&mut client, "a node is behind", |known| {

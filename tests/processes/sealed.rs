@@ -107,11 +107,16 @@ fn a_sealed_cluster_serves_who_has_its_keys() {
     std::fs::remove_file(&copy).unwrap();
     assert!(distkv(&["keys", &copy]).status.success());
     let status = distkv(&["status", "--cluster", &of_client, "--timeout", "500"]);
-    assert!(said(&status.stderr).contains("is its key file the cluster's"), "{status:?}");
+    assert!(said(&status.stderr).contains("the key file matches the cluster's"), "{status:?}");
     let json = said(&distkv(&["status", "--cluster", &file, "--json"]).stdout);
     assert!(json.contains("\"other_key\""), "{json}");
     let log = |node| std::fs::read_to_string(cluster.log_file(node)).unwrap();
-    assert!(cluster.nodes().into_iter().any(|node| log(node).contains("knocks with another key")));
+    assert!(
+        cluster
+            .nodes()
+            .into_iter()
+            .any(|node| log(node).contains("attempts a handshake with another key"))
+    );
     assert!(cluster.stop().is_empty());
 }
 

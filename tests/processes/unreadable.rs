@@ -85,7 +85,7 @@ fn values_beyond_repair_are_named_and_all_others_are_exported() {
     load(&cluster, &rows);
     damage(&mut cluster);
     let (cluster, proxy) = (&cluster, &Proxy::start(&cluster, &[]));
-    let is_named = |text: String| assert!(text.contains("beyond repair"), "{text}");
+    let is_named = |text: String| assert!(text.contains("unrecoverable"), "{text}");
     std::thread::scope(|scope| {
         for line in ["kv get k0300", "kv scan k0299", "export --timeout 10 --force all.rows"] {
             scope.spawn(move || is_named(run(cluster, line, 1)));

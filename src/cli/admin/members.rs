@@ -36,10 +36,7 @@ pub(super) fn change(
         Admin::Change { joins: wanted.joins, leaves: wanted.leaves, k: code.k(), m: code.m() },
     )?;
     if is_repeat {
-        println!(
-            "{}: that is so already, and nothing changes; the code is {code}",
-            sentence(wanted)
-        );
+        println!("{}: already done, nothing to change; the code is {code}", sentence(wanted));
         if wanted
             .code
             .as_ref()
@@ -130,10 +127,13 @@ pub(super) fn warn_of_less_tolerance(
         let away = away(leader).filter(|node| Some(node.0) != leaves).map(|node| node.to_string());
         let away = away.collect::<Vec<_>>().join(", ");
         let used =
-            if away.is_empty() { away } else { format!(", and the absence of {away} counts") };
+            if away.is_empty() { away } else { format!(", including the failure of {away}") };
         println!("warning: the cluster then tolerates {} instead of {old}{used}", failures(new));
     } else if after.code.m() == 0 && before.code.m() > 0 {
-        println!("warning: {} has no parity, so one lost disk destroys new values", after.code);
+        println!(
+            "warning: {} has no parity, so a single disk failure destroys new values",
+            after.code
+        );
     }
     Ok(())
 }
@@ -187,12 +187,15 @@ pub(super) fn cancel(client: &mut Client, timeout: Duration) -> Result<(), CliEr
     if members.iter().map(|member| member.node).ne(leader.members.iter().map(|member| member.node))
     {
         bail!(
-            "the change had ended before it could be cancelled: 'distkv status' shows the members"
+            "the change completed before it could be cancelled: 'distkv status' shows the members"
         );
     }
     match change.joins {
         Some(newcomer) => {
-            println!("cancelled; the id {} is spent: a new node needs another", newcomer.node)
+            println!(
+                "cancelled; the id {} cannot be reused: a new node needs a new id",
+                newcomer.node
+            )
         }
         None => println!("cancelled"),
     }
@@ -221,8 +224,8 @@ fn epoch_after(
     };
     if wanted.code.is_none() && code.m() == 0 && code != current.code {
         bail!(
-            "the code {code} has no parity, and tolerates no failure: name it with --code {code} \
-             if you want that"
+            "the code {code} has no parity, and tolerates no failure: pass --code {code} to \
+             confirm"
         );
     }
     checked_epoch(leader, nodes, current.policy, code)
@@ -270,7 +273,7 @@ fn watch(
         }
         applied = leader.applied;
         if leader.change.is_none() && !is_in_force(&leader, wanted) {
-            bail!("cancelled by somebody else: {}", sentence(wanted));
+            bail!("cancelled by another client: {}", sentence(wanted));
         }
         let is_done = leader.change.is_none() && leader.settled;
         if !is_done && (Instant::now() >= say_at || leader.change.is_none()) {
@@ -316,7 +319,7 @@ fn progress(client: &mut Client, leader: &NodeStatus, wanted: &MemberChange) -> 
     match &own {
         Some(own) if own.storage.unrebuilt_count > 0 => unrebuilt(own).trim_end().to_owned(),
         Some(own) if own.disk_full => format!(
-            "{id} has a full disk, and cannot take its shards: add space, or cancel the change \
+            "{id} has a full disk, and cannot store its shards: add space, or cancel the change \
              with 'distkv admin cancel-change'"
         ),
         _ => format!("{id} {}", newcomer_progress(leader, id, own.as_ref())),
@@ -339,8 +342,8 @@ pub(super) fn await_leader(client: &mut Client, timeout: Duration) -> Result<Nod
         let reason = missing_leader(&Vec::from_iter(&known));
         if began.elapsed() >= timeout {
             bail!(
-                "no leader was found within {} s, because {reason}: check that enough of the \
-                 members run and can be reached ('distkv status')",
+                "no leader was found within {} s, because {reason}: check that enough members are \
+                 running and reachable ('distkv status')",
                 timeout.as_secs()
             );
         }

@@ -28,8 +28,8 @@ pub struct AdminArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, alias = "config", value_name = "FILE", global = true)]
     pub cluster: Option<PathBuf>,
-    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds [default: 10s, or
-    /// more for far nodes]
+    /// Time to wait for an answer, such as 10s or 500ms; plain numbers are seconds [default: 10s,
+    /// or more for distant nodes]
     #[arg(long, value_name = "TIME", global = true, value_parser = quantity::timeout)]
     pub timeout: Option<Quantity>,
     #[command(subcommand)]
@@ -46,13 +46,13 @@ pub enum AdminCommand {
         /// up, or 1 with replicate]
         #[arg(long, value_name = "K+M")]
         code: Option<String>,
-        /// With the policy hybrid, store values shorter than this as full copies [default: unchanged]
+        /// With the policy hybrid, fully replicate values smaller than this [default: unchanged]
         #[arg(long, value_name = "BYTES")]
         hybrid_bytes: Option<u32>,
     },
-    /// Give existing values the present code while clients work; they get new versions
+    /// Re-encode existing values online with the current code; they get new versions
     Recode {
-        /// Limit on the values' bytes, such as 50mbit; plain numbers are Mbit/s, and 0 is no limit
+        /// Rate limit for value data, such as 50mbit; plain numbers are Mbit/s, and 0 is no limit
         #[arg(long, value_name = "RATE", default_value = "100mbit", value_parser = quantity::rate)]
         rate: Quantity,
     },
@@ -104,11 +104,11 @@ pub enum AdminCommand {
 /// Options of every membership change.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ChangeArgs {
-    /// Erasure code of new values after the change [default: the nearest one with parity; a new node
-    /// restores what a removal took]
+    /// Erasure code of new values after the change [default: the nearest one with parity; adding a
+    /// node reverts what a removal changed]
     #[arg(long, value_name = "K+M")]
     pub code: Option<String>,
-    /// Return when the change has started, without waiting for its end
+    /// Return when the change has started, without waiting for it to complete
     #[arg(long)]
     pub no_wait: bool,
 }
@@ -128,7 +128,7 @@ pub struct NetemArgs {
     /// Direction to cut or heal, as seen from the node
     #[arg(long, value_enum, default_value_t = DirectionChoice::Both)]
     pub direction: DirectionChoice,
-    /// Drop this share of the datagrams that the node sends to other nodes, such as 10% or 0.1
+    /// Drop this fraction of the datagrams that the node sends to other nodes, such as 10% or 0.1
     #[arg(long, value_name = "PERCENT", value_parser = quantity::probability)]
     pub loss: Option<Quantity>,
     /// Delay these datagrams, such as by 5ms; plain numbers are milliseconds
@@ -177,7 +177,7 @@ pub fn run(args: &AdminArgs) -> Result<(), CliError> {
                 hybrid_bytes: *hybrid_bytes,
             };
             if leader.change.is_some() {
-                eprintln!("waiting for the end of the change of members that is under way");
+                eprintln!("waiting for the membership change in progress to complete");
             }
             let answer = client.change(admin.clone().with_policy(policy));
             let slot = members::explained(&mut client, admin, answer)?;
@@ -199,7 +199,8 @@ pub fn run(args: &AdminArgs) -> Result<(), CliError> {
                 && statuses.iter().any(|(node, status)| node.0 == *to && status.is_none())
             {
                 bail!(
-                    "n{to} does not answer, and so cannot lead: start it, or choose another node"
+                    "n{to} does not answer, so it cannot become the leader: start it, or choose \
+                     another node"
                 );
             }
             transfer(&mut client, *to, timeout)?;
@@ -266,7 +267,7 @@ fn older_values(
     );
     let weaker = if old < new { &weaker } else { "" };
     let has_copies = wanted.policy == Policy::Hybrid && codes.iter().any(|code| code.k() == 1);
-    let but = if has_copies { ", except for short ones, which hybrid copies too" } else { "" };
+    let but = if has_copies { ", except for short ones, which hybrid also replicates" } else { "" };
     let codes = codes.iter().map(Code::to_string).collect::<Vec<_>>().join(" or ");
     Ok(Some(format!(
         "existing values keep code {codes}{weaker}; 'distkv admin recode' rewrites them{but}"
@@ -349,9 +350,9 @@ fn sentence(link: &LinkState) -> String {
 
 const EXAMPLES: &str = "\
 Examples:
-  Store new values below 2 KiB as full copies, and longer ones with the code 3+2:
+  Replicate new values below 2 KiB, and erasure-code larger ones with the code 3+2:
     distkv admin policy hybrid --code 3+2 --hybrid-bytes 2048
-  Give the existing values that code, at up to 50 Mbit/s:
+  Re-encode the existing values with that code, at up to 50 Mbit/s:
     distkv admin recode --rate 50mbit
   Make node 2 the leader:
     distkv admin transfer n2
@@ -360,7 +361,7 @@ Examples:
   Grow from three nodes to four, with the code 2+2, and shrink again:
     distkv admin add-node --id 3 --address 10.0.0.4:7400 --code 2+2
     distkv admin remove-node --id 3 --code 2+1
-  Cut node 3 off from nodes 1 and 2, drop a tenth of what it sends, and undo both:
+  Cut node 3 off from nodes 1 and 2, drop 10% of its packets, and undo both:
     distkv admin netem --node 3 --cut 1,2
     distkv admin netem --node 3 --loss 10%
     distkv admin netem --node 3 --heal --loss 0

@@ -72,7 +72,7 @@ pub(super) fn run(
         redundancy(client, NodeId(leader.node))?.filter(|stored| !stored.codes.is_empty())
     {
         let codes =
-            stored.codes.iter().map(|usage| format!("{} coded {}", usage.values, usage.code));
+            stored.codes.iter().map(|usage| format!("{} with code {}", usage.values, usage.code));
         println!("values now: {}", codes.collect::<Vec<_>>().join(", "));
     }
     if left > 0 && work.failed.is_empty() {
@@ -95,7 +95,7 @@ fn other_code(leader: &NodeStatus, count: usize) -> String {
     let away = away(leader).map(|node| node.to_string()).collect::<Vec<_>>().join(", ");
     let cause = match away.is_empty() {
         true => "while a node is slow or has a full disk: see 'distkv status'".to_owned(),
-        false => format!("without {away}: start what is stopped, and replace what is lost"),
+        false => format!("without {away}: start the stopped nodes, and replace the failed ones"),
     };
     format!(
         "{count} values did not get the code {code}, because {policy} chooses another one {cause}; \
@@ -133,8 +133,8 @@ fn old_values(
         }
         if Instant::now() >= *end.get_or_insert_with(|| Instant::now() + timeout) {
             bail!(
-                "the leader n{} does not say which values are old, as no older program does: let \
-                 an upgraded node lead with 'distkv admin transfer'",
+                "the leader n{} runs an older version, which does not report the values to recode: \
+                 transfer leadership to an upgraded node with 'distkv admin transfer'",
                 leader.node
             );
         }

@@ -44,7 +44,7 @@ pub(super) fn run(args: &ClusterArgs, hosts: &Path, cancel: &CancelFlag) -> Resu
         }
     }
     for node in cluster.stop() {
-        let _ = writeln!(std::io::stderr(), "warning: {node} did not stop by itself");
+        let _ = writeln!(std::io::stderr(), "warning: {node} did not shut down in time");
     }
     let keys = written.cluster().key_file.as_ref().map(|name| args.data.join(name));
     for file in [Some(file), keys].into_iter().flatten() {

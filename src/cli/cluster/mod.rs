@@ -51,13 +51,13 @@ pub struct ClusterArgs {
     /// UDP port of the first node; the others use the next ones [default: free ports]
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
     pub port: Option<u16>,
-    /// Drop this share of the datagrams between nodes, such as 1%; plain numbers are percent
+    /// Drop this fraction of the datagrams between nodes, such as 1%; plain numbers are percent
     #[arg(long, value_name = "PERCENT", value_parser = quantity::percent)]
     pub loss: Option<Quantity>,
     /// Delay the datagrams between nodes, such as by 5ms; plain numbers are milliseconds
     #[arg(long, value_name = "TIME", value_parser = quantity::delay)]
     pub delay: Option<Quantity>,
-    /// Limit the rate of the links, such as to 200mbit; plain numbers are Mbit/s
+    /// Limit the bandwidth, such as to 200mbit; plain numbers are Mbit/s
     #[arg(long, value_name = "RATE", value_parser = quantity::rate)]
     pub rate: Option<Quantity>,
     /// What the rate limits: duplex (each direction of each node), shared (all traffic together) or
@@ -164,7 +164,7 @@ pub fn run(args: &ClusterArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     drop(proxy);
     for node in cluster.stop() {
         let _ =
-            writeln!(std::io::stderr(), "warning: {node} did not stop by itself and was killed");
+            writeln!(std::io::stderr(), "warning: {node} did not shut down in time and was killed");
     }
     let _ = writeln!(std::io::stdout(), "stopped; the data stays in {}", args.data.display());
     Ok(())
@@ -265,7 +265,7 @@ fn emulate(args: &ClusterArgs, config: &mut ClusterConfig, file: &Path) -> Resul
 }
 
 fn link_model(name: &str) -> Result<LinkModel, &'static str> {
-    serde_json::from_value(name.into()).map_err(|_| "write duplex, shared or egress")
+    serde_json::from_value(name.into()).map_err(|_| "expected duplex, shared or egress")
 }
 
 /// The network in a cluster file; `None` if [`EmulatedNetwork`] cannot express it.
@@ -321,7 +321,7 @@ fn check_same(args: &ClusterArgs, found: &ClusterConfig, file: &Path) -> Result<
         if let Some(wanted) = wanted.filter(|wanted| **wanted != found) {
             bail!(
                 "{} holds a cluster with {key} {found}, not {wanted}: give another --data, or \
-                 remove {} to start anew",
+                 remove {} to start from scratch",
                 file.display(),
                 args.data.display()
             );
@@ -338,7 +338,7 @@ pub(super) fn description(config: &ClusterConfig) -> String {
         config.named_policy(),
         config.code,
         config.durability,
-        if config.keys.is_some() { ", sealed" } else { "" },
+        if config.keys.is_some() { ", encrypted" } else { "" },
         super::status::tolerance(quorums.tolerated),
         sites::description(config)
     )
@@ -368,7 +368,7 @@ Examples:
     distkv cluster --nodes 5 --code 3+2
   Start nine nodes, of which any three may fail:
     distkv cluster --code 6+3
-  Start three nodes with full copies and without disk syncs, at the ports 7400 to 7402:
+  Start three nodes with full replication and without disk syncs, on ports 7400 to 7402:
     distkv cluster --nodes 3 --policy replicate --durability os --port 7400 --data /tmp/three
   Encrypt all datagrams, with keys that only the nodes and their clients have:
     distkv cluster --sealed --data /tmp/sealed
@@ -376,7 +376,7 @@ Examples:
     distkv cluster --proxy 127.0.0.1:6379
   Run the nodes on the machines of a hosts file:
     distkv cluster --hosts hosts.toml --data /tmp/spread
-  Emulate a slow network between the nodes that loses datagrams:
+  Emulate a slow network with packet loss between the nodes:
     distkv cluster --loss 1% --delay 5ms --rate 200mbit --data /tmp/lossy
   Emulate nodes in three regions:
     distkv cluster --sites east-us,central-us,west-europe --data /tmp/regions

@@ -15,14 +15,14 @@ use std::time::Duration;
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct SiteArgs {
-    /// Emulate the distances between these sites, which the nodes take in turn, such as
-    /// east-us,central-us,west-europe (see docs/regions.md)
+    /// Emulate the distances between these sites, which are assigned to the nodes round-robin, such
+    /// as east-us,central-us,west-europe (see docs/regions.md)
     #[arg(long, value_name = "LIST")]
     sites: Option<String>,
-    /// A table of the round trips between sites of your own [default: seven regions of a cloud]
+    /// Custom table of round-trip times between sites [default: seven cloud regions]
     #[arg(long, value_name = "FILE", requires = "sites")]
     round_trips: Option<PathBuf>,
-    /// Site of the node that leads at first [default: the first of --sites]
+    /// Site of the initial leader [default: the first of --sites]
     #[arg(long, value_name = "SITE", requires = "sites")]
     leader_site: Option<String>,
     /// Site of all clients [default: the first of --sites]

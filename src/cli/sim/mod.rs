@@ -35,7 +35,7 @@ pub struct SimArgs {
     /// Run only clusters with this number of nodes, and skip other seeds
     #[arg(long, value_name = "COUNT")]
     pub nodes: Option<usize>,
-    #[arg(long, help = super::policy_help("; every cluster begins with it [default: drawn]"))]
+    #[arg(long, help = super::policy_help("; every cluster begins with it [default: random]"))]
     pub policy: Option<NamedPolicy>,
     /// Run the scenario in this file, such as one saved after a failure, instead of seeds
     #[arg(long, value_name = "FILE")]
@@ -47,7 +47,7 @@ pub struct SimArgs {
     /// Print every event; use it with --seed or --scenario
     #[arg(long)]
     pub trace: bool,
-    /// Add a bug on purpose, to see whether the checkers find it
+    /// Inject a bug, to test whether the checkers find it
     #[arg(long, value_enum, default_value_t = PlantChoice::None)]
     pub plant: PlantChoice,
     /// Number of seeds to run in parallel [default: one per core]
@@ -267,7 +267,7 @@ fn write(path: &Path, file: &ScenarioFile) -> Result<(), CliError> {
 fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
-    format!("a machine's assertion failed: {}", text.unwrap_or("no text"))
+    format!("a state machine's assertion failed: {}", text.unwrap_or("no text"))
 }
 
 /// CPU time that this process has used.

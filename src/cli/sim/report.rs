@@ -43,7 +43,7 @@ impl Report {
 pub(super) fn print(report: &Report) {
     let totals = &report.totals;
     println!(
-        "{} seeds in {:.1} s ({:.1} s of CPU), {:.0} s of virtual time",
+        "{} seeds in {:.1} s ({:.1} s of CPU), {:.0} s simulated",
         report.seeds,
         report.wall.as_secs_f64(),
         report.cpu_seconds,
@@ -56,7 +56,7 @@ pub(super) fn print(report: &Report) {
     println!("faults      {faults}, {effects} of them with an effect:");
     for (kind, count) in &totals.faults {
         let met = totals.effects.get(kind).copied().unwrap_or(0);
-        println!("            {count:>7} {kind}, {met} with an effect");
+        println!("            {count:>7} {}, {met} with an effect", fault_term(kind));
     }
     println!("network     {} datagrams: {}", totals.datagrams, list(&totals.network));
     println!("clocks      {}", list(&totals.clocks));
@@ -70,10 +70,9 @@ pub(super) fn print(report: &Report) {
         totals.reclaimed, totals.restored, totals.repaired
     );
     println!(
-        "checked     order of all operations; {} keys searched for a linear order, {} given up; \
-         {} disks compared with the bound on storage, {} of them while a peer fetched their \
-         snapshot; {} records of applied slots; shards of {} live values; invariants after {} \
-         steps",
+        "checked     order of all operations; {} keys searched for a linearization, {} abandoned; \
+         {} disks compared with the storage bound, {} of them while a peer fetched their snapshot; \
+         {} records of applied slots; shards of {} live values; invariants after {} steps",
         totals.searched,
         totals.gave_up,
         totals.judged,
@@ -83,14 +82,29 @@ pub(super) fn print(report: &Report) {
         totals.steps
     );
     println!(
-        "missing     with as many nodes missing as the cluster tolerates, every client wrote and \
-         read all keys within {:.1} s",
+        "missing     with as many nodes down as the cluster tolerates, every client wrote and read \
+         all keys within {:.1} s",
         totals.longest_short.as_secs_f64()
     );
     println!("trace hash  {:016x}", totals.trace_hash);
     println!("speed       {:.0} operations per CPU second", report.operations_per_cpu_second());
     for (seed, what) in report.failures.iter().take(FAILURES_SHOWN) {
         println!("seed {seed}: {what}");
+    }
+}
+
+/// The name of a kind of fault in the text report. The JSON report has `kind` as its key.
+fn fault_term(kind: &str) -> &str {
+    match kind {
+        "aimed at a moment" => "fault at a critical moment",
+        "aimed at an entry node" => "fault at an entry node",
+        "change by a client" => "unauthorized change by a client",
+        "change given up" => "membership change cancelled",
+        "cluster set up anew" => "cluster recreated",
+        "crash while cleaning" => "crash during compaction",
+        "paths take less" => "path MTU reduced",
+        "power cut of all" => "power cut of all nodes",
+        other => other,
     }
 }
 
@@ -104,3 +118,14 @@ fn sum_and_list(counts: &BTreeMap<&'static str, u64>) -> String {
 }
 
 const FAILURES_SHOWN: usize = 5;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn faults_are_printed_in_standard_terms() {
+        assert_eq!(fault_term("crash while cleaning"), "crash during compaction");
+        assert_eq!(fault_term("disk full"), "disk full");
+    }
+}

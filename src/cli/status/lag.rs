@@ -8,27 +8,27 @@ use std::time::Duration;
 
 pub(super) fn sentence(node: NodeId, lag: &Lag) -> String {
     let lack = format!(
-        "{node} is behind: it lacks {} values of about {} in all",
+        "{node} is behind the leader: it lags by {} values (about {})",
         lag.values,
         HumanBytes(lag.bytes)
     );
     let trend = match lag.gain {
-        None => "; whether it gains is not known yet".to_owned(),
-        Some(0) => ", and does not gain".to_owned(),
+        None => "; its catch-up rate is not known yet".to_owned(),
+        Some(0) => ", and is not catching up".to_owned(),
         Some(gain) => format!(
-            ", and gains {gain} a second, so it needs about {}",
+            ", and is catching up at {gain} values/s, which will take about {}",
             HumanDuration(Duration::from_secs(lag.values.div_ceil(gain).max(1)))
         ),
     };
     let mbit = |bytes: u64| bytes as f64 * 8e-6;
     let remedy = match (lag.slow_link, lag.gain) {
         (Some((own, others)), _) => format!(
-            ". It receives only {:.1} Mbit/s, and the others {:.1}: mend its link, or replace it \
+            ". It receives only {:.1} Mbit/s, and the others {:.1}: fix its link, or replace it \
              with 'distkv admin replace-node'",
             mbit(own),
             mbit(others)
         ),
-        (None, Some(0)) => ". If that lasts, check its link, its disk and its log".to_owned(),
+        (None, Some(0)) => ". If this persists, check its link, its disk and its log".to_owned(),
         (None, _) => String::new(),
     };
     format!("{lack}{trend}{remedy}")
@@ -53,10 +53,10 @@ mod tests {
         (lag.values, lag.bytes, lag.gain) = (1200, 75 << 20, Some(40));
         assert_eq!(
             sentence(NodeId(4), &lag),
-            "n4 is behind: it lacks 1200 values of about 75.00 MiB in all, and gains 40 a second, \
-             so it needs about 30 seconds"
+            "n4 is behind the leader: it lags by 1200 values (about 75.00 MiB), and is catching up \
+             at 40 values/s, which will take about 30 seconds"
         );
         (lag.gain, lag.slow_link) = (Some(0), Some((500_000, 6_000_000)));
-        assert!(sentence(NodeId(4), &lag).contains("not gain. It receives only 4.0 Mbit/s"));
+        assert!(sentence(NodeId(4), &lag).contains("not catching up. It receives only 4.0 Mbit/s"));
     }
 }

@@ -28,8 +28,8 @@ pub struct StatusArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
-    /// Time to wait for each node, such as 500ms or 2s; plain numbers are milliseconds [default: 1s,
-    /// or more for far nodes]
+    /// Time to wait for each node, such as 500ms or 2s; plain numbers are milliseconds [default:
+    /// 1s, or more for distant nodes]
     #[arg(long, value_name = "TIME", value_parser = quantity::timeout_ms)]
     pub timeout: Option<Quantity>,
     /// Print the full state of the nodes as JSON, with more fields than the table
@@ -38,7 +38,7 @@ pub struct StatusArgs {
     /// Exit with 1 if the cluster cannot serve reads and writes
     #[arg(long)]
     pub check: bool,
-    /// First wait for full redundancy; with a time such as 10m, exit with 1 if that is not enough
+    /// First wait for full redundancy; with a time such as 10m, exit with 1 on timeout
     #[arg(long, value_name = "TIME", num_args = 0..=1, value_parser = quantity::wait)]
     pub wait: Option<Option<Quantity>>,
 }
@@ -57,8 +57,8 @@ pub fn run(args: &StatusArgs) -> Result<(), CliError> {
     let statuses = client.statuses()?;
     if client.is_shut_out() {
         bail!(
-            "no node of {} answered the handshake: is its key file the cluster's, and do \
-             the nodes run?",
+            "no node of {} answered the handshake: check that the key file matches the cluster's \
+             and that the nodes are running",
             file.display()
         );
     }
@@ -106,8 +106,8 @@ fn obstacle(known: &[&NodeStatus]) -> Option<String> {
     let able = members.filter(|node| is_heard(*node) && !is_full(*node)).count();
     (able < needed).then(|| {
         format!(
-            "a write needs {needed} nodes that the leader hears and that have disk space, and \
-             there are {able}"
+            "a write needs {needed} nodes that are connected to the leader and have disk space, \
+             and there are {able}"
         )
     })
 }
@@ -122,7 +122,7 @@ fn quorums(status: &NodeStatus) -> Option<Quorums> {
 /// The failures that a cluster tolerates, in words. Every prepare quorum can rebuild what was
 /// acknowledged, so the same number bounds absent nodes and lost disks, and their sum.
 pub(super) fn tolerance(failures: u32) -> String {
-    format!("{failures} may fail (absent nodes and lost disks together)")
+    format!("{failures} may fail (node and disk failures combined)")
 }
 
 /// A table with a row for each node. `lag` is the distance to the last slot known to be chosen.
@@ -154,8 +154,8 @@ fn table(statuses: &[(NodeId, Option<NodeStatus>)]) -> String {
         });
         let alive = match (status.is_some(), heard) {
             (true, Some(true) | None) => "yes",
-            (true, Some(false)) => "not heard by the leader",
-            (false, Some(true)) => "only heard by the leader",
+            (true, Some(false)) => "unreachable from the leader",
+            (false, Some(true)) => "reachable only from the leader",
             (false, Some(false) | None) => "no",
         };
         let cells = status
@@ -217,22 +217,23 @@ fn remarks(statuses: &[(NodeId, Option<NodeStatus>)], survey: &Survey) -> String
     for status in known().filter(|status| is_idle(status, NodeStatus::of_leader(known()))) {
         let _ = writeln!(
             text,
-            "{} answers no clients: its output names the cause and the remedy, such as a setting \
-             that differs from the other nodes' cluster files. If it has just started, ask again",
+            "{} is not serving clients: its output names the cause and the remedy, such as a \
+             setting that differs from the other nodes' cluster files. If it has just started, try \
+             again",
             NodeId(status.node)
         );
     }
     for (node, _) in statuses.iter().filter(|(_, status)| status.is_none()) {
         let _ = writeln!(
             text,
-            "{node} does not answer: check that it runs, and that UDP datagrams reach it"
+            "{node} does not answer: check that it is running, and that UDP datagrams reach it"
         );
     }
     for (status, name) in known().filter_map(|own| Some((own, lacked_policy(own, known())?))) {
         let _ = writeln!(
             text,
-            "{} lacks the policy {name}, and uses {} when it leads: restart it with the program \
-             that has {name}",
+            "{} lacks the policy {name}, and uses {} as the leader: restart it with a binary that \
+             includes {name}",
             NodeId(status.node),
             status.policy
         );
@@ -311,7 +312,7 @@ fn full_disks(known: &[&NodeStatus]) -> Option<String> {
 /// Why the nodes that answer have no leader, and the remedy; `None` if they can elect one.
 fn leaderless(known: &[&NodeStatus]) -> Option<String> {
     if known.iter().all(|status| status.ballot == Ballot::ZERO) {
-        let reason = "no node leads: a new cluster begins when each of its nodes has been started";
+        let reason = "no node leads: a new cluster forms once all of its nodes have been started";
         return Some(reason.to_owned());
     }
     if known.iter().any(|status| status.leader.is_some()) {
@@ -367,8 +368,8 @@ fn row(status: &NodeStatus, chosen: u64) -> [String; 9] {
     let role = match (status.role, status.disk_full) {
         _ if status.standing == Standing::Removed => "removed",
         _ if !status.refused_by.is_empty() => "refused",
-        _ if status.standing == Standing::Newcomer => "newcomer",
-        _ if status.standing == Standing::Unknown => "no member yet",
+        _ if status.standing == Standing::Newcomer => "learner",
+        _ if status.standing == Standing::Unknown => "not yet a member",
         (Role::Follower, false) => "follower",
         (Role::Candidate, false) => "candidate",
         (Role::Leader, false) => "leader",
@@ -399,18 +400,18 @@ Examples:
 Fields that only --json shows:
   redundancy       failures that the cluster's worst value survives now, and why
   values_to_repair values whose shards this node has yet to check or fetch
-  behind           what this node lacks and whether it gains; null unless it is behind
+  behind           this node's lag and catch-up rate; null unless it lags
   last             last slot with an accepted value
   sessions         client sessions that the cluster remembers
-  peers            on the leader: which nodes it hears, and what they have applied
+  peers            on the leader: which nodes are reachable, and what they have applied
   rebuilt_count    values rebuilt from shards since the start of the node
   garbage_count    invalid datagrams since the start
-  campaigns        elections begun since the start
+  campaigns        elections started since the start
   elections_won    elections won; many more campaigns mean bad links
-  hybrid_bytes     with the policy hybrid, shorter values are full copies
+  hybrid_bytes     with the policy hybrid, smaller values are replicated
   members, change  the members, and the membership change in progress
   settled          on the leader: enough nodes have stored the list of members
-  standing         member, newcomer, unknown (not in the log yet) or removed
+  standing         member, newcomer (a learner), unknown (not in the log yet) or removed
   refused_by       nodes that refuse this one, as its id has another directory
   storage          snapshots, reclaimed slots, and checks and repairs of shards
   seal             with keys: encrypted sessions, and refused datagrams by reason
@@ -482,7 +483,7 @@ mod tests {
         let idle = NodeStatus { leader: None, ..status(2, Role::Follower, 7) };
         let text =
             remarks(&[(NodeId(0), Some(status(0, Role::Leader, 9))), (NodeId(2), Some(idle))]);
-        assert!(text.contains("n2 answers no clients: its output names the cause"), "{text}");
+        assert!(text.contains("n2 is not serving clients: its output names the cause"), "{text}");
         let repairing = StorageStatus { repairing: Some((3, 9)), ..StorageStatus::default() };
         let mut newcomer = status(1, Role::Follower, 7);
         let told = |own: &_| newcomer_progress(&status(0, Role::Leader, 9), NodeId(1), Some(own));
@@ -506,6 +507,6 @@ mod tests {
         assert!(text.contains("fewer than 3 of 5 nodes answer (now 1)"), "{text}");
         assert!(text.contains("n1 does not answer"), "{text}");
         let text = remarks(&[(NodeId(0), Some(NodeStatus { ballot: Ballot::ZERO, ..left }))]);
-        assert!(text.contains("a new cluster begins"), "{text}");
+        assert!(text.contains("a new cluster forms"), "{text}");
     }
 }

@@ -7,10 +7,11 @@
 
 use crate::cli::CliError;
 use crate::client::Client;
-use crate::kv::{Finding, Inquiry, Lag, NodeStatus, Redundancy};
+use crate::kv::{CodeUse, Finding, Inquiry, Lag, NodeStatus, Redundancy};
 use crate::types::{NodeId, Slot};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::fmt;
 use std::time::{Duration, Instant};
 
 /// What the members say of their shards at one moment.
@@ -19,7 +20,7 @@ pub(super) struct Survey {
     /// `None` if no node leads, or the leader cannot tell.
     redundancy: Option<Redundancy>,
     /// What keeps the cluster from full redundancy, each with its remedy or what is left to do.
-    reasons: Vec<String>,
+    reasons: Vec<Reason>,
     values_to_repair: BTreeMap<u8, u64>,
     /// What the nodes lack that are behind.
     pub(super) lags: BTreeMap<u8, Lag>,
@@ -27,6 +28,42 @@ pub(super) struct Survey {
     pub(super) bottleneck: Option<(u8, String)>,
     /// For whom a change of members waits, and why.
     pub(super) awaited: Option<String>,
+}
+
+/// One reason why the cluster lacks full redundancy.
+#[derive(Debug)]
+enum Reason {
+    Down(NodeId),
+    WeakCode(CodeUse),
+    Other(String),
+}
+
+impl Reason {
+    /// The value in `--json`, which keeps its released wording because scripts may match it.
+    fn json(&self) -> String {
+        match self {
+            Self::Down(node) => format!("{node} is away: {RESTART}"),
+            Self::WeakCode(CodeUse { values, code, survive, .. }) => format!(
+                "{values} older values coded {code} survive only {survive} of the failures: \
+                 {RECODE}"
+            ),
+            Self::Other(text) => text.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Down(node) => write!(formatter, "{node} is down: {RESTART}"),
+            Self::WeakCode(CodeUse { values, code, survive, .. }) => write!(
+                formatter,
+                "{values} older values with code {code} survive only {survive} of the failures: \
+                 {RECODE}"
+            ),
+            Self::Other(text) => formatter.write_str(text),
+        }
+    }
 }
 
 impl Survey {
@@ -52,7 +89,7 @@ impl Survey {
             }
         }
         let Some(leader) = NodeStatus::of_leader(known.iter().copied()) else {
-            survey.reasons.push(super::missing_leader(&known));
+            survey.reasons.push(Reason::Other(super::missing_leader(&known)));
             return Ok(survey);
         };
         let members = super::awaited_members(client, leader)?;
@@ -63,19 +100,13 @@ impl Survey {
         {
             survey.redundancy = Some(told);
         } else if survey.values_to_repair.contains_key(&leader.node) {
-            survey.reasons.push("the leader has not caught up yet".to_owned());
+            survey.reasons.push(Reason::Other("the leader has not caught up yet".to_owned()));
         }
         for node in leader.members.iter().map(|member| member.node) {
             survey.judge(node, known.iter().copied().find(|status| status.node == node), leader);
         }
         let weak = survey.redundancy.iter().flat_map(Redundancy::weak_codes);
-        survey.reasons.extend(weak.map(|usage| {
-            format!(
-                "{} older values coded {} survive only {} of the failures: run \
-                 'distkv admin recode'",
-                usage.values, usage.code, usage.survive
-            )
-        }));
+        survey.reasons.extend(weak.cloned().map(Reason::WeakCode));
         Ok(survey)
     }
 
@@ -85,9 +116,7 @@ impl Survey {
             self.redundancy.as_ref().is_none_or(|redundancy| redundancy.counted.contains(node));
         let is_unheard = leader.peers.iter().any(|peer| peer.node == node && !peer.alive);
         let reason = match own.filter(|own| !is_unheard && own.refused_by.is_empty()) {
-            None => {
-                "is away: start it, or run 'distkv admin replace-node' if it is lost".to_owned()
-            }
+            None => Reason::Down(NodeId(node)),
             Some(own) => {
                 if is_counted && own.storage.repairing.is_none() && own.storage.restoring.is_none()
                 {
@@ -101,10 +130,10 @@ impl Survey {
                     Some(count) if *count > leader.keys => format!("has {count} slots to fetch"),
                     Some(count) => format!("has {count} values left to repair"),
                 };
-                left + disk_remark(own)
+                Reason::Other(format!("{} {left}{}", NodeId(node), disk_remark(own)))
             }
         };
-        self.reasons.push(format!("{} {reason}", NodeId(node)));
+        self.reasons.push(reason);
         if let Some(redundancy) = self.redundancy.as_mut().filter(|_| is_counted) {
             redundancy.survived = redundancy.survived.saturating_sub(1);
         }
@@ -122,7 +151,7 @@ impl Survey {
             ),
             None => "only an upgraded leader that has caught up knows how many may fail".to_owned(),
         };
-        self.reasons.iter().fold(number, |text, reason| text + "\n  " + reason)
+        self.reasons.iter().fold(number, |text, reason| format!("{text}\n  {reason}"))
     }
 
     /// The status of a node as JSON, with this survey.
@@ -135,7 +164,7 @@ impl Survey {
         value["redundancy"] = json!({
             "failures_survived": redundancy.map(|redundancy| redundancy.survived),
             "failures_tolerated": redundancy.map(|redundancy| redundancy.tolerated),
-            "reasons": self.reasons,
+            "reasons": self.reasons.iter().map(Reason::json).collect::<Vec<_>>(),
             "codes": redundancy.map(|redundancy| &redundancy.codes),
         });
         Ok(value)
@@ -153,7 +182,7 @@ pub(super) fn wait(
     loop {
         let statuses = client.statuses()?;
         let survey = Survey::take(client, &statuses)?;
-        let mut reasons = survey.reasons;
+        let mut reasons: Vec<_> = survey.reasons.iter().map(Reason::to_string).collect();
         let known: Vec<_> = statuses.iter().filter_map(|(_, status)| status.as_ref()).collect();
         if let Some(leader) = NodeStatus::of_leader(known.iter().copied())
             && reasons.is_empty()
@@ -179,19 +208,33 @@ pub(super) fn wait(
 /// Work that costs no redundancy, but that should end before another node is stopped.
 fn unfinished(leader: &NodeStatus, known: &[&NodeStatus], chosen: Slot) -> Option<String> {
     if leader.change.is_some() {
-        return Some("the members change".to_owned());
+        return Some("a membership change is in progress".to_owned());
     }
     let mut members =
         known.iter().filter(|own| leader.members.iter().any(|member| member.node == own.node));
     let behind = members.find(|own| own.applied < chosen || own.leader != Some(leader.node))?;
     let slots = chosen.0.saturating_sub(behind.applied.0);
     let disk = disk_remark(behind);
-    Some(format!("{} catches up, with {slots} slots to go{disk}", NodeId(behind.node)))
+    Some(format!("{} is catching up, with {slots} slots to go{disk}", NodeId(behind.node)))
 }
 
 fn disk_remark(own: &NodeStatus) -> &'static str {
     if own.disk_full { ", and a full disk: delete keys or add space" } else { "" }
 }
 
+const RESTART: &str = "start it, or run 'distkv admin replace-node' if it is lost";
+const RECODE: &str = "run 'distkv admin recode'";
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 const SAY_AGAIN: Duration = Duration::from_secs(2);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_keeps_the_released_wording_of_a_reason() {
+        let reason = Reason::Down(NodeId(1));
+        assert!(reason.to_string().starts_with("n1 is down: start it"));
+        assert!(reason.json().starts_with("n1 is away: start it"));
+    }
+}

@@ -40,7 +40,7 @@ pub struct NamedBackend(usize);
 
 /// A name that no backend has.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("'{0}' is none of {names}", names = names())]
+#[error("'{0}' is not one of {names}", names = names())]
 pub struct BackendError(pub String);
 
 impl NamedBackend {

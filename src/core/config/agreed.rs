@@ -108,19 +108,19 @@ impl Difference {
     pub fn remedy(&self) -> &'static str {
         match self.name.as_str() {
             "node" => {
-                "the file keeps the members of the beginning: change them with 'distkv admin \
-                 replace-node', 'add-node' or 'remove-node'"
+                "the file lists the initial members: change them with 'distkv admin replace-node', \
+                 'add-node' or 'remove-node'"
             }
             "policy" | "code" | "hybrid_bytes" => {
-                "the file keeps what the cluster began with: change it with 'distkv admin policy'"
+                "the file holds the initial setting: change it with 'distkv admin policy'"
             }
             name if name.starts_with("limits.") || name.starts_with("timing.") => {
-                "stop all nodes, change it in every cluster file, and start them; bounds may only \
-                 rise"
+                "stop all nodes, change it in every cluster file, and start them; limits may only \
+                 be increased"
             }
             _ => {
-                "to change it begin a new cluster, and bring the data over with 'distkv export' \
-                 and 'distkv import'"
+                "to change it, create a new cluster and migrate the data with 'distkv export' and \
+                 'distkv import'"
             }
         }
     }

@@ -411,7 +411,7 @@ mod tests {
     #[test]
     fn a_wrong_policy_is_named_without_a_file() {
         let error = "raft".parse::<Policy>().unwrap_err().to_string();
-        assert!(error.starts_with("policy: 'raft' is none of replicate, "), "{error}");
+        assert!(error.starts_with("policy: 'raft' is not one of replicate, "), "{error}");
     }
 
     #[test]

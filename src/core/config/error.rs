@@ -20,14 +20,14 @@ pub enum ConfigError {
     #[error("cluster file: node {id}: address '{address}' is not of the form IP:PORT or HOST:PORT")]
     Address { id: u8, address: String },
     #[error(
-        "code {code} has {n} shards but the cluster has {nodes} nodes; one shard has its home on \
-         each node, so k + m must be {nodes}"
+        "code {code} has {n} shards but the cluster has {nodes} nodes; each node stores one shard, \
+         so k + m must be {nodes}"
     )]
     CodeSize { code: String, n: u8, nodes: usize },
     #[error("unsafe configuration: {inequality}; {advice}")]
     Unsafe { inequality: String, advice: String },
     /// The text may come from a cluster file or an option.
-    #[error("policy: '{text}' is none of {names}")]
+    #[error("policy: '{text}' is not one of {names}")]
     Policy { text: String, names: String },
     #[error("cluster file: {key}: {problem}")]
     Value { key: &'static str, problem: String },

@@ -31,7 +31,9 @@ pub enum KeyError {
          too, and nothing else"
     )]
     Shape,
-    #[error("two of its keys are the same: then any client can speak as a node, or as an operator")]
+    #[error(
+        "two of its keys are the same: then any client could impersonate a node or an operator"
+    )]
     Same,
 }
 

@@ -136,7 +136,8 @@ impl Limits {
         if self.promise_bytes < under_way_bytes {
             let problem = format!(
                 "{} must be at least {under_way_bytes}, the larger of limits.in_flight_bytes and \
-                 limits.value_bytes, or nobody can be elected while so much is under way",
+                 limits.value_bytes, or no leader can be elected while that much data is in \
+                 flight",
                 self.promise_bytes
             );
             return Err(ConfigError::Value { key: "limits.promise_bytes", problem });
@@ -231,7 +232,8 @@ impl Timing {
         }
         if self.election_ms < 3 * self.heartbeat_ms {
             let problem = format!(
-                "{} must be at least three heartbeats of {} ms, or every lost heartbeat elects",
+                "{} must be at least three heartbeats of {} ms, or every lost heartbeat triggers \
+                 an election",
                 self.election_ms, self.heartbeat_ms
             );
             return Err(ConfigError::Value { key: "timing.election_ms", problem });

@@ -78,7 +78,7 @@ fn check_stream(reads: &mut [&RecordedOperation]) -> Result<(), Violation> {
             && let Some((highest, earlier)) = highest
             && version < highest
         {
-            let what = "an eventual read went back behind an earlier one of its client";
+            let what = "an eventual read went back to an older version than its client had read";
             return violation(what, &[earlier, read]);
         }
     }

@@ -312,7 +312,7 @@ impl Recorded {
                 Search::Linearizable => {}
                 Search::GaveUp => gave_up.push(self.keys.text(*key).to_owned()),
                 Search::NotLinearizable { stuck } => {
-                    let what = "no linear order explains this key: none of these can come next";
+                    let what = "no linearization exists for this key: none of these can come next";
                     return Err(Violation { what: what.to_owned(), operations: stuck });
                 }
             }

@@ -115,7 +115,7 @@ pub enum NetemConfigError {
     NotAProbability { field: &'static str, value: f64 },
     #[error("netem: {field} = {value} must be from 0 to {high}")]
     OutOfRange { field: &'static str, value: f64, high: f64 },
-    #[error("netem: rate_mbit = {value} lets nothing through; cut the link, or say 0 for no limit")]
+    #[error("netem: rate_mbit = {value} blocks all traffic; cut the link, or use 0 for no limit")]
     TooSlow { value: f64 },
 }
 

@@ -61,9 +61,11 @@ impl Sites {
         for (one, other) in all().flat_map(|one| all().map(move |other| (one, other))) {
             let delay_ms = self
                 .round_trip_ms(one, other)
-                .ok_or_else(|| format!("round_trips has none between {one} and {other}"))?;
+                .ok_or_else(|| format!("round_trips has no entry between {one} and {other}"))?;
             let checked = LinkConfig { delay_ms, ..LinkConfig::default() }.validate();
-            checked.map_err(|_| format!("round_trips: ms = {delay_ms} is no round trip"))?;
+            checked.map_err(|_| {
+                format!("round_trips: ms = {delay_ms} is not a valid round-trip time")
+            })?;
         }
         Ok(())
     }

@@ -93,7 +93,7 @@ impl Replica {
         if !was_foreign && self.has_foreign_directory() {
             self.notices.push_back(
                 "this data directory belongs to another cluster: most nodes refuse it, and it \
-                 names other directories for them. Start this node with its own"
+                 records other data directories for them. Start this node with its own directory"
                     .to_owned(),
             );
             self.judge(now);
@@ -166,9 +166,9 @@ impl Replica {
         }
         let silent: Vec<String> = silent.iter().map(|node| NodeId(node).to_string()).collect();
         self.notices.push_back(format!(
-            "waits for {}: its data directory is new, and only they know whether the cluster is; \
-             until then it answers nobody. Start them; a new cluster begins when each of its nodes \
-             has been started",
+            "waits for {}: its data directory is new, and only they can confirm that the cluster \
+             is new too; until then it serves no requests. Start them: a new cluster forms once \
+             all of its nodes have been started",
             silent.join(", ")
         ));
     }

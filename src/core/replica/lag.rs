@@ -159,7 +159,7 @@ impl Replica {
         };
         Some(format!(
             "{} is the bottleneck: packets queue at this leader, which receives {:.1} Mbit/s and \
-             sends {:.1} Mbit/s, while most followers' links have room. Spread the load with \
+             sends {:.1} Mbit/s, while most followers have spare bandwidth. Spread the load with \
              --write-to any and --read-from any, or, if a follower has a faster link, make it the \
              leader with 'distkv admin transfer'",
             self.config.node,

@@ -112,8 +112,8 @@ pub enum ReplicaError {
     Command(#[from] CommandError),
     /// The index snapshot is intact, but cannot be parsed.
     #[error(
-        "the index snapshot of slot {slot} does not fit this program or cluster file ({error}): \
-         start the program that wrote it, or {REPLACE}"
+        "the index snapshot of slot {slot} is incompatible with this version or cluster file \
+         ({error}): start the version that wrote it, or {REPLACE}"
     )]
     Index {
         /// Slot of the snapshot.

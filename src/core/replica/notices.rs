@@ -34,10 +34,10 @@ impl Replica {
             paxos::MemberStanding::Member => IS_MEMBER,
             paxos::MemberStanding::Newcomer => LEARNS,
             paxos::MemberStanding::Unknown => {
-                "is no member yet: let it in with 'distkv admin add-node' or 'replace-node'"
+                "is not yet a member: add it with 'distkv admin add-node' or 'replace-node'"
             }
             paxos::MemberStanding::Removed => {
-                "was removed from the cluster: its id is refused for ever, stop it"
+                "was removed from the cluster: its id is permanently refused; stop it"
             }
         };
         self.notices.push_back(text.to_owned());
@@ -53,7 +53,7 @@ impl Replica {
             self.notices.extend(lacked.map(|name| {
                 format!(
                     "lacks the policy {name}, and would use {family} as the leader: restart it \
-                     with the program that has {name}"
+                     with a binary that includes {name}"
                 )
             }));
         }
@@ -71,14 +71,12 @@ impl Replica {
     pub(super) fn notice_refused(&mut self, by: NodeId, is_copy: bool) {
         let own = self.config.node;
         let why = match is_copy {
-            true => "this data directory is an old copy, and does not know what was promised since",
-            false => {
-                "was another data directory before, and this one does not know what that promised"
-            }
+            true => "this data directory is an old copy, and lacks the promises made since",
+            false => "had another data directory before, and this one lacks its promises",
         };
         let subject = if is_copy { String::new() } else { format!("{own} ") };
         self.notices.push_back(format!(
-            "refused by {by}: {subject}{why}; bring a new node in its place: run 'distkv admin \
+            "refused by {by}: {subject}{why}; replace it with a new node: run 'distkv admin \
              replace-node' with --old {} and the new node's id and address",
             own.0
         ));
@@ -90,7 +88,8 @@ impl Replica {
         if let Some(own) = own.filter(|own| *own != address && !self.has_told_name) {
             self.has_told_name = true;
             self.notices.push_back(format!(
-                "listens at {own}, but its name leads to {address} now: restart it to listen there"
+                "listens on {own}, but its name resolves to {address} now: restart it to listen \
+                 there"
             ));
         }
     }
@@ -121,7 +120,7 @@ pub(super) fn damage_of(recovered: &Recovered) -> Option<String> {
 }
 
 const IS_MEMBER: &str = "is a member";
-const LEARNS: &str = "learns, to be a member";
+const LEARNS: &str = "is joining as a learner";
 /// How the notice of a node begins that has not met all its peers yet.
 const WAITS: &str = "waits for";
 

@@ -16,8 +16,8 @@ impl Replica {
         let current = self.paxos.configuration();
         if let Admin::Transfer { to } = admin {
             return Some(format!(
-                "n{to} cannot lead now: run 'distkv status' to see that it is a member that has \
-                 caught up and has disk space, or choose another node"
+                "n{to} cannot become the leader now: check with 'distkv status' that it is a \
+                 member that has caught up and has disk space, or choose another node"
             ));
         }
         if admin.code().is_some() && current.change.is_some() {
@@ -59,14 +59,10 @@ impl Replica {
             other_way.map_or(reason.clone(), |other| format!("{reason}; {step}{other}"))
         };
         let reasons = [
-            (absent.silent, "silent members", remedy("start them")),
+            (absent.silent, "unresponsive members", remedy("start them")),
             (absent.full, "members with a full disk", remedy("delete keys or add space")),
             (absent.damaged, "members with a damaged log", remedy("see 'distkv status'")),
-            (
-                absent.behind,
-                "members that catch up",
-                "'distkv status' shows their progress".to_owned(),
-            ),
+            (absent.behind, "lagging members", "'distkv status' shows their progress".to_owned()),
         ];
         let lines = reasons.into_iter().filter(|(nodes, ..)| !nodes.is_empty());
         let lines =
@@ -92,7 +88,7 @@ impl Replica {
             && let Some(node) = self.unfit(Feature::WideCodes, is_used, staying)
         {
             return Some(format!(
-                "n{node} has not said that its program knows wide codes such as {code}: {UPGRADE}"
+                "n{node} has not reported support for wide codes such as {code}: {UPGRADE}"
             ));
         }
         let address = change?.joins?.address;
@@ -106,8 +102,8 @@ impl Replica {
             .next()
             .filter(|_| is_taken_over)?;
         Some(format!(
-            "n{node} runs an older program, which lets no node take over the address {address}: \
-             upgrade it, or start the new node on another port and give that with --address"
+            "n{node} runs an older version, which cannot reuse the address {address}: upgrade it, \
+             or start the new node on another port and give that with --address"
         ))
     }
 
@@ -123,10 +119,10 @@ impl Replica {
             None => Some(self.config.node.0),
         };
         if let Some(node) = lacking {
-            return Some(format!("the program of n{node} lacks the policy {name}: {UPGRADE}"));
+            return Some(format!("the binary of n{node} lacks the policy {name}: {UPGRADE}"));
         }
         let node = self.unfit(Feature::NamedPolicies, is_used, members)?;
-        Some(format!("n{node} has not said that it can take the policy {name}: {UPGRADE}"))
+        Some(format!("n{node} has not reported support for the policy {name}: {UPGRADE}"))
     }
 
     /// One of `members` that bars `feature`. If the cluster has used it before, a silent one does not.
@@ -156,8 +152,9 @@ impl Replica {
             "'distkv admin recode'".to_owned()
         };
         Some(format!(
-            "not safe: values coded {code} could not be read from every {} of the {} members that \
-             would be left; first run {remedy}, or keep the code with 'distkv admin replace-node'",
+            "not safe: values with code {code} could not be read from every {} of the {} members \
+             that would be left; first run {remedy}, or keep the code with 'distkv admin \
+             replace-node'",
             quorums.prepare, quorums.nodes
         ))
     }
@@ -169,10 +166,10 @@ pub(super) fn too_few(after: &Configuration, absent: Absentees) -> String {
         (
             absent.silent,
             "no answer from",
-            "start what is stopped, and replace what is lost with 'distkv admin replace-node'",
+            "start the stopped nodes, and replace the failed ones with 'distkv admin replace-node'",
         ),
         (absent.full, "a full disk at", "delete keys or add space"),
-        (absent.damaged, "a damaged log at", "'distkv status' says how that ends"),
+        (absent.damaged, "a damaged log at", "'distkv status' shows the remedy"),
     ];
     let (mut able, mut text) = (after.ids(), String::new());
     for (nodes, what, remedy) in reasons.into_iter().filter(|(nodes, ..)| !nodes.is_empty()) {
@@ -210,7 +207,8 @@ fn misfit(current: &Configuration, change: &Change, error: &ChangeError) -> Opti
                     "run 'distkv node' with --id {id} on an empty directory, and name that id"
                 ),
                 None => format!(
-                    "all {NODES_MAX} are spent, so move to a new cluster with 'distkv export'"
+                    "all {NODES_MAX} ids have been used, so migrate to a new cluster with 'distkv \
+                     export'"
                 ),
             };
             format!(
@@ -222,23 +220,23 @@ fn misfit(current: &Configuration, change: &Change, error: &ChangeError) -> Opti
             let address = change.joins?.address;
             let owner = current.members.iter().find(|seat| seat.address == address)?.id;
             format!(
-                "{address} is the address of {owner}: start the new node on another port, or let \
-                 it take that node's place by 'distkv admin replace-node' with --old {}",
+                "{address} is the address of {owner}: start the new node on another port, or \
+                 replace that node using 'distkv admin replace-node' with --old {}",
                 owner.0
             )
         }
         ChangeError::NotMember => {
-            format!("{} is no member: 'distkv status' shows the members", change.leaves?)
+            format!("{} is not a member: 'distkv status' shows the members", change.leaves?)
         }
         ChangeError::Unsafe(error) => error.to_string(),
     })
 }
 
-const UNDER_WAY: &str = "another change of the members is under way: wait for its end with \
-    'distkv status --wait', or give it up with 'distkv admin cancel-change'";
-const UPGRADE: &str = "start it with this program, or run 'distkv admin replace-node' if it is \
+const UNDER_WAY: &str = "another membership change is in progress: wait for it with 'distkv status \
+    --wait', or cancel it with 'distkv admin cancel-change'";
+const UPGRADE: &str = "start it with this version, or run 'distkv admin replace-node' if it is \
     lost; then run 'distkv status --wait', and try again";
-const DELAY: &str = "the change goes on without them once the node that leaves has been silent or \
-    full for some ten seconds; replace them next";
-const OLDER_PROGRAM: &str = "the node that leaves or its successor runs an older program; upgrade \
-    both, and the change goes on without them";
+const DELAY: &str = "the change continues without them once the departing node has been \
+    unresponsive or full for about ten seconds; replace them next";
+const OLDER_PROGRAM: &str = "the departing node or its successor runs an older version; upgrade \
+    both, and the change continues without them";

@@ -82,15 +82,19 @@ impl Replica {
         let nanos = |time: Duration| time.as_nanos().try_into().unwrap_or(u64::MAX);
         let mut all = vec![
             ("elections_won", self.elections_won(), "Elections won."),
-            ("campaigns", self.paxos.campaigns(), "Elections begun."),
-            ("garbage_datagrams", garbage, "Received datagrams that were no messages."),
+            ("campaigns", self.paxos.campaigns(), "Elections started."),
+            ("garbage_datagrams", garbage, "Malformed datagrams received."),
             ("repaired_values", storage.repaired_count, "Values whose shards were repaired."),
             ("reclaimed_slots", storage.reclaimed_count, ""),
             (LATE_SHARD_REQUESTS, self.paxos.late_request_count(), ""),
             (WINDOW_WAIT_NANOS, nanos(self.transport.window_wait()), ""),
             (IN_FLIGHT_WAIT_NANOS, nanos(self.waited), ""),
-            ("entered_puts", self.entry.taken_count, "Puts taken as their entry node."),
-            ("returned_puts", self.entry.returned_count, "Such puts left to the leader after all."),
+            ("entered_puts", self.entry.taken_count, "Any-node writes accepted by this node."),
+            (
+                "returned_puts",
+                self.entry.returned_count,
+                "Any-node writes that fell back to the leader.",
+            ),
             ("served_shards", self.reads.of_shards.served_count, "Shards sent in direct reads."),
             ("recalled_values", self.paxos.spreading().recalled_count(), ""),
             ("cache_hits", cache_hits, ""),

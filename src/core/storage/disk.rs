@@ -153,7 +153,7 @@ pub enum DiskError {
         "{file}: no space left on the device; free some, or move the data directory to a larger disk"
     )]
     NoSpace { file: String },
-    #[error("{file} exists already; nothing but one node may write to this directory")]
+    #[error("{file} already exists; only one node may write to this directory")]
     Exists { file: String },
     #[error("{file} is missing: {REPLACE}")]
     Missing { file: String },

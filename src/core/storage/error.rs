@@ -23,18 +23,18 @@ pub enum OpenError {
     )]
     OtherCluster { file: &'static str, found: u64, expected: u64 },
     #[error(
-        "{file} has format version {found}, this program reads version {expected}: start the \
-         program that wrote it, and bring the data over with its 'distkv export' and this one's \
-         'distkv import'; or {REPLACE}"
+        "{file} has format version {found}, this binary reads version {expected}: start the binary \
+         that wrote it, and migrate the data with its 'distkv export' and this one's 'distkv \
+         import'; or {REPLACE}"
     )]
     OtherVersion { file: &'static str, found: u32, expected: u32 },
-    #[error("{file} and its copy are cut short ({bytes} bytes): {REPLACE}")]
+    #[error("{file} and its copy are truncated ({bytes} bytes): {REPLACE}")]
     IdentityTruncated { file: &'static str, bytes: u64 },
-    #[error("{file} and its copy are damaged or not of this program: {REPLACE}")]
+    #[error("{file} and its copy are damaged or were not written by DistKV: {REPLACE}")]
     IdentityDamaged { file: &'static str },
-    #[error("{file} is missing beside {segments} log segments: {REPLACE}")]
+    #[error("{file} is missing, but {segments} log segments exist: {REPLACE}")]
     IdentityMissing { file: &'static str, segments: usize },
-    #[error("{file} is there but all log segments are gone: {REPLACE}")]
+    #[error("{file} exists, but all log segments are missing: {REPLACE}")]
     LogMissing { file: &'static str },
     /// The machine has restarted since the data was written without syncs (rule 12).
     #[error(

@@ -38,7 +38,7 @@ impl std::str::FromStr for Durability {
     fn from_str(text: &str) -> Result<Self, String> {
         Self::ALL.into_iter().find(|mode| mode.name() == text).ok_or_else(|| {
             let names = Self::ALL.map(Self::name).join(", ");
-            format!("durability '{text}' is none of {names}")
+            format!("durability '{text}' is not one of {names}")
         })
     }
 }

@@ -38,7 +38,7 @@ impl std::str::FromStr for ReadMode {
     fn from_str(text: &str) -> Result<Self, String> {
         Self::ALL.into_iter().find(|mode| mode.name() == text).ok_or_else(|| {
             let names = Self::ALL.map(Self::name).join(", ");
-            format!("read mode '{text}' is none of {names}")
+            format!("read mode '{text}' is not one of {names}")
         })
     }
 }
@@ -89,7 +89,7 @@ impl std::str::FromStr for ReadFrom {
             "leader" => Ok(Self::Leader),
             "any" => Ok(Self::Any),
             "shards" => Ok(Self::Shards),
-            _ => Err(format!("'{text}' is none of leader, any and shards")),
+            _ => Err(format!("'{text}' is not one of leader, any, shards")),
         }
     }
 }

@@ -11,9 +11,9 @@ use thiserror::Error;
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum DecodeError {
-    #[error("message cut short at {field}")]
+    #[error("message truncated at {field}")]
     Truncated { field: &'static str },
-    #[error("message field {field} has the impossible value {value}")]
+    #[error("message field {field} has the invalid value {value}")]
     Invalid { field: &'static str, value: u64 },
     #[error("message has {count} bytes too many")]
     Trailing { count: usize },

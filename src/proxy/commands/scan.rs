@@ -263,5 +263,5 @@ const RANGE_ROWS: u32 = 100;
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 /// The version of Redis that these commands follow.
 const REDIS_VERSION: &str = "7.0.15";
-const OLD_CURSOR: &str =
-    "ERR invalid cursor: it is of another proxy, or 10000 others came after it; start from 0";
+const OLD_CURSOR: &str = "ERR invalid cursor: it belongs to another proxy, or has expired after \
+    10000 newer cursors; start from 0";

@@ -393,12 +393,12 @@ fn failure(error: RequestError, is_write: bool) -> Reply {
     Reply::error(match error {
         RequestError::Unknown if is_write => UNKNOWN,
         RequestError::Unknown => "ERR no answer from the cluster in time",
-        RequestError::Overloaded => "ERR overloaded: too many requests are under way; try again",
-        RequestError::Closed => "ERR the proxy has no connection to the cluster any more",
+        RequestError::Overloaded => "ERR overloaded: too many requests are in flight; try again",
+        RequestError::Closed => "ERR the proxy has lost its connection to the cluster",
         RequestError::Refused(refusal) => match refusal {
             Refusal::KeyBound => BAD_KEY,
             Refusal::ValueBound => TOO_LONG,
-            Refusal::DiskFull => "ERR the disks of the cluster are full: only deletes are taken",
+            Refusal::DiskFull => "ERR the disks of the cluster are full: only deletes are accepted",
             Refusal::Busy => "ERR overloaded: the cluster is busy; try again",
             Refusal::NotLeader { .. } => {
                 "ERR no leader of the cluster answers: nothing was done; try again"
@@ -417,21 +417,21 @@ fn failure(error: RequestError, is_write: bool) -> Reply {
 
 /// The reply for an answer of the wrong kind, which the client library does not let through.
 fn unexpected() -> Reply {
-    Reply::error("ERR the cluster answered something else than what was asked")
+    Reply::error("ERR unexpected response from the cluster")
 }
 
 /// The reply for a command that has waited for memory until its time was up.
 pub const NO_MEMORY: &str =
-    "ERR overloaded: requests and answers under way take all the memory that they may";
+    "ERR overloaded: requests and responses in flight have reached the memory limit";
 /// The reply for a command that can never have the memory that it needs.
-pub const TOO_LARGE: &str = "ERR the command or its answer needs more than a quarter of the \
-    proxy's --max-memory: name fewer keys at a time";
-const BAD_KEY: &str = "ERR the key is empty or longer than the cluster takes";
-const UNKNOWN: &str = "ERR outcome unknown: no answer in time, and the write may have been done or \
-    may be done yet; read the key before you repeat it";
+pub const TOO_LARGE: &str = "ERR the command or its response needs more than a quarter of the \
+    proxy's --max-memory: request fewer keys at a time";
+const BAD_KEY: &str = "ERR the key is empty or longer than the cluster allows";
+const UNKNOWN: &str = "ERR outcome unknown: no answer in time, and the write may have been applied \
+    or may still be; read the key before retrying";
 const UNREADABLE: &str = "ERR too few intact shards of a value can be reached: start the nodes \
-    that are away, which may hold more; if all run and none is overloaded, the value is beyond \
-    repair: SET or DEL its key";
+    that are down, which may hold more; if all are up and none is overloaded, the value is \
+    unrecoverable: SET or DEL its key";
 const PARTLY: &str = "ERR outcome unknown: some of the keys may have been written";
 const LATE: &str = "ERR no answer within the proxy's --timeout: nothing was done; check the \
     cluster with 'distkv status', or ask for less at a time";
@@ -439,5 +439,5 @@ const LATE: &str = "ERR no answer within the proxy's --timeout: nothing was done
 const OUTSTANDING_MAX: usize = 64;
 /// Maximum attempts at a change if other clients keep changing the key.
 const ATTEMPTS_MAX: u32 = 100;
-const CHANGED: &str = "ERR the key is changed by others all the time: nothing was written";
+const CHANGED: &str = "ERR too many concurrent updates of the key: nothing was written";
 const LOCKS: usize = 1024;

@@ -131,7 +131,7 @@ impl World {
         }
         self.book_loss();
         let id = self.nodes[rank].id;
-        self.say(|| format!("{id} is gone for good"));
+        self.say(|| format!("{id} has failed permanently"));
         self.nodes[rank].is_gone = true;
         self.nodes[rank].stop(true);
         self.touch(rank);

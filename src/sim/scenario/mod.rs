@@ -390,14 +390,17 @@ impl fmt::Display for Scenario {
         )?;
         writeln!(f, "limits {:?}", cluster.limits)?;
         writeln!(f, "timing {:?}", cluster.timing)?;
-        let sealed = if self.is_sealed { "sealed " } else { "" };
+        let sealed = if self.is_sealed { "encrypted " } else { "" };
         writeln!(f, "link {:?}, {sealed}datagrams of {} B", self.link, self.datagram_bytes)?;
-        writeln!(f, "cards of {} Mbit/s (0: no bound)", self.card_mbit)?;
+        writeln!(f, "bandwidth {} Mbit/s per node (0: unlimited)", self.card_mbit)?;
         let (ack, think, sync) = (self.ack_delay, self.think_time, self.sync_time);
         writeln!(f, "acknowledgements after {ack:?}, think {think:?}, sync up to {sync:?}")?;
         writeln!(f, "processes wake up every {:?} (0: at once)", self.wake_every)?;
         if let Some(chance) = self.entry_fault_chance() {
-            writeln!(f, "any node takes puts, and then fails with a chance of {chance} a step")?;
+            writeln!(
+                f,
+                "any-node writes; the entry node fails with probability {chance} per step"
+            )?;
         }
         if let Some(ms) = self.direct_read_interlude_ms() {
             writeln!(f, "clients read directly, with up to {ms} ms between the two steps")?;

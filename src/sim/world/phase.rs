@@ -138,7 +138,7 @@ impl World {
             }
             SimPhase::Whole { is_last: true } if is_done && !self.is_beyond_recovery => {
                 if self.is_at_rest() && self.resting.is_some() {
-                    self.say(|| "the cluster rests".to_owned());
+                    self.say(|| "the cluster is idle".to_owned());
                     self.phase = SimPhase::Resting;
                     self.phase_timeout = PhaseTimeout::of(self.phase, self.now);
                 } else if self.is_at_rest() {
@@ -161,7 +161,7 @@ impl World {
     /// Lets new clients, which have seen nothing, read every key from any node.
     fn read_everywhere(&mut self) {
         let applied = self.leader().map_or(Slot::ZERO, |leader| leader.state_digest().0);
-        self.say(|| format!("all is level at {applied}"));
+        self.say(|| format!("all nodes have caught up to {applied}"));
         self.phase = SimPhase::Level { applied };
         self.phase_timeout = PhaseTimeout::of(self.phase, self.now);
         for at in 0..self.clients.len() {
@@ -293,7 +293,7 @@ impl World {
 
     /// Brings the missing nodes back.
     fn become_whole(&mut self) {
-        self.say(|| "nothing is wrong any more".to_owned());
+        self.say(|| "all faults have ended".to_owned());
         let is_last = !self.missing.is_empty();
         for Missing { node, way } in std::mem::take(&mut self.missing) {
             match way {

@@ -36,13 +36,13 @@ pub enum ArchiveError {
     #[error(transparent)]
     Io(#[from] io::Error),
     /// The file is not an archive.
-    #[error("no file that 'distkv export' has written")]
+    #[error("not a file written by 'distkv export'")]
     NotAnArchive,
     /// The archive has another format version.
-    #[error("format version {found}; this program reads version {VERSION}: use a newer one")]
+    #[error("format version {found}; this binary reads version {VERSION}: use a newer one")]
     Version { found: u32 },
     /// The archive ends early.
-    #[error("cut short after {rows} rows: export it again")]
+    #[error("truncated after {rows} rows: export it again")]
     CutShort {
         /// Whole rows before the cut.
         rows: u64,
@@ -114,7 +114,7 @@ impl<W: Write> ArchiveWriter<W> {
     /// # Errors
     /// The error of the writer, or an error for a row longer than any cluster accepts.
     pub fn push(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
-        let too_long = || io::Error::other("a row longer than any cluster's");
+        let too_long = || io::Error::other("a row above the maximum size");
         let fits = |length: usize, max: u32| u32::try_from(length).ok().filter(|len| *len <= max);
         let key_bytes = fits(key.len(), KEY_BYTES_MAX).ok_or_else(too_long)?;
         let value_bytes = fits(value.len(), VALUE_BYTES_MAX).ok_or_else(too_long)?;
@@ -176,7 +176,7 @@ impl<R: Read> ArchiveReader<R> {
         match self.bytes::<1>()? {
             [ROW] => self.row().map(Some),
             [END] => self.end().map(|()| None),
-            _ => Err(self.damaged("neither a row nor the end")),
+            _ => Err(self.damaged("an unknown record type")),
         }
     }
 
@@ -184,7 +184,7 @@ impl<R: Read> ArchiveReader<R> {
         let key_bytes = u32::from_le_bytes(self.bytes()?);
         let value_bytes = u32::from_le_bytes(self.bytes()?);
         if key_bytes > KEY_BYTES_MAX || value_bytes > VALUE_BYTES_MAX {
-            return Err(self.damaged("a length beyond every maximum"));
+            return Err(self.damaged("an invalid length"));
         }
         let mut key = vec![0; key_bytes as usize];
         self.fill(&mut key)?;
@@ -203,10 +203,10 @@ impl<R: Read> ArchiveReader<R> {
         let rows = u64::from_le_bytes(self.bytes()?);
         let sum = u64::from_le_bytes(self.bytes()?);
         if rows != self.rows || sum != self.sums.0.digest() {
-            return Err(self.damaged("the end does not match the rows before it"));
+            return Err(self.damaged("the trailer does not match the rows"));
         }
         if self.from.read(&mut [0])? != 0 {
-            return Err(self.damaged("something follows the end"));
+            return Err(self.damaged("unexpected data after the trailer"));
         }
         self.is_over = true;
         Ok(())
@@ -276,7 +276,7 @@ mod tests {
         let mut other = golden.to_vec();
         other[8] = 2;
         let text = read(&other).unwrap_err().to_string();
-        assert!(text.contains("format version 2; this program reads version 1"), "{text}");
+        assert!(text.contains("format version 2; this binary reads version 1"), "{text}");
     }
 
     #[test]

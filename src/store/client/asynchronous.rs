@@ -37,13 +37,15 @@ pub struct Answer {
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
 pub enum RequestError {
     /// No answer in time. A write may have taken effect, or may still do so.
-    #[error("no answer in time: a write may have been done or not; read the key to find out")]
+    #[error(
+        "no answer in time: a write may or may not have been applied; read the key to find out"
+    )]
     Unknown,
     /// The request was refused. It has not taken effect and never will.
     #[error("{}", refusal_text(*.0))]
     Refused(Refusal),
     /// The client has reached its bounds on outstanding requests. Nothing was sent.
-    #[error("too many requests are outstanding: try again when some have ended")]
+    #[error("too many requests are outstanding: try again when some have completed")]
     Overloaded,
     /// The client's thread or task has ended. Nothing was sent.
     #[error("the client is closed")]

@@ -32,20 +32,21 @@ pub enum ClientError {
     Submit(#[from] SubmitError),
     /// A key or value exceeds the limits of the cluster. Nothing was sent.
     #[error(
-        "a {what} of {bytes} bytes, and the cluster takes {max} (limits.{what}_bytes of its cluster \
-         file)"
+        "a {what} of {bytes} bytes, but the cluster allows {max} (limits.{what}_bytes of its \
+         cluster file)"
     )]
     Bound { what: &'static str, bytes: usize, max: usize },
     /// Datagrams are sealed, and no node with the same keys has answered.
     #[error(
-        "no node of {nodes} answered the handshake within {seconds} s: is the key file the \
-         cluster's, and do the nodes run? A node says in its log which clients use another key"
+        "no node of {nodes} answered the handshake within {seconds} s: check that the key file \
+         matches the cluster's and that the nodes are running. A node logs which clients use \
+         another key"
     )]
     NoHandshake { nodes: String, seconds: f64 },
     /// A read got no answer.
     #[error(
         "no answer from {nodes} within {seconds} s; check that a majority of the cluster's nodes \
-         run, and that key_file is set if they have one"
+         are running, and that key_file is set if they have one"
     )]
     NoAnswer { nodes: String, seconds: f64 },
     /// A write got no answer.
@@ -64,13 +65,15 @@ pub enum ClientError {
     #[error("{}", refusal_text(*.0))]
     Refused(Refusal),
     /// One node does not answer.
-    #[error("{node} does not answer within {seconds} s: check that it runs ('distkv status')")]
+    #[error(
+        "{node} does not answer within {seconds} s: check that it is running ('distkv status')"
+    )]
     Silent { node: NodeId, seconds: f64 },
     /// A node refused a command.
     #[error("{0}")]
     Control(String),
     /// The answer does not belong to the operation.
-    #[error("the cluster answered something else than was asked: are its nodes of this version?")]
+    #[error("unexpected response from the cluster: check that its nodes run this version")]
     WrongAnswer,
 }
 
@@ -78,19 +81,19 @@ pub enum ClientError {
 pub(super) fn refusal_text(refusal: Refusal) -> &'static str {
     match refusal {
         Refusal::NotLeader { leader: None } => {
-            "no leader was found: check that a majority of the cluster's nodes run and can be reached \
-             ('distkv status'), and that key_file is set if they have one; a new cluster begins when \
-             each of its nodes has been started once"
+            "no leader was found: check that a majority of the cluster's nodes are running and \
+             reachable ('distkv status'), and that key_file is set if they have one; a new cluster \
+             forms once all of its nodes have been started"
         }
         Refusal::NotLeader { leader: Some(_) } => {
-            "the leader has not answered in time, and nothing was done: 'distkv status' shows nodes \
-             that are away or have a full disk"
+            "the leader has not answered in time, and nothing was done: 'distkv status' shows \
+             nodes that are down or have a full disk"
         }
         Refusal::Busy => "the cluster is busy: try again later",
-        Refusal::SessionUnknown => "the cluster has forgotten this client's session: try again",
+        Refusal::SessionUnknown => "this client's session has expired: try again",
         Refusal::Stale => "the request is too old: it is not known whether it was done",
         Refusal::DiskFull => {
-            "a disk is nearly full, so that puts are refused: delete keys, or make space on the \
+            "a disk is nearly full, so that puts are refused: delete keys, or free space on the \
              nodes' disks"
         }
         Refusal::KeyBound => {
@@ -98,25 +101,27 @@ pub(super) fn refusal_text(refusal: Refusal) -> &'static str {
         }
         Refusal::ValueBound => "the value is longer than limits.value_bytes of the cluster file",
         Refusal::Unavailable => {
-            "too few intact shards of the value can be reached: start the nodes that are away \
-             ('distkv status'), which may hold more; if all run and none is overloaded, the value \
-             is beyond repair: write it again or delete its key"
+            "too few intact shards of the value can be reached: start the nodes that are down \
+             ('distkv status'), which may hold more; if all are up and none is overloaded, the \
+             value is unrecoverable: write it again or delete its key"
         }
         Refusal::Behind => "no node that was asked has applied what this client has seen",
         Refusal::Unsafe => {
-            "not safe: some set of nodes that must suffice for an election would not hold enough \
-             shards of new values, or of values that there are; or the code is wide, and a member is \
-             away or still runs an older program ('distkv status')"
+            "not safe: some election quorum would not hold enough shards of new or existing \
+             values; or the code is wide, and a member is down or still runs an older version \
+             ('distkv status')"
         }
         Refusal::ChangeUnderWay => {
-            "another change of the members is under way: wait for it ('distkv status'), or give it up \
+            "another membership change is in progress: wait for it ('distkv status'), or cancel it \
              with 'distkv admin cancel-change'"
         }
         Refusal::IdUsed => {
             "the new node's id or address is, or was, another member's: ids are never used twice; \
              choose others, the id below 64"
         }
-        Refusal::NotMember => "the node that is to go is no member ('distkv status' shows them)",
+        Refusal::NotMember => {
+            "the node to remove is not a member ('distkv status' lists the members)"
+        }
     }
 }
 

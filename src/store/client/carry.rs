@@ -61,7 +61,7 @@ pub enum CarryError {
     Late { rows: u64, source: ArchiveError },
     /// A row exceeds the limits of this cluster.
     #[error(
-        "row {row}, key '{key}': {what} of {bytes} bytes, and the cluster takes {max} \
+        "row {row}, key '{key}': {what} of {bytes} bytes, but the cluster allows {max} \
          (limits.{what}_bytes of its cluster file); {written} rows were written"
     )]
     Bound {

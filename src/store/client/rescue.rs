@@ -166,6 +166,6 @@ const READS_MAX: usize = 512;
 /// A read waits at least so many resend intervals, which is thrice a node's search for shards.
 const SEARCH_RESENDS: u32 = 24;
 const LIST_ATTEMPTS: u32 = 3;
-const NO_LIST: &str = "one of the next values cannot be read and may be beyond repair, and the \
-    leader's program is too old to step over it: start the nodes that are away ('distkv status'), \
+const NO_LIST: &str = "one of the next values cannot be read and may be unrecoverable, and the \
+    leader's version is too old to skip it: start the nodes that are down ('distkv status'), \
     upgrade the nodes, or stop them and use 'distkv salvage'";

@@ -21,18 +21,14 @@ pub(super) fn redundancy(replica: &Replica) -> Vec<Counter> {
         (
             "values_to_repair",
             replica.values_to_repair(),
-            "Values whose shards it has yet to check or fetch.",
+            "Values whose shards this node has yet to check or fetch.",
         ),
-        ("behind", lag.is_some().into(), "1 while it is behind the others."),
-        (
-            "lacking_bytes",
-            lag.map_or(0, |lag| lag.bytes),
-            "About the bytes of the values that it lacks while it is behind.",
-        ),
+        ("behind", lag.is_some().into(), "1 while this node lags."),
+        ("lacking_bytes", lag.map_or(0, |lag| lag.bytes), "Estimated lag of this node in bytes."),
         (
             "gained_values_per_second",
             lag.and_then(|lag| lag.gain).unwrap_or(0),
-            "The rate at which it catches up while it is behind; 0 if it does not.",
+            "Catch-up rate of this node while it lags; 0 if it is not catching up.",
         ),
     ];
     if let Some(redundancy) = replica.redundancy() {
@@ -42,14 +38,14 @@ pub(super) fn redundancy(replica: &Replica) -> Vec<Counter> {
             (
                 "failures_survived",
                 redundancy.survived.into(),
-                "Failures that the worst value survives now.",
+                "Failures that the least redundant value currently survives.",
             ),
             (
                 "failures_tolerated",
                 redundancy.tolerated.into(),
                 "Failures that the code tolerates.",
             ),
-            ("degraded_members", degraded.into(), "Members that are away or lack shards."),
+            ("degraded_members", degraded.into(), "Members that are down or lack shards."),
             ("weak_values", weak, "Values that survive fewer failures until they are recoded."),
         ]);
     }
@@ -107,23 +103,23 @@ fn metrics(report: &NodeReport, counters: &[Counter], gauges: &[Counter]) -> Str
     let (status, log) = (&report.status, &report.log);
     let flag = |is_so: bool| f64::from(u8::from(is_so));
     let all: [(&str, &str, f64); 17] = [
-        ("leader", "1 on the node that leads.", flag(status.role == Role::Leader)),
-        ("has_leader", "1 when it knows who leads.", flag(status.leader.is_some())),
-        ("applied_slot", "The last slot that it applied.", status.applied.0 as f64),
-        ("chosen_slot", "The last slot that it knows to be chosen.", status.chosen.0 as f64),
+        ("leader", "1 if this node is the leader.", flag(status.role == Role::Leader)),
+        ("has_leader", "1 if a leader is known.", flag(status.leader.is_some())),
+        ("applied_slot", "Last applied slot.", status.applied.0 as f64),
+        ("chosen_slot", "Last slot known to be chosen.", status.chosen.0 as f64),
         ("keys", "Keys.", status.keys as f64),
-        ("live_bytes", "Keys and values of users.", status.live_bytes as f64),
-        ("sessions", "Sessions of clients.", status.sessions as f64),
-        ("disk_full", "1 when only deletes are taken.", flag(status.disk_full)),
-        ("refused_by_peers", "Peers that refuse it.", status.refused_by.len() as f64),
-        ("log_allocated_bytes", "Disk space of its log.", log.allocated_bytes as f64),
-        ("log_syncs_total", "Syncs of its log.", log.syncs as f64),
-        ("log_written_bytes_total", "Bytes written to its log.", log.bytes_written as f64),
+        ("live_bytes", "Size of live keys and values.", status.live_bytes as f64),
+        ("sessions", "Client sessions.", status.sessions as f64),
+        ("disk_full", "1 if only deletes are accepted.", flag(status.disk_full)),
+        ("refused_by_peers", "Peers that refuse this node.", status.refused_by.len() as f64),
+        ("log_allocated_bytes", "Disk space used by the log.", log.allocated_bytes as f64),
+        ("log_syncs_total", "Log syncs.", log.syncs as f64),
+        ("log_written_bytes_total", "Bytes written to the log.", log.bytes_written as f64),
         ("sent_bytes_total", "Bytes sent to nodes and clients.", report.bytes_sent as f64),
         ("received_bytes_total", "Bytes received.", report.bytes_received as f64),
-        ("resent_bytes_total", "Bytes sent again.", report.bytes_retransmitted as f64),
+        ("resent_bytes_total", "Bytes retransmitted.", report.bytes_retransmitted as f64),
         ("cpu_seconds_total", "CPU time.", report.cpu_seconds),
-        ("uptime_seconds", "Time since its start.", report.uptime_seconds),
+        ("uptime_seconds", "Uptime.", report.uptime_seconds),
     ];
     let gauges = gauges.iter().map(|(name, value, help)| (*name, *help, *value as f64));
     let all =

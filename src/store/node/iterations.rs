@@ -56,12 +56,12 @@ impl Iterations {
         let [nanos, writes, over_10_ms, over_100_ms] = self.in_snapshots;
         [
             ("syncs_over_10ms", syncs.over_10_ms, ""),
-            ("syncs_over_100ms", syncs.over_100_ms, "Syncs of its log above 100 ms."),
+            ("syncs_over_100ms", syncs.over_100_ms, "Log syncs longer than 100 ms."),
             ("turns_over_10ms", iterations.over_10_ms, ""),
             (
                 "turns_over_100ms",
                 iterations.over_100_ms,
-                "Work above 100 ms at once, without syncs.",
+                "Event loop iterations longer than 100 ms, excluding syncs.",
             ),
             (NANOS_IN_SNAPSHOTS, nanos, ""),
             (WRITES_IN_SNAPSHOTS, writes, ""),

@@ -33,7 +33,7 @@ use thiserror::Error;
 pub enum LaunchError {
     #[error("{path}: {source}")]
     Io { path: String, source: io::Error },
-    #[error("port {port} is in use: choose another --port, or stop what has it")]
+    #[error("port {port} is in use: choose another --port, or stop the process that uses it")]
     PortInUse { port: u16 },
     #[error("no free UDP port: {0}")]
     NoPort(io::Error),
@@ -48,11 +48,11 @@ pub enum LaunchError {
     /// A node on a thread of this process could not start.
     #[error(transparent)]
     Node(#[from] super::NodeError),
-    #[error("{node} has ended ({status}); the end of {log}:\n{tail}")]
+    #[error("{node} has exited ({status}); the end of {log}:\n{tail}")]
     Ended { node: NodeId, status: String, log: String, tail: String },
     #[error("no leader within {seconds} s; {node}'s output ends:\n{tail}")]
     NoLeader { seconds: f64, node: NodeId, tail: String },
-    #[error("{node} does not run")]
+    #[error("{node} is not running")]
     NotRunning { node: NodeId },
     #[error("{node} has written no report within {seconds} s")]
     NoReport { node: NodeId, seconds: f64 },
@@ -100,7 +100,7 @@ pub fn loopback_members(count: u8, base_port: Option<u16>) -> Result<Vec<Member>
 #[must_use]
 pub fn ports_end(first: u16) -> LaunchError {
     let why =
-        format!("those from {first} to 65535 are too few for all nodes: begin at a lower one");
+        format!("the ports from {first} to 65535 are too few for all nodes: start at a lower port");
     LaunchError::NoPort(io::Error::other(why))
 }
 

@@ -18,7 +18,7 @@ use thiserror::Error;
 pub enum LocalProxyError {
     #[error("the proxy cannot start: {0}")]
     System(#[from] io::Error),
-    #[error("the proxy has ended ({status}); the end of {log}:\n{tail}")]
+    #[error("the proxy has exited ({status}); the end of {log}:\n{tail}")]
     Ended { status: String, log: String, tail: String },
 }
 

@@ -59,7 +59,8 @@ pub struct NodeOptions {
 pub enum NodeError {
     #[error(
         "node {node} is not in the cluster file, which has {known}: such a node needs --address \
-         IP:PORT at each start; a new one is let in with 'distkv admin add-node' or 'replace-node'"
+         IP:PORT at each start; a new node is added with 'distkv admin add-node' or \
+         'replace-node'"
     )]
     NoSuchNode { node: u8, known: String },
     #[error(transparent)]
@@ -69,17 +70,17 @@ pub enum NodeError {
     #[error("{node}: {source}")]
     Socket { node: NodeId, source: SocketError },
     #[error(
-        "{node}: {name} leads to {address} on this machine, where other machines do not reach it: \
+        "{node}: {name} resolves to {address} on this machine, which other machines cannot reach: \
          correct the line of that name in /etc/hosts, or write IP:PORT in the cluster file"
     )]
     LocalName { node: NodeId, name: String, address: SocketAddr },
-    #[error("{node}: cannot listen at {address}: {source}")]
+    #[error("{node}: cannot listen on {address}: {source}")]
     Http { node: NodeId, address: SocketAddr, source: std::io::Error },
     #[error("{node}: data directory {dir}: {reason}")]
     Data { node: NodeId, dir: String, reason: String },
     #[error("{node}: {source}")]
     Replica { node: NodeId, source: ReplicaError },
-    #[error("{node}: {source}; it recovers what it had answered at its next start")]
+    #[error("{node}: {source}; it recovers all acknowledged writes at its next start")]
     Log { node: NodeId, source: LogFailure },
     #[error("{node}: {source}")]
     System { node: NodeId, source: std::io::Error },
@@ -436,7 +437,11 @@ impl Server {
     fn counters(&self) -> Vec<Counter> {
         let mut all = self.driver.replica.counters();
         let dropped = self.socket.stats().datagrams_dropped;
-        all.push(("dropped_datagrams", dropped, "Datagrams that the system did not take."));
+        all.push((
+            "dropped_datagrams",
+            dropped,
+            "Datagrams that the operating system refused to send.",
+        ));
         all.extend(self.socket.bytes_between_sites().map(|bytes| {
             let help = "Bytes sent to other emulated sites, or received from clients there.";
             (distkv_core::resources::BYTES_BETWEEN_SITES, bytes, help)

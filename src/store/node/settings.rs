@@ -21,10 +21,11 @@ pub(super) fn check(dir: &Path, cluster: &ClusterConfig) -> Result<(), String> {
     if is_new {
         // Only a log on disk has an identity file.
         if cluster.durability_mode() == Durability::Memory && dir.join("identity").exists() {
-            return Err("durability is memory in the cluster file, and this directory holds \
-                            data that would be left alone: set durability back, or use another \
-                            directory"
-                .to_owned());
+            return Err(
+                "durability is memory in the cluster file, and this directory holds data that \
+                 would be ignored: restore the previous durability, or use another directory"
+                    .to_owned(),
+            );
         }
         return Ok(());
     }
@@ -39,8 +40,8 @@ pub(super) fn check(dir: &Path, cluster: &ClusterConfig) -> Result<(), String> {
         }
         let [file, copy] = FILES.map(|file| dir.join(file));
         return Err(format!(
-            "{} is damaged: compare the cluster file with those of the other nodes, then remove \
-             it (rm -f {} {}); it is written anew",
+            "{} is damaged: compare the cluster file with those of the other nodes, then remove it \
+             (rm -f {} {}); it will be recreated",
             FILES[0],
             shell_word(file.display()),
             shell_word(copy.display())
@@ -51,7 +52,7 @@ pub(super) fn check(dir: &Path, cluster: &ClusterConfig) -> Result<(), String> {
 
 fn refusal(difference: &Difference) -> String {
     format!(
-        "{} is {} in the cluster file, and {} where this directory was made: {}",
+        "{} is {} in the cluster file, and {} when this directory was created: {}",
         difference.name,
         difference.here,
         difference.there,
@@ -182,7 +183,7 @@ mod tests {
             ..Recovered::default()
         };
         let refused = check(&met([0, 1, 2, 4])).unwrap_err();
-        let expected = "node is 2,3,4 in the cluster file, and 0,1,2,3,4 where this directory";
+        let expected = "node is 2,3,4 in the cluster file, and 0,1,2,3,4 when this directory";
         assert!(refused.starts_with(expected) && refused.contains("replace-node"), "{refused}");
 
         // A node that joined later is in the log, not in the file.

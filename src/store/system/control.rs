@@ -128,7 +128,7 @@ impl NetemControl {
             ));
         };
         let command: NetemCommand = unpack(command, "netem command").map_err(|error| {
-            format!("{}: {error}: is this program of the same version?", self.node)
+            format!("{}: {error}: check that the node runs this version", self.node)
         })?;
         let local = self.local;
         let heal = match command.heal {
@@ -188,7 +188,7 @@ impl NetemControl {
         let find = |id: &u8| {
             peers.iter().find(|(peer, _)| peer.0 == *id).copied().ok_or_else(|| {
                 let known: Vec<String> = peers.iter().map(|(peer, _)| peer.0.to_string()).collect();
-                format!("{}: node {id} is none of its peers: {}", self.node, known.join(", "))
+                format!("{}: node {id} is not one of its peers: {}", self.node, known.join(", "))
             })
         };
         ids.iter().map(find).collect()
@@ -267,7 +267,7 @@ mod tests {
         let wrong = NetemCommand { cut: vec![0], loss: Some(2.0), ..NetemCommand::default() };
         assert!(tell(&mut both, &wrong).unwrap_err().contains("loss"));
         let unknown = NetemCommand { cut: vec![0, 1], ..NetemCommand::default() };
-        assert!(tell(&mut both, &unknown).unwrap_err().contains("none of its peers: 0, 2"));
+        assert!(tell(&mut both, &unknown).unwrap_err().contains("not one of its peers: 0, 2"));
         assert!(!tell(&mut both, &NetemCommand::default()).unwrap()[0].is_cut_in);
         let garbage = both.0.handle(Some(&mut both.1), b"\xff\xff");
         assert!(decode_answer(&garbage).unwrap_err().contains("version"));

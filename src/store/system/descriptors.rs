@@ -35,8 +35,8 @@ impl Shares {
             return Ok(());
         }
         Err(format!(
-            "the limit of open files is {}, and a node needs {LIMIT_MIN}: raise it with \
-             'ulimit -n', or with LimitNOFILE in a service",
+            "the open file limit is {}, and a node needs {LIMIT_MIN}: raise it with 'ulimit -n', \
+             or with LimitNOFILE in a service",
             self.limit
         ))
     }

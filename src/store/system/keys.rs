@@ -17,7 +17,7 @@ use thiserror::Error;
 pub enum KeyFileError {
     #[error(
         "key file {file}: {source}; the cluster file names it: copy it from a machine that has it, \
-         or make the keys of a new cluster with: distkv keys {}",
+         or create the keys of a new cluster with: distkv keys {}",
         shell_word(file)
     )]
     Unreadable { file: String, source: io::Error },
@@ -32,20 +32,20 @@ pub enum KeyFileError {
     #[error("key file {file}: {source}")]
     Unwritten { file: String, source: io::Error },
     /// The file exists, and a cluster may depend on its keys.
-    #[error("{file} is there already, and keys are never written over: remove it, or name another")]
+    #[error("{file} already exists, and keys are never overwritten: remove it, or name another")]
     Exists { file: String },
     #[error("the key file is a copy without the members' key: a node needs the whole file")]
     NoMembers,
     /// Clients of this cluster have the rights of operators.
     #[error(
         "key file {file} has no operators' key: whoever has the clients' key may change the \
-         cluster. To part them, add an operators line as 'distkv keys' writes it to the key file \
-         of every node, and restart the nodes one by one"
+         cluster. To separate the roles, add an operators line as 'distkv keys' writes it to the \
+         key file of every node, and restart the nodes one by one"
     )]
     NoOperators { file: String },
-    #[error("the cluster's datagrams are sealed, and its key file was not read")]
+    #[error("the cluster's datagrams are encrypted, but its key file was not read")]
     NotRead,
-    #[error("the system gives no random numbers: {0}")]
+    #[error("cannot obtain random numbers from the operating system: {0}")]
     Entropy(io::Error),
 }
 

@@ -36,7 +36,7 @@ pub(super) fn look_up_member(id: NodeId, name: &str) -> Option<SocketAddr> {
     let port = port.parse().ok().filter(|_| !host.is_empty())?;
     let found = look_up(name);
     if let Err(error) = &found {
-        let note = format_args!("note: {id}: {name}: {error}; it is looked up again");
+        let note = format_args!("note: {id}: {name}: {error}; the lookup will be retried");
         // Standard error may be a file on a full disk.
         let _ = writeln!(std::io::stderr(), "{note}");
     }

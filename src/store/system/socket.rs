@@ -56,7 +56,7 @@ impl Default for SocketConfig {
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum SocketError {
-    #[error("{address} is in use: stop the process that has it, or choose another port")]
+    #[error("{address} is in use: stop the process that uses it, or choose another port")]
     AddressInUse { address: SocketAddr },
     #[error("{address} is not an address of this machine")]
     AddressNotAvailable { address: SocketAddr },

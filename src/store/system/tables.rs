@@ -400,7 +400,7 @@ fn natural(
     let Some(value) = table.get(key) else { return Ok(default) };
     value.as_integer().and_then(|number| u64::try_from(number).ok()).ok_or_else(|| TableError {
         table: name,
-        problem: format!("{key} = {value} must be a whole number from 0 up"),
+        problem: format!("{key} = {value} must be a non-negative integer"),
     })
 }
 

@@ -56,10 +56,10 @@ fn a_lost_node_bars_no_policy_that_was_used_and_a_recoding_tells_the_real_codes(
     (0..4).for_each(|id| cluster.start_node(NodeId(id)).unwrap());
     done(&cluster, &["policy", "flexraft"]);
     let text = refused(&cluster, &["recode"]);
-    assert!(text.contains("values now: 20 coded 2+3") && text.contains("without n4"), "{text}");
+    assert!(text.contains("values now: 20 with code 2+3") && text.contains("without n4"), "{text}");
     cluster.start_node(NodeId(4)).unwrap();
     await_full(&cluster, 2);
-    assert!(done(&cluster, &["recode"]).contains("values now: 20 coded 3+2"));
+    assert!(done(&cluster, &["recode"]).contains("values now: 20 with code 3+2"));
 }
 
 /// Starts a cluster that n0 leads, with the data of the nodes `on_disk` in folders of `disk`.
@@ -125,7 +125,7 @@ fn deletes_go_on_behind_a_put_that_has_no_room() {
     // A repeated command says that it changes nothing.
     let text = done(&cluster, &["remove-node", "--id", "2"]);
     assert!(
-        text.contains("nothing changes; the code is 2+1") && !text.contains("warning"),
+        text.contains("nothing to change; the code is 2+1") && !text.contains("warning"),
         "{text}"
     );
 }

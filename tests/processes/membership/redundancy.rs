@@ -132,7 +132,10 @@ fn a_loaded_cluster_goes_from_three_plus_two_to_six_plus_three_and_back() {
         assert!(text.contains("'distkv admin policy hybrid --code 3+6' and"), "{text}");
         done(cluster, &["policy", "hybrid", "--code", "3+6"]);
         let text = refused(cluster, &["remove-node", "--id", "8"]);
-        assert!(text.contains("coded 6+3") && text.contains("run 'distkv admin recode'"), "{text}");
+        assert!(
+            text.contains("with code 6+3") && text.contains("run 'distkv admin recode'"),
+            "{text}"
+        );
         done(cluster, &["recode"]);
         [8, 1, 6, 3].into_iter().for_each(|id| remove(cluster, id));
         done(cluster, &["recode"]);
@@ -182,7 +185,7 @@ fn values_of_a_weaker_code_count_until_the_last_one_is_gone() {
     done(&cluster, &["transfer", "5"]);
     await_survived(&cluster, 1);
     let (code, text) = waited(&cluster, "1");
-    assert!(code == Some(1) && text.contains("1 older values coded 4+1"), "{text}");
+    assert!(code == Some(1) && text.contains("1 older values with code 4+1"), "{text}");
     client.delete(b"key-0").unwrap();
     assert_eq!(await_full(&cluster, 2), ["3+2"]);
     // The command does not wait for the leader to notice a failure.

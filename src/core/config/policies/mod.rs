@@ -105,8 +105,8 @@ pub fn register(own: &[Definition], reserved: &[&str]) -> Result<(), String> {
         let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(is_plain) {
             return Err(format!(
-                "'{name}' cannot name a policy: begin with a lower-case letter, and go on with \
-                 such letters, digits and hyphens"
+                "'{name}' is not a valid policy name: use lower-case letters, digits and hyphens, \
+                 and begin with a letter"
             ));
         }
         let mut earlier = BUILT_IN.iter().chain(&own[..place]);

@@ -396,7 +396,7 @@ impl Paxos {
             self.promise(ballot);
         }
         if !matches!(self.role, Role::Follower) {
-            self.step_down(now, "another leads");
+            self.step_down(now, "another node is the leader");
         }
         if self.leader.replace(ballot) != Some(ballot) {
             self.events.push(Level::Info, format!("follows n{from}, which leads at {ballot}"));

@@ -74,7 +74,7 @@ impl Paxos {
         }
         if ballot > promised {
             self.promise(ballot);
-            self.step_down(now, "a higher ballot asks");
+            self.step_down(now, "a candidate has a higher ballot");
             self.leader = None;
             self.reset_election(now);
         }

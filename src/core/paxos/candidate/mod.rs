@@ -123,7 +123,7 @@ impl Paxos {
             Role::Candidate(candidacy) => candidacy.ballot,
             Role::Leader(leader) => leader.ballot,
         };
-        self.trace(|| format!("gives up {ballot}: {why}"));
+        self.trace(|| format!("abandons {ballot}: {why}"));
         if matches!(self.role, Role::Leader(_)) {
             self.events.push(Level::Info, format!("steps down from {ballot}: {why}"));
         }
@@ -173,7 +173,7 @@ impl Paxos {
             return self.ask_for_admission();
         }
         if !self.view().has_vote() {
-            return self.step_down(now, "is no member");
+            return self.step_down(now, "is not a member");
         }
         if self.acceptor.is_stateless() || self.catch_up.restoring.is_under_way() {
             return;
@@ -182,7 +182,7 @@ impl Paxos {
         let asked = if breaks(Mutant::SkipsPreVote) { NodeSet::ALL } else { NodeSet::EMPTY };
         let granted = asked.union(NodeSet::one(self.own));
         self.role = Role::PreCandidate { ballot, granted };
-        self.trace(|| format!("asks whether it may campaign at {ballot}"));
+        self.trace(|| format!("starts a pre-vote at {ballot}"));
         // A late answer was true at an earlier time, so it does not count for this question.
         self.elections.pre_votes += 1;
         self.broadcast(&Message::PreVote { ballot, number: self.elections.pre_votes });

@@ -357,7 +357,7 @@ impl Paxos {
                     return self.campaign(self.next_ballot(), released);
                 }
                 if !configuration.is_member(self.own) {
-                    return self.step_down(now, "is no member any more");
+                    return self.step_down(now, "is no longer a member");
                 }
                 let applied = applied.max(self.acceptor.applied);
                 let applied_by =

@@ -261,7 +261,7 @@ impl CatchUp {
             self.restoring.complete(now);
         }
         if is_first {
-            self.actions.push_back(Action::StepDown("is too far behind to lead"));
+            self.actions.push_back(Action::StepDown("lags too far to be the leader"));
         }
     }
 

@@ -151,14 +151,14 @@ impl Paxos {
 
         let Role::Leader(leader) = &mut self.role else { return };
         if !enforced(Rule::LeaderHearsQuorum, leader.can_work_with(roll.heard)) {
-            return self.step_down(now, "too few nodes are heard");
+            return self.step_down(now, "too few nodes are reachable");
         }
         let alive = self.health.followers.alive().without(NodeSet::one(self.own));
         let timeout = self.settings.timeouts.lacking_slots;
         if leader.is_lacking(now, self.acceptor.applied, alive, timeout) {
             // The node that had applied the missing slot is gone. Because of its promise, this
             // leader has not recovered what the others accepted there. A new campaign does so.
-            return self.campaign_again(now, "nobody has what was chosen before it led");
+            return self.campaign_again(now, "no node has the values chosen before its election");
         }
         self.serve_anew(now, roll.change);
         self.send_again(now, Resend::Overdue);

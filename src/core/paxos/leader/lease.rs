@@ -169,7 +169,7 @@ impl Paxos {
             if breaks(Mutant::LeadsAfterTransfer) {
                 leader.transfer = None;
             } else {
-                self.step_down(now, "hands over");
+                self.step_down(now, "transfers leadership");
             }
             self.send(to, Message::TakeOver { ballot });
         }

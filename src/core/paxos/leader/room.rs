@@ -69,7 +69,7 @@ impl Paxos {
             return;
         }
         if leader.stuck.at(now, commit).is_some_and(|waited| waited >= timeout) {
-            self.campaign_again(now, "withdraws puts for which too few disks have room");
+            self.campaign_again(now, "withdraws puts because too few disks have free space");
             if let Role::Candidate(candidacy) = &mut self.role {
                 candidacy.withdrawal = Some(withdrawal);
             }

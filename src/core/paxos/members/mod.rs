@@ -288,13 +288,13 @@ impl Paxos {
             self.send(node, heartbeat.clone());
         }
         if !is_member {
-            self.step_down(now, "is no member any more");
+            self.step_down(now, "is no longer a member");
             return false;
         }
         if is_over {
             // The promises at hand do not suffice behind this entry: a lower ballot that knows of
             // the entry may have a value chosen there. The present members must be asked.
-            self.campaign_again(now, "others decide what follows");
+            self.campaign_again(now, "the membership has changed");
             return false;
         }
         true
@@ -354,8 +354,8 @@ impl Paxos {
             | Message::IndexPart { .. }
             | Message::Refused { .. } => {}
         }
-        self.trace(|| format!("n{from} is a stranger"));
-        self.events.warn_sparingly(REFUSES_PEER, Some(from), || format!("n{from} is no member"));
+        self.trace(|| format!("n{from} is an unknown node"));
+        self.events.warn_sparingly(REFUSES_PEER, Some(from), || format!("n{from} is not a member"));
         self.send(from, Message::Probe { epoch, applied });
         false
     }

@@ -103,7 +103,7 @@ impl Replica {
         if let Some(known) = other
             && !breaks(Mutant::AcceptsLostIdentity)
         {
-            self.trace(|| format!("refuse {node}: its data directory is another one now"));
+            self.trace(|| format!("refuse {node}: its data directory has changed"));
             let why = || format!("{node} has lost its data directory, or has an old copy");
             self.paxos.warn_sparingly(REFUSES_PEER, Some(node.0), why);
             return Err(known);
@@ -121,8 +121,7 @@ impl Replica {
         }
         let known = self.paxos.address(node.0);
         if self.is_silent(now, node) && known.is_some_and(|known| known != address) {
-            self.notices
-                .push_back(format!("{node} is looked for at {address}, where its name leads"));
+            self.notices.push_back(format!("{node} now resolves to {address}"));
             self.paxos.note_moved(node.0, address);
             self.expects = None;
         }

@@ -340,7 +340,7 @@ impl Replica {
         let step = if !self.is_low
             && self.paxos.repair_sized(now, slot, bytes, stored.clone(), is_unknown)
         {
-            self.trace(|| format!("{slot}: shards are recorded anew"));
+            self.trace(|| format!("{slot}: shards are rewritten"));
             let give_up_at = now + self.timeouts().repair;
             ScrubStep::Repairing { give_up_at }
         } else {

@@ -273,8 +273,8 @@ impl Replica {
         let large_bytes = self.config.cluster.limits.index_bytes;
         if bytes >= large_bytes {
             self.notices.push_back(format!(
-                "the index has {bytes} bytes: a peer needs about twice as much memory to take it \
-                 over (limits.index_bytes = {large_bytes} is the size from which this is reported)"
+                "the index has {bytes} bytes: a peer needs about twice as much memory to load it \
+                 (limits.index_bytes = {large_bytes} is the size from which this is reported)"
             ));
         }
         self.trace(|| format!("index snapshot of {slot}: {count} parts"));
@@ -301,12 +301,16 @@ impl Replica {
         let Some(index) = self.paxos.poll_restored() else { return };
         if self.free_bytes.is_some_and(|free| free < 2 * index.bytes.len() as u64) {
             let details = || format!("it has {} bytes; add disk space", index.bytes.len());
-            return self.paxos.warn_sparingly("has no room for an index snapshot", None, details);
+            return self.paxos.warn_sparingly(
+                "has no disk space for an index snapshot",
+                None,
+                details,
+            );
         }
         let contents = match decode(&index) {
             Ok(contents) => contents,
             Err(error) => {
-                self.trace(|| format!("the index snapshot of {} is none: {error}", index.slot));
+                self.trace(|| format!("the index snapshot of {} is invalid: {error}", index.slot));
                 return;
             }
         };

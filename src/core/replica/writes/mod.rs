@@ -427,9 +427,9 @@ impl Writes {
     }
 }
 
-const NO_OPERATOR: &str = "only operators change this cluster, and your key file has no \
-     operators' key: have one made with 'distkv keys --operator-of cluster.keys operator.keys' \
-     where the nodes' key file is, and name it in your cluster file (key_file)";
+const NO_OPERATOR: &str = "only operators may change this cluster, and your key file has no \
+    operators' key: create one with 'distkv keys --operator-of cluster.keys operator.keys' where \
+    the nodes' key file is, and name it in your cluster file (key_file)";
 
 /// The command of a write, and its payload. `bounds` are those of a session that it opens.
 fn command_of(request: Request, bounds: Bounds) -> Option<(Command, Bytes)> {

@@ -59,14 +59,15 @@ impl fmt::Display for Stranger {
         match self {
             Self::Unsealed { from } => write!(
                 f,
-                "{from} sends datagrams that are not sealed: they are ignored; if it is a node or \
-                 client of this cluster, give it the cluster's key file, and name it in its \
-                 cluster file (key_file)"
+                "{from} sends unencrypted datagrams: they are ignored; if it is a node or client \
+                 of this cluster, give it the cluster's key file, and name it in its cluster file \
+                 (key_file)"
             ),
             Self::OtherKey { from } => write!(
                 f,
-                "{from} knocks with another key, or for another cluster or version, and gets no \
-                 answer; if it belongs to this cluster, give it a copy of the cluster's key file"
+                "{from} attempts a handshake with another key, or for another cluster or version, \
+                 and is ignored; if it belongs to this cluster, give it a copy of the cluster's \
+                 key file"
             ),
         }
     }
