@@ -34,7 +34,7 @@ pub use model::result::TrialOutcome;
 pub use model::trial::{Parameters, StoreKind, Trial, TrialConfig, TrialKind};
 pub use model::{metric, quantity, remarks, stats, steady};
 #[doc(hidden)]
-pub use model::{sample, sites};
+pub use model::{sample, sites, terms};
 pub use old_names::modules::*;
 pub use results::{atomic_file, effort, trials_csv};
 pub use run::budget::{Guide, RunEnd, Wish};

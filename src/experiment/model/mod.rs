@@ -18,4 +18,6 @@ pub mod sites;
 pub(crate) mod spelling;
 pub mod stats;
 pub mod steady;
+#[doc(hidden)]
+pub mod terms;
 pub mod trial;

@@ -93,7 +93,7 @@ impl Unit {
             Self::MicrosecondsPerOperation => "\u{b5}s/op",
             Self::Milliseconds => "ms",
             Self::Seconds => "s",
-            Self::OperationsPerSecond => "op/s",
+            Self::OperationsPerSecond => "ops/s",
             Self::PerOperation => "per op",
         }
     }

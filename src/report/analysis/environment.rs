@@ -1,6 +1,6 @@
 //! Where the trials of a run come from: their machines, builds and days.
 
-use crate::names::store_name;
+use crate::names::store_title;
 use crate::trials::Trial;
 use distkv_experiment::hosts::facts::machines;
 use distkv_experiment::result::Provenance;
@@ -142,7 +142,7 @@ fn other_store(trial: &Trial) -> Option<String> {
     match trial.parameters().own_store_name() {
         // The version that a script prints may have any form, so it stays whole.
         Some(name) => Some(format!("{name} {version}")),
-        None => store_name(trial),
+        None => store_title(trial),
     }
 }
 

@@ -100,7 +100,12 @@ impl Figure {
 
     /// What the y axis shows.
     pub fn y_quantity(&self) -> Quantity {
-        panel::y_quantity(&self.style, self.metric(), self.baseline_name())
+        panel::y_quantity(
+            &self.style,
+            self.metric(),
+            self.baseline_name(),
+            self.common_value("read_share"),
+        )
     }
 
     /// The baseline that all panels share; None if they have none, or several.

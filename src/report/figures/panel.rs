@@ -2,7 +2,7 @@
 
 use super::plot::{Plot, Point, Points};
 use super::published::Publication;
-use crate::names::{Quantity, Setting, legend_name, tick_text};
+use crate::names::{Quantity, Setting, legend_name, metric_name, released, tick_text};
 use crate::trials::{Note, ParameterList};
 use distkv_experiment::figure_spec::Adjusted;
 use distkv_experiment::metric::{Metric, Unit};
@@ -53,6 +53,8 @@ pub struct Series {
     pub legend: String,
     /// The name without that mark.
     pub name: String,
+    /// Its default name in released versions, by which experiment files may refer to it.
+    pub released_name: String,
     pub source: Source,
     /// The parameters that tell it from the others. All series of a panel have the same keys.
     pub parameters: ParameterList,
@@ -90,6 +92,8 @@ pub struct AxisValue {
 pub struct Baseline {
     /// The name for readers.
     pub name: String,
+    /// The name in CSV files.
+    pub released_name: String,
     /// The value of a parameter by which the experiment file selects it.
     pub selector: String,
     /// Empty unless systems have baselines of different sizes.
@@ -148,7 +152,7 @@ impl Panel {
 
     /// What the y axis shows.
     pub fn y_quantity(&self) -> Quantity {
-        y_quantity(&self.style, &self.metric, self.baseline_name())
+        y_quantity(&self.style, &self.metric, self.baseline_name(), self.common_value("read_share"))
     }
 
     /// The baseline as a sentence names it.
@@ -187,9 +191,8 @@ impl Panel {
 impl Series {
     pub fn new(name: &str, source: Source, parameters: ParameterList) -> Self {
         let legend = legend_name(name, source == Source::Simulated);
-        // The series of `target = "sim"` has no name but its mark.
-        let name = if legend == "simulated" { legend.clone() } else { name.to_owned() };
-        Self { legend, name, source, parameters, is_renamed: false }
+        let name = name.to_owned();
+        Self { legend, released_name: name.clone(), name, source, parameters, is_renamed: false }
     }
 
     pub fn is_simulated(&self) -> bool {
@@ -207,7 +210,11 @@ impl Series {
             parameters.push("", publication.name().into());
         }
         let written = parameters.written();
-        if written.is_empty() { self.legend.clone() } else { written }
+        if written.is_empty() {
+            released::legend_name(&self.released_name, self.is_simulated())
+        } else {
+            written
+        }
     }
 }
 
@@ -259,11 +266,18 @@ pub(super) fn baseline_name(baseline: Option<&Baseline>) -> &str {
     baseline.map_or("the baseline", |baseline| &baseline.name)
 }
 
-pub(super) fn y_quantity(style: &Adjusted, metric: &Metric, baseline: &str) -> Quantity {
+/// What a y axis shows. `read_share` is that of all trials, if they have the same.
+pub(super) fn y_quantity(
+    style: &Adjusted,
+    metric: &Metric,
+    baseline: &str,
+    read_share: Option<&Value>,
+) -> Quantity {
+    let what = metric_name(metric, read_share.and_then(Value::as_f64));
     let name = match &style.y.label {
         Some(label) => label.clone(),
-        None if style.ratio => format!("{}, times that of {baseline}", metric.what()),
-        None => metric.what(),
+        None if style.ratio => style.shown(&format!("{what} relative to {baseline}")),
+        None => style.shown(&what),
     };
     Quantity { name, unit: if style.ratio { Unit::Times } else { metric.unit_kind() } }
 }

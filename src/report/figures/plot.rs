@@ -77,6 +77,9 @@ pub struct StackedBars {
     pub heading: String,
     /// The names of the parts, from the axis upwards.
     pub parts: Vec<String>,
+    /// The names of the sum and of the parts in the CSV file.
+    pub written_quantity: String,
+    pub written_parts: Vec<String>,
     /// By position, then by series.
     pub stacks: Vec<Stack>,
 }
@@ -228,7 +231,7 @@ impl StackedBars {
     ) -> impl Iterator<Item = (&'a str, Estimate)> {
         let parts = self.parts.iter().zip(&stack.parts);
         let measured = parts.filter_map(|(name, height)| Some((name.as_str(), (*height)?)));
-        measured.chain([("sum", stack.total)])
+        measured.chain([("total", stack.total)])
     }
 }
 

@@ -28,6 +28,26 @@ fn points<'a>(panel: &'a Panel, policy: &str) -> &'a [Point] {
 }
 
 #[test]
+fn names_replace_every_label_and_accept_released_names() {
+    let block = "x = 'value_bytes'\ny = 'throughput'\nfacet = 'rate_mbit'\n\
+        names = { '5 copies' = 'replikasi', 'EC 3+2' = 'kode', '1 KiB' = 'kecil', \
+        '10 Mbit/s' = 'lambat', 'value size' = 'ukuran', 'write throughput' = 'laju' }";
+    let figure = figure(&experiment(block), &results(&[(1024, 10.0), (1024, 100.0)]));
+    assert_eq!(figure.legend(), ["replikasi", "kode"]);
+    assert_eq!(figure.x_axis().tick(0), "kecil");
+    assert_eq!(figure.x_axis().label, "ukuran");
+    assert_eq!(figure.first_panel().name(), "lambat");
+    assert_eq!(figure.y_quantity().name, "laju");
+}
+
+#[test]
+fn two_series_with_one_given_name_stay_apart() {
+    let block = "x = 'value_bytes'\ny = 'throughput'\nnames = { craft = 'x', replicate = 'x' }";
+    let figure = figure(&experiment(block), &results(&[(1024, 0.0)]));
+    assert_eq!(figure.legend(), ["x [Replication (5x)]", "x [EC 3+2]"]);
+}
+
+#[test]
 fn a_missing_cell_of_a_surface_is_named_by_both_axes() {
     let mut results = results(&[(1024, 10.0), (1024, 100.0), (4096, 10.0), (4096, 100.0)]);
     for result in coded(&mut results) {
@@ -36,7 +56,7 @@ fn a_missing_cell_of_a_surface_is_named_by_both_axes() {
         }
     }
     let figure = figure(&experiment(SURFACE), &results);
-    assert_eq!(figure.missing_points(), ["craft at 1 KiB and 100 Mbit/s"]);
+    assert_eq!(figure.missing_points(), ["EC 3+2 at 1 KiB values and 100 Mbit/s"]);
     assert_eq!(figure.invalid_count(), 2);
     let Plot::Surface(surface) = &figure.first_panel().plot else { panic!("{figure:?}") };
     assert!(surface.cell(0, 1).is_none());

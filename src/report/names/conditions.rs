@@ -1,9 +1,11 @@
 //! The words for the values of parameters: on axes, above panels, and for the setup in captions.
 
-use super::systems::{CLUSTER_SHAPE, is_single_server, replication_name};
+use super::released;
+use super::systems::{CLUSTER_SHAPE, is_single_server};
 use crate::trials::{Trial, same};
 use distkv_core::netem::LinkModel;
-use distkv_experiment::{Parameter, Parameters, TrialKind};
+use distkv_experiment::figure_spec::Adjusted;
+use distkv_experiment::{Parameter, Parameters, TrialKind, terms};
 use serde_json::Value;
 
 /// A parameter that all trials of a figure share.
@@ -15,9 +17,28 @@ pub struct Setting {
     pub text: String,
 }
 
-/// A parameter's value with its unit, for tables, legends and sentences.
+/// A parameter's value with its unit, where an axis or a heading names the parameter.
 pub fn parameter_text(key: &str, value: &Value) -> String {
-    Parameter::named(key).value_text(value)
+    Parameter::named(key).shown_text(value)
+}
+
+/// A parameter's value as a phrase that stands alone, such as `1 % packet loss`.
+pub fn condition_text(key: &str, value: &Value) -> String {
+    Parameter::named(key).term(value)
+}
+
+/// The name that the figure's `names` give to the `value` of `key`, or else its default `text`. They
+/// may refer to it by that text, by its released text, or as the experiment file has it.
+pub fn given_text(style: &Adjusted, key: &str, value: &Value, text: String) -> String {
+    let spellings = value_spellings(key, value, &text);
+    spellings.iter().find_map(|spelling| style.names.get(spelling)).cloned().unwrap_or(text)
+}
+
+/// The keys by which `names` may refer to the `value` of `key`, whose default is `text`.
+pub fn value_spellings(key: &str, value: &Value, text: &str) -> Vec<String> {
+    let mut spellings = vec![text.to_owned(), released::axis_text(key, value)];
+    spellings.extend(value.as_str().map(str::to_owned));
+    spellings
 }
 
 /// A value as an experiment file has it: 50, not 50.0, and a name without quotes.
@@ -34,27 +55,18 @@ pub fn axis_label(key: &str) -> String {
     Parameter::named(key).axis_text()
 }
 
-/// A parameter's value as a position on an axis.
-pub fn axis_text(key: &str, value: &Value) -> String {
-    let text = parameter_text(key, value);
-    match (key, value.as_str()) {
-        ("policy", Some("replicate")) => "copies".to_owned(),
-        ("policy", Some("craft")) => "coded".to_owned(),
-        ("policy", Some("rs-paxos")) => "RS-Paxos".to_owned(),
-        ("workload", _) if text.len() == 1 => text.to_uppercase(),
-        ("code", Some(code)) => replication_name(code).unwrap_or(text),
-        _ => text,
-    }
-}
-
+/// A policy without its code: `Chain replication`.
 pub fn policy_text(policy: &str) -> String {
-    axis_text("policy", &policy.into())
+    terms::policy_name(policy)
 }
 
 /// The `text` of a position at its tick, where the label of the axis names the unit.
 pub fn tick_text(key: &str, value: &Value, text: &str) -> String {
     let parameter = Parameter::named(key);
-    text.replacen(&parameter.value_text(value), &parameter.tick_text(value), 1)
+    match text.strip_prefix(&parameter.shown_text(value)) {
+        Some(rest) => parameter.tick_text(value) + rest,
+        None => text.to_owned(),
+    }
 }
 
 /// The value of `key` as figures name it among the `others` that are shown. A workload goes without
@@ -77,48 +89,9 @@ fn workload_name(value: &Value) -> Option<&str> {
     path.rsplit('/').next()
 }
 
-/// A parameter's value as the name of a panel, which has no axis to say what a bare number means.
-pub fn panel_text(key: &str, value: &Value) -> String {
-    let text = axis_text(key, value);
-    match value.as_f64() {
-        Some(share) if key == "read_share" => {
-            return format!("{} % reads", (share * 1e4).round() / 100.0);
-        }
-        None if ["write_to", "read_from"].contains(&key) => {
-            return text.replace("at any", "at any node").replace("at leader", "at the leader");
-        }
-        None if key.ends_with("_site") => {
-            return Parameter::named(key).caption_text(value).unwrap_or(text);
-        }
-        Some(_) | None => {}
-    }
-    let name = key.replace('_', " ");
-    let is_bare = value.is_boolean() || value.is_number() && text.parse::<f64>().is_ok();
-    if text.is_empty() {
-        format!("{name} = {value}")
-    } else if is_bare {
-        format!("{name} = {text}")
-    } else {
-        text
-    }
-}
-
-/// A number with the words that say what it is, such as `1 % loss`; None for a name.
-pub fn condition_text(key: &str, value: &Value) -> Option<String> {
-    let number = value.as_f64()?;
-    let phrase = match Parameter::named(key).caption_text(value) {
-        Some(phrase) if key != "read_share" => phrase,
-        Some(_) | None => panel_text(key, value),
-    };
-    let phrase = phrase.replace(" between nodes", "").replace('_', " ");
-    if key == "rate_mbit" && number > 0.0 {
-        return Some(format!("links of {phrase}"));
-    }
-    Some(phrase)
-}
-
 /// Parameters that a caption names even if they have their default.
-const ALWAYS_NAMED: [&str; 6] = ["nodes", "code", "value_bytes", "clients", "rate_mbit", "links"];
+const ALWAYS_NAMED: [&str; 7] =
+    ["nodes", "code", "value_bytes", "read_share", "clients", "rate_mbit", "links"];
 /// The same for the trials of a codec.
 const ALWAYS_NAMED_FOR_CODECS: [&str; 2] = ["code", "value_bytes"];
 
@@ -149,6 +122,10 @@ fn common_setting(key: &str, trials: &[&Trial]) -> Option<Setting> {
     let kind = trials[0].parameters().kind;
     let has_clients = matches!(kind, TrialKind::Cluster | TrialKind::Capacity);
     let has_no_cluster = trials.iter().all(|trial| is_single_server(trial));
+    let has_workload = trials.iter().any(|trial| !trial.parameters().workload.is_empty());
+    if key == "read_share" && (!has_clients || has_workload) {
+        return None;
+    }
     if key == "clients" && !has_clients || CLUSTER_SHAPE.contains(&key) && has_no_cluster {
         return None;
     }
@@ -159,7 +136,10 @@ fn common_setting(key: &str, trials: &[&Trial]) -> Option<Setting> {
     let has_range = |trial: &&Trial| trial.parameters().value_range().is_some();
     let text = match key {
         "value_bytes" if kind == TrialKind::Codec => {
-            format!("shards of {}", parameter_text(key, value))
+            format!("{} shards", parameter_text(key, value))
+        }
+        "rate_mbit" if trials.iter().all(|trial| has_own_links(trial)) => {
+            format!("{} per node", parameter_text(key, value))
         }
         "value_bytes" if trials.iter().any(has_range) => common_value_range(trials)?,
         _ => Parameter::named(key).caption_text(&shown_value(key, value, &[]))?,
@@ -175,7 +155,12 @@ fn common_value_range(trials: &[&Trial]) -> Option<String> {
     let mut ends: Vec<String> =
         range.into_iter().map(|bytes| parameter_text("value_bytes", &bytes.into())).collect();
     ends.dedup();
-    Some(format!("values of {}", ends.join(" to ")))
+    Some(format!("{} values", ends.join(" to ")))
+}
+
+/// True if each node has a link with a limited bandwidth.
+fn has_own_links(trial: &Trial) -> bool {
+    trial.parameters().link_model().is_some_and(|model| model != LinkModel::Shared)
 }
 
 /// What the bandwidth limits, if that is the same in all `trials` that have a limit.
@@ -185,13 +170,6 @@ fn common_links(trials: &[&Trial]) -> Option<Setting> {
     if models.any(|other| other != model) {
         return None;
     }
-    let text = if model == LinkModel::Duplex {
-        "each node's link limited in both directions"
-    } else if model == LinkModel::Shared {
-        "one limited link for all nodes and clients"
-    } else {
-        "only each node's sending limited"
-    };
     let value = serde_json::json!(model);
-    Some(Setting { key: "links".to_owned(), value, text: text.to_owned() })
+    Some(Setting { key: "links".to_owned(), text: condition_text("links", &value), value })
 }

@@ -1,6 +1,7 @@
 //! The names of metrics: on axes for readers, and as columns for programs.
 
 use crate::format::with_unit;
+use crate::trials::peak_metric;
 use distkv_experiment::metric::{Metric, Unit};
 
 /// What an axis or a table shows.
@@ -15,6 +16,22 @@ impl Quantity {
     /// The name with the unit.
     pub fn label(&self) -> String {
         with_unit(&self.name, self.unit)
+    }
+}
+
+/// A metric in words. A throughput names its kind of operation if `read_share` allows only one.
+pub fn metric_name(metric: &Metric, read_share: Option<f64>) -> String {
+    let operation = match read_share {
+        Some(0.0) => "write",
+        Some(1.0) => "read",
+        Some(_) | None => return metric.what(),
+    };
+    if *metric == Metric::Throughput {
+        format!("{operation} throughput")
+    } else if *metric == peak_metric() {
+        format!("peak {operation} throughput")
+    } else {
+        metric.what()
     }
 }
 

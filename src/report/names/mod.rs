@@ -1,15 +1,17 @@
 //! The names that readers see for systems, conditions and metrics.
 //!
-//! Names are made from typed values, and nothing reads them back. Readers know "coded 3+2" and
-//! "5 copies", where experiment files say `craft` and `replicate`.
+//! Names are made from typed values, and nothing reads them back. Readers know "EC 3+2" and
+//! "Replication (5x)", where experiment files say `craft` and `replicate`. The words come from the
+//! tables of `distkv_experiment`.
 
 mod conditions;
 mod metrics;
+pub mod released;
 mod systems;
 
 pub use conditions::{
-    Setting, axis_label, axis_text, common_setup, condition_text, panel_text, parameter_text,
-    plain_value, policy_text, shown_value, tick_text,
+    Setting, axis_label, common_setup, condition_text, given_text, parameter_text, plain_value,
+    policy_text, shown_value, tick_text, value_spellings,
 };
-pub use metrics::{Quantity, column_name, metric_column, metric_label};
-pub use systems::{legend_name, series_name, store_name, system_name};
+pub use metrics::{Quantity, column_name, metric_column, metric_label, metric_name};
+pub use systems::{legend_name, series_name, store_name, store_title, system_name};

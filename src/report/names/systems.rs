@@ -1,108 +1,126 @@
 //! The names of systems: in legends, in tables and in sentences.
 
-use super::conditions::{axis_text, panel_text, parameter_text, policy_text};
+use super::conditions::condition_text;
 use crate::trials::{ParameterList, Trial};
 use distkv_core::config::NamedPolicy;
 use distkv_core::types::Code;
 use distkv_experiment::trial::DISTKV;
-use distkv_experiment::{Parameters, StoreKind};
+use distkv_experiment::{Parameters, StoreKind, terms};
 use serde_json::Value;
 
 /// The parameters of a cluster, which say nothing about a single server.
-const CLUSTER: [&str; 7] = ["policy", "store", "code", "nodes", "k", "m", "copies"];
+pub(super) const CLUSTER: [&str; 7] = ["policy", "store", "code", "nodes", "k", "m", "copies"];
 /// Those of them that give its size and its code.
 pub(super) const CLUSTER_SHAPE: [&str; 5] = ["code", "nodes", "k", "m", "copies"];
+/// The default policy, which is replication if its code is.
+const CRAFT: &str = "craft";
+/// The mark of a simulated series.
+const SIMULATED: &str = "simulated";
 
 /// The beginning of a name, and the parameters that it expresses.
-struct Stem {
-    text: String,
-    covers: &'static [&'static str],
+pub(super) struct Stem {
+    pub text: String,
+    pub covers: &'static [&'static str],
 }
 
 impl Stem {
-    const fn new(text: String, covers: &'static [&'static str]) -> Self {
+    pub const fn new(text: String, covers: &'static [&'static str]) -> Self {
         Self { text, covers }
+    }
+
+    /// The stem, followed by those of `parameters` that it does not express.
+    fn with<'a>(self, parameters: impl Iterator<Item = (&'a str, &'a Value)>) -> String {
+        let mut parts = vec![self.text];
+        for (key, value) in parameters {
+            // A simulated series has its mark, and a flag that is off needs none.
+            let is_silent = key == "target" && value == "sim" || *value == false;
+            if !self.covers.contains(&key) && !is_silent {
+                parts.push(condition_text(key, value));
+            }
+        }
+        parts.retain(|part| !part.is_empty());
+        parts.join(", ")
     }
 }
 
 /// A name with the mark of a simulated series, if it is one.
 pub fn legend_name(name: &str, is_simulated: bool) -> String {
-    if !is_simulated {
+    if !is_simulated || name == SIMULATED {
         name.to_owned()
-    } else if name == "sim" {
-        "simulated".to_owned()
     } else {
-        format!("{name} (sim)")
+        format!("{name} ({SIMULATED})")
     }
 }
 
-/// `5 copies` for the code `1+4`; None for a code that is no replication.
-pub(super) fn replication_name(code: &str) -> Option<String> {
-    let code: Code = code.parse().ok()?;
-    match (code.k(), code.n()) {
-        (1, 1) => Some("1 copy".to_owned()),
-        (1, copies) => Some(format!("{copies} copies")),
-        _ => None,
-    }
-}
-
-/// The name of the series that has these `parameters` and `trials`. None if it is named neither by its
-/// system nor by its code.
-pub fn series_name(parameters: &ParameterList, trials: &[&Trial]) -> Option<String> {
-    let first = trials.first()?.parameters();
+/// The name of the series that has these `parameters` and `trials`.
+pub fn series_name(parameters: &ParameterList, trials: &[&Trial]) -> String {
+    let Some(trial) = trials.first() else { return String::new() };
+    let first = trial.parameters();
     let has_one_code = trials.iter().all(|trial| trial.parameters().code == first.code);
-    let Stem { text: mut name, covers } = series_stem(parameters, trials[0], has_one_code)?;
-    for (key, value) in parameters.iter() {
-        let is_implied = match key {
-            "store" => first.store == DISTKV,
-            "k" | "m" | "copies" => has_one_code,
-            // Replication uses no coding backend.
-            "backend" => {
-                replication_name(&first.code).is_some() && *value == Parameters::default().backend
-            }
-            _ => false,
-        };
-        if is_implied || covers.contains(&key) {
-            continue;
-        }
-        let part = if value.is_number() || key.ends_with("_site") {
-            panel_text(key, value)
-        } else {
-            parameter_text(key, value)
-        };
-        if !part.is_empty() {
-            name.push_str(if part.starts_with('+') { " " } else { ", " });
-            name.push_str(&part);
-        }
+    if let Some(stem) = series_stem(parameters, trials, has_one_code) {
+        let telling = |(key, value): &(&str, &Value)| !is_implied(key, value, first, has_one_code);
+        return stem.with(parameters.iter().filter(telling));
     }
-    Some(name)
+    let terms = parameters.iter().map(|(key, value)| condition_text(key, value));
+    let terms: Vec<String> = terms.filter(|term| !term.is_empty()).collect();
+    if !terms.is_empty() {
+        return terms.join(", ");
+    }
+    let system = |trial: &Trial| {
+        store_title(trial).unwrap_or_else(|| terms::system_name(trial.parameters()))
+    };
+    let name = system(trial);
+    if trials.iter().all(|trial| system(trial) == name) {
+        name
+    } else if trial.is_simulated() {
+        SIMULATED.to_owned()
+    } else {
+        "measured".to_owned()
+    }
 }
 
-fn series_stem(parameters: &ParameterList, trial: &Trial, has_one_code: bool) -> Option<Stem> {
-    let Parameters { policy, code, nodes, .. } = trial.parameters();
+/// True if the name of the system of `trial` says that `key` has this `value`.
+pub(super) fn is_implied(key: &str, value: &Value, trial: &Parameters, has_one_code: bool) -> bool {
+    match key {
+        "store" => trial.store == DISTKV,
+        "k" | "m" | "copies" => has_one_code,
+        // Replication uses no coding backend.
+        "backend" => is_replication(&trial.code) && *value == Parameters::default().backend,
+        _ => false,
+    }
+}
+
+fn is_replication(code: &str) -> bool {
+    code.parse::<Code>().is_ok_and(|code| code.k() == 1)
+}
+
+/// None if the series is named neither by its system nor by its code.
+fn series_stem(parameters: &ParameterList, trials: &[&Trial], has_one_code: bool) -> Option<Stem> {
+    let trial = trials[0];
+    let Parameters { policy, code, .. } = trial.parameters();
     let has_policy = parameters.contains("policy");
     let names_system = has_policy || parameters.contains("store");
     let is_ours = policy.parse::<NamedPolicy>().is_ok();
     if names_system && is_single_server(trial) {
-        return Some(Stem::new(format!("{} (1 server)", store_name(trial)?), &CLUSTER));
+        return Some(Stem::new(format!("{} (1 server)", store_title(trial)?), &CLUSTER));
     }
-    if names_system && !is_ours {
-        return Some(Stem::new(store_name(trial)?, &["policy", "store"]));
+    if names_system && let Some(store) = store_title(trial) {
+        return Some(Stem::new(store, &["policy", "store"]));
     }
-    let policy_name = policy_text(policy);
+    let has_one_policy = trials.iter().all(|trial| trial.parameters().policy == *policy);
     let text = match (has_policy, has_one_code) {
-        (true, false) => return Some(Stem::new(policy_name, &["policy"])),
-        (true, true) if trial.parameters().is_relayed() => format!("{policy_name} of {nodes}"),
-        (true, true) => match replication_name(code) {
-            Some(name) if policy == "replicate" => name,
-            Some(_) | None => format!("{policy_name} {code}"),
-        },
+        (true, false) => return Some(Stem::new(terms::policy_name(policy), &["policy"])),
+        (true, true) => terms::coded_system_name(policy, code),
         (false, true) if is_ours && parameters.contains("code") => {
-            replication_name(code).unwrap_or_else(|| format!("coded {code}"))
+            if has_one_policy && policy != CRAFT {
+                terms::coded_system_name(policy, code)
+            } else {
+                terms::code_name(code)
+            }
         }
         (false, _) => return None,
     };
-    Some(Stem::new(text, &["policy", "code"]))
+    Some(Stem::new(text, &["policy", "store", "code"]))
 }
 
 /// The name of a system in a sentence.
@@ -116,9 +134,10 @@ pub fn system_name<'a>(
     parameters: Option<&'a ParameterList>,
     common_value: impl Fn(&str) -> Option<&'a Value>,
 ) -> String {
-    let Some(parameters) = parameters else { return as_noun(series) };
-    let known = |key: &str| parameters.get(key).or_else(|| common_value(key));
-    let policy = known("policy").and_then(Value::as_str).unwrap_or("craft");
+    const SYSTEM: &[&str] = &["policy", "store", "code", "k", "m", "copies"];
+    let Some(parameters) = parameters else { return series.to_owned() };
+    let known = |key: &str| parameters.get(key).or_else(|| common_value(key))?.as_str();
+    let policy = known("policy").unwrap_or(CRAFT);
     let is_ours = policy.parse::<NamedPolicy>().is_ok();
     // The name of another store has its code if the series has that, and one server has none.
     let is_complete = policy == StoreKind::Redis.name() || series_parameters.contains("code");
@@ -126,49 +145,45 @@ pub fn system_name<'a>(
         _ if parameters.is_empty() => Stem::new(String::new(), &[]),
         _ if is_complete && !is_ours => Stem::new(series.to_owned(), &CLUSTER),
         Some(code) if !is_ours || parameters.contains("store") => {
-            let text = format!("{series} with {}", axis_text("code", code));
-            Stem::new(text, &["policy", "store", "code"])
+            Stem::new(format!("{series} with {}", terms::code_name(code)), SYSTEM)
         }
         _ if !parameters.contains("policy") && !parameters.contains("code") => {
             Stem::new(String::new(), &[])
         }
-        Some(code) => match code.as_str().and_then(replication_name) {
-            Some(name) if ["replicate", "craft"].contains(&policy) => {
-                Stem::new(name, &["policy", "store", "code", "copies"])
-            }
-            Some(_) | None => {
-                let text = format!("{} {}", policy_text(policy), axis_text("code", code));
-                Stem::new(text, &["policy", "store", "code"])
-            }
-        },
-        None => Stem::new(as_noun(&policy_text(policy)), &["policy", "store"]),
+        Some(code) if policy == CRAFT => Stem::new(terms::code_name(code), SYSTEM),
+        Some(code) => Stem::new(terms::coded_system_name(policy, code), SYSTEM),
+        None => Stem::new(terms::policy_name(policy), &["policy", "store"]),
     };
-    let rest = parameters.iter().filter(|(key, _)| !stem.covers.contains(key));
-    let mut parts = vec![stem.text];
-    parts.extend(rest.map(|(key, value)| parameter_text(key, value)));
-    parts.retain(|part| !part.is_empty());
-    parts.join(", ")
-}
-
-/// A legend may have an adjective where a sentence needs a noun.
-fn as_noun(name: &str) -> String {
-    if name == policy_text("craft") { "coding".to_owned() } else { name.to_owned() }
+    stem.with(parameters.iter())
 }
 
 pub(super) fn is_single_server(trial: &Trial) -> bool {
     trial.parameters().external_store() == Some(StoreKind::Redis)
 }
 
-/// The other store that a trial measured, with its version: `etcd 3.4.23`. None if it measured none.
+/// The other store that a trial measured, with its version, as files have it: `redis 7.0.15`. None if
+/// it measured none.
 pub fn store_name(trial: &Trial) -> Option<String> {
-    let name = match trial.parameters().own_store_name() {
-        Some(name) => name,
-        None => trial.parameters().external_store()?.name().to_owned(),
-    };
+    Some(with_version(store_key(trial)?, trial))
+}
+
+/// [`store_name`] for readers: `Redis 7.0.15`.
+pub fn store_title(trial: &Trial) -> Option<String> {
+    Some(with_version(terms::policy_name(&store_key(trial)?), trial))
+}
+
+fn store_key(trial: &Trial) -> Option<String> {
+    match trial.parameters().own_store_name() {
+        Some(name) => Some(name),
+        None => Some(trial.parameters().external_store()?.name().to_owned()),
+    }
+}
+
+fn with_version(name: String, trial: &Trial) -> String {
     let reported = trial.result().provenance.store_version.as_deref().unwrap_or_default();
     let mut words = reported.split([' ', '=']);
     match words.find(|word| word.starts_with(|first: char| first.is_ascii_digit())) {
-        Some(version) => Some(format!("{name} {version}")),
-        None => Some(name),
+        Some(version) => format!("{name} {version}"),
+        None => name,
     }
 }

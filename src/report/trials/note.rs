@@ -1,7 +1,7 @@
 //! Notes: the facts about a trial or a point that a reader of its numbers must know.
 
 use distkv_experiment::conditions::is_distortion;
-use distkv_experiment::remarks;
+use distkv_experiment::{remarks, terms};
 
 /// A note, identified by the key that CSV and JSON files have for it.
 ///
@@ -71,8 +71,19 @@ impl Note {
         self.0
     }
 
-    /// The keys of `notes`, with `separator` between them.
+    /// The words for readers.
+    pub fn term(self) -> &'static str {
+        terms::note(self.0)
+    }
+
+    /// The terms of `notes`, with `separator` between them.
     pub fn join(notes: &[Self], separator: &str) -> String {
+        let terms: Vec<&str> = notes.iter().map(|note| note.term()).collect();
+        terms.join(separator)
+    }
+
+    /// The keys of `notes`, with `separator` between them.
+    pub fn join_keys(notes: &[Self], separator: &str) -> String {
         let keys: Vec<&str> = notes.iter().map(|note| note.key()).collect();
         keys.join(separator)
     }
@@ -90,6 +101,6 @@ impl Note {
 
 impl std::fmt::Display for Note {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str(self.0)
+        formatter.write_str(self.term())
     }
 }

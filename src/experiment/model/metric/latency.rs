@@ -132,6 +132,19 @@ impl Statistic {
             Self::Whole => format!("{operation}latency"),
         }
     }
+
+    /// The name for readers: `p99 write latency`.
+    pub(super) fn term(self, operation: &str) -> String {
+        let latency = match operation {
+            ALL_KINDS => "latency".to_owned(),
+            _ => format!("{} latency", crate::model::terms::operation_name(operation)),
+        };
+        match self {
+            Self::Percentile(percent) => format!("p{percent} {latency}"),
+            Self::Mean => format!("mean {latency}"),
+            Self::Whole => latency,
+        }
+    }
 }
 
 impl TrialResult {

@@ -113,6 +113,18 @@ impl Metric {
     /// Description of the metric in words.
     pub fn what(&self) -> String {
         if let Some((operation, statistic)) = self.latency() {
+            return statistic.term(operation);
+        }
+        match self.row().and_then(|row| row.term) {
+            Some(term) => term.to_owned(),
+            None => self.written_words(),
+        }
+    }
+
+    /// The words by which files name the metric as a part of a stacked bar.
+    #[doc(hidden)]
+    pub fn written_words(&self) -> String {
+        if let Some((operation, statistic)) = self.latency() {
             return statistic.words(operation);
         }
         if let Some(words) = self.row().and_then(|row| row.words) {

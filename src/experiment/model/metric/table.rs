@@ -40,10 +40,12 @@ metrics! {
     /// Number: the highest offered load that held the latency objective. Figures and claims use the
     /// geometric mean of this number and [`CAPACITY_ABOVE_OPS_PER_S`].
     "capacity_ops_per_s" as CAPACITY_OPS_PER_S, number(is_capacity).words("load held")
-        .derived(derive::capacity).column(0, "capacity_ops_per_s", 1.0);
+        .derived(derive::capacity).column(0, "capacity_ops_per_s", 1.0)
+        .term("sustained throughput");
     /// Derived: geometric mean of a run's throughputs in the stretches between its faults.
     "stretches_ops_per_s" as STRETCHES_OPS_PER_S, number(has_load).words("mean over the stretches")
-        .derived(derive::stretches).column(0, "stretches_ops_per_s", 1.0);
+        .derived(derive::stretches).column(0, "stretches_ops_per_s", 1.0)
+        .term("mean throughput over all phases");
     /// Derived: share of intervals in which an operation succeeded, 0 to 1. The intervals are those
     /// between the first and the last fault or, with fewer than two faults, those of the whole run.
     "availability" as AVAILABILITY, number(has_load).more_is_better().derived(derive::availability)
@@ -53,7 +55,8 @@ metrics! {
         .unit(Unit::Percent).derived(|result| Some(100.0 * derive::error_share(result)))
         .column(0, "failed_share", 100.0);
     /// Number: share of reads that returned an older value than one acknowledged before them, 0 to 1.
-    "stale_share" as STALE_SHARE, number(is_eventual).column(0, "stale_share", 1.0);
+    "stale_share" as STALE_SHARE, number(is_eventual).column(0, "stale_share", 1.0)
+        .term("fraction of stale reads");
     /// Number: share of lookups in the leader's cache that found the value, 0 to 1.
     "cache_hit_rate" as CACHE_HIT_RATE, number(has_load).more_is_better()
         .column(0, "cache_hit_share", 1.0);
@@ -61,51 +64,53 @@ metrics! {
     "payload_after_load", number(has_load).variant(&Metric::PayloadAfterLoad)
         .words("payload stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Load, |node| node.payload_bytes))
-        .column(0, "payload_after_load_per_user_byte", 1.0);
+        .column(0, "payload_after_load_per_user_byte", 1.0).term("storage overhead of payload");
     /// Payload at rest over live user bytes, after overwrite.
     "payload_after_run", number(has_run).variant(&Metric::PayloadAfterRun)
         .words("payload stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Run, |node| node.payload_bytes))
-        .column(0, "payload_after_run_per_user_byte", 1.0).whole();
+        .column(0, "payload_after_run_per_user_byte", 1.0).whole()
+        .term("storage overhead of payload");
     /// Records with headers over live user bytes, after load and without surplus shards.
     "records_after_load", number(has_load).variant(&Metric::RecordsAfterLoad)
         .words("records stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Load, |node| node.record_bytes))
-        .column(0, "records_after_load_per_user_byte", 1.0);
+        .column(0, "records_after_load_per_user_byte", 1.0).term("storage overhead of log records");
     /// Records with headers over live user bytes, after overwrite.
     "records_after_run", number(has_run).variant(&Metric::RecordsAfterRun)
         .words("records stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Run, |node| node.record_bytes))
-        .column(0, "records_after_run_per_user_byte", 1.0).whole();
+        .column(0, "records_after_run_per_user_byte", 1.0).whole()
+        .term("storage overhead of log records");
     /// Allocated disk space over live user bytes, after load.
     "allocated_after_load", number(has_load).variant(&Metric::AllocatedAfterLoad)
         .words("disk space per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Load, |node| node.allocated_bytes))
-        .column(0, "allocated_after_load_per_user_byte", 1.0);
+        .column(0, "allocated_after_load_per_user_byte", 1.0).term("storage overhead");
     /// Allocated disk space over live user bytes, after overwrite.
     "allocated_after_run", number(has_run).variant(&Metric::AllocatedAfterRun)
         .words("disk space per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Run, |node| node.allocated_bytes))
-        .column(0, "allocated_after_run_per_user_byte", 1.0).whole();
+        .column(0, "allocated_after_run_per_user_byte", 1.0).whole().term("storage overhead");
     /// Bytes all nodes sent per user byte written.
     "wire_per_user_byte", number(has_run).variant(&Metric::WirePerUserByte)
         .words("bytes sent per user byte").unit(Unit::PerByte)
         .derived(|result| derive::wire(result, |node| node.bytes_sent))
-        .column(0, "sent_bytes_per_user_byte", 1.0);
+        .column(0, "sent_bytes_per_user_byte", 1.0).term("bytes sent per byte written");
     /// Bytes the leader sent per user byte written.
     "wire_leader", number(has_run).variant(&Metric::WireLeader)
         .words("leader's bytes sent per user byte").unit(Unit::PerByte)
         .derived(|result| derive::led(result, |node| if node.leader { node.bytes_sent } else { 0 }))
-        .column(0, "sent_by_leader_per_user_byte", 1.0);
+        .column(0, "sent_by_leader_per_user_byte", 1.0).term("leader traffic per byte written");
     /// Bytes sent again per user byte written.
     "wire_retransmitted", number(has_run).variant(&Metric::WireRetransmitted)
         .words("bytes sent again per user byte").unit(Unit::PerByte)
         .derived(|result| derive::wire(result, |node| node.bytes_retransmitted))
-        .column(0, "sent_again_per_user_byte", 1.0);
+        .column(0, "sent_again_per_user_byte", 1.0).term("retransmissions per byte written");
     /// CPU microseconds of all nodes per operation.
     "cpu_per_operation", number(has_run).variant(&Metric::CpuPerOperation)
         .words("CPU per operation").unit(Unit::Microseconds).derived(derive::cpu_per_operation)
-        .column(0, "cpu_s_per_op", 1e6);
+        .column(0, "cpu_s_per_op", 1e6).term("CPU time per operation");
     /// Speed of making a value's shards as a node does, with their buffers and digests.
     "encode_speed", number(is_codec).variant(&Metric::EncodeSpeed)
         .words("encoding speed with digests").unit(Unit::GigabytesPerSecond)
@@ -115,24 +120,30 @@ metrics! {
     "decode_speed", number(is_codec).variant(&Metric::DecodeSpeed)
         .words("speed of rebuilding a value").unit(Unit::GigabytesPerSecond)
         .derived(|result| Some(result.codec.as_ref()?.decode_gb_per_s))
-        .column(0, "decode_bytes_per_s", 1e-9);
+        .column(0, "decode_bytes_per_s", 1e-9).term("reconstruction speed");
     /// Number, mean per write at the leader: wait for room among the slots in flight.
-    "stage_queue_us" as STAGE_QUEUE_US, number(has_load).column(0, "stage_queue_s", 1e6);
+    "stage_queue_us" as STAGE_QUEUE_US, number(has_load).column(0, "stage_queue_s", 1e6)
+        .term("queueing");
     /// Number, mean per write at the leader: time to make the shards and their digests.
-    "stage_encode_us" as STAGE_ENCODE_US, number(has_load).column(0, "stage_encode_s", 1e6);
+    "stage_encode_us" as STAGE_ENCODE_US, number(has_load).column(0, "stage_encode_s", 1e6)
+        .term("encoding");
     /// Number, mean per write at the leader: time until the last shard was handed to the network.
-    "stage_wire_us" as STAGE_WIRE_US, number(has_load).column(0, "stage_wire_s", 1e6);
+    "stage_wire_us" as STAGE_WIRE_US, number(has_load).column(0, "stage_wire_s", 1e6)
+        .term("transmission");
     /// Number, mean per write at the leader: time until the leader's own shards were written and
     /// durable.
-    "stage_sync_us" as STAGE_SYNC_US, number(has_load).column(0, "stage_sync_s", 1e6);
+    "stage_sync_us" as STAGE_SYNC_US, number(has_load).column(0, "stage_sync_s", 1e6).term("fsync");
     /// Number, mean per write at the leader: time from the end of all these stages to a quorum's
     /// answers.
-    "stage_quorum_us" as STAGE_QUORUM_US, number(has_load).column(0, "stage_quorum_s", 1e6);
+    "stage_quorum_us" as STAGE_QUORUM_US, number(has_load).column(0, "stage_quorum_s", 1e6)
+        .term("quorum wait");
     /// Number, mean per write at the leader: time from the choice of the value until the answer was
     /// handed to the network.
-    "stage_apply_us" as STAGE_APPLY_US, number(has_load).column(0, "stage_apply_s", 1e6);
+    "stage_apply_us" as STAGE_APPLY_US, number(has_load).column(0, "stage_apply_s", 1e6)
+        .term("apply and reply");
     /// Number, mean per value decoded from shards, on all nodes: time to decode it.
-    "stage_decode_us" as STAGE_DECODE_US, number(has_load).column(0, "stage_decode_s", 1e6);
+    "stage_decode_us" as STAGE_DECODE_US, number(has_load).column(0, "stage_decode_s", 1e6)
+        .term("decoding");
     /// Sample: time from a leader's kill to the first answer of a node that leads at a higher ballot.
     "new_leader_ms" as NEW_LEADER_MS, samples(is_failover).words("time to a new leader")
         .column(0, "new_leader_s", 1e3);
@@ -146,51 +157,56 @@ metrics! {
     /// Sample: time from a `heal` until every client had an operation succeed that it submitted after
     /// it.
     "heal_ms" as HEAL_MS, samples(heals).words("time until all are served")
-        .column(0, "heal_s", 1e3);
+        .column(0, "heal_s", 1e3).term("recovery time after the partition");
     /// Sample: staleness of a read, as the time since a newer value was acknowledged.
     "staleness_ms" as STALENESS_MS, samples(is_eventual).words("age of a stale read")
-        .column(0, "staleness_s", 1e3);
+        .column(0, "staleness_s", 1e3).term("staleness");
     /// Sample: time from a node's return until it holds all its data.
     "repair_seconds" as REPAIR_SECONDS, samples(is_repair).words("repair time")
         .column(0, "repair_s", 1.0);
     /// Sample: bytes that all other nodes sent for the repair of one, in an idle cluster.
     "repair_bytes" as REPAIR_BYTES, samples(is_repair).words("bytes sent for repair")
-        .column(0, "repair_bytes", 1.0);
+        .column(0, "repair_bytes", 1.0).term("repair traffic");
     /// Number: 99th percentile of the generator's lateness.
-    "lag_p99_us" as LAG_P99_US, number(has_load).column(0, "generator_late_p99_s", 1e6);
+    "lag_p99_us" as LAG_P99_US, number(has_load).column(0, "generator_late_p99_s", 1e6)
+        .term("p99 load generator lag");
     /// Number: clients of the run, if the trial searched for their number.
     "clients_count" as CLIENTS_COUNT, number(|trial| trial.has_load() && trial.clients_max > 0)
-        .column(0, "clients_count", 1.0);
+        .column(0, "clients_count", 1.0).term("clients");
     /// Number: share of time in which the cores of the first generator's machine had no work, 0 to 1.
-    "idle_share" as IDLE_SHARE, number(has_load).column(0, "idle_share", 1.0);
+    "idle_share" as IDLE_SHARE, number(has_load).column(0, "idle_share", 1.0)
+        .term("idle CPU fraction");
     /// Number: share of those cores' time that the host of a virtual machine withheld, 0 to 1.
-    "stolen_share" as STOLEN_SHARE, number(has_load).column(0, "stolen_share", 1.0);
+    "stolen_share" as STOLEN_SHARE, number(has_load).column(0, "stolen_share", 1.0)
+        .term("CPU steal");
     /// Number: allocated disk space over live user bytes, after `rest_ms` without load.
     "allocated_at_rest" as ALLOCATED_AT_REST, number(|trial| trial.has_load() && trial.rest_ms > 0)
-        .words("disk space per user byte").column(1, "allocated_at_rest_per_user_byte", 1.0);
+        .words("disk space per user byte").column(1, "allocated_at_rest_per_user_byte", 1.0)
+        .term("storage overhead");
     /// Bytes all followers sent per user byte written.
     "wire_followers", number(has_run).variant(&Metric::WireFollowers)
         .words("followers' bytes sent per user byte").unit(Unit::PerByte)
         .derived(|result| {
             derive::led(result, |node| if node.leader { 0 } else { node.bytes_sent })
-        });
+        }).term("follower traffic per byte written");
     /// Share of sent bytes that were retransmissions, percent.
     "retransmitted_share", number(has_run).variant(&Metric::RetransmittedShare)
         .words("retransmitted").unit(Unit::PercentOfBytes).derived(derive::retransmitted_share);
     /// The peak resident memory of the node with the most.
     "peak_memory", number(has_run).variant(&Metric::PeakMemory).words("peak memory of a node")
-        .unit(Unit::Bytes).derived(derive::peak_memory);
+        .unit(Unit::Bytes).derived(derive::peak_memory).term("peak memory per node");
     /// Sample: requests for shards that a repaired node made because a peer was late. Each may add up
     /// to one value to [`REPAIR_BYTES`].
     "repair_late_count" as REPAIR_LATE_COUNT, samples(is_repair);
     /// Number: share of the run's turns in which the generator was late or out of CPU, 0 to 1.
-    "late_share" as LATE_SHARE, number(has_load);
+    "late_share" as LATE_SHARE, number(has_load)
+        .term("fraction of time slices with a late load generator");
     /// Number: turns of the run, if it was measured in turns with other trials.
-    "turns_count" as TURNS_COUNT, number(has_load);
+    "turns_count" as TURNS_COUNT, number(has_load).term("time slices");
     /// Number: CPU time of the generator per operation.
     "generator_cpu_us_per_op" as GENERATOR_CPU_US_PER_OP, number(has_load);
     /// Number: share of those cores' time that other programs took in user mode, 0 to 1.
-    "foreign_share" as FOREIGN_SHARE, number(has_load);
+    "foreign_share" as FOREIGN_SHARE, number(has_load).term("CPU fraction of other processes");
     /// Number: cores of the machine, if the run could use only some of them.
     "machine_cores_count" as MACHINE_CORES_COUNT, number(has_load);
     /// Number: memory of the machine, if the run could use only some of it.
@@ -200,16 +216,18 @@ metrics! {
     /// Number: the lowest offered load that did not hold the latency objective.
     "capacity_above_ops_per_s" as CAPACITY_ABOVE_OPS_PER_S, number(is_capacity);
     /// Derived: mean time to decode a value from shards, over the median time of a read, 0 to 1.
-    "decode_share" as DECODE_SHARE, number(has_load).derived(derive::decode_share);
+    "decode_share" as DECODE_SHARE, number(has_load).derived(derive::decode_share)
+        .term("decoding fraction of read latency");
     /// Number: share of the time in which the leader worked on index snapshots, 0 to 1.
     "snapshot_time_share" as SNAPSHOT_TIME_SHARE, number(has_load)
-        .words("share of time in snapshots").whole();
+        .words("share of time in snapshots").whole().term("fraction of time in snapshots");
     /// Number: the rate of writes in that time over their rate in the rest of the phase.
     "snapshot_throughput_share" as SNAPSHOT_THROUGHPUT_SHARE, number(has_load)
-        .words("share of throughput left in snapshots").more_is_better().whole();
+        .words("share of throughput left in snapshots").more_is_better().whole()
+        .term("relative throughput during snapshots");
     /// Number, for a closed loop: the mean time that an operation took longer then, or 0.
     "snapshot_delay_us" as SNAPSHOT_DELAY_US, number(has_load).words("latency added in snapshots")
-        .whole();
+        .whole().term("added latency during snapshots");
     /// Number: operations that the generator started late.
     "late_count", number(has_load);
     /// Number: operations of a trace that the store answered.
@@ -226,27 +244,29 @@ metrics! {
     "trace_differences_count" as TRACE_DIFFERENCES, number(Parameters::is_of_trace);
     /// Derived: the most operations per second that the rates and delays of the links allow.
     "bound_ops_per_s", number(has_load).derived(bottleneck::bound_ops_per_s)
-        .column(9, "bound_ops_per_s", 1.0);
+        .column(9, "bound_ops_per_s", 1.0).term("bandwidth bound");
     /// Derived: share of its rate that the busiest limited link carried, 0 to 1.
     "link_use_share" as LINK_USE_SHARE, number(has_load).derived(bottleneck::link_share)
-        .column(10, "link_use_share", 1.0);
+        .column(10, "link_use_share", 1.0).term("link utilisation");
     /// Number: share of the run's values that had not reached the followers at its end, 0 to 1.
-    "owed_share" as OWED_SHARE, number(has_load).column(11, "owed_share", 1.0);
+    "owed_share" as OWED_SHARE, number(has_load).column(11, "owed_share", 1.0)
+        .term("fraction of values not yet at the followers");
     /// Derived: bytes that all nodes wrote to their disks per user byte written, with the cleaning.
     "written_per_user_byte", number(has_run).words("bytes written to disk per user byte")
         .unit(Unit::PerByte).derived(|result| derive::wire(result, |node| node.bytes_written))
-        .column(19, "written_bytes_per_user_byte", 1.0);
+        .column(19, "written_bytes_per_user_byte", 1.0).term("write amplification");
     /// Number: times that the data was overwritten on the way to a steady state.
     "overwrites_count" as OVERWRITES_COUNT, number(|trial| trial.stored_bytes > 0);
     /// Number: 1 if that way ended before the store had settled, and else 0.
     "unsettled_count" as UNSETTLED_COUNT, number(|trial| trial.stored_bytes > 0);
     /// Derived: bytes sent for a repair over the bytes that the repaired node holds.
     "repair_per_lost_byte", number(is_repair).words("bytes sent per lost byte").unit(Unit::Count)
-        .derived(derive::repair_per_lost_byte);
+        .derived(derive::repair_per_lost_byte).term("repair traffic per lost byte");
     /// Sample: throughput of the `busy_clients` during a repair over that before the failure.
     "repair_throughput_share" as REPAIR_THROUGHPUT_SHARE,
         samples(|trial| is_repair(trial) && trial.busy_clients > 0).more_is_better()
-        .words("share of throughput left").column(20, "repair_throughput_share", 1.0);
+        .words("share of throughput left").column(20, "repair_throughput_share", 1.0)
+        .term("relative throughput during repair");
     /// Number: operations of a trial with faults that were checked and found linearizable.
     "linearizable_count" as LINEARIZABLE_COUNT, number(|trial| !is_codec(trial))
         .column(21, "linearizable_count", 1.0);
@@ -267,7 +287,7 @@ metrics! {
     /// Number: clients at the peak.
     "peak_clients_count" as PEAK_CLIENTS_COUNT, number(Parameters::has_peak)
         .derived(|result| result.phase(PEAK_PHASE)?.numbers.get(names::CLIENTS_COUNT).copied())
-        .column(34, "peak_clients_count", 1.0);
+        .column(34, "peak_clients_count", 1.0).term("clients at the peak");
     /// Number: 1 if a limit on the clients or on the records ended the load curve.
     "search_cut_count" as SEARCH_CUT_COUNT, number(Parameters::has_peak);
     /// Number: 1 if that limit was the number of records.
@@ -281,7 +301,8 @@ metrics! {
     /// Derived: records over live user bytes right after the load, before surplus shards are dropped.
     "records_passing_peak" as RECORDS_PASSING_PEAK, number(has_load)
         .words("records stored per user byte for a while").unit(Unit::PerByte)
-        .derived(derive::passing_peak).column(35, "records_passing_peak_per_user_byte", 1.0);
+        .derived(derive::passing_peak).column(35, "records_passing_peak_per_user_byte", 1.0)
+        .term("transient storage overhead");
     /// Number: the bytes of these records, if the trial has waited for a surplus to be dropped.
     "passing_record_bytes" as PASSING_RECORD_BYTES, number(has_load);
     /// Number: values that still had surplus shards when that wait ended.
@@ -296,6 +317,7 @@ pub(crate) struct Row {
     pub has_samples: bool,
     pub variant: Option<&'static Metric>,
     pub words: Option<&'static str>,
+    pub term: Option<&'static str>,
     pub unit: Option<Unit>,
     pub is_more_better: bool,
     pub needs_whole_trials: bool,
@@ -311,6 +333,7 @@ const fn number(is_recorded: fn(&Parameters) -> bool) -> Row {
         has_samples: false,
         variant: None,
         words: None,
+        term: None,
         unit: None,
         is_more_better: false,
         needs_whole_trials: false,
@@ -338,7 +361,13 @@ impl Row {
         Self { variant: Some(variant), ..self }
     }
 
-    /// Sets its description on axes and in sentences.
+    /// Sets its name on axes and in sentences, if that differs from its [`Self::words`].
+    const fn term(self, term: &'static str) -> Self {
+        Self { term: Some(term), ..self }
+    }
+
+    /// Sets the words by which CSV files and experiment files name it as a part of a stacked bar.
+    /// They never change.
     const fn words(self, words: &'static str) -> Self {
         Self { words: Some(words), ..self }
     }

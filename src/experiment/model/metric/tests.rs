@@ -130,13 +130,13 @@ fn any_percentile_and_the_mean_come_from_the_stored_histogram() {
         run.latency.insert(kind.to_owned(), StoredLatency::of(&histogram).unwrap());
     }
     for (name, ms, words) in [
-        ("put_p95", 0.95, "put latency p95"),
-        ("put_p5", 0.05, "put latency p5"),
-        ("get_p97.5", 1.975, "get latency p97.5"),
-        ("put_p995", 0.995, "put latency p99.5"),
-        ("put_p100", 1.0, "put latency p100"),
-        ("put_mean", 0.5005, "mean put latency"),
-        ("all_p50", 1.0, "latency p50"),
+        ("put_p95", 0.95, "p95 write latency"),
+        ("put_p5", 0.05, "p5 write latency"),
+        ("get_p97.5", 1.975, "p97.5 read latency"),
+        ("put_p995", 0.995, "p99.5 write latency"),
+        ("put_p100", 1.0, "p100 write latency"),
+        ("put_mean", 0.5005, "mean write latency"),
+        ("all_p50", 1.0, "p50 latency"),
     ] {
         let metric: Metric = name.parse().unwrap();
         assert!((metric.of(&result).unwrap() - ms).abs() < 1.1e-3, "{name}");

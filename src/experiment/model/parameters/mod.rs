@@ -3,11 +3,11 @@
 
 mod scope;
 mod table;
+mod words;
 
 pub(crate) use table::PARAMETERS;
 pub use table::Parameters;
 
-use distkv_store::system::quoting::one_line;
 use scope::Scope;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -88,13 +88,15 @@ pub struct Parameter<'a> {
     axis: Option<&'static str>,
     pub unit: Option<&'static str>,
     text: Text,
+    shown: Option<&'static str>,
+    names: &'static [(&'static str, &'static str)],
     caption: Option<&'static str>,
     pub(crate) zero: Option<[&'static str; 2]>,
     /// A value that fits neither pattern, and its words.
     exception: Option<[&'static str; 2]>,
 }
 
-/// How a value is written for readers.
+/// How a value is written in the names of series that experiment files use.
 #[derive(Clone, Copy, Debug)]
 enum Text {
     Pattern(&'static str),
@@ -118,71 +120,6 @@ impl<'a> Parameter<'a> {
     pub(crate) const fn scope_text(&self) -> &'static str {
         self.scope.description
     }
-
-    /// The label of an axis, with the unit.
-    pub fn axis_text(&self) -> String {
-        let words = self.axis.map_or_else(|| self.name.replace('_', " "), str::to_owned);
-        match self.unit {
-            Some(unit) => format!("{words} ({unit})"),
-            None => words,
-        }
-    }
-
-    /// A value with its unit, for tables, legends and sentences.
-    pub fn value_text(&self, value: &Value) -> String {
-        if let Some([text, _]) = self.zero.filter(|_| *value == 0.0) {
-            return text.to_owned();
-        }
-        if let Some([_, words]) = self.exception.filter(|[name, _]| value == name) {
-            return words.to_owned();
-        }
-        let number = value.as_f64().map(|number| number.to_string());
-        let plain = value.as_str().map(one_line).or(number).unwrap_or_else(|| value.to_string());
-        let is_whole = |number: u64, unit: u64| number > 0 && number.is_multiple_of(unit);
-        match (self.text, value.as_u64()) {
-            (_, Some(bytes)) if self.name.ends_with("_bytes") => match bytes {
-                _ if is_whole(bytes, 1 << 20) => format!("{} MiB", bytes >> 20),
-                _ if is_whole(bytes, 1 << 10) => format!("{} KiB", bytes >> 10),
-                _ if is_whole(bytes, 1_000_000_000) => format!("{} GB", bytes / 1_000_000_000),
-                _ if is_whole(bytes, 1_000_000) => format!("{} MB", bytes / 1_000_000),
-                _ if is_whole(bytes, 10_000) => format!("{} kB", bytes / 1000),
-                _ => format!("{bytes} B"),
-            },
-            (Text::Seconds, Some(ms)) if is_whole(ms, 60_000) => format!("{} min", ms / 60_000),
-            (Text::Seconds, Some(ms)) => format!("{} s", ms as f64 / 1000.0),
-            (Text::Seconds, None) => plain,
-            (Text::Flag(words), _) => if plain == "true" { words } else { "" }.to_owned(),
-            (Text::Pattern(pattern), _) => singular(pattern.replace("{}", &plain)),
-        }
-    }
-
-    /// A value on an axis whose label names the unit. Sizes and times keep theirs, as they have
-    /// several.
-    pub fn tick_text(&self, value: &Value) -> String {
-        match self.text {
-            Text::Pattern(_) if value.is_number() => Self { text: Text::Pattern("{}"), ..*self },
-            Text::Pattern(_) | Text::Seconds | Text::Flag(_) => *self,
-        }
-        .value_text(value)
-    }
-
-    /// The phrase for a value in a caption; None if captions leave the parameter out.
-    pub fn caption_text(&self, value: &Value) -> Option<String> {
-        if self.exception.is_some_and(|[name, _]| value == name) {
-            return Some(self.value_text(value));
-        }
-        let pattern = self.zero.filter(|_| *value == 0.0).map_or(self.caption?, |zero| zero[1]);
-        let pattern = pattern.replace("{name}", self.name).replace("{value}", &value.to_string());
-        Some(singular(pattern.replace("{}", &self.value_text(value))))
-    }
-}
-
-/// `text` with `1 client` for `1 clients`, and the like.
-fn singular(text: String) -> String {
-    match ["1 clients", "1 nodes", "1 records"].into_iter().find(|one| text.starts_with(one)) {
-        Some(plural) => text.replacen(plural, plural.trim_end_matches('s'), 1),
-        None => text,
-    }
 }
 
 /// Begins the row of a parameter that the trials in `scope` obey.
@@ -201,7 +138,9 @@ const fn of(scope: Scope) -> Parameter<'static> {
         axis: None,
         unit: None,
         text: Text::Pattern("{}"),
-        caption: Some("{name} = {}"),
+        shown: None,
+        names: &[],
+        caption: Some("{name} {}"),
         zero: None,
         exception: None,
     }
@@ -258,7 +197,18 @@ impl Parameter<'_> {
         Self { unit: Some(unit), ..self }
     }
 
-    /// Sets the words around a value, which stands in the place of `{}`.
+    /// Sets the words around a value for readers, if they differ from those of [`Self::text`].
+    const fn shown(self, pattern: &'static str) -> Self {
+        Self { shown: Some(pattern), ..self }
+    }
+
+    /// Sets the names that readers see for some values.
+    const fn names(self, names: &'static [(&'static str, &'static str)]) -> Self {
+        Self { names, ..self }
+    }
+
+    /// Sets the words around a value, which stands in the place of `{}`. Experiment files refer to
+    /// series by these words, so they never change.
     const fn text(self, pattern: &'static str) -> Self {
         Self { text: Text::Pattern(pattern), ..self }
     }
@@ -273,7 +223,8 @@ impl Parameter<'_> {
         Self { text: Text::Flag(words), ..self }
     }
 
-    /// Sets the phrase in captions, where `{}` is the value with its words and `{value}` is without.
+    /// Sets the phrase in captions and legends. `{}` is the value with its words, `{value}` is without
+    /// them, and `{percent}` is a hundred times the value.
     const fn caption(self, pattern: &'static str) -> Self {
         Self { caption: Some(pattern), ..self }
     }

@@ -10,7 +10,7 @@ pub use sites::{DataSurvival, Sites};
 use super::costs::Prices;
 use super::point::PointSummary;
 use crate::format::Bounded;
-use crate::names::series_name;
+use crate::names::{released, series_name};
 use crate::trials::{ParameterList, baseline, peak_metric};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::Metric;
@@ -35,6 +35,8 @@ pub struct Row<'a> {
     pub point: &'a PointSummary<'a>,
     /// The name of its system.
     pub name: String,
+    /// That name as CSV and JSON files have it.
+    pub released_name: String,
     pub system: ParameterList,
     pub conditions: ParameterList,
     pub scores: Scores,
@@ -123,7 +125,8 @@ impl<'a> Row<'a> {
         let system = select(point, system_keys);
         Self {
             point,
-            name: series_name(&system, &point.trials)
+            name: series_name(&system, &point.trials),
+            released_name: released::series_name(&system, &point.trials)
                 .unwrap_or_else(|| point.parameters().policy.clone()),
             system,
             conditions: select(point, condition_keys),

@@ -8,7 +8,7 @@ mod baseline;
 mod reader;
 
 use crate::figures::{Axis, Figure, Panel, Series, Split};
-use crate::names::{Setting, axis_text};
+use crate::names::{Setting, parameter_text};
 use crate::trials::{Note, ParameterList, matches};
 use distkv_experiment::figure_spec::Adjusted;
 use distkv_experiment::metric::Metric;
@@ -51,6 +51,8 @@ pub enum Measure {
 pub struct System {
     /// The name for readers.
     pub name: String,
+    /// Its name in released versions, by which experiment files may refer to it.
+    pub released_name: String,
     pub parameters: ParameterList,
     pub is_simulated: bool,
 }
@@ -218,13 +220,17 @@ impl System {
     /// True if an experiment file may refer to it by `name`: as readers see it, or by its
     /// parameters.
     fn is_named(&self, name: &str) -> bool {
-        self.name == name || self.parameters.written() == name
+        self.name == name || self.released_name == name || self.parameters.written() == name
     }
 }
 
 impl Condition {
     fn from_parameter(key: &str, value: &Value) -> Self {
-        Self::Parameter { key: key.to_owned(), value: value.clone(), text: axis_text(key, value) }
+        Self::Parameter {
+            key: key.to_owned(),
+            value: value.clone(),
+            text: parameter_text(key, value),
+        }
     }
 
     /// The value at `position` of `axis`; None if the axis is shorter.

@@ -2,12 +2,12 @@
 
 use super::grid::{Cell, Grid, Group};
 use crate::figures::{Baseline, BaselineSize};
-use crate::names::{policy_text, series_name};
+use crate::names::{policy_text, released, series_name};
 use crate::trials::baseline::{self, MissingBaseline, Search};
 use crate::trials::{ParameterList, Trial, TrialGroup};
-use distkv_experiment::Experiment;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::trial::BaselineBy;
+use distkv_experiment::{Experiment, terms};
 use distkv_store::system::quoting::one_line;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -104,35 +104,44 @@ impl<'g, 'a> Baselines<'g, 'a> {
     pub fn describe(&self, selector: &str, spec: &FigureSpec) -> Baseline {
         let given_name = spec.adjusted.names.get(selector).map(|name| one_line(name));
         let is_plain_replication = given_name.is_none() && selector == "replicate";
-        let plain = given_name.unwrap_or_else(|| policy_text(selector));
         let trials: Vec<&Trial> =
             self.pairs.iter().flat_map(|pair| pair.baseline.trials.iter().copied()).collect();
-        let sizes = self.sizes();
-        let name = if !sizes.is_empty() {
+        let mut baseline = Baseline {
+            name: given_name.clone().unwrap_or_else(|| policy_text(selector)),
+            released_name: given_name.unwrap_or_else(|| released::policy_text(selector)),
+            selector: selector.to_owned(),
+            sizes: self.sizes(),
+        };
+        if !baseline.sizes.is_empty() {
             if trials.iter().any(|trial| trial.parameters().baseline_by == BaselineBy::Tolerance) {
-                format!("{plain} with as many failures tolerated")
+                baseline.name.push_str(" with equal fault tolerance");
+                baseline.released_name.push_str(" with as many failures tolerated");
             } else {
-                format!("{plain} on as many nodes")
+                baseline.name.push_str(" on as many nodes");
+                baseline.released_name.push_str(" on as many nodes");
             }
-        } else if let Some(name) = self.only_series_name() {
-            name.to_owned()
+        } else if let Some(group) = self.only_series() {
+            baseline.name.clone_from(&group.name);
+            baseline.released_name.clone_from(&group.released_name);
         } else if is_plain_replication {
             let by_policy: ParameterList =
                 [("policy", Value::from(selector))].into_iter().collect();
-            series_name(&by_policy, &trials).unwrap_or(plain)
-        } else {
-            plain
-        };
-        Baseline { name, selector: selector.to_owned(), sizes }
+            if let Some(released_name) = released::series_name(&by_policy, &trials) {
+                baseline.name = series_name(&by_policy, &trials);
+                baseline.released_name = released_name;
+            }
+        }
+        baseline.name = spec.adjusted.shown(&baseline.name);
+        baseline
     }
 
-    /// The name of the series that is the baseline of all other series, if one is.
-    fn only_series_name(&self) -> Option<&str> {
-        let name = &self.pairs.first()?.baseline.group.name;
+    /// The series that is the baseline of all other series, if one is.
+    fn only_series(&self) -> Option<&Group<'a>> {
+        let group = self.pairs.first()?.baseline.group;
         let is_only = self.pairs.iter().all(|Pair { point, baseline }| {
-            baseline.group.name == *name && baseline.group.parameters != point.group.parameters
+            baseline.group.name == group.name && baseline.group.parameters != point.group.parameters
         });
-        is_only.then_some(name)
+        is_only.then_some(group)
     }
 
     /// The size of each system's baseline; empty if all have the same.
@@ -146,19 +155,7 @@ impl<'g, 'a> Baselines<'g, 'a> {
         for pair in &self.pairs {
             let nodes = baseline_nodes(pair);
             let parameters = pair.point.trials[0].parameters();
-            // One code may tolerate fewer failures under another policy.
-            let is_ambiguous = self.pairs.iter().any(|other| {
-                other.point.trials[0].parameters().code == parameters.code
-                    && baseline_nodes(other) != nodes
-            });
-            let policy = policy_text(&parameters.policy);
-            let system = if parameters.is_relayed() {
-                format!("the {policy}")
-            } else if is_ambiguous {
-                format!("{policy} {}", parameters.code)
-            } else {
-                parameters.code.clone()
-            };
+            let system = terms::system_name(parameters);
             sizes.insert(BaselineSize { nodes, system });
         }
         sizes.into_iter().collect()

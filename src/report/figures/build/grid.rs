@@ -3,7 +3,10 @@
 use super::axes::{customary_rank, measured_values, position};
 use super::select;
 use crate::figures::{Axis, AxisValue, Mixed, Origin, Series, Source};
-use crate::names::{axis_label, axis_text, legend_name, series_name, shown_value, store_name};
+use crate::names::{
+    axis_label, condition_text, given_text, legend_name, parameter_text, released, series_name,
+    shown_value, store_name,
+};
 use crate::trials::{Note, ParameterList, Trial, TrialGroup};
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
 use distkv_experiment::hosts::facts::machines;
@@ -31,8 +34,12 @@ pub struct Group<'a> {
     pub parameters: ParameterList,
     /// The name for readers, or the one that the figure gives it.
     pub name: String,
+    /// Its default name in released versions.
+    pub released_name: String,
     pub is_simulated: bool,
     is_renamed: bool,
+    /// What the figure gives it in place of its name and the mark of a simulation.
+    given_legend: Option<String>,
     /// No cell is empty.
     pub cells: BTreeMap<Cell, TrialGroup<'a>>,
 }
@@ -57,8 +64,8 @@ impl<'a> Grid<'a> {
         let xs = measured_values(experiment, &spec.x, &plotted);
         let ys = measured_values(experiment, y_key(spec), &plotted);
         let mut grid = Self {
-            x_axis: axis(&spec.x, &xs),
-            y_axis: axis(y_key(spec), &ys),
+            x_axis: axis(spec, &spec.x, &xs),
+            y_axis: axis(spec, y_key(spec), &ys),
             groups: Vec::new(),
             invalid_count: invalid.len(),
             missing_points: missing_points(spec, &invalid, &plotted, &unplotted),
@@ -137,8 +144,10 @@ impl<'a> Grid<'a> {
             self.groups.push(Group {
                 parameters,
                 name: String::new(),
+                released_name: String::new(),
                 is_simulated,
                 is_renamed: false,
+                given_legend: None,
                 cells: BTreeMap::new(),
             });
         }
@@ -181,14 +190,16 @@ impl<'a> Grid<'a> {
 
     fn name_groups(&mut self) {
         for group in &mut self.groups {
-            group.name = group.default_name();
+            group.name = series_name(&group.parameters, &group.trials());
+            group.released_name = group.default_released_name();
         }
         // A single server is measured again beside clusters of each size.
         let legends: Vec<String> = self.groups.iter().map(Group::legend).collect();
         for (group, legend) in self.groups.iter_mut().zip(&legends) {
             if legends.iter().filter(|other| *other == legend).count() > 1 {
                 let nodes = group.trials()[0].parameters().nodes;
-                group.name = format!("{} beside N={nodes}", group.name);
+                group.name = format!("{} beside {nodes} nodes", group.name);
+                group.released_name = format!("{} beside N={nodes}", group.released_name);
             }
         }
     }
@@ -210,11 +221,23 @@ impl<'a> Grid<'a> {
 
     /// Applies the names that the figure's block gives.
     fn rename_groups(&mut self, spec: &FigureSpec) {
+        let defaults: Vec<String> = self.groups.iter().map(|group| group.name.clone()).collect();
         for group in &mut self.groups {
-            if let Some((_, new)) = spec.adjusted.names.iter().find(|(old, _)| group.is_named(old))
-            {
+            let legend = group.legend();
+            let mut names = spec.adjusted.names.iter();
+            group.given_legend = spec.adjusted.names.get(&legend).cloned();
+            if let Some((_, new)) = names.find(|(old, _)| group.is_named(old)) {
                 group.name.clone_from(new);
                 group.is_renamed = true;
+            }
+        }
+        // Legends and tables would merge two series that were given one name.
+        let legends: Vec<String> = self.groups.iter().map(Group::legend).collect();
+        for (group, default) in self.groups.iter_mut().zip(defaults) {
+            let own_legend = group.legend();
+            let namesakes = legends.iter().filter(|legend| **legend == own_legend).count();
+            if group.is_renamed && namesakes > 1 {
+                group.name = format!("{} [{default}]", group.name);
             }
         }
     }
@@ -235,25 +258,27 @@ impl<'a> Group<'a> {
         written_name(&self.parameters)
     }
 
-    /// True if an experiment file may refer to it by `name`: as it is written, or as readers see it.
+    /// True if an experiment file may refer to it by `name`: by its parameters, or by a name.
     pub fn is_named(&self, name: &str) -> bool {
-        self.written_name() == name || self.name == name
+        self.written_name() == name || self.name == name || self.released_name == name
     }
 
     pub fn legend(&self) -> String {
-        legend_name(&self.name, self.is_simulated)
+        self.given_legend.clone().unwrap_or_else(|| legend_name(&self.name, self.is_simulated))
     }
 
     pub fn series(&self) -> Series {
         let source = if self.is_simulated { Source::Simulated } else { Source::Measured };
         let mut series = Series::new(&self.name, source, self.parameters.clone());
+        series.legend = self.legend();
+        series.released_name.clone_from(&self.released_name);
         series.is_renamed = self.is_renamed;
         series
     }
 
-    fn default_name(&self) -> String {
+    fn default_released_name(&self) -> String {
         let trials = self.trials();
-        if let Some(name) = series_name(&self.parameters, &trials) {
+        if let Some(name) = released::series_name(&self.parameters, &trials) {
             return name;
         }
         if self.parameters.written().is_empty()
@@ -276,14 +301,19 @@ fn y_key(spec: &FigureSpec) -> &str {
     if let FigureKind::Surface { y_axis, .. } = &spec.kind { y_axis } else { "" }
 }
 
-fn axis(key: &str, values: &[Value]) -> Axis {
+fn axis(spec: &FigureSpec, key: &str, values: &[Value]) -> Axis {
     let axis_value = |value: &Value| AxisValue {
         value: value.clone(),
-        text: axis_text(key, &shown_value(key, value, values)),
+        text: given_text(
+            &spec.adjusted,
+            key,
+            value,
+            parameter_text(key, &shown_value(key, value, values)),
+        ),
     };
     Axis {
         key: key.to_owned(),
-        label: axis_label(key),
+        label: spec.adjusted.shown(&axis_label(key)),
         values: values.iter().map(axis_value).collect(),
     }
 }
@@ -318,7 +348,7 @@ fn add_to_origin(origin: &mut Origin, trial: &Trial) {
     origin.durability.insert(trial.parameters().durability.clone());
 }
 
-/// The points that have only `invalid` trials, such as `redis at c` or `craft at 50 Mbit/s and 1 KiB`.
+/// The points that have only `invalid` trials, such as `EC 3+2 at 50 Mbit/s and 1 KiB values`.
 /// A position is left out if its valid trials are all `unplotted`, such as the scans of a workload
 /// without scans.
 fn missing_points(
@@ -340,9 +370,9 @@ fn missing_points(
         if lacks_metric || here.any(|other| agrees_in(&spec.series, other)) {
             continue;
         }
-        let series = written_name(&trial.select(&spec.series));
+        let series = series_name(&trial.select(&spec.series), &[trial]);
         let texts: Vec<String> =
-            axis_keys.iter().map(|key| axis_text(key, trial.value(key))).collect();
+            axis_keys.iter().map(|key| condition_text(key, trial.value(key))).collect();
         let position = texts.join(" and ");
         missing.insert(if position.is_empty() {
             series

@@ -62,11 +62,12 @@ fn latency_spec(plain: &FigureSpec) -> Option<FigureSpec> {
         y: AxisSpec { scale: Some(ScaleKind::Log), ..AxisSpec::default() },
         facet,
         own_y: true,
+        names: plain.adjusted.names.clone(),
         ..Adjusted::default()
     };
     Some(FigureSpec {
         id,
-        title: "Latency over throughput".to_owned(),
+        title: "Latency versus throughput".to_owned(),
         x: "clients".to_owned(),
         // The median of a mixed load would jump between its kinds of operation.
         y: Metric::Quantity(format!("{ALL_KINDS}_mean")),

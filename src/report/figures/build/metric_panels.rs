@@ -4,7 +4,7 @@
 use super::{assemble, panel, peak, select};
 use crate::figures::bounds::{Bound, BoundPoint};
 use crate::figures::{Figure, Panel, PanelLabel, Plot, Split};
-use crate::names::axis_text;
+use crate::names::released;
 use crate::trials::{Note, Trial, durability, peak_metric};
 use distkv_core::types::Code;
 use distkv_experiment::figure_spec::FigureSpec;
@@ -59,6 +59,7 @@ fn build_panel(
             name.insert_str(0, "peak ");
         }
     }
+    let name = spec.adjusted.shown(&name);
     spec.adjusted.y.label = Some(name.clone());
     let mut panel = panel::build(experiment, &spec, &selected).ok()??;
     panel.label = Some(PanelLabel { value: panel_spec.column.as_str().into(), name });
@@ -78,7 +79,7 @@ fn add_spread_bound(panel: &mut Panel, code: Code, trials: &[&Trial]) {
     let Some(y) = largest.spread_puts_per_s(code) else { return };
     let Plot::Points(points) = &mut panel.plot else { return };
     let first_series = points.lines.iter().take(1).flat_map(|line| &line.points);
-    let system = axis_text("code", &code.to_string().into());
+    let system = released::axis_text("code", &code.to_string().into());
     points.bounds.push(Bound {
         name: format!("bound of {system} spread over {} nodes", largest.nodes),
         is_of_replication: false,

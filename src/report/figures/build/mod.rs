@@ -7,7 +7,7 @@ pub(super) mod grid;
 mod load_curve;
 mod metric_panels;
 mod panel;
-mod peak;
+pub(super) mod peak;
 mod percentiles;
 mod points;
 mod stacks;
@@ -16,7 +16,7 @@ mod timelines;
 
 use super::published::{flexraft, thesis};
 use super::{Figure, FigureError, Mixed, Panel, PanelLabel, Split};
-use crate::names::{panel_text, shown_value};
+use crate::names::{condition_text, given_text, shown_value};
 use crate::trials::{Trial, same};
 use baselines::Baselines;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
@@ -116,7 +116,8 @@ pub fn build_one(
         let trials: Vec<&Trial> =
             selected.iter().copied().filter(|trial| same(trial.value(key), value)).collect();
         if let Some(mut panel) = panel::build(experiment, &panel_spec, &trials)? {
-            let name = panel_text(key, &shown_value(key, value, &values));
+            let name = condition_text(key, &shown_value(key, value, &values));
+            let name = given_text(&spec.adjusted, key, value, name);
             panel.label = Some(PanelLabel { value: value.clone(), name });
             panels.push(panel);
         }
@@ -137,7 +138,7 @@ fn assemble(
     Some(Figure {
         id: spec.id.clone(),
         experiment: experiment.id.clone(),
-        title: spec.title.clone(),
+        title: spec.adjusted.shown(&spec.title),
         style: spec.adjusted.clone(),
         tolerance: None,
         split,

@@ -34,7 +34,7 @@ pub fn build(
             Some(_) | None => {
                 let has_codec = grid.trials().iter().any(|trial| trial.result().codec.is_some());
                 if has_codec && spec.x == "value_bytes" {
-                    "shard size".clone_into(&mut x_axis.label);
+                    x_axis.label = spec.adjusted.shown("shard size");
                 }
                 points::build(spec, &grid, &baselines)
             }

@@ -15,10 +15,7 @@ pub fn spec(plain: &FigureSpec) -> Option<FigureSpec> {
         return None;
     }
     let mut spec = FigureSpec { id: ids::peak(&plain.id), y: peak_metric(), ..plain.clone() };
-    spec.title.push_str(", at the peak");
-    if has_y_metric && let Some(label) = &mut spec.adjusted.y.label {
-        label.insert_str(0, "peak ");
-    }
+    spec.title.push_str(" (peak)");
     Some(spec)
 }
 

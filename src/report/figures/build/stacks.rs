@@ -24,11 +24,19 @@ pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
     }
     let unit = parts.first().map_or(Unit::Count, Metric::unit_kind);
     let is_latency = matches!(unit, Unit::Microseconds | Unit::Milliseconds);
-    let name = if is_latency { "time of an operation" } else { "sum" };
+    let name = if is_latency { "latency" } else { "total" };
+    let written_quantity = if is_latency { "time of an operation" } else { "sum" };
+    let style = &spec.adjusted;
+    let part_name = |part: &Metric| match style.names.get(&part.written_words()) {
+        Some(name) => name.clone(),
+        None => style.shown(&part.what()),
+    };
     Plot::Stacked(StackedBars {
         quantity: Quantity { name: name.to_owned(), unit },
         heading: format!("{name} ({unit})"),
-        parts: parts.iter().map(|part| spec.adjusted.shown(&part.what())).collect(),
+        parts: parts.iter().map(part_name).collect(),
+        written_quantity: written_quantity.to_owned(),
+        written_parts: parts.iter().map(|part| style.shown(&part.written_words())).collect(),
         stacks,
     })
 }

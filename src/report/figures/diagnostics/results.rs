@@ -3,8 +3,9 @@
 
 use super::problem::{Problem, Selection, missing_ratios, no_ratio};
 use crate::figures::build::axes::{measured_values, position, values_in_file};
-use crate::figures::build::{plots_ratios, select};
-use crate::figures::{Panel, build_one};
+use crate::figures::build::{peak, plots_ratios, select};
+use crate::figures::{Figure, Panel, Plot, build_one};
+use crate::names::value_spellings;
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
@@ -131,22 +132,60 @@ fn unknown_names(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) 
     let adjusted = Adjusted { facet: facet.clone(), ..Adjusted::default() };
     let unadjusted = FigureSpec { adjusted, ..spec.clone() };
     let Ok(Some(figure)) = build_one(experiment, &unadjusted, trials) else { return Vec::new() };
-    let mut known: BTreeSet<String> = figure.legend().into_iter().map(str::to_owned).collect();
-    for points in figure.panels.iter().filter_map(Panel::points) {
-        known.extend(points.bounds.iter().map(|bound| bound.name.clone()));
-    }
-    let all_series = figure.series();
-    for series in &all_series {
-        known.extend([series.legend.clone(), series.written_name()]);
+    let series = series_names(&figure);
+    let mut others: BTreeSet<String> = experiment.baseline.iter().cloned().collect();
+    others.extend(figure.series().iter().map(|series| series.released_name.clone()));
+    others.extend(figure.series().iter().map(|series| series.name.clone()));
+    others.extend(labels(&figure, spec));
+    // The figure of the peak has labels of its own.
+    if let Some(peak_spec) = peak::spec(&unadjusted)
+        && let Ok(Some(peak)) = build_one(experiment, &peak_spec, trials)
+    {
+        others.extend(labels(&peak, spec));
     }
     let renamed = names.keys().map(|name| ("names", name));
     let ordered = order.iter().map(|name| ("order", name));
     let mut problems = Vec::new();
     for (option, name) in renamed.chain(ordered) {
-        if !known.contains(name) && all_series.iter().all(|series| series.name != *name) {
-            let known = known.iter().cloned().collect();
+        if !series.contains(name) && !others.contains(name) {
+            let known = series.iter().cloned().collect();
             problems.push(Problem::UnknownSeries { option, name: name.clone(), known });
         }
     }
     problems
+}
+
+/// The entries of the legend, and the series by their parameters.
+fn series_names(figure: &Figure) -> BTreeSet<String> {
+    let mut names: BTreeSet<String> = figure.legend().into_iter().map(str::to_owned).collect();
+    for points in figure.panels.iter().filter_map(Panel::points) {
+        names.extend(points.bounds.iter().map(|bound| bound.name.clone()));
+    }
+    for series in figure.series() {
+        names.extend([series.legend.clone(), series.written_name()]);
+    }
+    names
+}
+
+/// All other texts that `names` can replace in the figure of `spec`, in each of their spellings.
+fn labels(figure: &Figure, spec: &FigureSpec) -> Vec<String> {
+    let mut labels = vec![figure.title.clone()];
+    for panel in &figure.panels {
+        let what = panel.y_quantity().name;
+        labels.push(format!("{what} relative to {}", panel.baseline_name()));
+        labels.extend([what, panel.baseline_name().to_owned()]);
+        for axis in std::iter::once(&panel.x_axis).chain(&panel.y_axis) {
+            labels.push(axis.label.clone());
+            for position in &axis.values {
+                labels.extend(value_spellings(&axis.key, &position.value, &position.text));
+            }
+        }
+        if let (Some(key), Some(label)) = (&spec.adjusted.facet, &panel.label) {
+            labels.extend(value_spellings(key, &label.value, &label.name));
+        }
+        if let Plot::Stacked(bars) = &panel.plot {
+            labels.extend(bars.written_parts.clone());
+        }
+    }
+    labels
 }

@@ -149,7 +149,7 @@ impl<'a> PanelReader<'a> {
             let nodes = nodes.as_u64().and_then(|nodes| nodes.try_into().ok()).unwrap_or(0);
             sizes.push(BaselineSize { nodes, system: system.clone() });
         }
-        Some(Baseline { selector: self.selector(&name), name, sizes })
+        Some(Baseline { selector: self.selector(&name), released_name: name.clone(), name, sizes })
     }
 
     /// The value by which the experiment file selects the baseline that has this `name`.
@@ -162,7 +162,9 @@ impl<'a> PanelReader<'a> {
         if let Some(value) = values.iter().find(|value| policy_text(value) == written) {
             return (*value).to_owned();
         }
-        let is_replication = written.ends_with(" copies") && values.contains(&"replicate");
+        let is_replication = (written.ends_with(" copies")
+            || written.starts_with(&policy_text("replicate")))
+            && values.contains(&"replicate");
         if is_replication { "replicate" } else { written }.to_owned()
     }
 
@@ -274,6 +276,8 @@ impl<'a> PanelReader<'a> {
             quantity: Quantity { name: bars.y_what.clone(), unit: bars.unit_kind() },
             heading: bars.y_label.clone(),
             parts: bars.parts.iter().map(|part| part.name.clone()).collect(),
+            written_quantity: bars.y_what.clone(),
+            written_parts: bars.parts.iter().map(|part| part.name.clone()).collect(),
             stacks: stacks.collect(),
         }
     }
@@ -336,6 +340,7 @@ fn series(key: &SeriesKey, data: &FigureData) -> Series {
     Series {
         legend: key.name.clone(),
         name: name.to_owned(),
+        released_name: name.to_owned(),
         source,
         parameters: key.parameters.iter().filter(|(key, _)| key != MEASURED_BY).cloned().collect(),
         is_renamed: data.adjusted.names.values().any(|given| given == name),

@@ -9,7 +9,7 @@ pub use crate::figures::TimelinePoint as CoursePoint;
 pub use crate::figures::TimelinePoint as TimelineEstimate;
 pub use crate::figures::{Cell, Mixed};
 pub use crate::format::ratio_text;
-pub use crate::names::parameter_text;
+pub use crate::names::released::parameter_text;
 pub use crate::trials::ERROR_SHARE_BOUND;
 pub use plots::BarPart as Part;
 pub use plots::Timeline as Course;

@@ -4,8 +4,7 @@ use super::canvas::{Canvas, font};
 use super::context::PanelContext;
 use super::sheet::{LegendEntry, Sample, Sheet, SheetSize, Subplot};
 use super::{PlotError, Theme, kinds};
-use crate::figures::{Figure, Panel, Plot, Split};
-use crate::names::condition_text;
+use crate::figures::{Figure, Panel, Plot};
 use crate::text::caption;
 
 pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canvas, PlotError> {
@@ -62,7 +61,7 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
 
 /// Gives one of several panels its title, and removes from its axes what that title states.
 fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, letter: char) {
-    let mut title = format!("({letter}) {}", panel_name(figure, panel));
+    let mut title = format!("({letter}) {}", panel.name());
     if figure.style.ratio && figure.has_several_baselines() {
         title.push_str(&format!(", over {}", panel.baseline_name()));
         subplot.y.label = figure.y_quantity().name;
@@ -76,14 +75,4 @@ fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, lett
             subplot.x.label.clear();
         }
     }
-}
-
-fn panel_name(figure: &Figure, panel: &Panel) -> String {
-    if let Some(Split::Parameter(key)) = &figure.split
-        && let Some(label) = &panel.label
-        && let Some(condition) = condition_text(key, &label.value)
-    {
-        return condition;
-    }
-    panel.name().to_owned()
 }

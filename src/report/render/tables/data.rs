@@ -10,11 +10,12 @@ use crate::figures::{
     Timeline, XKind,
 };
 use crate::format::table::{Column, Field, Table};
-use crate::names::{column_name, legend_name, metric_column, metric_label};
-use crate::text::caption::note_in_trials;
+use crate::format::trials_text;
+use crate::names::{column_name, legend_name, metric_column, metric_label, released};
 use crate::trials::Note;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::stats::{Estimate, RANGE_BELOW};
+use distkv_experiment::{Parameter, terms};
 use serde_json::Value;
 
 /// The table of one panel, with the rows of its bounds apart.
@@ -42,7 +43,9 @@ pub fn data_table(figure: &Figure) -> Table {
     }
     table.rows.extend(bound_rows);
     if let Some(split) = &figure.split {
-        table.columns.insert(0, Column::new(split.key(), &split.key().replace('_', " ")));
+        table
+            .columns
+            .insert(0, Column::new(split.key(), &Parameter::named(split.key()).name_text()));
     }
     if figure.has_several_metrics() {
         let name = metric_column(figure.metric());
@@ -63,7 +66,8 @@ fn panel_table(panel: &Panel) -> PanelTable {
     };
     // These rows have no notes of their own, so each has those of the panel.
     let notes = panel.origin.notes.iter();
-    let notes: Vec<String> = notes.map(|(note, count)| note_in_trials(*note, *count)).collect();
+    let notes: Vec<String> =
+        notes.map(|(note, count)| format!("{} in {}", note.key(), trials_text(*count))).collect();
     table.columns.push(Column::for_programs("notes_of_figure"));
     for row in &mut table.rows {
         row.push(Field::Text(notes.join("; ")));
@@ -102,7 +106,11 @@ fn line_rows(panel: &Panel, points: &Points, line: &Line) -> Vec<Vec<Field>> {
             row.push(Field::Number(point.x));
         }
         row.extend(estimate_fields(panel, &point.y));
-        row.extend([source_field(series.source), Field::Text(notes.join("; "))]);
+        let terms: Vec<&str> = notes.iter().map(|key| terms::note(key)).collect();
+        row.extend([
+            source_field(series.source),
+            Field::Named(notes.join("; ").into(), terms.join("; ")),
+        ]);
         rows.push(row);
     }
     rows
@@ -123,7 +131,7 @@ fn bound_rows(panel: &Panel, bound: &Bound) -> Vec<Vec<Field>> {
 
 fn stacks_table(panel: &Panel, bars: &StackedBars) -> Table {
     let quantity = &bars.quantity;
-    let name = column_name(&quantity.name, quantity.unit);
+    let name = column_name(&bars.written_quantity, quantity.unit);
     let mut columns = series_columns(panel, "bar");
     columns.extend([axis_column(&panel.x_axis), Column::new("part", "part")]);
     columns.extend(estimate_columns(panel, Column::new(&name, &bars.heading)));
@@ -131,9 +139,15 @@ fn stacks_table(panel: &Panel, bars: &StackedBars) -> Table {
     let mut rows = Vec::new();
     for stack in &bars.stacks {
         let series = &panel.series[stack.series];
-        for (part, height) in bars.named_parts(stack) {
+        let measured =
+            bars.written_parts.iter().zip(&stack.parts).filter(|(_, height)| height.is_some());
+        let written_names = measured.map(|(name, _)| name.as_str()).chain(["sum"]);
+        for ((part, height), written) in bars.named_parts(stack).zip(written_names) {
             let mut row = series_fields(panel, &series.legend, Some(series));
-            row.extend([axis_field(&panel.x_axis, stack.position), Field::plain(part)]);
+            row.extend([
+                axis_field(&panel.x_axis, stack.position),
+                Field::Named(written.into(), part.to_owned()),
+            ]);
             row.extend(estimate_fields(panel, &height));
             row.push(source_field(series.source));
             rows.push(row);
@@ -193,7 +207,9 @@ fn surface_table(panel: &Panel, surface: &Surface) -> Table {
     columns.push(Column::for_programs("source"));
     let baseline = match surface.baseline {
         Some(index) => name_for_programs(&panel.series[index]),
-        None => baseline.to_owned(),
+        None => {
+            panel.baseline.as_ref().map_or(baseline, |baseline| &baseline.released_name).to_owned()
+        }
     };
     let mut rows = Vec::new();
     for cell in &surface.cells {
@@ -212,9 +228,9 @@ fn surface_table(panel: &Panel, surface: &Surface) -> Table {
 /// Programs know a series by its parameters, unless the figure has renamed it.
 fn name_for_programs(series: &Series) -> String {
     if series.is_renamed {
-        return series.legend.clone();
+        return released::legend_name(&series.name, series.is_simulated());
     }
-    legend_name(&series.written_name(), series.is_simulated())
+    released::legend_name(&series.written_name(), series.is_simulated())
 }
 
 /// The parameters that tell series apart, without the one on the x axis, which has its own column.

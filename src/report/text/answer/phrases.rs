@@ -3,7 +3,7 @@
 use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
 use crate::figures::Plot;
 use crate::format::{Bounded, amount_text, factor_text, number_text};
-use crate::names::{condition_text, legend_name, panel_text};
+use crate::names::{condition_text, legend_name};
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::metric::Unit;
 use serde_json::Value;
@@ -89,11 +89,6 @@ fn parameter(dataset: &Dataset<'_>, key: &str, value: &Value, text: &str) -> Str
             Some(axis_label) if dataset.x_axis().key == key => format!("{axis_label} = {text}"),
             Some(_) | None => format!("the case '{text}'"),
         },
-        "failed_nodes" if *value == 1 => "1 failed node".to_owned(),
-        "failed_nodes" => format!("{value} failed nodes"),
-        "rate_mbit" if value.as_f64() > Some(0.0) => text.to_owned(),
-        "write_to" | "read_from" | "code" | "policy" => panel_text(key, value),
-        _ => condition_text(key, value)
-            .unwrap_or_else(|| format!("{} {text}", key.replace('_', " "))),
+        _ => condition_text(key, value),
     }
 }

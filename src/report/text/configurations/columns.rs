@@ -13,6 +13,7 @@ use crate::format::Bounded;
 use crate::format::table::Field;
 use crate::names::{parameter_text, shown_value};
 use crate::trials::{Note, ParameterList};
+use distkv_experiment::Parameter;
 use distkv_experiment::quantity::{GET, OPERATION_KINDS, PUT, RMW, SCAN};
 use distkv_experiment::spec::catalogue::DiskFailures;
 use distkv_experiment::stats::Estimate;
@@ -71,7 +72,7 @@ impl<'a> Columns<'a> {
             columns.push(self.parameter(key, &condition_heading(key), |row| &row.conditions));
         }
         columns.push(
-            self.column("configuration", "configuration", |row| Field::Text(marked_name(row)))
+            self.column("configuration", "configuration", |row| configuration_field(row))
                 .notes(Topic::Simulation, notes::simulated_rows(self.configurations))
                 .notes(Topic::Sites, notes::sites(self.configurations))
                 .notes(Topic::Trials, notes::reading_updates(self.configurations))
@@ -155,10 +156,15 @@ impl<'a> Columns<'a> {
     }
 
     fn comparison(&self) -> Vec<ColumnDefinition> {
-        let name = |index: usize| self.configurations.rows[index].name.as_str();
+        let name = |index: Option<usize>| {
+            let Some(row) = index.map(|index| &self.configurations.rows[index]) else {
+                return Field::Empty;
+            };
+            Field::Named(row.released_name.as_str().into(), row.name.clone())
+        };
         vec![
             self.number("trials", "", |row| Some(row.point.trials.len() as f64)),
-            self.text("beaten_by", "beaten by", |row| row.dominated_by.map(name))
+            self.column("beaten_by", "beaten by", |row| name(row.dominated_by))
                 .priority(50)
                 .meaning(
                     "A beaten row has no better mean than another under the same conditions. That \
@@ -167,9 +173,11 @@ impl<'a> Columns<'a> {
             self.column("gain", "gain", |row| speedup_field(row.speedup))
                 .section(Section::Replaced)
                 .meaning("The gain is in op/s."),
-            self.text("baseline", "over", |row| Some(name(row.speedup?.baseline)))
-                .priority(160)
-                .section(Section::Peak(4)),
+            self.column("baseline", "over", |row| {
+                name(row.speedup.map(|speedup| speedup.baseline))
+            })
+            .priority(160)
+            .section(Section::Peak(4)),
         ]
     }
 
@@ -187,7 +195,7 @@ impl<'a> Columns<'a> {
             self.column("source", "", |row| {
                 Field::plain(if row.point.is_simulated() { "simulated" } else { "measured" })
             }),
-            self.column("notes", "", |row| Field::Text(Note::join(&row_notes(row), "; "))),
+            self.column("notes", "", |row| Field::Text(Note::join_keys(&row_notes(row), "; "))),
         ]
     }
 
@@ -393,17 +401,12 @@ impl<'a> Columns<'a> {
 
 /// The heading of a condition, which omits the unit if the cells have it.
 fn condition_heading(key: &str) -> String {
-    let cells_have_unit = parameter_text(key, &1.into()) != "1";
-    let units = ["_mbit", "_bytes", "_percent", "_ms"];
-    let heading = match units.iter().find_map(|unit| key.strip_suffix(unit)) {
-        Some(without_unit) if cells_have_unit => without_unit,
-        Some(_) | None => key,
-    };
-    heading.replace('_', " ")
+    let parameter = Parameter::named(key);
+    if parameter.has_unit_in_values() { parameter.name_text() } else { parameter.axis_text() }
 }
 
 /// The name of a row, with each reason not to take its numbers as they are.
-fn marked_name(row: &Row<'_>) -> String {
+fn configuration_field(row: &Row<'_>) -> Field {
     let mut marks = Vec::new();
     if row.point.has_note(Note::ERRORS) {
         marks.push(Note::ERRORS.key());
@@ -415,7 +418,13 @@ fn marked_name(row: &Row<'_>) -> String {
             marks.push(note.key());
         }
     }
-    marks.iter().fold(row.name.clone(), |name, mark| format!("{name} ({mark})"))
+    let mut released_name = row.released_name.clone();
+    let mut name = row.name.clone();
+    for mark in marks {
+        released_name = format!("{released_name} ({mark})");
+        name = format!("{name} ({})", distkv_experiment::terms::note(mark));
+    }
+    Field::Named(released_name.into(), name)
 }
 
 /// The notes of a row, without its bottleneck, which has a column of its own.
