@@ -44,15 +44,35 @@ struct ProfileBlock {
     claims: Option<Vec<String>>,
 }
 
+/// The ids of built-in files that can complete a copy, and the titles that released copies have.
+const FORMER_TITLES: [(&str, &str); 16] = [
+    ("E1-data", "Amount of data"),
+    ("E7", "Coding backend"),
+    ("E2", "Link bandwidth"),
+    ("E4", "Codes"),
+    ("E20", "The emulator beside the kernel"),
+    ("E27", "Other stores on the same links"),
+    ("E19", "Cost under failures"),
+    ("latency", "Latency at one offered load"),
+    ("E16", "What the load balancer costs"),
+    ("E11", "Load and latency"),
+    ("E28", "The gain of coding by the share of reads"),
+    ("E12-reads", "Latency make-up of reads that miss the cache"),
+    ("E24", "Nodes in several regions"),
+    ("E10-return", "A follower returns under load"),
+    ("E23", "Coding against copies by every route"),
+    ("E8-puts", "Puts beside etcd, bare I/O and the raw disk"),
+];
+
 impl ExperimentFile {
     /// Released copies of the built-in files lack `panels`, `beside_thesis`, `tolerance` and sentences.
-    /// They get those of the built-in file with their id and title.
+    /// They get those of the built-in file with their id and their present or former title.
     fn complete_released_copy(&mut self, text: &str) {
-        let head = format!(
-            "id = {:?}\ntitle = {:?}\n",
-            self.id,
-            self.title.as_deref().unwrap_or_default()
-        );
+        let title = self.title.as_deref().unwrap_or_default();
+        let mut head = format!("id = {:?}\n", self.id);
+        if !FORMER_TITLES.contains(&(self.id.as_str(), title)) {
+            head = format!("{head}title = {title:?}\n");
+        }
         let built_in = BUILT_IN.iter().find(|known| known.1.starts_with(&head) && known.1 != text);
         let Some(Ok(built_in)) = built_in.map(|known| toml::from_str::<Self>(known.1)) else {
             return;
@@ -125,4 +145,19 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         overridden: Vec::new(),
     };
     Ok((experiment, entry))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_with_a_former_title_is_completed_and_one_with_another_title_is_not() {
+        let tolerance = |title: &str| {
+            let (_, entry) = parse(&format!("id = 'E20'\ntitle = '{title}'")).unwrap();
+            entry.tolerance
+        };
+        assert_eq!(tolerance("The emulator beside the kernel"), Some(0.1));
+        assert_eq!(tolerance("My own links"), None);
+    }
 }

@@ -1,7 +1,7 @@
 //! Draws a run: builds its figures and its report, and has each output write its files.
 
 use super::error::RunError;
-use super::{FolderError, RunFolder, read_predictions, selection};
+use super::{FolderError, RunFolder, read_predictions, reword_predictions, selection};
 use crate::figures::diagnostics::{self, FigureProblem};
 use crate::figures::{Figure, build_all, ids};
 use crate::model::{FigureReport, Report, Run, RunState};
@@ -186,7 +186,8 @@ impl RunFolder<'_> {
         problems: &[FigureProblem],
         write: impl FnOnce(Run<'_>) -> Result<T, FolderError>,
     ) -> Result<T, FolderError> {
-        let predictions = read_predictions(self.dir)?;
+        let mut predictions = read_predictions(self.dir)?;
+        reword_predictions(&mut predictions, &self.definitions.claims, &self.definitions.wordings);
         let state = RunState::read(self.dir)?;
         write(Run {
             dir: self.dir,

@@ -9,6 +9,7 @@ mod error;
 mod live;
 mod read;
 pub(crate) mod reproduction;
+mod rewording;
 mod selection;
 #[cfg(test)]
 mod tests;
@@ -19,6 +20,7 @@ pub use definitions::Definitions;
 pub use draw::{Drawn, Wanted};
 pub use error::FolderError;
 pub use live::LiveReport;
+pub(crate) use rewording::reword_predictions;
 pub(crate) use verdicts::read_predictions;
 
 use crate::trials::Trial;

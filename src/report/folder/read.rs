@@ -2,6 +2,7 @@
 //! are now defined.
 
 use super::error::RunError;
+use super::rewording::PresentWording;
 use super::{Definitions, FolderError, RunFolder};
 use crate::model::{RunState, option_value};
 use crate::trials::Trial;
@@ -44,6 +45,8 @@ impl<'a> RunFolder<'a> {
             Some(path) => Definitions::read_with(path, source)?,
             None => Definitions::for_run(dir, &trials, source, notice)?,
         };
+        let wording = PresentWording::new()?;
+        wording.apply(&mut definitions);
         for experiment in &mut definitions.experiments {
             experiment.keep_costs_of(trials.iter().map(Trial::result));
         }
@@ -59,7 +62,7 @@ impl<'a> RunFolder<'a> {
             notice,
         };
         folder.note_unreadable_points();
-        folder.keep_former_defaults();
+        folder.keep_former_defaults(&wording);
         folder.remove_stale_trials();
         if folder.trials.is_empty() {
             return Err(RunError::EmptySweep { dir: dir.to_owned() }.into());
@@ -84,7 +87,7 @@ impl<'a> RunFolder<'a> {
 
     /// Reads an experiment with the links that were the default when its trials ran, and without peaks
     /// if its trials are older than these.
-    fn keep_former_defaults(&mut self) {
+    fn keep_former_defaults(&mut self, wording: &PresentWording) {
         let workloads = WorkloadSource::Recorded(&self.workloads);
         for experiment in &mut self.definitions.experiments {
             let trials: Vec<&Trial> =
@@ -108,6 +111,7 @@ impl<'a> RunFolder<'a> {
                     });
                 if let Some(copy) = better_copy {
                     *experiment = copy;
+                    wording.apply_to_experiment(experiment);
                 }
             }
             let former = experiment.clone().with_former_links();

@@ -4,11 +4,13 @@
 //! "Replication (5x)", where experiment files say `craft` and `replicate`. The words come from the
 //! tables of `distkv_experiment`.
 
+mod built_in;
 mod conditions;
 mod metrics;
 pub mod released;
 mod systems;
 
+pub use built_in::name_in_files;
 pub use conditions::{
     Setting, axis_label, common_setup, condition_text, given_text, parameter_text, plain_value,
     policy_text, shown_value, tick_text, value_spellings,

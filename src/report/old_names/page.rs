@@ -11,9 +11,10 @@ pub use crate::output::html::PageError;
 use super::data::FigureData;
 use super::{built_in_catalogue, to_figures};
 use crate::analysis::costs::Prices;
+use crate::analysis::predictions::Wordings;
 use crate::analysis::predictions::{Claims, claims_json};
 use crate::figures::Figure;
-use crate::folder::read_predictions;
+use crate::folder::{read_predictions, reword_predictions};
 use crate::model::{FigureReport, Report, Run};
 use crate::output::html::{self, Drawings};
 use crate::render::plot::{InlineSvg, Theme};
@@ -77,6 +78,8 @@ pub fn write_priced(
     stated_claims: &Claims,
 ) -> Result<PathBuf, PageError> {
     let figures = to_figures(figures);
+    let mut predictions = read_predictions(run)?;
+    reword_predictions(&mut predictions, stated_claims, &Wordings::new());
     let run = Run {
         dir: run,
         experiments,
@@ -88,7 +91,7 @@ pub fn write_priced(
         set_aside: &[],
         figures: &FigureReport::for_all(&figures),
         problems: &[],
-        predictions: &read_predictions(run)?,
+        predictions: &predictions,
         state: &RunState::read(run)?,
         efforts: &Efforts::read(run)?,
     };

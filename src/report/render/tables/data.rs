@@ -7,11 +7,13 @@
 use crate::figures::bounds::Bound;
 use crate::figures::{
     Axis, Distribution, Figure, Line, Panel, Plot, Points, Series, Source, StackedBars, Surface,
-    Timeline, XKind,
+    Timeline, XKind, ids,
 };
 use crate::format::table::{Column, Field, Table};
 use crate::format::trials_text;
-use crate::names::{column_name, legend_name, metric_column, metric_label, released};
+use crate::names::{
+    column_name, legend_name, metric_column, metric_label, name_in_files, released,
+};
 use crate::trials::Note;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::stats::{Estimate, RANGE_BELOW};
@@ -28,8 +30,9 @@ struct PanelTable {
 pub fn data_table(figure: &Figure) -> Table {
     let mut table = Table { columns: Vec::new(), rows: Vec::new() };
     let mut bound_rows = Vec::new();
+    let id = ids::without_peak(&figure.id).unwrap_or(&figure.id);
     for panel in &figure.panels {
-        let mut of_panel = panel_table(panel);
+        let mut of_panel = panel_table(id, panel);
         if let Some(label) = &panel.label {
             for row in of_panel.table.rows.iter_mut().chain(&mut of_panel.bound_rows) {
                 row.insert(0, Field::Named(label.value.clone(), label.name.clone()));
@@ -56,9 +59,9 @@ pub fn data_table(figure: &Figure) -> Table {
     table
 }
 
-fn panel_table(panel: &Panel) -> PanelTable {
+fn panel_table(figure_id: &str, panel: &Panel) -> PanelTable {
     let mut table = match &panel.plot {
-        Plot::Points(points) => return points_table(panel, points),
+        Plot::Points(points) => return points_table(figure_id, panel, points),
         Plot::Stacked(bars) => stacks_table(panel, bars),
         Plot::Timelines(timelines) => timelines_table(panel, timelines),
         Plot::Distributions(distributions) => distributions_table(panel, distributions),
@@ -75,7 +78,7 @@ fn panel_table(panel: &Panel) -> PanelTable {
     PanelTable { table, bound_rows: Vec::new() }
 }
 
-fn points_table(panel: &Panel, points: &Points) -> PanelTable {
+fn points_table(figure_id: &str, panel: &Panel, points: &Points) -> PanelTable {
     let mut columns = series_columns(panel, "series");
     columns.push(axis_column(&panel.x_axis));
     if points.x_kind == XKind::Throughput {
@@ -85,7 +88,8 @@ fn points_table(panel: &Panel, points: &Points) -> PanelTable {
     columns.extend(estimate_columns(panel, Column::new(&name, &panel.y_quantity().label())));
     columns.extend([Column::for_programs("source"), Column::new("notes", "notes")]);
     let rows = points.lines.iter().flat_map(|line| line_rows(panel, points, line)).collect();
-    let bound_rows = points.bounds.iter().flat_map(|bound| bound_rows(panel, bound)).collect();
+    let bound_rows =
+        points.bounds.iter().flat_map(|bound| bound_rows(figure_id, panel, bound)).collect();
     PanelTable { table: Table { columns, rows }, bound_rows }
 }
 
@@ -116,14 +120,14 @@ fn line_rows(panel: &Panel, points: &Points, line: &Line) -> Vec<Vec<Field>> {
     rows
 }
 
-fn bound_rows(panel: &Panel, bound: &Bound) -> Vec<Vec<Field>> {
+fn bound_rows(figure_id: &str, panel: &Panel, bound: &Bound) -> Vec<Vec<Field>> {
     let mut rows = Vec::new();
     for point in &bound.points {
         let mut row = series_fields(panel, &bound.name, None);
         row.extend([axis_field(&panel.x_axis, point.position), Field::Number(point.y)]);
         row.extend([Field::Empty, Field::Empty, Field::Empty, Field::Empty]);
         row.push(Field::plain("theory"));
-        row.push(Field::Named(bound.name.clone().into(), "theory".to_owned()));
+        row.push(Field::Named(name_in_files(figure_id, &bound.name).into(), "theory".to_owned()));
         rows.push(row);
     }
     rows
