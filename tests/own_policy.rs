@@ -71,11 +71,11 @@ fn it_is_measured_again_after_an_edit(own: &Path, dir: &Path) {
     // Each of four followers gets half of a value, since five nodes less three make k = 2.
     let sent = Metric::WireLeader.of(result).unwrap();
     assert!((1.9..2.2).contains(&sent), "{sent}");
-    assert!(run(own, dir, line, 0).contains("\n0 run, "));
+    assert!(run(own, dir, line, 0).contains("\nTrials: 2 reused."));
     let edited = dir.join("edited");
     std::fs::copy(own, &edited).unwrap();
     std::fs::write(&edited, [std::fs::read(own).unwrap(), vec![0]].concat()).unwrap();
-    assert!(run(&edited, dir, line, 0).contains("\n2 run, "));
+    assert!(run(&edited, dir, line, 0).contains("\nTrials: 2 run."));
 }
 
 struct Node(Child);

@@ -46,7 +46,7 @@ impl Unit {
             Self::Seconds | Self::Millis => "us, ms, s, min, h",
             Self::Percent | Self::Share => "%",
             Self::MbitPerSecond => "kbit/s, Mbit/s, Gbit/s",
-            Self::PerSecond => "op/s",
+            Self::PerSecond => "ops/s",
         }
     }
 

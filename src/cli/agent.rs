@@ -3,7 +3,7 @@
 use crate::experiment::hosts::{HostsError, agent};
 use std::path::PathBuf;
 
-/// Serve a command with --hosts on another machine, which starts this agent by itself.
+/// Act as the remote agent of a command with --hosts, which starts it automatically.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Example, as 'distkv reproduce --hosts' runs it on each host:\n  \
     distkv agent --dir /var/tmp/distkv")]

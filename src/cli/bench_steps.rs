@@ -39,7 +39,7 @@ pub(super) fn wait_for(start: Option<SystemTime>, stop: &CancelFlag) -> Result<(
 pub(super) fn merged(files: &[PathBuf]) -> Result<BenchReport, CliError> {
     let read = |file: &PathBuf| {
         let refused = |reason: &dyn Display| {
-            let remedy = "name files that distkv bench --json has written";
+            let remedy = "specify files written by distkv bench --json";
             CliError::new(format_args!("result {}: {reason}; {remedy}", file.display()))
         };
         let text = text::read(file).map_err(|error| refused(&error))?;
@@ -55,7 +55,7 @@ pub(super) fn merged(files: &[PathBuf]) -> Result<BenchReport, CliError> {
     seeds.sort_unstable();
     if let Some(pair) = seeds.windows(2).find(|pair| pair[0] == pair[1]) {
         output::note(format_args!(
-            "warning: several generators had seed {}: they asked for the same records in the same \
+            "warning: several generators had seed {}: they requested the same records in the same \
              order",
             pair[0]
         ));
@@ -82,7 +82,7 @@ pub(super) fn start_time(text: &str) -> Result<SystemTime, String> {
         .and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())
         .and_then(|since| UNIX_EPOCH.checked_add(since))
         .ok_or_else(|| {
-            format!("'{text}': no such time; write 2026-05-01T12:00:00Z or seconds since 1970")
+            format!("'{text}': invalid time; write 2026-05-01T12:00:00Z or seconds since 1970")
         })?;
     match start.duration_since(SystemTime::now()) {
         Ok(ahead) if ahead > AHEAD_MAX => Err(format!(

@@ -9,7 +9,7 @@ use crate::report::result::{check_writable, write_atomically};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Measure the costs of this machine, for simulated experiments.
+/// Calibrate the simulator's cost model on this machine.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct CalibrateArgs {
@@ -19,7 +19,7 @@ pub struct CalibrateArgs {
     /// Directory for the data of the trials, on the disk to measure; it is removed at the end
     #[arg(long, value_name = "DIR", default_value = "calibration-work")]
     pub data: PathBuf,
-    /// Measured time of each of the 32 trials, in milliseconds
+    /// Measurement period of each of the 32 trials, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 1500)]
     pub duration_ms: u64,
     /// Measure the machines of this file instead of this one (see docs/machines.md)
@@ -34,7 +34,7 @@ pub fn run(
 ) -> Result<(), CliError> {
     if args.data.exists() {
         let dir = args.data.display();
-        bail!("{dir} exists, and would be removed at the end: give another --data");
+        bail!("{dir} exists, and would be removed at the end: choose a different --data");
     }
     let _alone = guard::alone()?;
     let wanted = trials(Duration::from_millis(args.duration_ms));

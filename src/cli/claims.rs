@@ -7,17 +7,17 @@ use super::output::notice;
 use crate::report::folder::RunFolder;
 use std::path::PathBuf;
 
-/// Decide which claims about the experiments the results of a run support.
+/// Test the predictions of the experiments against the results of a run.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv claims\n  distkv claims --results results/paper\n\n\
-    Writes the verdicts to DIR/claims.json and DIR/claims.md, and those on the benchmark harness\n\
-    itself to DIR/checks.md. The claims and their thresholds are in\n\
+    Writes the verdicts to DIR/claims.json and DIR/claims.md, and those of the harness's sanity\n\
+    checks to DIR/checks.md. The predictions and their thresholds are in\n\
     experiments/claims/claims.toml; without that file, the built-in ones are used.")]
 pub struct ClaimsArgs {
     /// Results directory of 'distkv reproduce'
     #[arg(long, value_name = "DIR", default_value = "results/quick")]
     pub results: PathBuf,
-    /// Experiment file, or directory of such files, with the claims beside them in claims/claims.toml
+    /// Experiment file, or directory of such files, with their predictions in claims/claims.toml
     /// [default: those that the run was made with]
     #[arg(long, value_name = "PATH")]
     pub experiments: Option<PathBuf>,
@@ -28,7 +28,7 @@ pub fn run(args: &ClaimsArgs) -> Result<(), CliError> {
     let [claims, checks] = folder.decide()?;
     print!("{claims}");
     if !checks.is_empty() {
-        print!("\nChecks of the harness:\n\n{checks}");
+        print!("\nSanity checks of the harness:\n\n{checks}");
     }
     Ok(())
 }

@@ -16,24 +16,25 @@ use distkv_report::reproduced::{self, Agreement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// Compare two runs: what got worse, and which claims were reproduced.
+/// Compare two runs: regressions, and which predictions were reproduced.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv compare results/before results/after\n  \
     distkv compare results/published results/paper --claims\n  \
     distkv compare results/a results/b --metric put_p99 --threshold 10%\n  \
     distkv compare results/before results/after --again results/before-again\n\nIn CI, make both \
-    runs with the same --seed and at least three repeats. --again tells a slower program from a \
-    machine that has become slower.\nExit codes: 0 no point is worse, 1 some point is worse, 2 the \
-    runs cannot be compared. With --claims, 1 means that some claim was not reproduced.")]
+    runs with the same --seed and at least three repeats. --again distinguishes a regression from \
+    a machine that has become slower.\nExit codes: 0 no point is worse, 1 some point is worse, \
+    2 the runs cannot be compared. With --claims, 1 means that a prediction was not reproduced.")]
 pub struct CompareArgs {
     /// Results directory of the first run, from 'distkv reproduce'
     pub first: PathBuf,
     /// Results directory of the second run
     pub second: PathBuf,
-    /// Compare only the claims, whose ratios carry over to other machines and profiles
+    /// Compare only the predictions, whose ratios carry over to other machines and profiles
     #[arg(long, conflicts_with_all = ["again", "metric", "threshold", "prices"])]
     pub claims: bool,
-    /// A claim is not reproduced if its intervals show that the ratios differ by more
+    /// A prediction is not reproduced if its confidence intervals show that the ratios differ by
+    /// more than this
     #[arg(long, value_name = "PERCENT", default_value = "15%", value_parser = percent)]
     pub tolerance: f64,
     /// A second run of the first build, to measure the machine's noise
@@ -58,7 +59,7 @@ pub fn run(args: &CompareArgs) -> Result<(), CliError> {
     if args.claims {
         let count = judge_claims(args).map_err(|error| error.with_exit_code(2))?;
         if count > 0 {
-            bail!("the second run did not reproduce {count} of the claims");
+            bail!("the second run did not reproduce {count} of the predictions");
         }
         return Ok(());
     }
@@ -66,7 +67,7 @@ pub fn run(args: &CompareArgs) -> Result<(), CliError> {
     // Points can be compared in runs without verdicts, too.
     let claims = reproduced::claims(&args.first, &args.second, args.tolerance).unwrap_or_default();
     if claims.iter().any(|row| row.agreement != Agreement::NotMeasured) {
-        print!("\nclaims (--claims compares only these):\n{}", reproduced::table(&claims));
+        print!("\npredictions (--claims compares only these):\n{}", reproduced::table(&claims));
     }
     points
 }
@@ -76,14 +77,17 @@ fn judge_claims(args: &CompareArgs) -> Result<usize, CliError> {
     let rows = reproduced::claims(&args.first, &args.second, args.tolerance)?;
     let count = |agreement: Agreement| rows.iter().filter(|row| row.agreement == agreement).count();
     if count(Agreement::NotMeasured) == rows.len() {
-        bail!("the runs have no claim in common: run the same experiments, without --set");
+        bail!("the runs have no prediction in common: run the same experiments, without --set");
     }
     print!("{}", reproduced::table(&rows));
     if let Some(file) = &args.json {
         write_atomically(file, (serde_json::to_string_pretty(&rows)? + "\n").as_bytes())?;
     }
     if count(Agreement::Reproduced) + count(Agreement::NotReproduced) == 0 {
-        bail!("no claim has enough pairs to tell: go on with the runs, with a larger --budget");
+        bail!(
+            "no prediction has enough paired trials for a verdict: continue the runs with a \
+             larger --budget"
+        );
     }
     Ok(count(Agreement::NotReproduced))
 }
@@ -96,7 +100,7 @@ fn judge_points(args: &CompareArgs) -> Result<(), CliError> {
         if args.again.is_none() {
             println!(
                 "The machine itself may have changed between the runs: to find out, run the first \
-                 build again, and give its results as --again."
+                 build again, and pass its results to --again."
             );
         }
         bail!("{count} of {} points are worse by more than the threshold", compared.len());
@@ -135,7 +139,10 @@ fn print_table(args: &CompareArgs) -> Result<PointTable, CliError> {
     let second = read(&args.second)?;
     let again = args.again.as_deref().map(read).transpose()?.unwrap_or_default();
     let Some(is_more_better) = args.metric.more_is_better() else {
-        bail!("neither more nor less of this metric is better: choose another --metric");
+        bail!(
+            "neither higher nor lower values of this metric are better: choose a different \
+             --metric"
+        );
     };
     let (compared, missing) =
         compare(&first, &second, &again, &args.metric, is_more_better, args.threshold);
@@ -186,7 +193,7 @@ fn print_costs(compared: &[Compared], names: &BTreeMap<String, String>, prices: 
         return;
     }
     let money = format!("{}/million", prices.currency);
-    println!("\ncost of an operation on all nodes together (medians, before > after):");
+    println!("\ncost per operation, summed over all nodes (medians, before > after):");
     println!("{:>17} {:>19} {:>19} {money:>17}  point", "CPU us", "written B", "sent B");
     for ([before, after], point) in priced {
         let both = |part: &dyn Fn(&Cost) -> Option<f64>| {
@@ -212,7 +219,7 @@ fn read(dir: &Path) -> Result<Vec<TrialResult>, ResultError> {
     let results = TrialResult::read_noting(&dir.join("trials"), &notice)?;
     let sources: BTreeSet<_> = results.iter().map(|result| &result.provenance.source).collect();
     if sources.len() > 1 {
-        eprintln!("{}: has trials of {} builds of the program", dir.display(), sources.len());
+        eprintln!("{}: contains trials from {} different builds", dir.display(), sources.len());
     }
     let counts = results.iter().map(|result| machines(&result.provenance.hosts));
     for count in counts.filter(|count| *count > 0).collect::<BTreeSet<usize>>() {

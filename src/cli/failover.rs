@@ -8,12 +8,13 @@ use crate::experiment::failover::{
     BUCKET_MS, FailoverError, FailoverPlan, FailoverReport, Spread, run_failover,
 };
 use crate::experiment::hosts::{Fleet, Site};
+use crate::experiment::terms::coded_system_name;
 use crate::experiment::{CancelFlag, guard};
 use crate::report::result::{check_writable, write_atomically};
 use crate::types::NODES_MAX;
 use std::path::PathBuf;
 
-/// Kill leaders again and again, and measure the time without one.
+/// Kill the leader repeatedly, and measure the failover time.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct FailoverArgs {
@@ -30,10 +31,10 @@ pub struct FailoverArgs {
     /// the nodes, rounded up, or 1 with replicate]
     #[arg(long, value_name = "K+M")]
     pub code: Option<String>,
-    /// Length of the values that are written meanwhile, in bytes
+    /// Size of the values written during the test, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 1024)]
     pub value_bytes: usize,
-    /// Shortest election timeout, in milliseconds [default: 400, or more for far hosts]
+    /// Minimum election timeout, in milliseconds [default: 400, or more for distant hosts]
     #[arg(long, value_name = "MS")]
     pub election_ms: Option<u64>,
     /// Seed of the random pauses between kills
@@ -73,7 +74,7 @@ pub fn run(args: &FailoverArgs, cancel: &CancelFlag) -> Result<(), CliError> {
     let dir = args.data.clone().unwrap_or_else(|| temporary.clone());
     if dir.exists() {
         let dir = dir.display();
-        bail!("{dir} exists: give another --data, because the cluster must be new");
+        bail!("{dir} exists: choose a different --data, because the cluster must be new");
     }
     if let Some(file) = &args.json {
         check_writable(file)?;
@@ -109,7 +110,8 @@ pub fn run(args: &FailoverArgs, cancel: &CancelFlag) -> Result<(), CliError> {
 fn print(report: &FailoverReport) {
     let FailoverReport { policy, code, nodes, election_ms, kills, .. } = report;
     println!(
-        "{nodes} nodes, {policy} {code}, election timeout {election_ms} to {} ms, {} kills",
+        "{}, {nodes} nodes, election timeout {election_ms} to {} ms, {} kills",
+        coded_system_name(policy, code),
         election_ms * 2,
         kills.len()
     );
@@ -128,12 +130,14 @@ fn print(report: &FailoverReport) {
         }
     }
     let repeated = kills.iter().filter(|kill| kill.campaigns > 1).count();
-    println!("elections with more than one campaign: {repeated}");
+    if repeated > 0 {
+        println!("elections with more than one round: {repeated}");
+    }
 }
 
 const EXAMPLES: &str = "\
 Examples:
-  Kill a hundred leaders of five nodes, with values coded 3+2:
+  Kill the leader of five nodes 100 times, with EC 3+2:
     distkv failover --kills 100 --policy craft --code 3+2 --json failover.json
-  Kill ten leaders of three nodes, with full copies:
+  Kill the leader of three nodes 10 times, with full replication:
     distkv failover --kills 10 --nodes 3 --policy replicate";

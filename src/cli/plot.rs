@@ -8,16 +8,16 @@ use crate::report::benchmarks;
 use crate::report::folder::{Drawn, RunFolder, Wanted};
 use std::path::PathBuf;
 
-/// Draw the figures of a run again, or those of 'distkv bench'.
+/// Redraw the figures of a run, or plot the results of 'distkv bench'.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  distkv plot\n  distkv plot --results results/paper\n  \
     distkv plot --results results/paper --paper\n  \
     distkv plot --results results/paper --hlog\n  \
-    distkv plot coded.json copies.json --out figures\n  \
+    distkv plot ec.json replication.json --out figures\n  \
     distkv plot --results results/paper --only e1-throughput --out drafts\n\n\
     Reads DIR/trials/*.json[.gz]; writes DIR/figures/*.{svg,pdf,png,csv,tex}, DIR/summary.md\n\
-    and DIR/report.html, a single file that works offline. The verdicts on the claims\n\
-    stay as they are; 'distkv claims' updates them.")]
+    and DIR/report.html, a single file that works offline. The verdicts on the predictions\n\
+    are not changed; 'distkv claims' updates them.")]
 pub struct PlotArgs {
     /// JSON files of 'distkv bench' to draw side by side, into --out or ./figures
     #[arg(value_name = "FILE")]
@@ -59,10 +59,11 @@ pub struct PlotArgs {
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct AxesArgs {
-    /// Draw further figures with this on the x axis: k, m, value, loss or any parameter that varies
+    /// Draw additional figures with this parameter on the x axis: k, m, value, loss or any
+    /// parameter that varies
     #[arg(long, value_name = "NAME")]
     pub x: Option<String>,
-    /// Draw further figures of these metrics, such as throughput,get_p99 (see docs/reference.md)
+    /// Draw additional figures of these metrics, such as throughput,get_p99 (see docs/reference.md)
     #[arg(long, value_name = "LIST", value_delimiter = ',')]
     pub metric: Vec<crate::experiment::metric::Metric>,
 }

@@ -1,22 +1,25 @@
 //! `distkv reproduce`: runs the experiments and draws their figures.
 
+mod plan_text;
+
+pub(super) use plan_text::PlanStyle;
+
 use super::CliError;
 #[doc(hidden)]
 pub use super::CliError as ReproduceError;
 use super::EXPERIMENTS_DIR;
 use super::output::notice;
 use super::quantity;
-use crate::experiment::effort::budget_text;
 use crate::experiment::guard::Alone;
 use crate::experiment::hosts::in_user_namespace;
-use crate::experiment::runner::{self, RunTally};
+use crate::experiment::runner::RunTally;
 use crate::experiment::share::Share;
 use crate::experiment::trial::Shaper;
-use crate::experiment::{CancelFlag, Experiment, Plan, Request, Trial, TrialLauncher};
+use crate::experiment::{CancelFlag, Plan, Request, TrialLauncher};
 use crate::report::folder::{Definitions, LiveReport, RunFolder, Wanted};
 use clap::ValueEnum;
 use distkv_store::system::quoting::shell_word;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -43,35 +46,35 @@ pub struct ReproduceArgs {
     /// Experiment file, or directory of such files; if missing, the built-in ones are used
     #[arg(long, value_name = "PATH", default_value = EXPERIMENTS_DIR)]
     pub experiments: PathBuf,
-    /// Print the experiments with their questions and claims, and run nothing
+    /// List the experiments with their questions and predictions, and run nothing
     #[arg(long)]
     pub list: bool,
-    /// Run only these experiments, such as value-size,storage, those of these figures, or the trials of
-    /// these claims; an id such as E1 includes E1-storage and the like
+    /// Run only these experiments, such as value-size,storage, those of these figures, or the
+    /// trials of these predictions; an id such as E1 includes E1-storage and the like
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub only: Vec<String>,
     /// Override a parameter of every experiment, such as value=64KiB, delay=5ms or repeats=3, or
     /// with a list, as loss=0,1%,5%; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
-    /// Time for all trials, such as 30m; the same command with a larger budget goes on from there
-    /// [default: 12m with quick, 2h with paper]
+    /// Time budget for all trials, such as 30m; the same command with a larger budget continues the
+    /// run [default: 12m with quick, 2h with paper]
     #[arg(long, value_name = "TIME", value_parser = quantity::budget, conflicts_with = "share")]
     pub budget: Option<Duration>,
-    /// Repeats are added until intervals reach at most so far from their estimates, such as 5%
-    /// [default: 10% with quick, 5% with paper]
+    /// Add repeats until every confidence interval is within this distance of its estimate, such as
+    /// 5% [default: 10% with quick, 5% with paper]
     #[arg(long, value_name = "PERCENT", conflicts_with = "share")]
     #[arg(value_parser = quantity::precision)]
     pub precision: Option<f64>,
-    /// Least number of repeats of trials that decide a claim; with this or '--set repeats=N' the
-    /// numbers are fixed, and the run adds no repeats by itself
+    /// Minimum number of repeats of the trials that test a prediction; with this or '--set
+    /// repeats=N', the run adds no repeats automatically
     #[arg(long, value_name = "N")]
     pub claim_repeats: Option<u32>,
     /// Seed of the workloads and of the order of the trials
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// Run trials again that another build or another machine has measured; their old results go to
-    /// DIR/replaced
+    /// Rerun trials that were measured by another build or on another machine; their old results
+    /// move to DIR/replaced
     #[arg(long)]
     pub fresh: bool,
     /// Run on the machines of this file instead of this one (see docs/machines.md)
@@ -81,7 +84,7 @@ pub struct ReproduceArgs {
     /// --out; draw the figures with 'distkv plot' at the end
     #[arg(long, value_name = "NUMBER/COUNT")]
     pub share: Option<Share>,
-    /// If another run measures on this machine, wait for its end instead of failing
+    /// If another run is measuring on this machine, wait for it instead of failing
     #[arg(long)]
     pub wait: bool,
     /// Print the plan and the expected time, and run nothing
@@ -95,7 +98,8 @@ pub enum ProfileName {
     Quick,
     /// All questions in two hours, for results to publish
     Paper,
-    /// The grid of the thesis on a shared link, beside its published figures, in twenty minutes
+    /// The parameter grid of the thesis on a shared link, next to its published figures, in twenty
+    /// minutes
     Thesis,
 }
 
@@ -140,7 +144,7 @@ pub fn run(
             gain_kernel_links();
         }
     }
-    let mut plan = plan_and_print(&defined, request.clone(), launcher)?;
+    let mut plan = plan_and_print(&defined, request.clone(), launcher, PlanStyle::Table)?;
     if dry_run {
         return Ok(());
     }
@@ -149,6 +153,7 @@ pub fn run(
         // The other run may have measured some of these trials.
         plan = defined.plan(request, &|_| ())?;
     }
+    plan_text::print_first_figures(&plan);
     run_plan(&plan, &defined, launcher, cancel)
 }
 
@@ -156,8 +161,10 @@ pub fn run(
 /// it continues, and skips the trials that need them.
 pub(super) fn gain_kernel_links() {
     if let Some(mut command) = in_user_namespace() {
-        notice("for its links, the run enters a user namespace, which has only a loopback");
-        notice(&format!("that failed: {}", command.exec()));
+        notice(
+            "to set up its links, the run enters a user namespace with only a loopback interface",
+        );
+        notice(&format!("cannot enter the user namespace: {}", command.exec()));
     }
 }
 
@@ -170,7 +177,7 @@ pub(super) fn reserve(
     if !waits {
         return Ok(plan.reserve()?);
     }
-    match plan.reserve_in_turn(cancel, || notice("waiting for the end of another run"))? {
+    match plan.reserve_in_turn(cancel, || notice("waiting for another run to finish"))? {
         Some(locks) => Ok(locks),
         None => bail!("stopped while waiting; nothing was run"),
     }
@@ -181,12 +188,11 @@ pub(super) fn plan_and_print(
     defined: &Definitions,
     request: Request,
     launcher: &dyn TrialLauncher,
+    style: PlanStyle,
 ) -> Result<Plan, CliError> {
     let plan = defined.plan(request, &notice)?;
     Definitions::check_figures(&plan, &notice)?;
-    println!("profile {}, seed {}", plan.request.profile, plan.request.seed);
-    print_plan(&plan);
-    print_done(&plan);
+    plan_text::print(&plan, style);
     plan.check()?;
     let mut counts_by_reason = BTreeMap::<String, usize>::new();
     for reason in plan.trials.iter().filter_map(|trial| launcher.skips(&trial.config)) {
@@ -211,7 +217,6 @@ pub(super) fn run_plan(
     cancel: &CancelFlag,
 ) -> Result<(), CliError> {
     let Plan { request, out, .. } = plan;
-    print_first(plan);
     if request.hosts.is_some() {
         for line in launcher.prepare(plan.needed_bytes())? {
             println!("{line}");
@@ -228,7 +233,7 @@ pub(super) fn run_plan(
     let end = end?;
     noted?;
     if end.is_cut_short {
-        notice("the budget ran out within the first round; a larger --budget goes on from here");
+        notice("the budget ran out during the first round; a larger --budget continues the run");
     }
     print_tally(plan, end.tally)?;
     if request.share.is_none() {
@@ -237,12 +242,13 @@ pub(super) fn run_plan(
         super::plot::print_drawn(&folder.draw(&Wanted::default())?);
     }
     if let Some(violation) = plan.violation() {
-        bail!("the store gave a wrong answer, so keep this folder and report it: {violation}");
+        bail!(
+            "the store returned an incorrect result, so keep this directory and report it: \
+             {violation}"
+        );
     }
     Ok(())
 }
-
-const FOREIGN: &str = "measured by another build of the program, or on another machine";
 
 /// Prints each experiment with its name, id, and question or title, and the names of its claims.
 fn print_catalogue(defined: &Definitions) {
@@ -257,7 +263,7 @@ fn print_catalogue(defined: &Definitions) {
     for (experiment, entry) in experiments.iter().zip(&catalogue.entries) {
         if entry.is_aside && !is_among_aside {
             is_among_aside = true;
-            println!("\nFor the store's engineers; no profile runs these:");
+            println!("\nEngineering experiments, which no profile runs:");
         }
         let about = entry.question.as_ref().unwrap_or(&experiment.title);
         println!("{:name_width$}  {:id_width$}  {about}", experiment.name(), experiment.id);
@@ -269,43 +275,24 @@ fn print_catalogue(defined: &Definitions) {
             }
         }
         if !claim_names.is_empty() {
-            println!("{:name_width$}  {:id_width$}  claims: {}", "", "", claim_names.join(", "));
+            println!(
+                "{:name_width$}  {:id_width$}  predictions: {}",
+                "",
+                "",
+                claim_names.join(", ")
+            );
         }
     }
-    println!("\nTo run an experiment or a claim: distkv reproduce --only NAME");
-}
-
-/// Prints how many planned trials are done already, and which builds have measured them.
-fn print_done(plan: &Plan) {
-    let (done, foreign) = plan.done();
-    if !done.is_empty() {
-        println!("there already: {} trials in {}", done.len(), plan.out.display());
-    }
-    if !foreign.is_empty() {
-        let commits: BTreeSet<&str> = foreign
-            .iter()
-            .map(|result| result.provenance.commit.get(..8).unwrap_or("unknown"))
-            .collect();
-        let commits = commits.into_iter().collect::<Vec<_>>().join(", ");
-        let what =
-            if plan.request.fresh { "are run anew" } else { "are kept; --fresh runs them anew" };
-        println!("{} of them {FOREIGN} (commit {commits}): they {what}", foreign.len());
-    }
+    println!("\nTo run an experiment or test a prediction: distkv reproduce --only NAME");
 }
 
 /// Prints how the trials have ended. A run that was stopped, or in which nothing counts, is an error.
 fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
-    let RunTally { run, reused, shared, invalid, skipped, foreign, cancelled } = tally;
+    let RunTally { run, reused, shared, invalid, skipped, cancelled, .. } = tally;
     let results = format!("--results {}", shell_word(plan.out.display()));
-    let foreign_note = if foreign > 0 {
-        format!("; {foreign} of them {FOREIGN}: --fresh runs them anew")
-    } else {
-        String::new()
-    };
-    println!(
-        "\n{run} run, {shared} shared between experiments, {reused} there already, {invalid} \
-         invalid, {skipped} skipped{foreign_note}"
-    );
+    if let Some(counts) = tally_text(tally) {
+        println!("\n{counts}");
+    }
     if cancelled {
         bail!(
             "stopped; run the same command again to resume, or draw the figures so far with: \
@@ -322,7 +309,7 @@ fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
         if skipped > 0 {
             details.push(format!("{skipped} skipped, for the reasons above"));
         }
-        bail!("no trial gave a number that counts: {}", details.join(", "));
+        bail!("no trial produced a valid result: {}", details.join(", "));
     }
     if plan.request.share.is_some() {
         println!("when all shares are done: distkv claims {results} && distkv plot {results}");
@@ -330,99 +317,29 @@ fn print_tally(plan: &Plan, tally: RunTally) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Prints a table of the planned trials with their expected time.
-fn print_plan(plan: &Plan) {
-    let Plan { experiments, trials, request, .. } = plan;
-    let is_shared = runner::shared(trials);
-    let mut count = 0;
-    let mut total_seconds = 0;
-    let mut measuring_seconds = 0;
-    let width = experiments.iter().map(|experiment| experiment.name().len()).fold(11, usize::max);
-    println!("{:width$}{:>7}{:>8}{:>9}   about", "experiment", "trials", "shared", "repeats");
-    for experiment in experiments.iter().filter(|experiment| experiment.repeats > 0) {
-        let mut new = Vec::new();
-        let mut shared_count = 0;
-        for (trial, is_shared) in trials.iter().zip(&is_shared) {
-            if trial.experiment != experiment.id {
-                continue;
-            }
-            if *is_shared {
-                shared_count += 1;
-            } else {
-                new.push(trial.clone());
-            }
-        }
-        let seconds = plan.expected_time(|trial| trial.experiment == experiment.id).as_secs();
-        count += new.len();
-        total_seconds += seconds;
-        // Trials that will be skipped take no time.
-        measuring_seconds += runner::measuring_time(&new).as_secs().min(seconds);
-        let more = if plan.open.contains(&experiment.id) { "+" } else { "" };
-        println!(
-            "{:width$}{:>7}{:>8}{:>9}   {}   {}: {}",
-            experiment.name(),
-            new.len(),
-            shared_count,
-            format!("{}{more}", experiment.repeats),
-            time_text(seconds),
-            experiment.id,
-            experiment.title
-        );
-    }
-    let left_out = experiments.iter().filter(|experiment| experiment.repeats == 0);
-    let left_out: Vec<&str> = left_out.map(Experiment::name).collect();
-    if !left_out.is_empty() {
-        println!("left out, unless --only names them: {}", left_out.join(", "));
-    }
-    println!("bytes of values: {}", value_sizes_text(trials));
-    println!(
-        "total: {} trials, {}, {} % of it measuring; it needs {} MiB of free disk",
-        count,
-        time_text(total_seconds).trim_start(),
-        100 * measuring_seconds / total_seconds.max(1),
-        plan.needed_bytes().div_ceil(1 << 20)
-    );
-    let unknown: BTreeSet<_> =
-        trials.iter().filter_map(|trial| trial.parameters().store_of_unknown_start()).collect();
-    for store in unknown {
-        println!(
-            "the time in which {store} starts is unknown, and comes on top for each of its trials"
-        );
-    }
-    if !plan.open.is_empty() {
-        println!(
-            "+: then more repeats, until the answers are known to {} % or {} are spent",
-            (request.wanted_precision() * 1e3).round() / 10.0,
-            budget_text(request.allowed_time())
-        );
-    }
-}
-
-fn time_text(seconds: u64) -> String {
-    format!("{:3} min {:02} s", seconds / 60, seconds % 60)
-}
-
-/// The distinct sizes of the trials' values, or their ranges, in ascending order.
-fn value_sizes_text(trials: &[Trial]) -> String {
-    let ranges: BTreeSet<[u64; 2]> = trials
+/// The numbers of trials by how they have ended, without zeros. None if no trial has ended.
+fn tally_text(tally: RunTally) -> Option<String> {
+    let counts = [
+        (tally.run, "run"),
+        (tally.shared, "shared between experiments"),
+        (tally.reused, "reused"),
+        (tally.invalid, "invalid"),
+        (tally.skipped, "skipped"),
+    ];
+    let parts: Vec<String> = counts
         .iter()
-        .map(Trial::parameters)
-        .map(|point| point.value_range().unwrap_or([point.value_bytes; 2]))
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, what)| format!("{count} {what}"))
         .collect();
-    let mut texts = Vec::new();
-    for [least, most] in ranges {
-        texts.push(if least == most { least.to_string() } else { format!("{least} to {most}") });
+    if parts.is_empty() {
+        return None;
     }
-    texts.join(", ")
-}
-
-/// Prints where and when the first figures will appear.
-fn print_first(plan: &Plan) {
-    let Some(Trial { experiment: id, repeat, .. }) = plan.trials.first() else { return };
-    let seconds =
-        plan.expected_time(|trial| trial.experiment == *id && trial.repeat == *repeat).as_secs();
-    let report = plan.out.join("report.html");
-    println!("first figures: {id}, in about {seconds} s, in {}", report.display());
+    let mut text = format!("Trials: {}.", parts.join(", "));
+    if tally.foreign > 0 {
+        text +=
+            &format!(" Another build or machine measured {}; --fresh reruns them.", tally.foreign);
+    }
+    Some(text)
 }
 
 #[cfg(all(test, debug_assertions))]
@@ -430,6 +347,13 @@ mod tests {
     use super::*;
     use crate::experiment::launch::ProcessLauncher;
     use distkv_core::mutant::LaterMutant;
+
+    #[test]
+    fn the_tally_has_no_counts_of_zero() {
+        let tally = RunTally { run: 12, invalid: 1, ..RunTally::default() };
+        assert_eq!(tally_text(tally).as_deref(), Some("Trials: 12 run, 1 invalid."));
+        assert_eq!(tally_text(RunTally::default()), None);
+    }
 
     #[test]
     fn a_planted_bug_fails_the_run_and_resuming_does_not_hide_it() {

@@ -1,7 +1,7 @@
 //! `distkv sweep`: writes the experiment for some lists of values, and runs it as `reproduce` does.
 
 use super::output::notice;
-use super::reproduce::{gain_kernel_links, plan_and_print, reserve, run_plan};
+use super::reproduce::{PlanStyle, gain_kernel_links, plan_and_print, reserve, run_plan};
 use super::{CliError, quantity};
 use crate::coding::NamedBackend;
 use crate::experiment::effort::Efforts;
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-/// Compare codes with full copies, under conditions of your own.
+/// Compare erasure coding with replication under conditions that you choose.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "Examples:\n  \
     distkv sweep --workload a,b --value 64KiB --rate 200mbit\n  \
@@ -23,45 +23,45 @@ use std::time::{Duration, SystemTime};
     distkv sweep --nodes 3,5,9 --set target=sim --set placement=apart\n\n\
     All combinations of the lists are measured. Run the same command again to resume.")]
 pub struct SweepArgs {
-    /// Codes as K+M, each on K+M nodes [default: 3+2]
+    /// Erasure codes as K+M, each on K+M nodes [default: 3+2]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     code: Vec<String>,
     /// Numbers of nodes; half of them, rounded down, hold parity: 2+2 on four nodes, 3+2 on five
     #[arg(long, value_name = "LIST", num_args = 1..)]
     nodes: Vec<String>,
-    /// Datagrams lost between nodes, in percent: 0,1%,5%
+    /// Packet loss between nodes, in percent: 0,1%,5%
     #[arg(long, value_name = "LIST", num_args = 1..)]
     loss: Vec<String>,
     #[arg(long, value_name = "LIST", num_args = 1.., help = super::cluster::backend_help())]
     backend: Vec<String>,
     #[arg(long, value_name = "LIST", num_args = 1..)]
-    #[arg(help = super::policy_help(" [default: craft, which codes all values]"))]
+    #[arg(help = super::policy_help(" [default: craft, which erasure-codes all values]"))]
     policy: Vec<String>,
     /// Sizes of the values, or of a workload's records: 512,4KiB,200kB [default: 64KiB, or the
     /// workload's own]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     value: Vec<String>,
-    /// Nodes that take puts of 4 KiB and more: leader or any [default: leader]
+    /// Write routes for values of 4 KiB or more: leader or any [default: leader]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     write_to: Vec<String>,
-    /// Routes of reads: leader, any, or shards, which the clients fetch themselves [default: leader]
+    /// Read routes: leader, any, or shards (direct reads) [default: leader]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     read_from: Vec<String>,
-    /// Rates of each node's link, in Mbit/s: 200mbit,1gbit [default: 0, no limit]
+    /// Bandwidths per node, in Mbit/s: 200mbit,1gbit [default: 0, no limit]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     rate: Vec<String>,
-    /// What the rate limits: duplex (each direction of each node), shared (all traffic together) or
-    /// egress (only what each node sends) [default: duplex]
+    /// Scope of the bandwidth limit: duplex (each direction of each node), shared (all traffic
+    /// together) or egress (only what each node sends) [default: duplex]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     links: Vec<String>,
     /// One-way delays between nodes, in milliseconds: 0,500us,5ms
     #[arg(long, value_name = "LIST", num_args = 1..)]
     delay: Vec<String>,
-    /// Sites that the nodes take in turn, such as east-us,central-us,west-europe; repeat the option to
-    /// compare placements (see docs/regions.md)
+    /// Sites, assigned to the nodes round-robin, such as east-us,central-us,west-europe; repeat the
+    /// option to compare placements (see docs/regions.md)
     #[arg(long, value_name = "LIST")]
     sites: Vec<String>,
-    /// A table of the round trips between sites of your own [default: seven regions of a cloud]
+    /// Table of round-trip times between your own sites [default: seven cloud regions]
     #[arg(long, value_name = "FILE", requires = "sites")]
     round_trips: Option<String>,
     /// Sites of the leader [default: the first of --sites]
@@ -70,33 +70,34 @@ pub struct SweepArgs {
     /// Sites of the clients [default: the first of --sites]
     #[arg(long, value_name = "LIST", num_args = 1.., requires = "sites")]
     client_site: Vec<String>,
-    /// Numbers of clients [default: 8, and then as many as give each cluster its peak]
+    /// Numbers of clients [default: 8, followed by a search for each system's peak throughput]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     clients: Vec<String>,
-    /// Workloads in place of puts: traces, YCSB files, the letters a to f, or built-in ones such as
-    /// cachelib
+    /// Workloads instead of the write-only default: traces, YCSB files, the letters a to f, or
+    /// built-in ones such as cachelib
     #[arg(long, value_name = "LIST", num_args = 1..)]
     workload: Vec<String>,
-    /// Replay a trace at its own times, so many times as fast: 1,10 [default: as fast as possible]
+    /// Replay a trace with its original timing, sped up by these factors: 1,10 [default: as fast as
+    /// possible]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     speed: Vec<String>,
-    /// Measure a steady state with so much data: 100MB,1GB [default: a fresh store with 8 MiB]
+    /// Measure the steady state with this much data: 100MB,1GB [default: a fresh store with 8 MiB]
     #[arg(long, value_name = "LIST", num_args = 1..)]
     data: Vec<String>,
     /// Any other parameter of experiments, such as read_share=0,50% or target=sim; may be repeated
     #[arg(long, value_name = "KEY=LIST")]
     set: Vec<String>,
-    /// Compare codes that tolerate so many failures; without --code they are chosen for you
+    /// Compare codes that tolerate this many failures; without --code they are chosen for you
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(0..32))]
     tolerate: Option<u8>,
-    /// The code, policy or backend to compare with; 1+2 means three copies [default: copies that
-    /// tolerate as many failures]
+    /// The code, policy or backend to compare with; 1+2 means three-way replication [default:
+    /// replication with the same fault tolerance]
     #[arg(long, value_name = "NAME")]
     baseline: Option<String>,
-    /// Share of the disks that fail in a year, for the probability of losing data [default: 0.405%]
+    /// Annual failure rate of a disk, for the probability of data loss [default: 0.405%]
     #[arg(long, value_name = "SHARE", value_parser = quantity::failure_rate)]
     failure_rate: Option<f64>,
-    /// Time until a failed disk is replaced and filled again, such as 12h [default: 6.5d]
+    /// Time until a failed disk is replaced and rebuilt, such as 12h [default: 6.5d]
     #[arg(long, value_name = "DAYS", value_parser = quantity::days)]
     replacement_time: Option<f64>,
     #[command(flatten)]
@@ -104,23 +105,23 @@ pub struct SweepArgs {
     /// Directory for results and figures [default: one in results/ for each question]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Time for all trials; a larger budget goes on where a smaller one ended [default: 10m, or 5m
+    /// Time budget for all trials; a larger budget continues an earlier run [default: 10m, or 5m
     /// with --clients, or 20m with --data]
     #[arg(long, value_name = "TIME", value_parser = quantity::budget)]
     budget: Option<Duration>,
-    /// Repeats are added until every throughput is known so closely [default: 10%]
+    /// Add repeats until every throughput has this relative precision [default: 10%]
     #[arg(long, value_name = "PERCENT", value_parser = quantity::precision)]
     precision: Option<f64>,
     /// Seed of the workloads and of the order of the trials
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Run trials again that another build or another machine has measured
+    /// Rerun trials that were measured by another build or on another machine
     #[arg(long)]
     fresh: bool,
     /// Run on the machines of this file instead of this one (see docs/machines.md)
     #[arg(long, value_name = "FILE")]
     pub hosts: Option<PathBuf>,
-    /// If another run measures on this machine, wait for its end instead of failing
+    /// If another run is measuring on this machine, wait for it instead of failing
     #[arg(long)]
     wait: bool,
     /// Print the experiment file and the expected time, and run nothing
@@ -224,13 +225,13 @@ pub fn run(
     // The plan is made from a draft, so that a sweep that is refused, or only tried, leaves its folder
     // as it is.
     let draft = tempfile::tempdir().map_err(|error| {
-        CliError::new(format!("{error}; set TMPDIR to a temporary folder that you can write to"))
+        CliError::new(format!("{error}; set TMPDIR to a writable temporary directory"))
     })?;
     Definitions::prices_at(&out).map_err(CliError::new)?;
     request.experiments = Sweep::draft(&text, draft.path(), &out)?;
     let drafted = Definitions::read(&request.experiments)?;
     let contents = FolderContents::read(&out);
-    let mut plan = plan_and_print(&drafted, request.clone(), launcher)?;
+    let mut plan = plan_and_print(&drafted, request.clone(), launcher, PlanStyle::Brief)?;
     drop(draft);
     let wanted = args.axes.wanted();
     for experiment in &plan.experiments {

@@ -210,7 +210,7 @@ fn what_is_no_history_is_named_by_file_and_line() {
     let mut cut = whole.clone();
     let last = cut.len() - 1;
     cut[last].truncate(40);
-    unreadable(&cut, &format!("line {}: cut off", last + 1));
+    unreadable(&cut, &format!("line {}: truncated", last + 1));
     let with = |text: &str| vec![whole[0].clone(), text.to_owned(), whole[1].clone()];
     unreadable(&with("what is this"), "line 2");
     unreadable(&with(&whole[1].replace("put", "pat")), "line 2");

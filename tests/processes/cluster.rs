@@ -576,5 +576,8 @@ fn failover_times_the_next_leaders_and_their_first_commits() {
     let again = again.env("TMPDIR", dir.path()).args(["failover", "--data"]).arg(&data);
     let again = again.output().unwrap();
     let text = String::from_utf8_lossy(&again.stderr).into_owned();
-    assert!(!again.status.success() && text.contains("exists: give another --data"), "{text}");
+    assert!(
+        !again.status.success() && text.contains("exists: choose a different --data"),
+        "{text}"
+    );
 }

@@ -41,7 +41,7 @@ fn every_cluster_replays_the_same_part_of_a_trace_whose_keys_stay_private() {
 
     std::fs::remove_file(folder.0.path().join("t.csv")).unwrap();
     let said = folder.run("reproduce --experiments r/sweep.toml --out r --set repeats=2", 0);
-    assert!(said.contains("3 run, 0 shared between experiments, 3 there already, 0 inv"), "{said}");
+    assert!(said.contains("Trials: 3 run, 3 reused."), "{said}");
 }
 
 #[test]

@@ -88,7 +88,7 @@ fn memory_as_a_disk_and_withheld_cores_are_said_everywhere() {
     let file = |name: &str| fs::read_to_string(dir.path().join("r").join(name)).unwrap();
     for text in [said, file("summary.md"), file("report.html")] {
         assert!(text.contains("files are on tmpfs"), "{text}");
-        assert!(cores.count() == 1 || text.contains("leaves the run 1 of the"), "{text}");
+        assert!(cores.count() == 1 || text.contains("limits the run to 1 of the"), "{text}");
     }
     assert!(file("figures/x.tex").contains("data in memory"));
     let result = results(dir.path(), "trials").remove(0);

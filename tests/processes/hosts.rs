@@ -214,7 +214,7 @@ fn every_kind_of_trial_runs_on_five_hosts() {
     let down = ["-n", &hosts.names[1], "link", "set", "eth0", "down"];
     assert!(Command::new("ip").args(down).status().unwrap().success());
     let (is_done, said) = run(hosts.reproduce());
-    let blocked = "host h1: no answer by UDP from host h2 at 10.99.0.2:";
+    let blocked = "host h1: no UDP response from host h2 at 10.99.0.2:";
     assert!(!is_done && said.contains(blocked), "{said}");
 }
 
@@ -249,7 +249,7 @@ fn a_lost_connection_leaves_no_process_and_no_data() {
     assert_eq!(processes(dir), Vec::<String>::new());
     let (is_done, said) = run(hosts.reproduce());
     assert!(is_done && results(dir).iter().all(TrialResult::is_valid), "{said}");
-    assert!(said.contains("1 run, 0 shared between experiments, 1 there already"), "{said}");
+    assert!(said.contains("Trials: 1 run, 1 reused"), "{said}");
     assert_eq!(data(dir), Vec::<PathBuf>::new(), "what the killed agent left, too");
 }
 

@@ -72,7 +72,7 @@ fn a_locked_folder_is_refused_and_an_earlier_sweep_never_stands_for_a_later_one(
     let held = File::open(&out).unwrap();
     held.lock().unwrap();
     let said = folder.run("sweep --code 2+1 --clients 2 --set repeats=1 --out r", 1);
-    assert!(said.contains("another run writes here"), "{said}");
+    assert!(said.contains("another run is writing here"), "{said}");
     held.unlock().unwrap();
 
     // This is the state of a new sweep that is killed before its first trial.

@@ -20,7 +20,7 @@ fn operations_that_are_longer_than_a_trial_reach_their_bound_and_name_their_limi
         ),
         0,
     );
-    assert!(said.contains("bytes of values: 200000") && said.contains("100 % reads"), "{said}");
+    assert!(said.contains("values of 200000 B") && said.contains("100 % reads"), "{said}");
     let rates = numbers(&folder, "r/sweep-table.csv", "throughput_ops_per_s");
     for (rate, values) in rates.iter().zip([5.0, 3.0, 1.0, 1.5]) {
         assert!((0.8..1.0).contains(&(rate * values * 1.6)), "{said}");
@@ -82,13 +82,13 @@ fn a_folder_is_drawn_extended_and_repeated_without_the_files_that_made_it() {
     let own = "--experiments sent/definitions/x";
     assert!(reader.read("sent/report.html").contains(own));
     let said = reader.run(&format!("reproduce {own} --set repeats=2 --out sent"), 0);
-    assert!(said.contains("2 run, 0 shared between experiments, 2 there already"), "{said}");
+    assert!(said.contains("Trials: 2 run, 2 reused"), "{said}");
     reader.run(&format!("reproduce {own} --out again"), 0);
     assert_eq!(reader.read("again/X-table.csv"), table);
     for (wrong, why) in [
-        ("--set clients=3 --out sent", "another --out"),
+        ("--set clients=3 --out sent", "a different --out"),
         ("--out x.toml/r", "x.toml/r"),
-        ("--set failed_nodes=3", "serves without 2 at most"),
+        ("--set failed_nodes=3", "tolerates at most 2"),
         ("--set loss=1", "a unit"),
         ("--set target=processes --set records=1G", "MiB free"),
     ] {

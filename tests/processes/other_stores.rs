@@ -36,7 +36,7 @@ fn reproduce(dir: &Path, arguments: &str) -> Command {
 /// What a run has printed, and its results, which are all valid.
 fn measured(dir: &Path, arguments: &str) -> (String, Vec<TrialResult>) {
     let (code, said) = told(&mut reproduce(dir, arguments));
-    assert!(code == Some(0) && said.contains(" 0 invalid"), "{said}");
+    assert!(code == Some(0) && !said.contains(": invalid"), "{said}");
     let files = std::fs::read_dir(dir.join("out/trials")).unwrap();
     (said, files.map(|file| TrialResult::read(&file.unwrap().path()).unwrap()).collect())
 }
@@ -202,7 +202,7 @@ fn a_store_has_a_loopback_in_each_namespace_and_its_errors_are_quoted() {
     std::fs::write(dir.path().join("mine.sh"), script).unwrap();
     std::fs::write(dir.path().join("x.toml"), text).unwrap();
     let (code, said) = told(&mut reproduce(dir.path(), "--experiments x.toml"));
-    assert!(code == Some(1) && said.contains("the store said 'NOREPLICAS"), "{said}");
+    assert!(code == Some(1) && said.contains("the store returned 'NOREPLICAS"), "{said}");
 }
 
 #[test]
@@ -224,7 +224,6 @@ fn the_kernels_links_need_no_root_where_user_namespaces_are_allowed() {
         --set repeats=1 --set records=8";
     let (_, said) = unprivileged(&program, line);
     let is_allowed = unprivileged(Path::new("unshare"), "-Urn ip link set lo up").0 == Some(0);
-    let expected =
-        if is_allowed { "4 run" } else { "it needs the programs of iproute2, and root or" };
-    assert!(said.contains(expected) && said.contains(" 0 invalid"), "{said}");
+    let expected = if is_allowed { "4 run" } else { "it needs the iproute2 tools, and root or" };
+    assert!(said.contains(expected) && !said.contains(": invalid"), "{said}");
 }

@@ -97,7 +97,7 @@ fn compare_names_the_claim_that_a_run_has_not_reproduced() {
     assert!(code == Some(1) && said.contains("NOT reproduced  large-puts"), "{said}");
     assert_eq!(compare(&rows, &["--tolerance", "50%"]).0, Some(0));
     let (code, said) = compare(&[], &[]);
-    assert!(code == Some(2) && said.contains("no claim in common"), "{said}");
+    assert!(code == Some(2) && said.contains("no prediction in common"), "{said}");
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn the_generator_scans_inserts_its_own_keys_and_shows_the_text_of_errors() {
         distkv::client::Client::new(cluster.cluster(), std::time::Duration::from_secs(60)).unwrap();
     assert_eq!(client.scan(b"", 1000).unwrap().len() as u64, keys);
     let (code, said) = bench("--phase load -p recordcount=1 -p fieldlength=2MiB");
-    assert!(code == Some(1) && said.contains("the store said: ERR"), "{said}");
+    assert!(code == Some(1) && said.contains("the store returned: ERR"), "{said}");
 }
 
 #[test]

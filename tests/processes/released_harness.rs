@@ -42,10 +42,9 @@ fn a_run_with_parameters_behind_its_labels_resumes_and_keeps_its_cells() {
     for (from, to) in [("workload", "workload"), ("trials/all.json.gz", "r/trials/all.json.gz")] {
         fs::copy(old.join(from), folder.0.path().join(to)).unwrap();
     }
-    for run in [2, 0] {
+    for tally in ["Trials: 2 run, 2 reused.", "Trials: 4 reused."] {
         let said = folder.run("reproduce --experiments x.toml --out r --set repeats=2", 0);
-        let tally = format!("\n{run} run, 0 shared between experiments, {} there", 4 - run);
-        assert!(said.contains(&tally), "{said}");
+        assert!(said.contains(tally), "{said}");
     }
     let table = folder.read("r/trials.csv");
     for row in fs::read_to_string(old.join("trials.csv")).unwrap().lines() {

@@ -78,8 +78,8 @@ fn every_policy_and_route_works_at_the_longest_round_trip() {
         round_trips = 'a/b=2000 a/c=2000 b/c=2000'\nread_share = 0.5\nduration_ms = 30000";
     let folder = Folder::with("x.toml", text);
     let said = folder.run("reproduce --experiments x.toml --out r", 0);
-    assert!(said.contains("18 run") && said.contains(" 0 invalid"), "{said}");
-    assert!(!said.contains(": 0 op/s"), "{said}");
+    assert!(said.contains("Trials: 18 run."), "{said}");
+    assert!(!said.contains(" 0 ops/s"), "{said}");
     let said = folder.run("sweep --delay 1001ms --dry-run", 1);
     assert!(said.contains("a round trip of 2002 ms"), "{said}");
 }

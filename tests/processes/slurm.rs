@@ -188,7 +188,7 @@ fn a_job_resumes_after_its_time_and_an_array_divides_the_trials() {
     slurm.submit(&["--array=1-2"]);
     slurm.until_done();
     is_whole(2);
-    assert_eq!(slurm.said().matches("\n1 run, 0 shared").count(), 2, "{}", slurm.said());
+    assert_eq!(slurm.said().matches("\nTrials: 1 run").count(), 2, "{}", slurm.said());
     let first = there();
     write(5);
     let job = slurm.submit(&["--array=7"]);
@@ -201,6 +201,6 @@ fn a_job_resumes_after_its_time_and_an_array_divides_the_trials() {
     assert_eq!(requeued, format!("{job}_7\n"), "the task alone, though it has the array's number");
     assert!(first.iter().all(|result| there().contains(result)), "they are not run again");
     let said = slurm.said();
-    assert!(said.contains("stopped; run the same") && said.contains(" 0 invalid"), "{said}");
+    assert!(said.contains("stopped; run the same") && !said.contains(": invalid"), "{said}");
     assert_eq!((processes(dir), data(dir)), (vec![], vec![]));
 }

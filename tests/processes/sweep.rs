@@ -45,11 +45,20 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
     let line = "sweep --code 2+1, 4+2 --workload mixed --rate 200 mbit --set target=sim \
         --policy craft \
         --set placement=apart --set repeats=1 --failure-rate 2% --out r";
-    folder.run(&format!("{line} --dry-run"), 0);
+    let planned = folder.run(&format!("{line} --dry-run"), 0);
+    let plan: Vec<&str> = planned.lines().skip_while(|line| !line.starts_with("Plan: ")).collect();
+    assert!(plan[0].starts_with("Plan: 4 trials, about "), "{planned}");
+    assert_eq!(plan[1], "Live report: r/report.html");
     assert!(folder.run(&format!("{line} --budget 1s"), 1).contains("give at least --budget"));
     assert!(!folder.0.path().join("r").exists());
     let said = folder.run(line, 0);
     assert!(said.contains("\n  coded 4+2 ") && said.contains(" 2.00 %"), "{said}");
+    let progress: Vec<&str> = said.lines().filter(|line| line.starts_with('[')).collect();
+    assert!(
+        progress.len() == 4 && progress.iter().all(|line| line.chars().count() <= 80),
+        "{said}"
+    );
+    assert!(progress.iter().any(|line| line.contains(" left  EC 4+2: ")), "{said}");
     let column = |name| folder.column("r/sweep-table.csv", name);
     assert_eq!(column("configuration"), ["3 copies", "coded 2+1", "5 copies", "coded 4+2"]);
     assert_eq!([column("absent_nodes").concat(), column("lost_disks").concat()], ["1122", "2142"]);
@@ -62,7 +71,7 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
         .map(|name| folder.column("r/trials.csv", name)[0].parse::<f64>().unwrap());
     assert!(puts > 0.8 * rate, "{puts} of {rate}");
     for again in [line, "reproduce --experiments r/sweep.toml --out r"] {
-        assert!(folder.run(again, 0).contains("\n0 run, 0 shared between experiments, 4 there"));
+        assert!(folder.run(again, 0).contains("\nTrials: 4 reused"));
     }
     fs::remove_file(folder.0.path().join("mixed")).unwrap();
     fs::rename(folder.0.path().join("r"), folder.0.path().join("moved")).unwrap();
@@ -111,7 +120,7 @@ fn a_claim_in_its_experiments_file_is_judged() {
     folder.run(line, 0);
     assert!(folder.read("r/claims.json").contains(r#""verdict": "holds""#));
     let wrong = Folder::with("x.toml", &text.replace("40mbit", "50mbit"));
-    assert!(wrong.run(line, 1).contains("claim 1: no trial has { rate_mbit = 50 }"));
+    assert!(wrong.run(line, 1).contains("prediction 1: no trial has { rate_mbit = 50 }"));
 }
 
 #[test]
@@ -212,7 +221,9 @@ fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
     let line = "sweep --code 2+1,3+2,4+2 --value 4k --set read_share=0.5 --set target=sim \
         --set duration_ms=50 --set records=20 --set repeats=1 --out r";
     assert!(folder.run(&format!("{line} --x loss"), 1).contains("vary only these: code"));
-    assert!(folder.run(&format!("{line} --metric heal_ms"), 1).contains("no such number"));
+    assert!(
+        folder.run(&format!("{line} --metric heal_ms"), 1).contains("do not record this metric")
+    );
     let said = folder.run(&format!("{line} --x k"), 0);
     assert!(said.contains("sweep-gain-by-k: "), "{said}");
     assert_eq!(folder.column("r/figures/sweep-gain-by-k.csv", "k"), ["2", "3", "4"]);
@@ -250,7 +261,7 @@ fn a_run_with_wait_queues_behind_another_and_a_sweep_names_its_main_figures() {
         .env("TMPDIR", folder.0.path());
     let log = fs::File::create(folder.0.path().join("log")).unwrap();
     let mut waiting = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
-    let waits = || folder.read("log").contains("waiting for the end of another run");
+    let waits = || folder.read("log").contains("waiting for another run to finish");
     until("it waits", std::time::Duration::from_secs(120), waits);
     assert!(!folder.0.path().join("r/trials").exists());
     other.unlock().unwrap();

@@ -329,7 +329,7 @@ fn what_is_set_has_its_own_place_and_its_figures_follow() {
     // Another value would be drawn into the same points.
     let (is_done, said) =
         run_in(dir.path(), &["reproduce", "--set", "value_bytes=8192", "--out", set]);
-    assert!(!is_done && said.contains("give another --out"), "{said}");
+    assert!(!is_done && said.contains("choose a different --out"), "{said}");
     // One of the file's own values is a part of the experiment.
     let (is_done, said) = run_in(dir.path(), &["reproduce", "--set", "value_bytes=1024"]);
     assert!(is_done && !file("results/quick/summary.md").contains("but value_bytes"), "{said}");
@@ -351,8 +351,8 @@ fn what_is_not_simulated_is_skipped_in_virtual_time_and_the_rest_runs() {
          id = \"x\"\ntitle = \"x\"\nkind = \"bars\"\nx = \"transport\"\ny = \"throughput\"\n",
     );
     let (is_done, said) = run_in(dir.path(), &["reproduce", "--set", "target=sim"]);
-    assert!(is_done && said.contains("1 run, 0 shared"), "{said}");
-    assert!(said.contains("1 skipped") && said.contains("sealed datagrams: skipped"), "{said}");
+    assert!(is_done && said.contains("Trials: 1 run, 1 skipped."), "{said}");
+    assert!(said.contains("encrypted transport: skipped"), "{said}");
 }
 
 /// One trial in virtual time, of a moment.
@@ -377,9 +377,9 @@ fn what_cannot_be_done_as_asked_is_refused_by_the_plan() {
         (&["--experiments", "empty"], "empty: no experiment"),
         (&["--experiments", "gone.toml"], "gone.toml: "),
         (&["--experiments", "two"], "x (copy).toml"),
-        (&["--experiments", "idle.toml"], "X: by its axes"),
-        (&["--only", "E99"], "no experiment 'E99'"),
-        (&["--only", ""], "no experiment ''"),
+        (&["--experiments", "idle.toml"], "X: its axes"),
+        (&["--only", "E99"], "no experiment or prediction 'E99'"),
+        (&["--only", ""], "no experiment or prediction ''"),
         (&["--set", "policy=raft"], "policy: 'raft'"),
         (&["--set", "backend=isal"], "backend"),
         (&["--set", "durability=fsync"], "durability 'fsync'"),
@@ -400,7 +400,7 @@ fn what_cannot_be_done_as_asked_is_refused_by_the_plan() {
     }
     let one = ["reproduce", "--dry-run", "--experiments", "experiments/x.toml"];
     let (is_done, said) = run_in(dir.path(), &one);
-    assert!(is_done && said.contains("total: 1 trials"), "{said}");
+    assert!(is_done && said.contains("total: 1 trial,"), "{said}");
     assert!(!at("results").exists(), "a plan leaves nothing");
 }
 
@@ -424,12 +424,12 @@ fn numbers_of_another_build_are_kept_and_said_to_be_until_asked_for_anew() {
     std::fs::copy(own, trials.join(format!("{} copy.json", result.id))).unwrap();
     let said = reproduce(&[]);
     assert!(
-        said.contains("0 run") && said.contains("1 of them measured by another build"),
+        said.contains("Trials: 1 reused.") && said.contains("1 trial measured by another build"),
         "{said}"
     );
     assert!(said.contains("copy.json: a copy of") && !said.contains("._"), "{said}");
     let said = reproduce(&["--fresh"]);
-    assert!(said.contains("1 run") && said.contains("they are run anew"), "{said}");
+    assert!(said.contains("1 run") && said.contains("to be rerun"), "{said}");
     let kept = TrialResult::read_all(&dir.path().join("r/replaced")).unwrap();
     assert_eq!((kept.len(), &kept[0].provenance), (1, &result.provenance));
     assert!(!reproduce(&[]).contains("another build"));
@@ -468,10 +468,7 @@ fn a_run_in_which_nothing_counts_fails_and_says_why() {
     let dir = folder_with(&SMALL.replace("records = 4", "records = 4\nloss_percent = 99.9"));
     for _ in 0..2 {
         let (is_done, said) = run_in(dir.path(), &["reproduce", "--out", "r"]);
-        assert!(
-            !is_done && said.contains("no trial gave a number that counts: 1 invalid"),
-            "{said}"
-        );
+        assert!(!is_done && said.contains("no trial produced a valid result: 1 invalid"), "{said}");
     }
     let out = dir.path().join("not-a-folder");
     std::fs::write(&out, "text").unwrap();

@@ -52,19 +52,19 @@ impl Trace {
     pub fn comparison(&self, run: &PhaseReport) -> String {
         let (own, answered) = (self.tally(), Tally::of(run));
         let mut text = match own == answered {
-            true => format!("the store answered as the trace says: {own}\n"),
-            false => format!("the trace says:     {own}\nthe store answered: {answered}\n"),
+            true => format!("the store's replies match the trace: {own}\n"),
+            false => format!("expected by the trace: {own}\nreturned by the store: {answered}\n"),
         };
         let (left, reads) = (own.operations - answered.operations, answered.differences);
         if left > 0 {
             let what =
-                if run.failed() > 0 { "had no answer" } else { "remained when the run ended" };
+                if run.failed() > 0 { "had no reply" } else { "remained when the run ended" };
             text += &format!("DIFFERENT: {} {what}\n", counted(left, "operation"));
         }
         if reads > 0 {
             text += &format!(
-                "DIFFERENT: {} had another answer; for equal ones, load before each run, read \
-                 linearizably, and let nothing else write or evict\n",
+                "DIFFERENT: {} had a different reply; to get matching replies, load before each \
+                 run, use linearizable reads, and prevent other writes and evictions\n",
                 counted(reads, "read")
             );
         }

@@ -21,9 +21,9 @@ pub enum BenchError {
         "the run has no end: set operationcount in the workload, or --operations or --duration"
     )]
     Endless,
-    #[error("a ramp of the rate goes over the measured time: set --duration")]
+    #[error("a rate ramp needs a measurement period: set --duration")]
     RampWithoutDuration,
-    #[error("stopped on request before its end")]
+    #[error("stopped on request before completion")]
     Stopped,
 }
 

@@ -228,7 +228,7 @@ mod tests {
                 let run = replayed(&trace, &mut store, Phase::Run);
                 let expected = says.named().map(|(name, count)| (name, count * passes));
                 assert!(Tally::of(&run).named().eq(expected), "{text}{}", trace.comparison(&run));
-                assert!(trace.comparison(&run).starts_with("the store answered as the trace says"));
+                assert!(trace.comparison(&run).starts_with("the store's replies match the trace"));
             }
         }
     }
@@ -240,8 +240,11 @@ mod tests {
         let [_, _, again] =
             [Phase::Load, Phase::Run, Phase::Run].map(|phase| replayed(&trace, &mut store, phase));
         let said = trace.comparison(&again);
-        let answered = "the store answered: 4 operations, 1 hit, 1 miss, 7 bytes read";
-        assert!(said.contains(answered) && said.contains("2 reads had another answer"), "{said}");
+        let answered = "returned by the store: 4 operations, 1 hit, 1 miss, 7 bytes read";
+        assert!(
+            said.contains(answered) && said.contains("2 reads had a different reply"),
+            "{said}"
+        );
     }
 
     #[test]

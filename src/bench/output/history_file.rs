@@ -14,11 +14,11 @@ pub enum ReadError {
     #[error("history {file}: {source}; check the path")]
     Io { file: String, source: io::Error },
     #[error(
-        "history {file}, line {line}: cut off ({reason}); was its writer stopped early? Remove the \
-         line to check what is before it"
+        "history {file}, line {line}: truncated ({reason}); was its writer interrupted? Remove \
+         the line to check the preceding ones"
     )]
     CutOff { file: String, line: u64, reason: String },
-    #[error("history {file}, line {line}: {reason}; docs/history.md has the format")]
+    #[error("history {file}, line {line}: {reason}; docs/history.md describes the format")]
     Line { file: String, line: u64, reason: String },
 }
 

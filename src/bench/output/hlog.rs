@@ -90,7 +90,8 @@ pub(super) fn write_intervals<W: Write>(
     for line in lines {
         let Interval { tag: name, start, length, histogram } = line?;
         let tag = Tag::new(&name);
-        let tag = tag.ok_or_else(|| IntervalLogError::Write(format!("'{name}' is no tag")))?;
+        let tag =
+            tag.ok_or_else(|| IntervalLogError::Write(format!("'{name}' is not a valid tag")))?;
         log.write_histogram(&histogram, start, length, Some(tag))
             .map_err(|error| refused(&error))?;
     }

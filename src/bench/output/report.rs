@@ -306,7 +306,7 @@ impl fmt::Display for BenchReport {
             if self.is_dry_run { ", DRY RUN in memory" } else { "" }
         )?;
         if let Some(reason) = &self.interrupted {
-            writeln!(f, "INTERRUPTED: {reason}; these are the numbers until then")?;
+            writeln!(f, "INTERRUPTED: {reason}; the results cover the time before that")?;
         }
         if let Some(warmup) = &self.warmup {
             writeln!(f, "warm-up: {}", warmup.note)?;
@@ -328,13 +328,14 @@ impl fmt::Display for PhaseReport {
         }
         writeln!(f, "; {} failed", self.failed())?;
         if let Some(load) = &self.offered {
-            writeln!(f, "open loop: {load}; 'due' rows are from when operations were due")?;
+            writeln!(f, "open loop: {load}; 'due' rows are measured from the scheduled start")?;
         }
         if self.not_started > 0 {
             let left = self.not_started;
             writeln!(
                 f,
-                "NOT STARTED: {left} were due; 'due' rows have their wait, cut off at the end"
+                "NOT STARTED: {left} were due; 'due' rows include their wait until the end of the \
+                 run"
             )?;
         }
         for reason in &self.invalid {

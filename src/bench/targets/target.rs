@@ -75,7 +75,7 @@ pub struct TargetCompletion {
 
 /// A failure of the whole target. Single operations fail through their outcome.
 #[derive(Debug, Error)]
-#[error("the store cannot be reached any more: {reason}; check that its nodes run")]
+#[error("the store is no longer reachable: {reason}; check that its nodes are running")]
 pub struct TargetError {
     /// What the store or the system said.
     pub reason: String,

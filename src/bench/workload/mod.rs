@@ -327,7 +327,7 @@ impl Workload {
             return Err(read.refused("distkv.record", "fields, unless fieldcount=1"));
         }
         if self.record_bytes_max() > VALUE_BYTES_MAX {
-            let expected = format!("records of at most {VALUE_BYTES_MAX} bytes in all");
+            let expected = format!("records of at most {VALUE_BYTES_MAX} bytes in total");
             return Err(read.refused("fieldlength", &expected));
         }
         if !CORE_WORKLOADS.contains(&read.text("workload", CORE_WORKLOADS[0])) {

@@ -86,7 +86,7 @@ impl OfferedLoad {
                 return Err(refused(index + 1, "either every line has a rate or none has"));
             }
             if rows.last().is_some_and(|last| last.0 > row.0) {
-                return Err(refused(index + 1, "times must not go back"));
+                return Err(refused(index + 1, "times must not decrease"));
             }
             rows.push(row);
         }
@@ -252,7 +252,7 @@ mod tests {
     fn a_bad_trace_is_named_with_its_line() {
         for (text, place) in [
             ("0\nx\n", "t:2: expected 'seconds'"),
-            ("1\n0.5\n", "t:2: times must not go back"),
+            ("1\n0.5\n", "t:2: times must not decrease"),
             ("0 5\n1\n", "t:2: either every line"),
             ("0 5\n1 5\n", "t:2: the last line ends the trace"),
             ("0 0\n1 0\n", "t:2: some rate must be above 0"),

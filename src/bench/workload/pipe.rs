@@ -68,5 +68,5 @@ impl Read for Reader {
 }
 
 const KEPT_BYTES: usize = 32_000_000;
-const READ_ONCE: &str = "beyond 32 MB, a pipe can be read only once; save it as a file, or ask \
-    for one speed and one number of operations";
+const READ_ONCE: &str = "a pipe with more than 32 MB can be read only once; save it as a file, or \
+     use a single speed and operation count";

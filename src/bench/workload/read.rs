@@ -222,7 +222,7 @@ impl<'a> Reader<'a> {
     }
 
     pub fn percentiles(&self) -> Result<Vec<f64>, WorkloadError> {
-        let expected = "percentiles from 0 to 100, with commas between";
+        let expected = "percentiles from 0 to 100, separated by commas";
         let parse = |text: &str| text.trim().trim_end_matches('%').trim_end().parse::<f64>().ok();
         self.text("hdrhistogram.percentiles", "50,95,99")
             .split(',')
@@ -234,8 +234,8 @@ impl<'a> Reader<'a> {
     /// The parameters of `fieldlengthdistribution=pareto`.
     pub fn pareto(&self) -> Result<ParetoLengths, WorkloadError> {
         const HEAD: &str = "distkv.pareto.head";
-        let expected = "the probabilities of the lengths 0, 1, 2, …, with commas between, \
-                        at most 1 in all";
+        let expected = "the probabilities of the lengths 0, 1, 2, …, separated by commas, \
+             with a sum of at most 1";
         let share = |text: &str| units::share(text).filter(|share| (0.0..=1.0).contains(share));
         let head = match self.text(HEAD, "") {
             "" => Vec::new(),
@@ -322,7 +322,7 @@ pub(super) fn warnings(properties: &Properties) -> Vec<WorkloadWarning> {
         if is_property(key) {
             None
         } else if WITHOUT_EFFECT.contains(&key) {
-            Some("a YCSB property without effect here")
+            Some("a YCSB property that has no effect here")
         } else {
             Some("unknown property, ignored")
         }

@@ -114,7 +114,7 @@ fn unknown_properties_warn() {
         texts,
         [
             "w:3: readporportion: unknown property, ignored",
-            "w:2: table: a YCSB property without effect here"
+            "w:2: table: a YCSB property that has no effect here"
         ]
     );
 }

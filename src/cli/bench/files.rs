@@ -68,7 +68,7 @@ impl ResultFiles {
             if used.contains(&known) && !is_special {
                 return Err(refused(
                     path,
-                    "this run already reads or writes it; name another file",
+                    "this run already reads or writes it; choose a different file",
                 ));
             }
             used.push(known);
@@ -84,7 +84,7 @@ impl ResultFiles {
         let texts = details.iter().flat_map(|phase| &phase.error_texts).collect::<BTreeMap<_, _>>();
         let said = texts
             .iter()
-            .map(|(kind, text)| abridged(format_args!("for {kind} the store said: {text}\n")));
+            .map(|(kind, text)| abridged(format_args!("for {kind} the store returned: {text}\n")));
         let run = report.phases.last().filter(|last| last.phase == Phase::Run);
         let compared = trace.as_ref().zip(run).map(|(trace, run)| trace.comparison(run));
         let said = String::from_iter(said.chain(compared));

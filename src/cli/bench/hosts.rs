@@ -17,7 +17,9 @@ pub(super) fn run(
     results: &mut Results,
 ) -> Result<(), CliError> {
     if args.warmup == Warmup::Steady {
-        bail!("'--warmup steady' does not work with --hosts: give a time, such as --warmup 10");
+        bail!(
+            "'--warmup steady' does not work with --hosts: specify a duration, such as --warmup 10"
+        );
     }
     let mut fleet = Fleet::new(hosts)?;
     for line in fleet.look(0)? {

@@ -41,11 +41,11 @@ pub struct BenchArgs {
     /// Phases to run
     #[arg(long, value_enum, default_value_t = PhaseChoice::Both)]
     pub phase: PhaseChoice,
-    /// Number of sessions, each with one operation at a time [default: the workload's threadcount]
+    /// Number of client sessions, each with one operation in flight [default: the workload's
+    /// threadcount]
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=crate::bench::CLIENTS_MAX))]
     pub clients: Option<u64>,
-    /// Measured time of the run, such as 30 or 2m [default: the workload's maxexecutiontime, or no
-    /// limit]
+    /// Measurement period, such as 30 or 2m [default: the workload's maxexecutiontime, or no limit]
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     pub duration: Option<Duration>,
     /// Number of operations of the run; 0 for no limit [default: the workload's operationcount, or no
@@ -55,29 +55,30 @@ pub struct BenchArgs {
     /// Time to run before measuring, or 'steady' to wait until throughput and latency are steady
     #[arg(long, value_name = "SECONDS|steady", default_value = "0", value_parser = warmup)]
     pub warmup: Warmup,
-    /// Longest time to wait with '--warmup steady', which takes at least 5 s; then the measurement
-    /// begins anyway, with a notice
+    /// Maximum duration of '--warmup steady', which takes at least 5 s; the measurement then begins
+    /// anyway, with a notice
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = seconds)]
     pub warmup_limit: Duration,
-    /// Start the run at this time (RFC 3339, or seconds since 1970), for several generators in step;
-    /// give each another --seed
+    /// Start the run at this time (RFC 3339, or seconds since 1970), to synchronize several load
+    /// generators; give each a different --seed
     #[arg(long, value_name = "TIME", value_parser = super::bench_steps::start_time)]
     pub start_at: Option<SystemTime>,
-    /// Open loop: operations per second, as a constant, a ramp over the measured time, or steps
-    /// [default: the workload's distkv.rate or target, or else a closed loop]
+    /// Open loop: operations per second, as a constant, a ramp over the measurement period, or
+    /// steps [default: the workload's distkv.rate or target, or else a closed loop]
     #[arg(long, value_name = "RATE|FROM..TO|RATE:SECONDS,...", conflicts_with = "trace")]
     pub rate: Option<OfferedLoad>,
     /// Open loop: start operations at the times in this file, with lines of 'SECONDS' or 'SECONDS RATE'
     #[arg(long, value_name = "FILE")]
     pub trace: Option<PathBuf>,
-    /// Replay a trace at its own times, so many times as fast [default: as fast as possible]
+    /// Replay a trace with its original timing, sped up by this factor [default: as fast as
+    /// possible]
     #[arg(long, value_name = "FACTOR", value_parser = trace::speed)]
     #[arg(conflicts_with_all = ["rate", "trace", "warmup"])]
     pub speed: Option<f64>,
     /// Open loop: start operations at fixed or at random (Poisson) intervals [default: the workload's]
     #[arg(long, value_name = "fixed|poisson")]
     pub arrivals: Option<Arrivals>,
-    /// Time after which an operation fails; raise it for large values on slow links
+    /// Timeout of an operation; increase it for large values at low bandwidth
     #[arg(long, value_name = "SECONDS", default_value = "30", value_parser = timeout)]
     pub timeout: Duration,
     /// Seed of the random keys, operations and values
@@ -92,11 +93,12 @@ pub struct BenchArgs {
     /// Consistency of reads: linearizable, lease or eventual
     #[arg(long, value_name = "MODE", default_value_t = ReadMode::Linearizable)]
     pub read_mode: ReadMode,
-    /// Nodes that answer reads: the leader, or any; with shards, the client fetches the shards of coded
-    /// values of 4 KiB and more itself
+    /// Read route: leader, any (any-node reads), or shards (direct reads: the client fetches the
+    /// shards of erasure-coded values of 4 KiB or more)
     #[arg(long, value_name = "leader|any|shards", default_value = "leader")]
     pub read_from: ReadFrom,
-    /// Nodes that take puts of 4 KiB and more: leader, or any to spread them with the same guarantee
+    /// Write route for values of 4 KiB or more: leader, or any (any-node writes, with the same
+    /// guarantees)
     #[arg(long, value_name = "leader|any", default_value = "leader")]
     pub write_to: WriteTo,
     /// Store to measure: distkv (the cluster of --cluster), redis://HOST:PORT,
@@ -104,10 +106,10 @@ pub struct BenchArgs {
     #[arg(long, value_name = "STORE", default_value_t = StoreAddress::Distkv)]
     #[arg(value_parser = StoreParser)]
     pub target: StoreAddress,
-    /// Generate the load on the load hosts of this file, all in step (see docs/machines.md)
+    /// Run synchronized load generators on the load hosts of this file (see docs/machines.md)
     #[arg(long, value_name = "FILE", conflicts_with_all = ["start_at", "history", "merge"])]
     pub hosts: Option<PathBuf>,
-    /// Run nothing, but merge the result files of generators that ran in step
+    /// Merge the result files of synchronized load generators instead of running
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["workload", "dry_run"])]
     pub merge: Vec<PathBuf>,
     /// Same as '--target memory'
@@ -352,7 +354,7 @@ fn open_target(
     let mut probe = Client::new(&cluster, wait).map_err(CliError::in_file(name.as_ref()))?;
     let statuses = probe.statuses().map_err(CliError::in_file(name.as_ref()))?;
     if statuses.iter().all(|(_, status)| status.is_none()) {
-        bail!("{name}: no node answers; start them with 'distkv cluster'");
+        bail!("{name}: no node responds; start the nodes with 'distkv cluster'");
     }
     let target = ClusterTarget::new(&cluster, clients, args.timeout)
         .map_err(CliError::in_file(name.as_ref()))?;
@@ -402,12 +404,15 @@ fn progress_printer(interval_seconds: u64) -> impl FnMut(Progress) {
     move |progress| {
         if progress.elapsed >= next {
             next = progress.elapsed + Duration::from_secs(interval_seconds);
+            let failures = match progress.failures {
+                0 => String::new(),
+                count => format!(", {count} failed"),
+            };
             output::note(format_args!(
-                "{} {:.0} s: {} operations, {} failed",
+                "{} {:.0} s: {} operations{failures}",
                 progress.phase,
                 progress.elapsed.as_secs_f64(),
-                progress.operations,
-                progress.failures
+                progress.operations
             ));
         }
     }
@@ -464,10 +469,10 @@ Examples:
   Load and run YCSB A with 64 sessions for 30 s after 5 s of warm-up:
     distkv bench --cluster cluster.toml --workload workloada \\
       -p recordcount=100000 --clients 64 --duration 30 --warmup 5 --json a.json
-  Put values of 64 KiB for a minute, 500 per second at random (Poisson) intervals:
+  Write 64 KiB values for a minute, at 500 writes/s with Poisson arrivals:
     distkv bench --cluster cluster.toml --workload put-64k \\
       --rate 500 --arrivals poisson --clients 64 --duration 60
-  Raise the rate from 1,000 to 20,000 per second in 30 s, or run two steps of 5 s each:
+  Raise the rate from 1,000 to 20,000 ops/s in 30 s, or run two steps of 5 s each:
     distkv bench --cluster cluster.toml --workload put-1k --rate 1000..20000 --duration 30
     distkv bench --cluster cluster.toml --workload put-1k --rate 1000:5,5000:5
   Replay a trace of your own at twice its speed:
@@ -475,11 +480,11 @@ Examples:
   Measure other stores with the same workload:
     distkv bench --target redis://127.0.0.1:6379 --workload workloada --duration 30
     distkv bench --target etcd://127.0.0.1:2379,127.0.0.1:2381 --workload workloada
-  Run two generators in step, the second elsewhere with --seed 2 and -o b.json; merge their results:
+  Run two synchronized generators (the other with --seed 2 -o b.json) and merge their results:
     distkv bench --workload workloada --phase run --seed 1 --duration 30 \\
       --start-at 2026-05-01T12:00:00Z -o a.json
     distkv bench --merge a.json b.json -o both.json
   Generate the load on several hosts with one command:
     distkv bench --hosts hosts.toml --workload workloada --duration 30 -o both.json
-  Measure what the generator itself costs per operation:
+  Measure the load generator's own overhead per operation:
     distkv bench --workload workloadb --clients 64 --operations 1000000 --dry-run";

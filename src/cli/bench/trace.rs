@@ -23,7 +23,10 @@ pub(super) fn read(args: &BenchArgs) -> Result<Option<(Trace, Workload)>, CliErr
         (args.hosts.is_some(), "--hosts"),
     ] {
         if is_given {
-            bail!("{name}: one generator replays a trace once and as it is, so omit {option}");
+            bail!(
+                "{name}: a trace is replayed once, unmodified, by a single generator, so omit \
+                 {option}"
+            );
         }
     }
     let operations = args.operations.unwrap_or(OPERATIONS);
@@ -37,7 +40,9 @@ pub(super) fn read(args: &BenchArgs) -> Result<Option<(Trace, Workload)>, CliErr
     trace.notes.iter().for_each(|line| output::note(format_args!("{name}: {line}")));
     let mut workload = trace.facts().workload(&name);
     if args.operations.is_none() && workload.operation_count == OPERATIONS {
-        output::note(format_args!("{name}: --operations N uses another part, and 0 uses all"));
+        output::note(format_args!(
+            "{name}: --operations N replays the first N operations, and 0 replays all"
+        ));
     }
     workload.offered = args.speed.and_then(|speed| trace.offered(speed));
     Ok(Some((trace, workload)))
@@ -53,10 +58,12 @@ pub(super) fn judge_length(run: &mut PhaseReport, operations: u64) -> Option<Cli
     let is_warmed = run.warmup_seconds > 0.0 && operations > 1;
     let why = if is_warmed {
         format!(
-            "the warm-up has used up the trace's {operations} operations; omit or shorten --warmup"
+            "the warm-up has consumed the trace's {operations} operations; omit or shorten \
+             --warmup"
         )
     } else {
-        "a throughput needs more than one operation; replay more of the trace, or a longer one"
+        "measuring throughput needs more than one operation; replay more of the trace, or a \
+         longer one"
             .into()
     };
     run.invalid.push(why.clone());

@@ -72,11 +72,12 @@ impl HostsFile {
     fn parse(text: &str) -> Result<Self, String> {
         let table: toml::Table = text.parse().map_err(|error| format!("{error}"))?;
         if let Some(key) = table.keys().find(|key| *key != "host") {
-            return Err(format!("'{key}' is no key of it; there are only hosts:\n{EXAMPLE}"));
+            return Err(format!("unknown key '{key}'; the file lists only hosts:\n{EXAMPLE}"));
         }
         let entries = table.get("host").and_then(toml::Value::as_array);
         let entries = entries.filter(|entries| !entries.is_empty());
-        let entries = entries.ok_or_else(|| format!("no host in it; this is one:\n{EXAMPLE}"))?;
+        let entries =
+            entries.ok_or_else(|| format!("the file lists no host; for example:\n{EXAMPLE}"))?;
         let read = |(index, entry): (usize, &toml::Value)| {
             let name = entry.get("name").and_then(toml::Value::as_str).map(str::to_owned);
             let name = name.unwrap_or_else(|| format!("number {}", index + 1));
@@ -120,28 +121,32 @@ fn check(hosts: &[Host]) -> Result<(), String> {
     for host in hosts {
         let Host { name, address, dir, .. } = host;
         if !names.insert(name) {
-            return Err(format!("host {name}: two have this name; give one of them another"));
+            return Err(format!("host {name}: the name is used twice; rename one of the hosts"));
         }
         if !addresses.insert(address) {
-            return Err(format!("host {name}: {address} is another host's; each has its own"));
+            return Err(format!(
+                "host {name}: another host also has the address {address}; each needs its own"
+            ));
         }
         if address.is_unspecified() || is_spread && address.is_loopback() {
             return Err(format!(
-                "host {name}: {address} is no address that others reach; give the one that it \
-                 has on the network between the hosts ('ip address' lists them)"
+                "host {name}: other hosts cannot reach {address}; specify its address on the \
+                 network between the hosts ('ip address' lists them)"
             ));
         }
         if host.reach.as_ref().is_some_and(|reach| reach.trim().is_empty()) {
-            return Err(format!("host {name}: reach is empty; leave it out for this machine"));
+            return Err(format!("host {name}: reach is empty; omit it for this machine"));
         }
         if !dir.is_absolute() || dir.to_string_lossy().contains('\'') {
             let dir = dir.display();
-            return Err(format!("host {name}: dir {dir} must begin with / and have no quote"));
+            return Err(format!(
+                "host {name}: dir {dir} must begin with / and contain no quotation mark"
+            ));
         }
     }
     for (role, what) in [(HostRole::Load, "nodes"), (HostRole::Nodes, "load")] {
         if hosts.iter().all(|host| host.role == role) {
-            return Err(format!("no host is for {what}; give one the role {what} or both"));
+            return Err(format!("no host can run the {what}; give one the role {what} or both"));
         }
     }
     Ok(())
@@ -185,10 +190,10 @@ mod tests {
             ("hosts = 1", "'hosts'"),
             (&host("a", "role = \"node\""), "host a: "),
             (&host("a", "raech = \"ssh a\""), "`reach`"),
-            (&twice, "two have this name"),
-            (&host("a", "reach = \" \""), "leave it out"),
+            (&twice, "the name is used twice"),
+            (&host("a", "reach = \" \""), "omit it"),
             (&host("a", "dir = \"data\""), "must begin with /"),
-            (&host("a", "role = \"load\""), "no host is for nodes"),
+            (&host("a", "role = \"load\""), "no host can run the nodes"),
             ("[[host]]\naddress = \"10.0.0.1\"", "host number 1: "),
             ("[[host]]\nname = \"a\"\naddress = \"b\"", "host a: "),
             (&(host("b", "") + "[[host]]\nname = \"a\"\naddress = \"127.0.0.1\""), "ip address"),

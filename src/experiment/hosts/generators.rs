@@ -200,7 +200,7 @@ impl Generators {
         put_attempts: u32,
         cancel: &CancelFlag,
     ) -> Result<(PhaseReport, Option<String>), String> {
-        let place = self.places.first().ok_or("no host is for load")?;
+        let place = self.places.first().ok_or("no host can run the load")?;
         // This host has only its part of the sessions.
         let clients = config.clients.div_ceil(self.count().max(1));
         let config = PhaseConfig { clients, ..config.clone() };
@@ -267,8 +267,8 @@ impl BegunPhase {
         }
         (within_ms > point_ms / 2.0).then(|| {
             format!(
-                "the hosts' clocks are known to {within_ms:.1} ms, and the time line has points \
-                 of {point_ms:.0} ms: let it have longer ones"
+                "the hosts' clock offsets are known only to {within_ms:.1} ms, and the timeline \
+                 has intervals of {point_ms:.0} ms: use longer intervals"
             )
         })
     }
@@ -311,6 +311,6 @@ mod tests {
         };
         assert_eq!(begun(1.0).problem(2.0), None);
         assert!(begun(1.0).problem(200.0).unwrap().contains("200 ms apart"));
-        assert!(begun(600.0).problem(0.0).unwrap().contains("points of 1000 ms"));
+        assert!(begun(600.0).problem(0.0).unwrap().contains("intervals of 1000 ms"));
     }
 }

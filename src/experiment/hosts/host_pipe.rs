@@ -68,8 +68,7 @@ impl HostPipe {
 
     /// Sends a request and waits for its answer.
     pub(super) fn ask(&self, ask: Ask) -> Answered {
-        let lost =
-            |_| Refusal::new("no answer: the connection is lost, or the machine stands still");
+        let lost = |_| Refusal::new("no response: the connection is lost, or the machine hangs");
         self.begin(ask).recv_timeout(ANSWER_TIMEOUT).map_err(lost)?
     }
 

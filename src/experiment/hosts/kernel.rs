@@ -31,7 +31,7 @@ pub(crate) static UNAVAILABLE: LazyLock<Option<String>> = LazyLock::new(|| {
     let trial =
         Parameters { nodes: 1, rate_mbit: 1.0, links: LinkModel::Duplex, ..Parameters::default() };
     let error = KernelLinks::enter(&trial).err()?;
-    let needs = "the programs of iproute2, and root or user namespaces";
+    let needs = "the iproute2 tools, and root or user namespaces";
     Some(format!("shaper kernel: skipped, it needs {needs} ({error})"))
 });
 
@@ -130,7 +130,7 @@ impl KernelLinks {
             // What the switch has received from a node is the first count, and the reverse the ninth.
             let [sent, _, _, _, _, _, _, _, received, ..] = Vec::from_iter(counts.flatten())[..]
             else {
-                return Err(io::Error::other(format!("the kernel has no counts of {name}")));
+                return Err(io::Error::other(format!("the kernel has no counters for {name}")));
             };
             if used.len() == index {
                 let role = quantity::STORE.to_owned();

@@ -181,9 +181,11 @@ fn open(sessions: &Sessions) -> Result<Box<dyn Target>, String> {
     let mut probe = Client::new(&cluster, wait).map_err(|error| error.to_string())?;
     let statuses = probe.statuses().map_err(|error| error.to_string())?;
     if statuses.iter().all(|(_, status)| status.is_none()) {
-        return Err("no node of the cluster answers it; their addresses must be on the network \
-                    between the hosts"
-            .to_owned());
+        return Err(
+            "no node of the cluster responds to it; their addresses must be on the network \
+             between the hosts"
+                .to_owned(),
+        );
     }
     let target = ClusterTarget::new(&cluster, *clients, *timeout);
     Ok(Box::new(target.map_err(|error| error.to_string())?))
@@ -211,5 +213,5 @@ fn run(
     Ok(Done { report: end.measurement.into(), details, broken_off })
 }
 
-const BROKEN: &str = "its generator broke";
+const BROKEN: &str = "its load generator crashed";
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -56,9 +56,9 @@ pub(crate) fn look(
             match ways.pop().flatten() {
                 Some(way) => drop(all[index].links.insert(name.clone(), way)),
                 None => blocked.push(format!(
-                    "host {}: no answer by UDP from host {name} at {address}: let firewalls pass \
-                     UDP between the hosts, or name a first port that passes with port in the \
-                     hosts file",
+                    "host {}: no UDP response from host {name} at {address}: allow UDP between \
+                     the hosts in the firewall, or set port in the hosts file to the start of an \
+                     open range",
                     host.name
                 )),
             }
@@ -71,7 +71,7 @@ pub(crate) fn look(
 }
 
 fn unexpected(host: &Host) -> String {
-    format!("host {}: its agent answered something else", host.name)
+    format!("host {}: unexpected response from its agent", host.name)
 }
 
 /// How far the clock of a host is ahead of this machine's, and the uncertainty, in milliseconds. Of
@@ -102,8 +102,8 @@ pub(crate) fn errors(hosts: &[HostFacts], disk_bytes: u64) -> Vec<String> {
     let is_short = |host: &&HostFacts| host.free_bytes < needed;
     let said = with_nodes().filter(is_short).map(|host| {
         format!(
-            "host {}: {} MiB free on {}, and one trial needs about {}: make room, or name another \
-             disk with dir in the hosts file",
+            "host {}: {} MiB free on {}, and one trial needs about {}: free some space, or set \
+             dir in the hosts file to another disk",
             host.name,
             host.free_bytes >> 20,
             host.disk,
@@ -125,8 +125,8 @@ pub(crate) fn remarks(hosts: &[HostFacts]) -> Vec<String> {
             host.links.values().map(measure).reduce(worse).unwrap_or(0.0)
         };
         remark(format!(
-            "{} cores, a sync {:.0} us, up to {:.0} us to the others and back, {:.0} Mbit/s or \
-             more",
+            "{} cores, sync latency {:.0} us, round-trip time up to {:.0} us, at least {:.0} \
+             Mbit/s",
             host.cores,
             host.sync_us,
             slowest(|link| link.round_trip_us, f64::max),
@@ -134,22 +134,28 @@ pub(crate) fn remarks(hosts: &[HostFacts]) -> Vec<String> {
         ));
         if host.busy_cores > BUSY_CORES {
             let busy = host.busy_cores;
-            remark(format!("others use {busy:.1} of its cores: stop them, or take another host"));
+            remark(format!(
+                "other processes use {busy:.1} of its cores: stop them, or use another host"
+            ));
         }
         if host.clock_jump_ms > CLOCK_JUMP_MS {
             let jump = host.clock_jump_ms;
-            remark(format!("its clock jumped by {jump:.0} ms: let its time service slew it"));
+            remark(format!(
+                "its clock jumped by {jump:.0} ms: configure its time service to slew it"
+            ));
         }
         if host.has_nodes && no_disk(&host.disk, &host.file_system).is_some() {
             let system = &host.file_system;
-            remark(format!("its data is on {system}, no disk of its own: name one with dir"));
+            remark(format!("its data is on {system}, which is not a local disk: set dir to one"));
         }
         if host.has_nodes && host.sync_us > usual_us * SLOW_DISK && host.sync_us > SLOW_SYNC_US {
             remark(format!("its disk is slow: half of the hosts sync within {usual_us:.0} us"));
         }
         if host.has_nodes && host.has_load {
             remark(
-                "it has the load and nodes: a host with role load would keep them apart".to_owned(),
+                "it runs both the load generator and nodes: a host with role load would separate \
+                 them"
+                    .to_owned(),
             );
         }
     }
@@ -188,7 +194,8 @@ mod tests {
         hosts[3].sync_us = 9000.0;
         hosts[4].file_system = "tmpfs".to_owned();
         let said = remarks(&hosts).join("\n");
-        let expected = ["b: others use", "c: its clock", "d: its disk is slow", "e: its data"];
+        let expected =
+            ["b: other processes use", "c: its clock", "d: its disk is slow", "e: its data"];
         assert!(expected.iter().all(|text| said.contains(text)), "{said}");
         let errors = errors(&hosts, 5 << 30);
         assert!(errors.len() == 1 && errors[0].contains("host b: 1 MiB free"), "{errors:?}");

@@ -75,7 +75,7 @@ impl Process {
     /// The last lines of standard error, to follow an explanation; empty if there are none.
     pub(super) fn last_words(&self) -> String {
         let lines = held(&self.errors).iter().cloned().collect::<Vec<_>>().join("\n  ");
-        if lines.is_empty() { lines } else { format!("; it said:\n  {lines}") }
+        if lines.is_empty() { lines } else { format!("; its output was:\n  {lines}") }
     }
 }
 
@@ -116,11 +116,11 @@ pub(crate) fn reach(host: &Host, program: &Program) -> Result<StartedAgent, Stri
             Ok(None) => continue,
             Ok(Some(Ok((input, output)))) => return Ok(StartedAgent { process, input, output }),
             Ok(Some(Err(why))) => why,
-            Err(_) => format!("no answer for {} s", STEP_TIMEOUT.as_secs()),
+            Err(_) => format!("no response for {} s", STEP_TIMEOUT.as_secs()),
         };
         process.end(Instant::now() + LAST_WORDS_TIMEOUT);
         let command = host.reach.as_ref().map_or_else(String::new, |reach| {
-            format!(" ('{reach} true' must work without a question)")
+            format!(" ('{reach} true' must work without a prompt)")
         });
         return Err(format!("{why}{command}{}", process.last_words()));
     }
@@ -149,8 +149,8 @@ impl Talk {
         let (machine, state) = line.split_once(' ').unwrap_or((&line, ""));
         if machine != architecture {
             return Err(format!(
-                "its processor is {machine}, and this program is for {architecture}: use hosts of \
-                 one kind, and start from one of them"
+                "its architecture is {machine}, but this binary is built for {architecture}: use \
+                 hosts of one architecture, and start from one of them"
             ));
         }
         if state == "has" {

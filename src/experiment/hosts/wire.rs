@@ -149,7 +149,7 @@ pub(super) fn read(from: &mut dyn Read) -> io::Result<Message> {
     from.read_exact(&mut length)?;
     let length = u32::from_le_bytes(length);
     if length > FRAME_BYTES_MAX {
-        return Err(io::Error::other("something else wrote into the pipe"));
+        return Err(io::Error::other("unexpected data in the pipe"));
     }
     let mut frame = vec![0; length as usize];
     from.read_exact(&mut frame)?;

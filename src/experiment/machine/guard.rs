@@ -19,13 +19,14 @@ use thiserror::Error;
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum GuardError {
     #[error(
-        "another run measures on this machine (process {holder}); wait for it, as reproduce and \
-         sweep do with --wait, or stop it: two at once would measure each other ({path})"
+        "another run is measuring on this machine (process {holder}); wait for it, as reproduce \
+         and sweep do with --wait, or stop it: concurrent runs would distort each other's results \
+         ({path})"
     )]
     Busy { holder: String, path: PathBuf },
     #[error(
-        "{dir}: {free_mib} MiB free, and one trial needs about {needed_mib} MiB; make room, or \
-         choose another disk with --out"
+        "{dir}: {free_mib} MiB free, and one trial needs about {needed_mib} MiB; free some space, \
+         or choose another disk with --out"
     )]
     Space { dir: PathBuf, free_mib: u64, needed_mib: u64 },
     #[error("{path}: {source}")]
@@ -76,7 +77,7 @@ fn take_folder(
     let io = |source| GuardError::Io { path: out.to_owned(), source };
     let folder = std::fs::create_dir_all(out).and_then(|()| File::open(out)).map_err(io)?;
     if matches!(lock(&folder), Err(TryLockError::WouldBlock)) {
-        let busy = "another run writes here: add --wait, or give another --out";
+        let busy = "another run is writing here: add --wait, or choose a different --out";
         return Err(io(io::Error::new(ErrorKind::WouldBlock, busy)));
     }
     Ok(Alone(folder))
@@ -86,8 +87,8 @@ fn take_folder(
 pub(crate) fn check_queue() -> Result<(), GuardError> {
     let Some(waiter) = super::queue::exclusive_waiter(&std::env::temp_dir()) else { return Ok(()) };
     let busy = format!(
-        "another run waits to measure on this machine (process {waiter}): add --wait to run after \
-         it"
+        "another run is waiting to measure on this machine (process {waiter}): add --wait to run \
+         after it"
     );
     Err(GuardError::Io { path: lock_file()?, source: io::Error::new(ErrorKind::WouldBlock, busy) })
 }
@@ -104,7 +105,7 @@ fn lock_file() -> Result<PathBuf, GuardError> {
         && !path.is_symlink()
         && let Err(error) = open(&path)
     {
-        let reason = format!("{error}; set TMPDIR to a temporary folder that you can write to");
+        let reason = format!("{error}; set TMPDIR to a writable temporary directory");
         return Err(GuardError::Io { path, source: io::Error::new(error.kind(), reason) });
     }
     Ok(path)
@@ -132,16 +133,17 @@ fn open(path: &Path) -> io::Result<File> {
         let known = OpenOptions::new().read(true).custom_flags(flags).open(path);
         match known {
             Ok(file) if file.metadata()?.is_file() => return Ok(file),
-            Ok(_) => return Err(io::Error::other("no plain file: remove it")),
+            Ok(_) => return Err(io::Error::other("not a regular file: remove it")),
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) if path.is_symlink() => {
                 return Err(io::Error::new(
                     error.kind(),
-                    "a link, which is not followed: remove it",
+                    "a symbolic link, which is not followed: remove it",
                 ));
             }
             Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-                let remedy = "another user's, who must let all read it (chmod 644) or remove it";
+                let remedy = "owned by another user, who must make it world-readable \
+                     (chmod 644) or remove it";
                 return Err(io::Error::new(error.kind(), remedy));
             }
             Err(error) => return Err(error),
@@ -153,7 +155,7 @@ fn open(path: &Path) -> io::Result<File> {
             Err(error) => return Err(error),
         }
     }
-    Err(io::Error::other("it comes and goes"))
+    Err(io::Error::other("it is repeatedly created and removed"))
 }
 
 /// The process that holds the lock, from the kernel's list.
@@ -212,7 +214,9 @@ mod tests {
         let _both = [(); 2].map(|()| super::take(&path, File::try_lock_shared).unwrap());
         assert!(matches!(take(&path), Err(GuardError::Busy { .. })));
         let _folder = alone_in(dir.path()).unwrap();
-        assert!(alone_in(dir.path()).unwrap_err().to_string().contains("another run writes here"));
+        assert!(
+            alone_in(dir.path()).unwrap_err().to_string().contains("another run is writing here")
+        );
     }
 
     #[test]
@@ -240,13 +244,13 @@ mod tests {
         for (target, link) in [("precious", "planted"), ("nothing", "dangling")] {
             std::os::unix::fs::symlink(at(target), at(link)).unwrap();
             let error = take(&at(link)).unwrap_err().to_string();
-            assert!(error.contains("a link"), "{error}");
+            assert!(error.contains("a symbolic link"), "{error}");
         }
         std::fs::hard_link(at("precious"), at("hard")).unwrap();
         drop(take(&at("hard")).unwrap());
         assert_eq!(std::fs::read_to_string(at("precious")).unwrap(), "text");
         assert!(!at("nothing").exists());
-        assert!(take(dir.path()).unwrap_err().to_string().contains("no plain file"));
+        assert!(take(dir.path()).unwrap_err().to_string().contains("not a regular file"));
     }
 
     #[test]

@@ -41,7 +41,7 @@ impl CapacitySearch {
 
     /// Takes the result of a load from [`Self::next_load`]: whether it held the objective.
     pub(super) fn take(&mut self, load: f64, did_hold: bool) {
-        assert!(load.is_finite() && load > 0.0, "a load of {load} op/s was never asked for");
+        assert!(load.is_finite() && load > 0.0, "a load of {load} ops/s was never asked for");
         self.loads_left = self.loads_left.saturating_sub(1);
         if did_hold {
             self.held = Some(load);
@@ -49,7 +49,7 @@ impl CapacitySearch {
             self.over = Some(load);
         }
         if let (Some(held), Some(over)) = (self.held, self.over) {
-            assert!(held < over, "{held} op/s held and {over} op/s did not");
+            assert!(held < over, "{held} ops/s held and {over} ops/s did not");
         }
     }
 
@@ -61,16 +61,16 @@ impl CapacitySearch {
         match (self.held, self.over) {
             (Some(held), Some(over)) if over / held <= BRACKET => Ok((held, over)),
             (None, Some(over)) => Err(format!(
-                "even {over:.1} op/s do not hold the objective: raise p99_objective_ms or lower \
-                 offered_ops_per_s, from which the search begins"
+                "even {over:.1} ops/s violate the latency objective: raise p99_objective_ms or \
+                 lower offered_ops_per_s, from which the search begins"
             )),
             (Some(held), None) => Err(format!(
-                "{held:.1} op/s still hold the objective after {LOADS_MAX} loads: raise \
-                 offered_ops_per_s, from which the search begins"
+                "{held:.1} ops/s still meet the latency objective after {LOADS_MAX} load levels: \
+                 raise offered_ops_per_s, from which the search begins"
             )),
             (Some(_), Some(_)) | (None, None) => Err(format!(
-                "the capacity was not found in {LOADS_MAX} loads: bring offered_ops_per_s, from \
-                 which the search begins, nearer to it"
+                "the capacity was not found in {LOADS_MAX} load levels: bring offered_ops_per_s, \
+                 from which the search begins, nearer to it"
             )),
         }
     }
@@ -93,7 +93,7 @@ pub(super) fn why_over(
     let done = run.count(counter::OPERATIONS);
     if done == 0 || fell_behind(load, run.seconds, done) {
         let due = load * run.seconds;
-        return Some(format!("{done} operations of about {due:.0} were done in time"));
+        return Some(format!("{done} of about {due:.0} operations completed in time"));
     }
     (p99_us as f64 > objective_ms * 1e3)
         .then(|| format!("p99 {p99_us} us, more than {objective_ms} ms"))
@@ -140,7 +140,7 @@ mod tests {
 
     #[test]
     fn a_search_without_an_end_says_from_where_to_begin() {
-        for (capacity, said) in [(0.0, "even"), (f64::MAX, "still hold")] {
+        for (capacity, said) in [(0.0, "even"), (f64::MAX, "still meet")] {
             let (search, probes) = search(100.0, capacity);
             assert_eq!(probes, LOADS_MAX);
             let why = search.bracket().unwrap_err();

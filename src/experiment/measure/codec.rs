@@ -101,7 +101,7 @@ impl CodecPlan {
         let shards = codec.encode(&payload);
         let survivors = survivors(shards.clone(), code);
         if codec.decode(payload.len(), &survivors).map_err(failed)? != payload {
-            return Err(failed(format!("{} at {code} gives back other bytes", self.backend)));
+            return Err(failed(format!("{} at {code} returns incorrect bytes", self.backend)));
         }
         let data = Vec::from_iter(shards.iter().take(k).map(|shard| &shard.bytes[..]));
         let held = |index| survivors.iter().find(|shard| shard.index == index);

@@ -140,7 +140,7 @@ impl CommandReport {
         let all = self.operations as f64 + self.errors as f64;
         let bounds = [
             ("seconds", self.seconds, 1e7),
-            ("operations and errors a second", all / self.seconds, 1e9),
+            ("operations and errors per second", all / self.seconds, 1e9),
             ("the bytes of all operations", all * trial.value_bytes as f64, BYTES_MAX),
             ("cpu_seconds", self.cpu_seconds.unwrap_or(0.0), 1e10),
             ("bytes_written", bytes(self.bytes_written), BYTES_MAX),
@@ -148,7 +148,7 @@ impl CommandReport {
             ("bytes_on_disk", bytes(self.bytes_on_disk), BYTES_MAX),
         ];
         let (name, number, most) = bounds.into_iter().find(|(_, number, most)| number > most)?;
-        Some(format!("{name}: {number:.1e} cannot be true, and at most {most:e} is taken"))
+        Some(format!("{name}: {number:.1e} is implausible; the maximum is {most:e}"))
     }
 
     /// `nodes` have the bytes that crossed the kernel's links; there are none without these.
@@ -171,7 +171,7 @@ impl CommandReport {
         for (kind, latencies) in self.latencies_us {
             if !OPERATION_KINDS.contains(&kind.as_str()) {
                 let known = OPERATION_KINDS.join(", ");
-                return Err(format!("latencies_us has '{kind}', none of {known}"));
+                return Err(format!("latencies_us has '{kind}', which is not one of {known}"));
             }
             let summary =
                 latencies.summary().map_err(|why| format!("latencies_us.{kind}: {why}"))?;
@@ -213,7 +213,8 @@ impl CommandLatencies {
                 let mut histogram = Histogram::<u64>::new(3).map_err(|error| error.to_string())?;
                 for us in all {
                     let span = Duration::try_from_secs_f64(us.round() / 1e6);
-                    let micros = span.map_err(|_| format!("{us} is no latency"))?.as_micros();
+                    let micros =
+                        span.map_err(|_| format!("{us} is not a valid latency"))?.as_micros();
                     let micros = u64::try_from(micros).map_err(|error| error.to_string())?;
                     histogram.record(micros).map_err(|error| error.to_string())?;
                 }
@@ -222,7 +223,7 @@ impl CommandLatencies {
             Self::Histogram(text) => decode_histogram(text).map_err(|error| error.to_string())?,
         };
         if histogram.max() > LATENCY_US_MAX {
-            return Err(format!("{} is no latency", histogram.max()));
+            return Err(format!("{} is not a valid latency", histogram.max()));
         }
         StoredLatency::of(&histogram)
     }
@@ -291,7 +292,7 @@ END
             r#""seconds": 1, "operations": 5, "bytes_sent": 18446744073709551615"#,
         ] {
             let error = measured(&format!("echo '{{{numbers}}}'")).unwrap_err();
-            assert!(error.contains("cannot be true"), "{error}");
+            assert!(error.contains("is implausible"), "{error}");
         }
     }
 
@@ -336,13 +337,10 @@ END
             ("echo '{\"seconds\": 1, \"operations\": 1, \"cpu_seconds\": -1}'", "below 0"),
             (
                 "echo '{\"seconds\": 1, \"operations\": 1, \"latencies_us\": {\"set\": []}}'",
-                "none of put",
+                "not one of put",
             ),
-            (
-                "echo no disk >&2; exit 3",
-                "exit code 3, not 0; its standard error ends with:\nno disk",
-            ),
-            (&gone, "let it wait after the address"),
+            ("echo no disk >&2; exit 3", "exit code 3; its standard error ends with:\nno disk"),
+            (&gone, "keep it running after it prints the address"),
             ("echo redis://nowhere", "not of the form redis://HOST:PORT"),
             ("kill -9 $$", "signal 9"),
             ("no-such-program", "exit code 127"),

@@ -99,7 +99,8 @@ pub enum FailoverError {
     #[error(transparent)]
     Submit(#[from] SubmitError),
     #[error(
-        "{what} did not happen within {seconds} s; see the nodes' logs in the cluster's folder"
+        "timed out after {seconds} s waiting for {what}; see the nodes' logs in the cluster's \
+         directory"
     )]
     Stuck { what: &'static str, seconds: f64 },
     #[error("cancelled")]
@@ -288,7 +289,7 @@ impl Watch {
             }
             self.collect(deadline)?;
             if Instant::now() >= deadline {
-                return Err(self.stuck("that the values to be read are written"));
+                return Err(self.stuck("the initial writes"));
             }
         }
     }
@@ -387,7 +388,7 @@ impl Watch {
                 return Ok(leader);
             }
             if now >= deadline {
-                return Err(self.stuck("that all nodes follow one leader"));
+                return Err(self.stuck("all nodes to follow one leader"));
             }
         }
     }

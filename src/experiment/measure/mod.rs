@@ -41,7 +41,7 @@ use thiserror::Error;
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum LauncherError {
-    #[error("cannot find this program's own file, which the nodes are to run: {0}")]
+    #[error("cannot find this binary, which is needed to start the nodes: {0}")]
     Executable(std::io::Error),
 }
 
@@ -145,7 +145,7 @@ impl TrialLauncher for ProcessLauncher {
 pub(crate) fn skipped(trial: &Parameters, is_on_hosts: bool) -> Option<String> {
     let is_kernel = trial.shaper == Shaper::Kernel;
     let of_hosts = || match trial.front {
-        _ if !trial.measures_distkv() => Some("no store but distkv is started on several machines"),
+        _ if !trial.measures_distkv() => Some("only distkv can be started on several machines"),
         _ if is_kernel => Some("shaper kernel: skipped on several hosts"),
         _ if trial.links == LinkModel::Shared => Some("a shared link: skipped on several hosts"),
         Front::Balancer => Some("load balancers: skipped on several hosts"),

@@ -278,7 +278,7 @@ impl RepairedCluster<'_> {
             if let Some(leader) = NodeStatus::of_leader(known) {
                 return Ok(leader);
             }
-            self.wait(deadline, "that a node leads")?;
+            self.wait(deadline, "a leader")?;
         }
     }
 
@@ -301,14 +301,14 @@ impl RepairedCluster<'_> {
                 None if unanswered < UNANSWERED_MAX => unanswered += 1,
                 None => leader = NodeId(self.leader()?.node),
             }
-            self.wait(began + self.limit, "that the node holds all it should")?;
+            self.wait(began + self.limit, "the node to catch up")?;
         }
     }
 
     fn wait(&self, deadline: Instant, what: &str) -> Result<(), TrialError> {
         if Instant::now() >= deadline {
             let seconds = self.limit.as_secs();
-            return Err(failed(format!("{what} did not happen within {seconds} s")));
+            return Err(failed(format!("timed out after {seconds} s waiting for {what}")));
         }
         std::thread::sleep(self.pause);
         Ok(())

@@ -44,9 +44,9 @@ pub enum CalibrationError {
     Disk(#[from] DiskError),
     #[error("calibration: {0}")]
     Trial(#[from] TrialError),
-    #[error("calibration: a trial of {config} is invalid: {reason}; run it on a quiet machine")]
+    #[error("calibration: a trial of {config} is invalid: {reason}; run it on an idle machine")]
     Invalid { config: String, reason: String },
-    #[error("{file}: {reason}; make it anew with 'distkv calibrate'")]
+    #[error("{file}: {reason}; regenerate it with 'distkv calibrate'")]
     Format { file: PathBuf, reason: String },
 }
 

@@ -37,8 +37,8 @@ pub fn distortions(
         add(
             remark,
             format!(
-                "The nodes' files are on {system}, so their writes and syncs are not those of \
-                 a local disk. Name a folder on such a disk with {option}."
+                "The nodes' files are on {system}, so writes and syncs do not behave as on a \
+                 local disk. Choose a directory on a local disk with {option}."
             ),
         );
     }
@@ -46,7 +46,9 @@ pub fn distortions(
         let own = machine.cores;
         add(
             FEWER_CORES,
-            format!("A CPU quota or affinity leaves the run {own} of the machine's {all} cores."),
+            format!(
+                "A CPU quota or affinity limits the run to {own} of the machine's {all} cores."
+            ),
         );
     }
     if let Some(all) = numbers.get(quantity::MACHINE_MEMORY_BYTES) {
@@ -54,20 +56,18 @@ pub fn distortions(
             [machine.memory_bytes as f64, *all].map(|bytes| bytes / f64::from(1 << 30));
         add(
             LESS_MEMORY,
-            format!(
-                "A control group leaves the run {own:.1} of the machine's {all:.1} GiB of memory."
-            ),
+            format!("A cgroup limits the run to {own:.1} of the machine's {all:.1} GiB of memory."),
         );
     }
     if numbers.get(quantity::FOREIGN_SHARE).is_some_and(|share| *share > FOREIGN_SHARE_MAX) {
-        let warning = "Other programs took over a tenth of the CPU time. Stop them, and measure \
-                       again with a new --out.";
+        let warning = "Other processes used more than 10 % of the CPU time. Stop them, and \
+             measure again with a new --out.";
         add(SHARED_CORES, warning.to_owned());
     }
     if machine.rustc.as_ref().is_some_and(|compiler| compiler.ends_with(DEBUG_BUILD)) {
         add(
             DEBUG_BUILD,
-            "The program is a debug build, which is much slower. Build it with --release."
+            "The binary is a debug build, which is much slower. Build it with --release."
                 .to_owned(),
         );
     }
@@ -152,7 +152,9 @@ mod tests {
             said("xfs", &[(quantity::MACHINE_CORES_COUNT, 64.0)], true)
                 .contains("2 of the machine's 64")
         );
-        assert!(said("xfs", &[(quantity::FOREIGN_SHARE, 0.3)], true).starts_with("Other programs"));
+        assert!(
+            said("xfs", &[(quantity::FOREIGN_SHARE, 0.3)], true).starts_with("Other processes")
+        );
         assert!(no_disk("/dev/zram0", "ext4").is_some());
     }
 }

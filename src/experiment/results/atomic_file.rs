@@ -72,7 +72,7 @@ impl Destination {
                     Ok(known) if !known.is_file() => Ok(Self::Stream(at)),
                     Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
                     Err(_) if at.as_os_str().as_encoded_bytes().ends_with(b"/") => {
-                        let why = "there is no such folder: make it, or name a file";
+                        let why = "no such directory: create it, or specify a file";
                         Err(io::Error::new(ErrorKind::NotFound, why))
                     }
                     Ok(_) | Err(_) => Ok(Self::File(at)),
@@ -80,7 +80,7 @@ impl Destination {
             };
             at = at.parent().unwrap_or(Path::new("")).join(target);
         }
-        Err(io::Error::other("a link that leads to itself"))
+        Err(io::Error::other("a symbolic link loop"))
     }
 
     /// Calls `write` with the file to write. A regular file gets its name only when all has
@@ -148,7 +148,7 @@ fn create_beside(path: &Path) -> io::Result<(PathBuf, File)> {
             Ok(file) => return Ok((beside, file)),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => number += 1,
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Err(io::Error::new(ErrorKind::NotFound, "its folder is not there"));
+                return Err(io::Error::new(ErrorKind::NotFound, "its directory does not exist"));
             }
             Err(error) => return Err(error),
         }
@@ -176,10 +176,10 @@ const OPEN_FILES: [&str; 2] = ["/proc", "/dev/fd"];
 pub enum ResultError {
     #[error("{path}: {source}")]
     Io { path: PathBuf, source: io::Error },
-    #[error("{path}: not a result of schema version {SCHEMA_VERSION}: {reason}; run it anew")]
+    #[error("{path}: not a result of schema version {SCHEMA_VERSION}: {reason}; rerun the trial")]
     Format { path: PathBuf, reason: String },
     /// A copy of a result beside it, which would count twice.
-    #[error("{path}: a copy of {id}.json beside it")]
+    #[error("{path}: a copy of {id}.json in the same directory")]
     Copy { path: PathBuf, id: String },
 }
 

@@ -38,7 +38,7 @@ use std::time::{Duration, Instant};
 /// [`HostsError`] if the agent cannot start. Later errors are answers to the requests.
 pub fn run(dir: &Path) -> Result<(), HostsError> {
     let data = DataDir::new(dir).map_err(|error| {
-        let remedy = "name a folder that can be written with dir in the hosts file";
+        let remedy = "set dir in the hosts file to a writable directory";
         HostsError::Hosts(format!("{}: {error}; {remedy}", dir.display()))
     })?;
     let (sender, asks) = channel();
@@ -180,7 +180,7 @@ fn run_trials(
 ) -> Vec<Result<TrialOutcome, TrialError>> {
     let placed: Vec<_> = trials.iter().map(|trial| (trial, Path::new(""))).collect();
     let run = || launcher.run_in_turns(&placed, cancel);
-    let panicked = |_| vec![Err(failed("the trial's own code broke")); trials.len()];
+    let panicked = |_| vec![Err(failed("the trial panicked")); trials.len()];
     let (outcomes, suspended) =
         watched(|| catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(panicked));
     let judged = |outcome| match (outcome, &suspended) {

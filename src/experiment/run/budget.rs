@@ -106,7 +106,6 @@ impl Plan {
             let fixed = experiment.points_with_fixed_records().into_iter();
             runner.curves.with_fixed_records.extend(fixed.map(|key| (experiment.id.clone(), key)));
         }
-        runner.progress.questions.clone_from(&self.questions);
         runner.progress.allowed = Some(left).filter(|_| !self.open.is_empty());
         let (efforts, counted) = (self.efforts.clone(), Duration::ZERO);
         if !self.is_list {

@@ -10,6 +10,7 @@ use crate::measure::TrialLauncher;
 use crate::model::calibration::{Calibration, CalibrationError, CalibrationPoint, io};
 use crate::model::quantity;
 use crate::model::result::{NodeResources, PhaseResult, Provenance, TrialOutcome};
+use crate::model::terms::coded_system_name;
 use crate::model::trial::kinds::PlacementKind;
 use crate::model::trial::{Trial, TrialConfig, TrialTarget};
 use distkv_bench::{CancelFlag, Phase};
@@ -60,8 +61,8 @@ pub fn calibrate(
     let by_itself = launcher.machine_costs(dir)?;
     let Costs { sync_us, sync_byte_ns, sync_parallel, wake_us, .. } = by_itself;
     progress(&format!(
-        "disk: {sync_us:.0} us a sync, {sync_byte_ns:.2} ns a byte, {sync_parallel} at once; \
-         a wake-up takes {wake_us:.0} us"
+        "disk: {sync_us:.0} us per sync, {sync_byte_ns:.2} ns per byte, {sync_parallel} in \
+         parallel; a wake-up takes {wake_us:.0} us"
     ));
     let machine = launcher.provenance(provenance::collect(dir));
     let is_apart = !machine.shared_machine;
@@ -99,12 +100,13 @@ fn describe(
     run: &PhaseResult,
     kind: &str,
 ) -> String {
-    let TrialConfig { policy, value_bytes, clients, datagram_bytes, .. } = config;
+    let TrialConfig { policy, code, value_bytes, clients, datagram_bytes, .. } = config;
+    let system = coded_system_name(policy, code);
     let (rate, p50) = (run.throughput_ops_per_s, p50_ms(run));
     let number = index + 1;
     format!(
-        "[{number}/{count}] {kind}: {policy} {value_bytes} B in datagrams of {datagram_bytes} B, \
-         {clients} clients: {rate:.0} op/s, p50 {p50:.2} ms"
+        "[{number}/{count}] {kind}: {system}, {value_bytes} B values, {datagram_bytes} B packets, \
+         {clients} clients: {rate:.0} ops/s, p50 {p50:.2} ms"
     )
 }
 

@@ -4,7 +4,7 @@
 //! all are run again, and their earlier results are set aside.
 
 use super::curves::Curves;
-use super::progress::Progress;
+use super::progress::{Outcome, Progress};
 use super::{Reuse, RunError, RunTally, is_of_same_build};
 use crate::machine::restrictions::{OtherPrograms, withheld};
 use crate::machine::suspension::{SUSPENDED, watched};
@@ -116,7 +116,7 @@ impl<'a> Runner<'a> {
             for result in stored {
                 self.tally.foreign += usize::from(self.is_foreign(&result));
                 self.tally.reused += 1;
-                self.progress.advance(&result.trial, "reused");
+                self.progress.advance(&result.trial, &Outcome::Reused);
                 self.curves.note(&result);
                 self.had.entry(result.trial.content()).or_insert(result);
             }
@@ -168,7 +168,7 @@ impl<'a> Runner<'a> {
         self.tally.foreign += usize::from(self.is_foreign(other));
         self.tally.shared += 1;
         self.curves.note(&result);
-        self.progress.advance(trial, &format!("as in {}", other.trial.experiment));
+        self.progress.advance(trial, &Outcome::Shared(&other.trial.experiment));
         Ok(result)
     }
 
@@ -178,7 +178,9 @@ impl<'a> Runner<'a> {
         let checked = guard::check_space(self.out, needed);
         if let (Err(_), [first, _, ..]) = (&checked, trials) {
             let mib = needed.div_ceil(1 << 20);
-            let why = format!("its comparison needs {mib} MiB of disk for turns, so it runs whole");
+            let why = format!(
+                "interleaving needs {mib} MiB of free disk, so the trials run sequentially"
+            );
             self.progress.note(first, &why);
         }
         checked.is_ok()
@@ -190,7 +192,7 @@ impl<'a> Runner<'a> {
             Ok(result) => result,
             Err(note) => {
                 self.tally.skipped += 1;
-                self.progress.advance(trial, &note);
+                self.progress.advance(trial, &Outcome::Skipped(&note));
                 return Ok(None);
             }
         };
@@ -201,7 +203,11 @@ impl<'a> Runner<'a> {
             self.had.insert(trial.content(), result.clone());
             self.curves.note(&result);
         }
-        self.progress.advance(trial, &outcome_text(&result));
+        let outcome = match result.invalid_reasons.first() {
+            Some(reason) => Outcome::Invalid(reason),
+            None => Outcome::Measured(headline(&result)),
+        };
+        self.progress.advance(trial, &outcome);
         Ok(Some(result))
     }
 
@@ -242,6 +248,7 @@ impl<'a> Runner<'a> {
         if self.is_cancelled() {
             return Ok(None);
         }
+        self.progress.begin(trials);
         let configs =
             Vec::from_iter(self.curves.launched(trials, self.out).into_iter().map(Into::into));
         // Nodes refuse puts on a disk that is nearly full, and the trial would measure that.
@@ -352,24 +359,21 @@ fn free_name(dir: &Path, id: &str) -> Result<PathBuf, RunError> {
     Ok(names.find(|path| !path.exists()).unwrap_or_default())
 }
 
-fn outcome_text(result: &TrialResult) -> String {
-    match result.invalid_reasons.first() {
-        Some(reason) => format!("invalid: {reason}"),
-        None => match (result.phase(Phase::Run), &result.codec) {
-            (Some(_), _) if !result.trial.parameters().has_load() => "done".to_owned(),
-            (Some(run), _) if run.operations > 0 && run.throughput_ops_per_s < 10.0 => {
-                format!("{:.3} op/s", run.throughput_ops_per_s)
-            }
-            (Some(run), _) => {
-                match result.phase(PEAK_PHASE).map(|peak| peak.throughput_ops_per_s) {
-                    Some(peak) => format!("{:.0} op/s, peak {peak:.0}", run.throughput_ops_per_s),
-                    None => format!("{:.0} op/s", run.throughput_ops_per_s),
-                }
-            }
-            (None, Some(codec)) => format!("encode {:.2} GB/s", codec.encode_gb_per_s),
-            (None, None) => "done".to_owned(),
-        },
+/// The main result of a valid trial, which is its peak throughput if it has one.
+fn headline(result: &TrialResult) -> String {
+    let Some(run) = result.phase(Phase::Run) else {
+        return match &result.codec {
+            Some(codec) => format!("encode {:.2} GB/s", codec.encode_gb_per_s),
+            None => "done".to_owned(),
+        };
+    };
+    if !result.trial.parameters().has_load() {
+        return "done".to_owned();
     }
+    let (prefix, phase) = result.phase(PEAK_PHASE).map_or(("", run), |peak| ("peak ", peak));
+    let throughput = phase.throughput_ops_per_s;
+    let decimals = if phase.operations > 0 && throughput < 10.0 { 3 } else { 0 };
+    format!("{prefix}{throughput:.decimals$} ops/s")
 }
 
 /// Creates the folders of a run and checks that its files can be written, before hours of trials.

@@ -39,7 +39,7 @@ impl Fleet {
     pub fn new(file: &Path) -> Result<Self, HostsError> {
         let file = HostsFile::read(file)?;
         let program = Program::this().map_err(|error| {
-            let what = "this program's own file, which is copied to the hosts";
+            let what = "this binary, which is copied to the hosts";
             HostsError::Hosts(format!("cannot read {what}: {error}"))
         })?;
         let agents = file.hosts.iter().map(|_| None).collect();
@@ -109,7 +109,7 @@ impl Fleet {
             };
             let started: Vec<_> = lost.iter().enumerate().filter_map(start).collect();
             let join = |(index, thread): (usize, thread::ScopedJoinHandle<'_, _>)| {
-                (index, thread.join().unwrap_or_else(|_| Err("its thread broke".to_owned())))
+                (index, thread.join().unwrap_or_else(|_| Err("its thread panicked".to_owned())))
             };
             started.into_iter().map(join).collect()
         });
@@ -182,7 +182,7 @@ impl TrialLauncher for Fleet {
         let failed = |why: &str| TrialError::Failed(format!("host {}: {why}", place.name));
         let asked = self.pipes().ask(place.host, Ask::Costs);
         let Answer::Costs(costs) = asked.map_err(|why| failed(&why.reason))? else {
-            return Err(failed("its agent answered something else").into());
+            return Err(failed("unexpected response from its agent").into());
         };
         let links = self.facts.iter().filter(|host| host.has_nodes).flat_map(|one| &one.links);
         let ways: Vec<f64> = links.map(|(_, link)| link.round_trip_us / 2.0).collect();
@@ -238,7 +238,7 @@ impl Fleet {
         self.reach().map_err(|error| TrialError::Skipped(error.to_string()))?;
         let (load, places) = self.places();
         let name = &self.file.hosts[load].name;
-        let lost = || TrialError::Failed(format!("host {name}: lost while it ran the trial"));
+        let lost = || TrialError::Failed(format!("host {name}: connection lost during the trial"));
         let pipe = self.pipe(load).ok_or_else(lost)?;
         for trace in trials.iter().filter_map(|trial| trial.typed().replayed()) {
             for piece in trace.pieces().map(Some).chain([None]) {
@@ -292,7 +292,9 @@ fn pass_on(
     host_pipes: &Weak<Mutex<Vec<Option<Arc<HostPipe>>>>>,
     ask: Ask,
 ) -> Result<Answer, Refusal> {
-    let Ask::At(index, ask) = ask else { return Err(Refusal::new("not an agent's to ask")) };
+    let Ask::At(index, ask) = ask else {
+        return Err(Refusal::new("invalid request from an agent"));
+    };
     let host_pipes = host_pipes.upgrade().ok_or_else(|| Refusal::new("the run is over"))?;
     Pipes::Own(host_pipes).ask(index, *ask)
 }

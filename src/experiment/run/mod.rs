@@ -16,6 +16,7 @@ mod comparison;
 mod curves;
 pub(super) mod fleet;
 pub(super) mod plan;
+mod point_names;
 pub(super) mod progress;
 pub(super) mod request;
 pub mod share;

@@ -5,6 +5,7 @@ use super::{is_of_same_build, plan, shared};
 use crate::machine::{guard, provenance, restrictions};
 use crate::measure::skipped;
 use crate::model::conditions::{Distortion, distortions};
+use crate::model::quantity;
 use crate::model::result::TrialResult;
 use crate::model::trial::compared::comparisons;
 use crate::model::trial::{Parameters, Trial, TrialTarget};
@@ -58,8 +59,6 @@ pub struct Plan {
     pub open: BTreeSet<String>,
     /// The ids of the experiments whose trials must run whole.
     whole: BTreeSet<String>,
-    /// The question or else the title of each experiment, by its id.
-    pub(super) questions: BTreeMap<String, String>,
     /// True for a bare list of trials. Each is measured by itself, and no efforts are stored.
     pub(super) is_list: bool,
 }
@@ -79,7 +78,8 @@ impl Plan {
             return Ok(plan);
         }
         notice(
-            "virtual time keeps the earlier costs of this folder; --fresh takes the present ones",
+            "the simulation keeps this directory's earlier calibration; --fresh uses the current \
+             one",
         );
         Self::of_files(plan.request, (files, &catalogue), &decides_claim, &|_| ())
     }
@@ -118,7 +118,7 @@ impl Plan {
         let traces = crate::spec::traces::notes(trials.iter().map(|trial| trial.parameters()));
         traces.iter().for_each(|line| notice(line));
         let unserved = trials.iter().filter_map(|trial| trial.parameters().cannot_serve());
-        BTreeSet::from_iter(unserved).iter().for_each(|why| notice(&format!("left out: {why}")));
+        BTreeSet::from_iter(unserved).iter().for_each(|why| notice(&format!("omitted: {why}")));
         // An edit of the user's own policy changes its results, and their baselines go with them.
         request.fresh |= trials.iter().any(|trial| trial.parameters().has_registered_policy());
         if let Some(share) = request.share {
@@ -133,7 +133,8 @@ impl Plan {
             if folder.is_dir() { TrialResult::read_noting(&folder, notice)? } else { Vec::new() };
         if existing.iter().any(|one| one.provenance.hosts.is_empty() == request.hosts.is_some()) {
             return Err(PlanError::Refused(format!(
-                "{}: results of one machine and of several cannot be mixed: give another --out",
+                "{}: single-machine and multi-machine results cannot be mixed: choose a different \
+                 --out",
                 out.display()
             )));
         }
@@ -143,10 +144,7 @@ impl Plan {
         };
         let whole = files.iter().filter(is_whole).map(|file| file.id.clone()).collect();
         let efforts = Efforts::read(&out)?;
-        let question =
-            |one: &Experiment| catalogue.question(&one.id).unwrap_or(&one.title).to_owned();
         let mut plan = Self {
-            questions: files.iter().map(|one| (one.id.clone(), question(one))).collect(),
             request,
             files,
             experiments,
@@ -177,7 +175,6 @@ impl Plan {
             efforts: Efforts::default(),
             open: BTreeSet::new(),
             whole: BTreeSet::new(),
-            questions: BTreeMap::new(),
             is_list: true,
         }
     }
@@ -227,7 +224,7 @@ impl Plan {
         if left.is_zero() || least <= budget {
             return Ok(());
         }
-        let also = self.check_space().err().map(|full| format!(". Besides, {full}"));
+        let also = self.check_space().err().map(|full| format!(". In addition, {full}"));
         let also = also.unwrap_or_default();
         Err(PlanError::Refused(format!(
             "--budget {} is too small for a first round of every point: give at least --budget {}, \
@@ -307,16 +304,26 @@ impl Plan {
         )
     }
 
-    /// The conditions of this machine that will distort the trials.
+    /// The conditions of this machine that will distort the trials that are still to be measured.
     pub fn distortions(&self) -> Vec<Distortion> {
-        let real =
-            || self.trials.iter().filter(|trial| trial.parameters().target != TrialTarget::Sim);
-        if self.request.hosts.is_some() || real().next().is_none() {
+        let kept: BTreeSet<&str> = self.kept().map(|result| result.id.as_str()).collect();
+        let real: Vec<Parameters> = self
+            .measured()
+            .flatten()
+            .filter(|trial| !kept.contains(trial.id().as_str()))
+            .map(Trial::parameters)
+            .filter(|point| point.target != TrialTarget::Sim)
+            .collect();
+        if self.request.hosts.is_some() || real.is_empty() {
             return Vec::new();
         }
         let machine = provenance::collect(&self.out);
-        let use_disk = real().any(|trial| trial.parameters().uses_disk());
-        distortions(&machine, &restrictions::withheld(&machine), use_disk)
+        let mut withheld = restrictions::withheld(&machine);
+        // A memory limit changes no result while the nodes' files easily fit into the page cache.
+        if self.needed_bytes() <= machine.memory_bytes / 2 {
+            withheld.remove(quantity::MACHINE_MEMORY_BYTES);
+        }
+        distortions(&machine, &withheld, real.iter().any(Parameters::uses_disk))
     }
 
     /// Stores the overrides beside the results.
@@ -408,15 +415,15 @@ fn problem(
         };
         if overrides.is_of(&claim.experiment) {
             return Some(format!(
-                "--only {}: trials that --set changes decide no claim",
+                "--only {}: trials that --set changes cannot test a prediction",
                 claim.name
             ));
         }
         if !claim.sides.iter().all(has) {
             let (name, profile) = (&claim.name, &request.profile);
             return Some(format!(
-                "--only {name}: this run of the profile {profile} lacks its points; \
-                 --profile paper has those of all claims"
+                "--only {name}: this run of the profile {profile} lacks its points; --profile \
+                 paper has those of all predictions"
             ));
         }
     }
@@ -429,7 +436,7 @@ fn problem(
     let ids = experiments.iter().map(|experiment| experiment.id.as_str());
     let idle: Vec<&str> = ids.filter(|id| !has_any(id)).collect();
     if !idle.is_empty() && (trials.is_empty() || !request.is_for_all()) {
-        let why = "by its axes and repeats, it has none in this profile";
+        let why = "its axes and repeats yield none in this profile";
         return Some(format!("no trial to run: {}: {why}", idle.join(", ")));
     }
     let notes: Option<BTreeSet<_>> =

@@ -1,14 +1,12 @@
-//! Progress of a run: a bar on a terminal, else a line for each trial, with the estimated time
-//! left.
+//! Progress of a run: a bar with the current point on a terminal, or else a line for each trial.
+//! Both have the estimated time left.
 
+use super::point_names::PointNames;
 use crate::machine::suspension::AwakeClock;
-use crate::model::parameters::Parameter;
 use crate::model::trial::Trial;
-use crate::model::trial::{Parameters, TrialKind};
 use distkv_store::system::quoting::abridged;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use serde_json::{Map, Value};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, Write as _};
 use std::time::Duration;
 
@@ -16,10 +14,9 @@ pub(super) struct Progress {
     bar: Option<ProgressBar>,
     ended_count: usize,
     planned_count: usize,
-    /// The name of every planned point, by experiment and parameters.
-    names: BTreeMap<(String, String), String>,
-    /// The questions of the experiments, by their ids.
-    pub questions: BTreeMap<String, String>,
+    names: PointNames,
+    /// The reasons for skipping trials that have been printed.
+    printed_skips: BTreeSet<String>,
     pub clock: AwakeClock,
     /// Estimated time of the planned trials that have ended, without reused ones.
     expected_of_ended: Duration,
@@ -29,11 +26,38 @@ pub(super) struct Progress {
     pub allowed: Option<Duration>,
 }
 
+/// How a trial has ended.
+pub(super) enum Outcome<'a> {
+    /// It was measured, with this headline result.
+    Measured(String),
+    /// An earlier run has measured it.
+    Reused,
+    /// It takes the result of this experiment.
+    Shared(&'a str),
+    /// It was not run, for this reason.
+    Skipped(&'a str),
+    /// Its result does not count, for this reason.
+    Invalid(&'a str),
+}
+
+#[derive(Clone, Copy)]
+struct TimeLeft {
+    time: Duration,
+    /// True if it is the rest of the budget, which the run need not use up.
+    is_upper_bound: bool,
+}
+
+/// The columns that a line of progress may take.
+const LINE_WIDTH: usize = 80;
+/// The columns that the bar takes of them.
+const BAR_WIDTH: usize = 10;
+
 impl Progress {
     pub(super) fn new(trials: &[Trial]) -> Self {
         let bar = std::io::stderr().is_terminal().then(|| {
             let bar = ProgressBar::with_draw_target(Some(1), ProgressDrawTarget::stderr());
-            if let Ok(style) = ProgressStyle::with_template("{bar:30} {elapsed} {wide_msg}") {
+            let template = format!("{{bar:{BAR_WIDTH}}} {{wide_msg}}");
+            if let Ok(style) = ProgressStyle::with_template(&template) {
                 bar.set_style(style);
             }
             bar.enable_steady_tick(Duration::from_secs(1));
@@ -43,8 +67,8 @@ impl Progress {
             bar,
             ended_count: 0,
             planned_count: trials.len(),
-            names: trials.iter().map(point).zip(names(trials)).collect(),
-            questions: BTreeMap::new(),
+            names: PointNames::new(trials),
+            printed_skips: BTreeSet::new(),
             clock: AwakeClock::start(),
             expected_of_ended: Duration::ZERO,
             expected_of_rest: super::estimated_time(trials),
@@ -52,48 +76,61 @@ impl Progress {
         }
     }
 
-    pub(super) fn advance(&mut self, trial: &Trial, outcome: &str) {
-        let (elapsed, expected) = (self.clock.elapsed(), trial.parameters().estimated_time());
-        self.ended_count += 1;
-        self.expected_of_rest = self.expected_of_rest.saturating_sub(expected);
-        // Trials that were there already took no time, and say nothing about the pace.
-        if elapsed > Duration::from_millis(100) && outcome != "reused" {
-            self.expected_of_ended += expected;
-        }
-        let pace = elapsed.as_secs_f64() / self.expected_of_ended.as_secs_f64();
-        let pace = if pace.is_finite() { pace.clamp(0.2, 5.0) } else { 1.0 };
-        let planned = self.expected_of_rest.mul_f64(pace);
-        let (how, left) = match self.allowed.map(|allowed| allowed.saturating_sub(elapsed)) {
-            Some(allowed) if allowed >= planned => ("at most", allowed.as_secs()),
-            Some(_) | None => ("about", planned.as_secs()),
-        };
-        let (text, elapsed) = (format!("{}: {outcome}", self.name(trial)), elapsed.as_secs());
-        if let Some(bar) = &self.bar {
-            bar.set_length(elapsed + left);
-            bar.set_position(elapsed);
-            bar.set_message(format!("{how} {left} s left; {text}"));
-            return;
-        }
-        let number = match (self.ended_count, self.planned_count) {
-            (ended, planned) if ended <= planned => format!("{ended}/{planned}"),
-            (ended, planned) => format!("{planned}+{}", ended - planned),
-        };
-        say(&format!("[{number}] {elapsed} s, {how} {left} s left: {text}"));
+    /// Shows on the bar that `trials` are being measured together.
+    pub(super) fn begin(&self, trials: &[&Trial]) {
+        let Some(bar) = &self.bar else { return };
+        let left = self.time_left();
+        let elapsed = self.clock.elapsed().as_secs();
+        let status = status(self.ended_count + 1, self.planned_count, left);
+        bar.set_length((elapsed + left.time.as_secs()).max(1));
+        bar.set_position(elapsed);
+        bar.set_message(line(&status, &self.names.of(trials), "", LINE_WIDTH - BAR_WIDTH - 1));
     }
 
-    /// Prints a line about a trial that is not over yet.
+    /// Counts the end of a trial. A reason gets a line of its own, so that it is never cut off.
+    pub(super) fn advance(&mut self, trial: &Trial, outcome: &Outcome<'_>) {
+        let expected = trial.parameters().estimated_time();
+        self.ended_count += 1;
+        self.expected_of_rest = self.expected_of_rest.saturating_sub(expected);
+        // Reused trials took no time, and say nothing about the pace.
+        if self.clock.elapsed() > Duration::from_millis(100) && !matches!(outcome, Outcome::Reused)
+        {
+            self.expected_of_ended += expected;
+        }
+        if self.bar.is_none() {
+            let status = status(self.ended_count, self.planned_count, self.time_left());
+            let ending = format!(": {}", outcome.summary());
+            say(&line(&status, &self.names.of(&[trial]), &ending, LINE_WIDTH));
+        }
+        match outcome {
+            Outcome::Invalid(reason) => self.note(trial, &format!("invalid: {reason}")),
+            Outcome::Skipped(reason) => {
+                if self.printed_skips.insert((*reason).to_owned()) {
+                    self.note(trial, reason);
+                }
+            }
+            Outcome::Measured(_) | Outcome::Reused | Outcome::Shared(_) => {}
+        }
+    }
+
+    /// Prints a line about a trial, which stays on the screen.
     pub(super) fn note(&self, trial: &Trial, text: &str) {
-        let line = format!("{}: {text}", self.name(trial));
+        let line = format!("{}: {text}", self.names.of(&[trial]));
         match &self.bar {
-            Some(bar) => bar.println(line),
+            Some(bar) => bar.println(abridged(line)),
             None => say(&line),
         }
     }
 
-    fn name(&self, trial: &Trial) -> String {
-        let question = self.questions.get(&trial.experiment).unwrap_or(&trial.experiment);
-        let name = self.names.get(&point(trial)).map_or("", String::as_str);
-        format!("{question} ({name}, repeat {})", trial.repeat)
+    fn time_left(&self) -> TimeLeft {
+        let elapsed = self.clock.elapsed();
+        let pace = elapsed.as_secs_f64() / self.expected_of_ended.as_secs_f64();
+        let pace = if pace.is_finite() { pace.clamp(0.2, 5.0) } else { 1.0 };
+        let planned = self.expected_of_rest.mul_f64(pace);
+        match self.allowed.map(|allowed| allowed.saturating_sub(elapsed)) {
+            Some(allowed) if allowed >= planned => TimeLeft { time: allowed, is_upper_bound: true },
+            Some(_) | None => TimeLeft { time: planned, is_upper_bound: false },
+        }
     }
 }
 
@@ -103,8 +140,44 @@ impl Drop for Progress {
     }
 }
 
-fn point(trial: &Trial) -> (String, String) {
-    (trial.experiment.clone(), trial.point_key())
+impl Outcome<'_> {
+    fn summary(&self) -> String {
+        match self {
+            Self::Measured(result) => result.clone(),
+            Self::Reused => "reused".to_owned(),
+            Self::Shared(experiment) => format!("as in {experiment}"),
+            Self::Skipped(_) => "skipped".to_owned(),
+            Self::Invalid(_) => "invalid".to_owned(),
+        }
+    }
+}
+
+/// The number of a trial and the time left, such as `[12/36] 0:41 left`. The second trial beyond
+/// the planned ones is `[36+2]`.
+fn status(number: usize, planned_count: usize, left: TimeLeft) -> String {
+    let count = if number <= planned_count {
+        format!("{number}/{planned_count}")
+    } else {
+        format!("{planned_count}+{}", number - planned_count)
+    };
+    let (minutes, seconds) = (left.time.as_secs() / 60, left.time.as_secs() % 60);
+    let time = if minutes < 60 {
+        format!("{minutes}:{seconds:02}")
+    } else {
+        format!("{}:{:02}:{seconds:02}", minutes / 60, minutes % 60)
+    };
+    let bound = if left.is_upper_bound { "≤" } else { "" };
+    format!("[{count}] {bound}{time} left")
+}
+
+/// Joins the parts of a line, and shortens the `name` if they would exceed `width`.
+fn line(status: &str, name: &str, ending: &str, width: usize) -> String {
+    let room = width.saturating_sub(status.chars().count() + 2 + ending.chars().count());
+    if name.chars().count() <= room {
+        return format!("{status}  {name}{ending}");
+    }
+    let start: String = name.chars().take(room.saturating_sub(1)).collect();
+    format!("{status}  {}…{ending}", start.trim_end_matches([' ', ',']))
 }
 
 /// Prints a line. A reader that has gone away does not end the run.
@@ -112,121 +185,26 @@ fn say(line: &str) {
     let _ = writeln!(std::io::stderr(), "{}", abridged(line));
 }
 
-/// A name for each trial in words: its system, and the conditions that its experiment varies.
-fn names(trials: &[Trial]) -> Vec<String> {
-    let all = Vec::from_iter(trials.iter().map(|trial| (trial, trial.parameters().by_name())));
-    let (mut firsts, mut varied) = (BTreeMap::new(), BTreeSet::new());
-    for (Trial { experiment, .. }, parameters) in &all {
-        let first = *firsts.entry(experiment).or_insert(parameters);
-        let differing = parameters.iter().filter(|(key, value)| first.get(*key) != Some(value));
-        let shown = differing.filter(|(key, _)| !UNNAMED.contains(&key.as_str()));
-        varied.extend(shown.map(|(key, _)| (experiment, key)));
-    }
-    let name = |(trial, parameters): &(&Trial, Map<String, Value>)| {
-        let (point, mut system) = (trial.parameters(), system(&trial.parameters()));
-        let has_other_code = |(other, of_it): &(&Trial, Map<String, Value>)| {
-            other.experiment == trial.experiment
-                && of_it["policy"] == parameters["policy"]
-                && of_it["code"] != parameters["code"]
-        };
-        if point.measures_command() && all.iter().any(has_other_code) {
-            system += &format!(" {}", point.code);
-        }
-        if let Some(longer) = point.label.split(", ").find(|part| part.starts_with(&system)) {
-            longer.clone_into(&mut system);
-        }
-        let own = parameters.iter().filter(|(key, _)| varied.contains(&(&trial.experiment, *key)));
-        let words = own.filter_map(|(key, value)| match (Parameter::named(key), value.as_str()) {
-            // A workload has its own sizes.
-            (row, _)
-                if !row.applies_to(&point)
-                    || key == "value_bytes"
-                        && !point.workload.is_empty()
-                        && !point.resize_records =>
-            {
-                None
-            }
-            (_, Some(name)) if name.is_empty() || name == system || key == "label" => None,
-            (_, Some(name)) if key == "workload" => Some(format!("workload {name}")),
-            (_, Some(name)) if key == "read_from" => Some(format!("reads from {name}")),
-            (_, Some(name)) if key == "write_to" => Some(format!("writes to {name}")),
-            (_, Some(name)) if !key.contains("site") => Some(name.to_owned()),
-            (row, Some(_) | None) => row.caption_text(value),
-        });
-        let mut words = Vec::from_iter([system.clone()].into_iter().chain(words));
-        if varied.contains(&(&trial.experiment, &"label".to_owned())) {
-            let said = format!(" {} ", words.join(" "));
-            let news = point.label.split(", ").filter(|part| !said.contains(&format!(" {part} ")));
-            words.splice(1..1, news.map(str::to_owned));
-        }
-        words.retain(|words| !words.is_empty());
-        words.join(", ")
-    };
-    all.iter().map(name).collect()
-}
-
-/// The system of a point as figures call it, such as `5 copies` or `coded 3+2`.
-fn system(point: &Parameters) -> String {
-    let Parameters { policy, code, nodes, .. } = point;
-    match policy.as_str() {
-        _ if point.kind == TrialKind::Codec => format!("the code {code} alone"),
-        _ if !point.measures_distkv() => point.own_store_name().unwrap_or_else(|| policy.clone()),
-        _ if point.is_relayed() => format!("{policy} of {nodes}"),
-        "replicate" => format!("{nodes} copies"),
-        "craft" => format!("coded {code}"),
-        _ => format!("{policy} {code}"),
-    }
-}
-
-/// Parameters that the system's name tells, that only tune a trial, or that are too long for a line.
-const UNNAMED: [&str; 16] = [
-    "needs",
-    "round_trips",
-    "policy",
-    "code",
-    "nodes",
-    "store",
-    "kind",
-    "seed",
-    "costs",
-    "faults",
-    "command",
-    "records",
-    "warmup_ms",
-    "duration_ms",
-    "datagram_bytes",
-    "links",
-];
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::TrialConfig;
 
     #[test]
-    fn a_name_has_the_parameters_that_its_experiment_varies() {
-        let trial = |(id, clients, durability): (&str, u32, &str)| {
-            let (seed, durability) = (clients.into(), durability.to_owned());
-            let config = TrialConfig { clients, seed, durability, ..TrialConfig::default() };
-            Trial { experiment: id.to_owned(), repeat: 0, config }
+    fn the_status_has_the_count_and_the_time_left() {
+        let left = |seconds, is_upper_bound| TimeLeft {
+            time: Duration::from_secs(seconds),
+            is_upper_bound,
         };
-        let names = names(&[("A", 1, "sync"), ("A", 32, "os"), ("B", 8, "os")].map(trial));
-        assert_eq!(names, ["coded 3+2, 1 client, sync", "coded 3+2, 32 clients, os", "coded 3+2"]);
+        assert_eq!(status(12, 36, left(41, false)), "[12/36] 0:41 left");
+        assert_eq!(status(38, 36, left(3725, true)), "[36+2] ≤1:02:05 left");
     }
 
     #[test]
-    fn a_name_does_not_repeat_what_its_label_says() {
-        let trial = |(label, clients): (&str, u32)| {
-            let point = Parameters { label: label.to_owned(), clients, ..Parameters::default() };
-            Trial { experiment: "A".to_owned(), repeat: 0, config: point.into() }
-        };
-        let points =
-            [("coded", 1), ("coded 3+2 via any node", 1), ("coded 3+2, puts, 8 clients", 8)];
-        let wanted = [
-            "coded 3+2, 1 client",
-            "coded 3+2 via any node, 1 client",
-            "coded 3+2, puts, 8 clients",
-        ];
-        assert_eq!(names(&points.map(trial)), wanted);
+    fn a_long_name_is_shortened_and_the_result_is_kept() {
+        let line = |name: &str| line("[12/36] 0:41 left", name, ": 261 ops/s", LINE_WIDTH);
+        assert_eq!(line("EC 3+2"), "[12/36] 0:41 left  EC 3+2: 261 ops/s");
+        let long = line(&"é".repeat(100));
+        assert_eq!(long.chars().count(), LINE_WIDTH);
+        assert!(long.ends_with("é…: 261 ops/s"), "{long}");
     }
 }

@@ -146,9 +146,9 @@ impl Request {
         let (all, catalogue) = Catalogue::read(&self.experiments)?;
         let only = || self.only.iter().map(|name| name.trim());
         if let Some(name) = only().find(|name| !all.iter().any(|one| one.is_selected(&all, name))) {
-            let remedy = "'distkv reproduce --list' shows those there are";
+            let remedy = "'distkv reproduce --list' lists them";
             return Err(PlanError::Refused(format!(
-                "no experiment '{name}', and no such claim; {remedy}"
+                "no experiment or prediction '{name}'; {remedy}"
             )));
         }
         let is_claimed =

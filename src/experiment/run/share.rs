@@ -53,7 +53,8 @@ impl FromStr for Share {
                 Ok(Self { number, count })
             }
             Some(_) | None => Err(format!(
-                "'{text}': write the share and their number, such as 2/4; {SHARES_MAX} at most"
+                "'{text}': write the share and the number of shares, such as 2/4; at most \
+                 {SHARES_MAX} shares"
             )),
         }
     }

@@ -44,7 +44,7 @@ impl Assignment {
         let invalid = |reason| SpecError::Value { file: text.to_owned(), reason };
         if name == "seed" {
             return Err(invalid(
-                "the run gives each repeat its own seed; choose them by --seed".to_owned(),
+                "the run gives each repeat its own seed; choose them with --seed".to_owned(),
             ));
         }
         let items = items(name, written);

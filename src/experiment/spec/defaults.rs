@@ -28,32 +28,32 @@ const fn template<'a>(name: &'a str, title: &'a str, metric: &'a str) -> Templat
 
 /// The figures of a file without any, as far as its trials record them.
 const FIGURES: [Template<'static>; 26] = [
-    template("capacity", "Highest load that is held", quantity::CAPACITY_OPS_PER_S),
+    template("capacity", "Maximum sustained load", quantity::CAPACITY_OPS_PER_S),
     template("throughput", "Throughput", "throughput"),
-    template(GAIN, "Throughput over that of the baseline", "throughput"),
+    template(GAIN, "Throughput relative to the baseline", "throughput"),
     template("p50", "Median latency", "all_p50"),
-    template("p99", "99th percentile of the latency", "all_p99"),
-    template("get-p50", "Median latency of reads", "get_p50"),
-    template("get-p99", "99th percentile of the latency of reads", "get_p99"),
-    template("put-p50", "Median latency of writes", "put_p50"),
-    template("put-p99", "99th percentile of the latency of writes", "put_p99"),
-    template("scan-p50", "Median latency of scans", "scan_p50"),
-    template("scan-p99", "99th percentile of the latency of scans", "scan_p99"),
-    template("rmw-p50", "Median latency of read-modify-writes", "rmw_p50"),
-    template("rmw-p99", "99th percentile of the latency of read-modify-writes", "rmw_p99"),
-    template("latency-distribution", "Distribution of the latency", "all_latency"),
-    template("storage", "Bytes on disk after the load", "records_after_load"),
-    template(SENT, "Bytes that the leader sends", "wire_leader"),
-    template("disk", "Disk space at the end", "allocated_after_run"),
-    template("cpu", "CPU time of an operation", "cpu_per_operation"),
-    template("written", "Bytes written to disk for an operation", "bytes_written_per_op"),
-    template("traffic", "Bytes that all nodes send", "wire_per_user_byte"),
-    template("encode", "Speed of encoding with digests", "encode_speed"),
-    template("decode", "Speed of decoding into a value", "decode_speed"),
-    template("library-encode", "Speed of the library's encoding", quantity::LIBRARY_ENCODE_SPEED),
-    template("library-decode", "Speed of the library's decoding", quantity::LIBRARY_DECODE_SPEED),
+    template("p99", "p99 latency", "all_p99"),
+    template("get-p50", "Median read latency", "get_p50"),
+    template("get-p99", "p99 read latency", "get_p99"),
+    template("put-p50", "Median write latency", "put_p50"),
+    template("put-p99", "p99 write latency", "put_p99"),
+    template("scan-p50", "Median scan latency", "scan_p50"),
+    template("scan-p99", "p99 scan latency", "scan_p99"),
+    template("rmw-p50", "Median read-modify-write latency", "rmw_p50"),
+    template("rmw-p99", "p99 read-modify-write latency", "rmw_p99"),
+    template("latency-distribution", "Latency distribution", "all_latency"),
+    template("storage", "Storage overhead after loading", "records_after_load"),
+    template(SENT, "Network traffic from the leader", "wire_leader"),
+    template("disk", "Storage overhead after the run", "allocated_after_run"),
+    template("cpu", "CPU time per operation", "cpu_per_operation"),
+    template("written", "Bytes written to disk per operation", "bytes_written_per_op"),
+    template("traffic", "Network traffic from all nodes", "wire_per_user_byte"),
+    template("encode", "Encoding throughput with checksums", "encode_speed"),
+    template("decode", "Decoding throughput with reassembly", "decode_speed"),
+    template("library-encode", "Library encoding throughput", quantity::LIBRARY_ENCODE_SPEED),
+    template("library-decode", "Library decoding throughput", quantity::LIBRARY_DECODE_SPEED),
     template("failover", "Time to the first commit", quantity::FIRST_COMMIT_MS),
-    template("repair", "Time of a repair", quantity::REPAIR_SECONDS),
+    template("repair", "Repair time", quantity::REPAIR_SECONDS),
 ];
 const GAIN: &str = "gain";
 const SENT: &str = "sent";
@@ -116,7 +116,8 @@ impl Experiment {
             metrics.iter().find(|metric| !points.iter().any(|point| point.records(metric)))
         {
             return Err(format!(
-                "--metric {metric}: these trials have no such number; try throughput or all_p99"
+                "--metric {metric}: these trials do not record this metric; try throughput or \
+                 all_p99"
             ));
         }
         let layout = Layout::of(
@@ -192,10 +193,10 @@ impl Experiment {
     ) -> FigureSpec {
         let Template { name, mut title, mut metric } = template;
         if name == GAIN && self.baseline.as_deref() == Some("replicate") {
-            title = "Throughput over that of full copies";
+            title = "Throughput relative to replication";
         }
         if name == "storage" && points.iter().all(|point| point.stored_bytes > 0) {
-            title = "Disk space in a steady state";
+            title = "Steady-state storage overhead";
             metric = "allocated_after_run";
         }
         let stem = self.id.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
@@ -208,7 +209,7 @@ impl Experiment {
             let width = if facet.is_some() { "text" } else { "column" };
             json!({
                 "id": id, "title": title, "kind": "cdf", "y": metric, "series": series,
-                "facet": facet, "width": width, "y_label": "share of operations",
+                "facet": facet, "width": width, "y_label": "fraction of operations",
             })
         } else {
             let Layout { x, is_continuous, series, facet } = layout;
@@ -262,7 +263,8 @@ impl Experiment {
                 return Err(unknown_key(&self.file, key, &known));
             }
             if !points.is_empty() && !points.iter().any(|point| point.has(&side)) {
-                let reason = format!("claim {number}: no trial has {}", toml::Value::from(side));
+                let reason =
+                    format!("prediction {number}: no trial has {}", toml::Value::from(side));
                 return Err(SpecError::Value { file: self.file.clone(), reason });
             }
         }

@@ -198,7 +198,7 @@ impl TryFrom<Block> for PanelledFigure {
         let is_plain =
             matches!(kind, KindName::Lines | KindName::Bars) && spec.adjusted.facet.is_none();
         let checked = panels.iter().flatten().try_for_each(|panel| match &panel.content {
-            _ if !is_plain => Err("panels belong to lines and bars without a facet".to_owned()),
+            _ if !is_plain => Err("panels are only for lines and bars without a facet".to_owned()),
             Content::Measured(metric) => check_y(kind, metric),
             Content::Calculated(_) => Ok(()),
         });
@@ -281,19 +281,17 @@ impl TryFrom<Block> for FigureSpec {
         }
         let parts_given = block.parts.is_some();
         if parts_given && block.kind != KindName::Stacked {
-            return Err(problem("parts belong to kind = \"stacked\" alone"));
+            return Err(problem("parts are only for kind = \"stacked\""));
         }
         if (block.y_axis.is_some() || block.of.is_some()) && block.kind != KindName::Surface {
-            return Err(problem("y_axis and of belong to kind = \"surface\" alone"));
+            return Err(problem("y_axis and of are only for kind = \"surface\""));
         }
         let needs_x =
             !matches!(block.kind, KindName::Timeline | KindName::Cdf | KindName::Percentiles);
         match (&block.x, needs_x) {
             (None, true) => return Err(problem("x is missing: the parameter on the x axis")),
             (Some(_), false) => {
-                return Err(problem(
-                    "x is not a parameter in a time line or distribution; leave it out",
-                ));
+                return Err(problem("x is not a parameter in a timeline or distribution; omit it"));
             }
             (Some(_), true) | (None, false) => {}
         }
@@ -322,7 +320,7 @@ impl TryFrom<Block> for FigureSpec {
         };
         let first_part = block.parts.iter().flatten().next().cloned();
         let y = block.y.clone().or(first_part);
-        let y = y.ok_or_else(|| problem("y is missing: what is measured"))?;
+        let y = y.ok_or_else(|| problem("y is missing: the metric"))?;
         check_y(block.kind, &y).map_err(|reason| problem(&reason))?;
         let percentile = (block.kind == KindName::Percentiles).then(|| PERCENTILE.to_owned());
         let adjusted = adjusted(&block).map_err(|reason| problem(&reason))?;
@@ -346,13 +344,13 @@ fn check_y(kind: KindName, y: &Metric) -> Result<(), String> {
     let is_sample = matches!(y, Metric::Quantity(_)) && y.latency().is_none();
     match kind {
         KindName::Timeline if !y.is_in_time_lines() => {
-            Err(format!("a time line has no {y}; it has {}", Metric::TIMED_NAMES))
+            Err(format!("a timeline has no {y}; it has {}", Metric::TIMED_NAMES))
         }
-        KindName::Cdf if !is_whole && !is_sample => {
-            Err(format!("{y} is no sample; y names samples, as put_latency or first_commit_ms"))
-        }
+        KindName::Cdf if !is_whole && !is_sample => Err(format!(
+            "{y} has no samples; y must name samples, such as put_latency or first_commit_ms"
+        )),
         KindName::Percentiles if !is_whole => {
-            Err(format!("{y} has no percentiles; y names latencies, as put_latency"))
+            Err(format!("{y} has no percentiles; y must name latencies, such as put_latency"))
         }
         KindName::Lines | KindName::Bars | KindName::Stacked | KindName::Surface if is_whole => {
             Err(format!("{y} is a whole distribution, for kind = \"percentiles\" or \"cdf\""))
@@ -387,10 +385,10 @@ fn adjusted(block: &Block) -> Result<Adjusted, String> {
         let Some([from, to]) = axis.range else { continue };
         // This comparison also refuses NaN.
         if from.partial_cmp(&to) != Some(Ordering::Less) || !(to - from).is_finite() {
-            return Err(format!("{name}_range must rise: [from, to]"));
+            return Err(format!("{name}_range must be increasing: [from, to]"));
         }
         if [from, to].iter().any(|end| *end != 0.0 && !(1e-12..=1e18).contains(&end.abs())) {
-            return Err(format!("{name}_range must have ends of 0, or of 1e-12 to 1e18"));
+            return Err(format!("{name}_range must have limits of 0, or from 1e-12 to 1e18"));
         }
         if axis.scale == Some(ScaleKind::Log) && from <= 0.0 {
             return Err(format!("{name}_range must begin above 0 where {name}_scale = \"log\""));
@@ -399,22 +397,22 @@ fn adjusted(block: &Block) -> Result<Adjusted, String> {
     let has_numbers_on_x =
         matches!(block.kind, KindName::Lines | KindName::Timeline | KindName::Cdf);
     if !has_numbers_on_x && (x.range.is_some() || x.scale.is_some()) {
-        return Err("x_range and x_scale need numbers on x; select places with only".to_owned());
+        return Err("x_range and x_scale need numbers on x; select categories with only".to_owned());
     }
     let has_y = !matches!(block.kind, KindName::Surface | KindName::Cdf);
     if !has_y && (y.range.is_some() || y.scale.is_some()) {
-        return Err("y_range and y_scale mean nothing in a surface or distribution".to_owned());
+        return Err("y_range and y_scale have no effect in a surface or distribution".to_owned());
     }
     if block.kind == KindName::Stacked && y.scale == Some(ScaleKind::Log) {
-        return Err("parts add up on a linear y_scale alone".to_owned());
+        return Err("stacked parts need a linear y_scale".to_owned());
     }
     if block.ratio
         && !matches!(block.kind, KindName::Lines | KindName::Bars | KindName::Percentiles)
     {
-        return Err("ratio belongs to kind = \"lines\", \"bars\" and \"percentiles\"".to_owned());
+        return Err("ratio is only for kind = \"lines\", \"bars\" and \"percentiles\"".to_owned());
     }
     if block.own_y && block.facet.is_none() {
-        return Err("own_y is of panels; facet is missing".to_owned());
+        return Err("own_y applies to panels; facet is missing".to_owned());
     }
     Ok(Adjusted {
         paper: block.paper,
@@ -483,8 +481,8 @@ mod tests {
             ("y = \"throughput\"", "x is missing"),
             ("x = \"nodes\"", "y is missing"),
             ("x = \"nodes\"\ny = \"thruput\"", "thruput"),
-            ("x = \"nodes\"\ny = \"throughput\"\nparts = []", "parts belong"),
-            ("x = \"nodes\"\ny = \"throughput\"\nof = \"craft\"", "of belong"),
+            ("x = \"nodes\"\ny = \"throughput\"\nparts = []", "parts are only for"),
+            ("x = \"nodes\"\ny = \"throughput\"\nof = \"craft\"", "of are only for"),
             ("x = \"nodes\"\ny = \"throughput\"\ncolour = 1", "colour"),
             ("kind = \"stacked\"\nx = \"nodes\"", "parts are missing"),
             (
@@ -492,19 +490,19 @@ mod tests {
                 "two units",
             ),
             ("kind = \"surface\"\nx = \"nodes\"\ny = \"throughput\"", "y_axis is missing"),
-            ("kind = \"timeline\"\nx = \"nodes\"\ny = \"throughput\"", "leave it out"),
-            ("kind = \"timeline\"\ny = \"encode_speed\"", "time line has no"),
+            ("kind = \"timeline\"\nx = \"nodes\"\ny = \"throughput\"", "omit it"),
+            ("kind = \"timeline\"\ny = \"encode_speed\"", "timeline has no"),
             ("kind = \"cdf\"\ny = \"throughput\"", "no sample"),
             ("kind = \"cdf\"\ny = \"put_p95\"", "as put_latency"),
             ("kind = \"percentiles\"\ny = \"put_p99\"", "as put_latency"),
             ("x = \"nodes\"\ny = \"put_latency\"", "whole distribution"),
-            ("x = \"nodes\"\ny = \"throughput\"\ny_range = [5, 1]", "y_range must rise"),
+            ("x = \"nodes\"\ny = \"throughput\"\ny_range = [5, 1]", "y_range must be increasing"),
             (
                 "x = \"nodes\"\ny = \"throughput\"\ny_range = [0, 1]\ny_scale = \"log\"",
                 "begin above 0",
             ),
             ("kind = \"bars\"\nx = \"nodes\"\ny = \"throughput\"\nx_range = [0, 1]", "only"),
-            ("kind = \"timeline\"\ny = \"throughput\"\nratio = true", "ratio belongs"),
+            ("kind = \"timeline\"\ny = \"throughput\"\nratio = true", "ratio is only for"),
             ("x = \"nodes\"\ny = \"throughput\"\nown_y = true", "facet is missing"),
             ("x = \"nodes\"\ny = \"throughput\"\nwidth = \"page\"", "slide"),
         ] {

@@ -141,7 +141,7 @@ fn files_of(path: &Path) -> Result<Vec<PathBuf>, SpecError> {
     let is_for_built_in =
         [CALIBRATION_FILE, CLAIMS_FILE].iter().any(|name| path.join(name).is_file());
     if files.is_empty() && !is_for_built_in && path != Path::new(DEFAULT_EXPERIMENTS_DIR) {
-        let reason = "no experiment (*.toml) in this folder".to_owned();
+        let reason = "no experiment (*.toml) in this directory".to_owned();
         return Err(SpecError::Value { file: path.display().to_string(), reason });
     }
     Ok(files)
@@ -163,7 +163,7 @@ fn check_ids(experiments: &[Experiment]) -> Result<(), SpecError> {
         for (what, id) in [("experiment", &experiment.id)].into_iter().chain(figures) {
             if let Some(other) = known.insert((what, id.to_ascii_lowercase()), file) {
                 let reason =
-                    format!("{what} '{id}' is in {other} too: give one of them another id");
+                    format!("{what} '{id}' is in {other} too: give one of them a different id");
                 return Err(SpecError::Value { file: file.clone(), reason });
             }
         }

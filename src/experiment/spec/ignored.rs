@@ -86,7 +86,7 @@ fn idle(id: &str, key: &str, combinations: &[Combination]) -> Vec<String> {
     for (value, reasons) in reasons_by_value {
         if let Some(reasons) = reasons.into_iter().collect::<Option<Vec<&str>>>() {
             let reasons = reasons.join(", and ");
-            lines.push(format!("{id}: {key} = {value} has no effect of its own here: {reasons}"));
+            lines.push(format!("{id}: {key} = {value} has no effect here: {reasons}"));
         }
     }
     lines
@@ -100,13 +100,13 @@ fn unlinked(id: &str, point: &Parameters) -> Option<String> {
     }
     let name = point.own_store_name()?;
     let what = if point.rate_mbit > 0.0 && point.shaper != Shaper::Kernel {
-        "limit its links, unless you set shaper = \"kernel\""
+        "limit its own bandwidth, unless you set shaper = \"kernel\""
     } else if point.delay_ms + point.loss_percent > 0.0 {
-        "add the delay and the loss"
+        "emulate the delay and packet loss itself"
     } else {
         return None;
     };
-    Some(format!("{id}: the program of {name} must itself {what}"))
+    Some(format!("{id}: the command of {name} must {what}"))
 }
 
 /// The words for a trial's target, store and kind, such as `simulated capacity`.
@@ -138,7 +138,7 @@ mod tests {
         );
         let command = "[fixed]\nstore = 'command'\ncommand = 'sh mine.sh'\nrate_mbit = 5";
         assert!(
-            notices(command)[0].starts_with("X: the program of mine must itself limit its links")
+            notices(command)[0].starts_with("X: the command of mine must limit its own bandwidth")
         );
         assert!(notices(&format!("{command}\nshaper = 'kernel'")).is_empty());
         assert_eq!(notices("fixed.seed = 5"), ["X: seed has no effect; use --seed"]);
@@ -148,7 +148,7 @@ mod tests {
             notices(&format!("{small}\nfixed.resize_records = true\nfixed.value_bytes = 4096"))
                 .is_empty()
         );
-        assert!(notices("fixed.read_from = 'any'")[0].ends_with("the load has no reads"));
+        assert!(notices("fixed.read_from = 'any'")[0].ends_with("the workload has no reads"));
         assert!(
             notices("fixed = { sites = 'a,b', round_trips = 'a/b=0' }")[0].contains("0 ms apart")
         );

@@ -39,7 +39,10 @@ impl Overrides {
     pub fn read(dir: &Path) -> Result<Self, SpecError> {
         let file = dir.join(FILE);
         let unreadable = |reason: &dyn Display| {
-            problem(&file, format_args!("{reason}; remove the directory, or give another one"))
+            problem(
+                &file,
+                format_args!("{reason}; remove the directory, or choose a different one"),
+            )
         };
         let text = match std::fs::read_to_string(&file) {
             Ok(text) => text,
@@ -73,7 +76,7 @@ impl Overrides {
                 };
                 let (had, wanted) = (name(had), name(wanted));
                 let clash = format!("it has trials of {id} {had}, and these would be {wanted}");
-                return Err(problem(dir, format_args!("{clash}: give another --out")));
+                return Err(problem(dir, format_args!("{clash}: choose a different --out")));
             }
             match wanted {
                 Some(wanted) => all.0.insert(id.clone(), wanted.clone()),

@@ -37,7 +37,7 @@ impl fmt::Display for TooFewOperations {
             count => format!("{count} operations"),
         };
         let path = self.path.display();
-        write!(f, "{path}: a trial would have {few}, too few for a throughput; {remedy}")
+        write!(f, "{path}: a trial would have {few}, too few to measure throughput; {remedy}")
     }
 }
 
@@ -120,7 +120,7 @@ fn read_part(path: &Path, operations: u64, speed: f64) -> Result<Trace, PointErr
     }
     let times = if passes > 1 { format!("{passes} times") } else { "once".to_owned() };
     trace.notes.push(format!(
-        "each trial replays this {times}; --set trace_operations=N chooses another part"
+        "each trial replays this {times}; --set trace_operations=N selects a different part"
     ));
     Ok(trace.for_trial(passes))
 }

@@ -65,18 +65,21 @@ impl Wording {
         }
         let known = parameter_names();
         if let Some(key) = self.at.keys().find(|key| !known.contains(*key) && *key != PERCENTILE) {
-            return Err(format!("at: '{key}' is no parameter"));
+            return Err(format!("at: '{key}' is not a parameter"));
         }
         let Self { ahead, from, mixed, behind, level, uncertain, otherwise, .. } = self;
         let sentences = [ahead, from, mixed, behind, level, uncertain, otherwise];
         for rest in sentences.into_iter().flatten().flat_map(|text| text.split('{').skip(1)) {
             let blank = rest.split('}').next().unwrap_or_default();
             if !BLANKS.contains(&blank) {
-                return Err(format!("{{{blank}}} is no blank; there are {}", BLANKS.join(", ")));
+                return Err(format!(
+                    "{{{blank}}} is not a placeholder; the placeholders are {}",
+                    BLANKS.join(", ")
+                ));
             }
         }
         if self.unmeasured.as_ref().is_some_and(|text| text.contains('{')) {
-            return Err("'unmeasured' has no numbers for blanks".to_owned());
+            return Err("'unmeasured' cannot contain placeholders".to_owned());
         }
         Ok(())
     }

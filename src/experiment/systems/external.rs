@@ -153,7 +153,7 @@ impl TestedStore for ExternalTestedStore {
     }
 
     fn inject(&mut self, _action: Fault) -> Result<String, String> {
-        Err("faults are for clusters of ours".to_owned())
+        Err("faults can be injected only into DistKV clusters".to_owned())
     }
 
     fn broken(&mut self) -> Option<String> {

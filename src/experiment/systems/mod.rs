@@ -116,8 +116,8 @@ impl Rest {
     pub(super) fn missed(self, limit: Duration) -> String {
         let seconds = limit.as_secs();
         match self {
-            Self::Level => format!("nodes were apart {seconds} s after a phase"),
-            Self::Whole => format!("nodes lacked data {seconds} s after their return"),
+            Self::Level => format!("nodes had not converged {seconds} s after a phase"),
+            Self::Whole => format!("nodes had not caught up {seconds} s after their restart"),
         }
     }
 }

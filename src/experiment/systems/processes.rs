@@ -345,7 +345,7 @@ pub fn let_lead(to: u8, operator: &mut Client) -> Result<(), TrialError> {
         }
         std::thread::sleep(Duration::from_millis(50));
     }
-    Err(failed(format!("n{to} did not lead within {} s", limit.as_secs())))
+    Err(failed(format!("n{to} did not become the leader within {} s", limit.as_secs())))
 }
 
 /// The configuration of the trial's cluster, at free ports of `site` and with a random name.

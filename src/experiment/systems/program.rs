@@ -108,10 +108,14 @@ impl Program {
     /// How it has ended, if it has, although its store is still needed.
     pub(super) fn early_end(&self) -> Option<String> {
         let status = self.ended().ok()??;
-        Some(self.explain(&match status.exit_status() {
-            Some(0) => "it has ended, and its store with it: let it wait after the address".into(),
-            Some(_) | None => end_text(status),
-        }))
+        Some(
+            self.explain(&match status.exit_status() {
+                Some(0) => "it has exited, and its store with it: keep it \
+                        running after it prints the address"
+                    .into(),
+                Some(_) | None => end_text(status),
+            }),
+        )
     }
 
     /// `how` it has failed, with the end of its standard error.
@@ -146,8 +150,8 @@ impl Drop for Program {
 
 fn end_text(status: WaitIdStatus) -> String {
     match status.exit_status() {
-        Some(code) => format!("it ended with exit code {code}, not 0"),
-        None => format!("signal {} ended it", status.terminating_signal().unwrap_or(0)),
+        Some(code) => format!("it failed with exit code {code}"),
+        None => format!("it was terminated by signal {}", status.terminating_signal().unwrap_or(0)),
     }
 }
 

@@ -134,7 +134,7 @@ impl TestedStore for SimulatedStore {
                 return self.target.idle(stretched(self.election, Duration::from_millis(500)));
             }
             if self.target.cluster.now() >= give_up {
-                return Err(failed(format!("n{to} did not lead in time")));
+                return Err(failed(format!("n{to} did not become the leader in time")));
             }
             if leader.is_some() {
                 // The cluster refuses while another change is under way. The next pass asks again.
@@ -230,7 +230,7 @@ impl SimulatedTarget {
         while self.cluster.leader().is_none() {
             if self.cluster.now() >= give_up {
                 let seconds = limit.as_secs();
-                return Err(failed(format!("no leader within {seconds} s of virtual time")));
+                return Err(failed(format!("no leader within {seconds} s of simulated time")));
             }
             self.idle(SETTLE_STEP)?;
         }

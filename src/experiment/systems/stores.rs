@@ -71,7 +71,7 @@ impl StoreKind {
 pub enum StoreError {
     #[error("{what}: {source}")]
     Io { what: String, source: io::Error },
-    #[error("{name} has ended ({status}); the end of {log}:\n{tail}")]
+    #[error("{name} has exited ({status}); the end of {log}:\n{tail}")]
     Ended { name: String, status: String, log: String, tail: String },
     #[error("no answer within {seconds} s: {reason}; the end of {log}:\n{tail}")]
     NoAnswer { seconds: u64, reason: StoreAddressError, log: String, tail: String },

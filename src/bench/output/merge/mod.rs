@@ -18,8 +18,8 @@ pub enum MergeError {
     Differs { index: usize, what: &'static str },
     /// The numbers of one generator would count twice.
     #[error(
-        "result {index} holds what result {other} holds: name every generator once, and no merged \
-         result beside those that it was merged of"
+        "result {index} overlaps with result {other}: list every generator once, and do not list \
+         a merged result together with its inputs"
     )]
     Twice { index: usize, other: usize },
     #[error(transparent)]

@@ -140,7 +140,7 @@ impl RedisTarget {
     }
 
     fn connect(&mut self, place: usize) -> io::Result<()> {
-        let mut connected = Err(io::Error::other("no server is named"));
+        let mut connected = Err(io::Error::other("no server is specified"));
         for offset in 0..self.servers.len() {
             let server = (place + offset) % self.servers.len();
             connected = self.servers[server].connect();

@@ -77,7 +77,7 @@ impl Server {
 
     /// A connection on which the greeting and `question` were answered without an error.
     fn greeted(&self, question: &[u8]) -> io::Result<TcpStream> {
-        let mut connected = Err(io::Error::other("its name has no address"));
+        let mut connected = Err(io::Error::other("its host name does not resolve"));
         for address in &self.addresses {
             connected = TcpStream::connect_timeout(address, TIMEOUT);
             if connected.is_ok() {

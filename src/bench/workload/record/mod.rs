@@ -18,7 +18,9 @@ use thiserror::Error;
 
 /// A value that is not a record of this workload.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
-#[error("a value that is no record of this workload; load the store with the same workload first")]
+#[error(
+    "a value that is not a record of this workload; load the store with the same workload first"
+)]
 pub struct RecordError;
 
 /// Makes, changes and verifies records.

@@ -162,7 +162,7 @@ impl Builder {
         if is_late && self.has_risen && seconds < self.times[1] && !self.is_full() {
             let back = times::span_text(self.times[1] - seconds);
             return Err(format!(
-                "line {}: the time goes back by {back}; sort the file by time",
+                "line {}: the timestamp decreases by {back}; sort the file by time",
                 row.line
             ));
         }
@@ -300,7 +300,7 @@ impl Builder {
                 None => left_out.push(format!("{count} {name} (from line {line})")),
             }
         }
-        left_out.extend(self.is_cut_off.then(|| "the last line, which is cut off".to_owned()));
+        left_out.extend(self.is_cut_off.then(|| "the last line, which is truncated".to_owned()));
         let keys = self.shortened_keys;
         mapped.extend((keys > 0).then(|| format!("{keys} longer keys to the store's limit")));
         let lists = [("mapped", mapped), ("left out", left_out)];

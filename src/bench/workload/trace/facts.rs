@@ -78,13 +78,13 @@ impl Trace {
             (counted(self.run.len() as u64, "operation"), counted(keys, "key"));
         [
             format!(
-                "{operations} on {keys}, of which the load puts {loaded}; {puts:.1} % put, \
-                 {deletes:.1} % delete, and {misses:.1} % read a missing key"
+                "{operations} on {keys} ({loaded} preloaded); {puts:.1} % writes, \
+                 {deletes:.1} % deletes, and {misses:.1} % reads of a missing key"
             ),
-            format!("it says: {}", self.tally()),
+            format!("expected results: {}", self.tally()),
             format!(
-                "values have {least} to {most} bytes (median {median}, p90 {p90}); \
-                 hybrid would code {:.0} % of their bytes",
+                "values have {least} to {most} bytes (median {median}, p90 {p90}); the hybrid \
+                 policy would erasure-code {:.0} % of their bytes",
                 percent(from(HYBRID_BYTES), from(0))
             ),
         ]

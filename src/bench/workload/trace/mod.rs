@@ -215,8 +215,8 @@ pub(crate) fn counted(count: u64, noun: &str) -> String {
 fn too_large() -> String {
     let [operations, keys] = [OPERATIONS_MAX, KEYS_MAX].map(|most| most / 1_000_000);
     format!(
-        "the limit is {operations} million operations and {keys} million keys; ask for fewer with \
-         --operations, or in a trial with trace_operations"
+        "the limit is {operations} million operations and {keys} million keys; select fewer with \
+         --operations, or with trace_operations in a trial"
     )
 }
 

@@ -38,7 +38,7 @@ pub(super) fn read(mut lines: Lines, builder: &mut Builder) -> Result<&'static s
             None => matches!(text.trim_ascii(), b"" | b"OK") || text.starts_with(b"Error: "),
         };
         if !is_read && lines.is_whole {
-            return Err(lines.refused("it is no whole command"));
+            return Err(lines.refused("it is not a complete command"));
         }
         // Ctrl-C ends it in any place.
         builder.is_cut_off = !is_read;

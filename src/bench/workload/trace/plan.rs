@@ -140,8 +140,8 @@ impl Plan {
         }
         if self.trace.load.is_empty() && self.trace.run.iter().all(|step| step.0 != Action::Put) {
             let why = match has_sizes || too_long > 0 {
-                true => "it neither puts nor finds a value",
-                false => "no get or put tells the size of a value",
+                true => "it has neither writes nor read hits",
+                false => "no get or put has a value size",
             };
             let why = format!("{why}, so nothing can be replayed");
             return Err(Vec::from_iter([why].into_iter().chain(left_out)).join("; "));
@@ -152,8 +152,8 @@ impl Plan {
         let bytes: u64 = self.stand_ins.keys().map(|(_, bytes)| u64::from(*bytes)).sum();
         let stand_ins = (reads > 0).then(|| {
             format!(
-                "{reads} hits have a size that no put before them has left; they read {values} \
-                 further values with {bytes} bytes, which are loaded too"
+                "{reads} hits have a size that matches no preceding put; they read {values} \
+                 additional values of {bytes} bytes, which are also preloaded"
             )
         });
         let notes = self.trace.sentences(values).into_iter().chain(stand_ins).chain(left_out);

@@ -102,7 +102,10 @@ fn unknown(head: &[u8]) -> String {
         [b'P', b'K', 3, 4, ..] => ("zip (save a spreadsheet as CSV)", "unzip -p"),
         _ => return NEITHER.to_owned(),
     };
-    format!("it is packed with {name}; unpack it into a pipe, as in --workload <({unpack} FILE)")
+    format!(
+        "it is compressed with {name}; decompress it into a pipe, as in --workload <({unpack} \
+         FILE)"
+    )
 }
 
 /// A title and remarks may stand above the header, within so many lines.

@@ -173,11 +173,11 @@ impl Columns {
         {
             return Err("it has fewer cells than the header");
         }
-        let bytes = optional(Some(self.size), "the size is no number of bytes")?;
+        let bytes = optional(Some(self.size), "the size is not a number of bytes")?;
         if bytes.is_none() && !matches!(verb, None | Some(Verb::Get | Verb::Delete)) {
             return Err("a write needs a size");
         }
-        let key_bytes = optional(self.key_size, "the key's size is no number of bytes")?;
+        let key_bytes = optional(self.key_size, "the key size is not a number of bytes")?;
         Ok(Row {
             line: 0,
             name,
@@ -187,7 +187,7 @@ impl Columns {
             is_flushed: false,
             bytes,
             expiry: Expiry::Keep,
-            count: optional(self.count, "op_count is no whole number")?.unwrap_or(1),
+            count: optional(self.count, "op_count is not a whole number")?.unwrap_or(1),
             seconds: self.time.and_then(|at| times::seconds(cell(at), &mut self.unit)),
         })
     }

@@ -32,7 +32,7 @@ fn only_keys_that_are_found_before_they_are_written_are_loaded() {
         ]
     );
     assert_eq!([1, 2].map(|at| trace.key(trace.run[at])), ["-1.", "1.."]);
-    assert!(trace.notes[1].starts_with("5 operations on 2 keys, of which the load puts 1;"));
+    assert!(trace.notes[1].starts_with("5 operations on 2 keys (1 preloaded);"));
     let twice = trace.for_trial(2);
     assert_eq!(twice.load, [Step(Put, 0, 5000), Step(Put, 2, 3), Step(Put, 3, 5000)]);
     assert_eq!(twice.run[5..8], [Step(Get, 3, 5000), Step(Miss, 4, 0), Step(Put, 4, 3)]);
@@ -95,7 +95,7 @@ fn commands_of_redis_become_gets_puts_and_deletes() {
         trace.notes[5..7],
         [
             "mapped: 1 hset to put, 2 mget to get",
-            "left out: 1 lpush (from line 5), the last line, which is cut off"
+            "left out: 1 lpush (from line 5), the last line, which is truncated"
         ]
     );
     assert!(trace.notes[7].starts_with("guessed: 1 key of unknown size"));
@@ -241,7 +241,7 @@ fn times_are_sorted_and_their_unit_and_span_are_said() {
     let short = TracePart { seconds: Some(5.0), ..timed };
     let error =
         read_part("time,op,key,size\n8,set,a,1\n9,set,a,1\n0,set,a,1\n", short).unwrap_err();
-    assert!(error.contains("line 4: the time goes back by 9 s"), "{error}");
+    assert!(error.contains("line 4: the timestamp decreases by 9 s"), "{error}");
 }
 
 #[test]

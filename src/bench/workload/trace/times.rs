@@ -79,7 +79,7 @@ pub(super) fn sort(operations: &mut [Operation]) -> Option<String> {
     }
     (back > 0).then(|| {
         operations.sort_by(|one, other| one.seconds.total_cmp(&other.seconds));
-        format!("they go back in {back} places, and are sorted")
+        format!("they are out of order in {back} places, and are sorted")
     })
 }
 

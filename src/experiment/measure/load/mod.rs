@@ -300,10 +300,12 @@ impl PlainTrial<'_> {
         let texts = self.tested.target().take_error_texts().into_values();
         let quoted =
             Vec::from_iter(texts.take(QUOTED_MAX).map(|text| format!("'{}'", one_line(&text))));
-        let said = (!quoted.is_empty()).then(|| format!("the store said {}", quoted.join(" and ")));
+        let said =
+            (!quoted.is_empty()).then(|| format!("the store returned {}", quoted.join(" and ")));
         if bad > 0 || loaded == 0 {
             let said = said.map_or(String::new(), |said| format!("; {said}"));
-            self.invalid.push(format!("not loaded: {bad} records failed, {loaded} did not{said}"));
+            self.invalid
+                .push(format!("not loaded: {bad} records failed, {loaded} succeeded{said}"));
         } else if let Some(said) = said {
             // The trial counts, with these operations as errors.
             let _ = writeln!(

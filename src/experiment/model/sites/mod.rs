@@ -56,7 +56,10 @@ impl SiteLayout {
     pub fn first_leader(&self, nodes: u8) -> Result<u8, String> {
         (0..nodes).find(|node| self.site_of(*node) == self.leader).ok_or_else(|| {
             let held = Vec::from_iter((0..nodes).map(|node| self.site_of(node))).join(", ");
-            format!("no node can lead at the site {}: the {nodes} nodes are at {held}", self.leader)
+            format!(
+                "no node can be the leader at site {}: the {nodes} nodes are at {held}",
+                self.leader
+            )
         })
     }
 

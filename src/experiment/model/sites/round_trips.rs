@@ -153,8 +153,8 @@ impl RoundTrips {
         let zeros = self.pairs().filter(|([one, other], ms)| one != other && *ms == 0.0);
         zeros.map(|([one, other], _)| {
             format!(
-                "{one} and {other} are taken to be 0 ms apart; if that stands for 'not measured', \
-                 give their round trip"
+                "{one} and {other} are assumed to be 0 ms apart; if that means 'not measured', \
+                 specify their round-trip time"
             )
         })
     }
@@ -199,7 +199,7 @@ fn unknown(site: &str, known: &BTreeSet<&str>) -> String {
         all += &format!(" and {} more", known.len() - NAMED_MAX);
     }
     let own = "--round-trips (round_trips) reads a table of other sites";
-    format!("the site '{site}' is none of {all}; {own}{}", suggestion(site, known))
+    format!("the site '{site}' is not one of {all}; {own}{}", suggestion(site, known))
 }
 
 impl fmt::Display for RoundTrips {
@@ -232,7 +232,7 @@ fn one_time([one, other]: &[String; 2], mut times: Vec<f64>) -> Result<f64, Stri
     if ms > ROUND_TRIP_MS_MAX {
         return Err(format!(
             "{one} and {other} are {ms} ms apart, and a cluster allows {ROUND_TRIP_MS_MAX} ms; if \
-             the table has another unit, name that in its heading"
+             the table has another unit, state it in the heading"
         ));
     }
     Ok((ms * 1e3).round() / 1e3)

@@ -153,7 +153,8 @@ impl<'a> Table<'a> {
         if is_of_other(heading) {
             let heading = one_line(heading);
             return Err(format!(
-                "'{heading}' does not seem to be round trips; if it is, call it rtt"
+                "'{heading}' does not seem to contain round-trip times; if it does, rename it to \
+                 rtt"
             ));
         }
         let telling = texts().find(|text| has_word(text, &TIME_WORDS));
@@ -346,7 +347,7 @@ fn time(row: &Row, column: usize, scale: Scale) -> Option<Result<f64, String>> {
             "has a comma that may mark decimals or thousands"
         }
         Some(ms) if ms.is_finite() && ms >= 0.0 => return Some(Ok(ms * scale.ways)),
-        Some(_) | None => "is no round trip",
+        Some(_) | None => "is not a round-trip time",
     };
     Some(Err(format!("line {}: '{}' {problem}", row.line, one_line(cell))))
 }
@@ -354,7 +355,7 @@ fn time(row: &Row, column: usize, scale: Scale) -> Option<Result<f64, String>> {
 fn in_doubt(row: &Row, width: usize) -> String {
     let Row { line, width: own, .. } = row;
     format!(
-        "line {line} has {own} cells and the table {width}, so its columns are in doubt: write a \
+        "line {line} has {own} cells and the table {width}, so its columns are ambiguous: write a \
          dash for each time that is missing"
     )
 }

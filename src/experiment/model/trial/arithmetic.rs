@@ -67,17 +67,17 @@ impl Parameters {
             share >= 1.0 && self.policy == Policy::Hybrid.name() && self.failed_nodes == 0;
         let is_direct = self.read_from == ReadFrom::Shards;
         Some(match key {
-            "write_to" if self.put_share() <= 0.0 => "the load has no writes",
-            "write_to" if self.leader_copy => "with leader_copy, all puts go to the leader",
+            "write_to" if self.put_share() <= 0.0 => "the workload has no writes",
+            "write_to" if self.leader_copy => "with leader_copy, all writes go to the leader",
             "write_to" if !self.has_entry_nodes() => "values below 4 KiB all go to the leader",
-            "read_from" | "read_mode" if !has_reads => "the load has no reads",
+            "read_from" | "read_mode" if !has_reads => "the workload has no reads",
             "read_from" if is_direct && !self.has_direct_reads() => {
-                "copies and values below 4 KiB are read as under any"
+                "replicated values and values below 4 KiB use any-node reads"
             }
             "read_from" if !is_direct && self.read_mode == ReadMode::Eventual => {
                 "eventual reads go to any node anyway"
             }
-            "backend" if is_copied => "hybrid copies values below 4 KiB",
+            "backend" if is_copied => "hybrid replicates values below 4 KiB",
             _ => return None,
         })
     }

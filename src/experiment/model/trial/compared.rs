@@ -84,13 +84,12 @@ impl Parameters {
                 && (self.read_mode != ReadMode::Eventual || self.put_share() > 0.0);
         if u32::from(*failed_nodes) > most && needs_quorum {
             return Some(format!(
-                "failed_nodes {failed_nodes}: skipped, {policy} {code} serves without {most} \
-                 at most"
+                "failed_nodes {failed_nodes}: skipped, {policy} {code} tolerates at most {most}"
             ));
         }
         let is_cut =
             self.client_loss_percent >= 100.0 || self.loss_percent >= 100.0 && self.nodes > 1;
-        is_cut.then(|| "a loss of 100 %: skipped, no datagram would arrive".to_owned())
+        is_cut.then(|| "100 % packet loss: skipped, no packet would arrive".to_owned())
     }
 
     /// A number that is equal for a cluster and its baseline.

@@ -100,7 +100,7 @@ impl FromStr for FaultAction {
             ["delay", millis] => Self::Delay(number(millis, 10_000.0)?),
             ["rate", mbit] => Self::Rate(number(mbit, 1e6)?),
             ["size", bytes] => Self::Size(
-                bytes.parse().map_err(|_| format!("'{text}': {bytes} is no number of bytes"))?,
+                bytes.parse().map_err(|_| format!("'{text}': {bytes} is not a number of bytes"))?,
             ),
             ["partition", "leader"] => Self::PartitionLeader,
             ["partition", "followers"] => Self::PartitionFollowers,
@@ -111,10 +111,10 @@ impl FromStr for FaultAction {
             ),
             _ => {
                 return Err(format!(
-                    "'{text}' is no fault; there are: kill leader, kill follower, kill data \
-                     holder, kill balancer, restart, pause leader, resume, loss PERCENT, \
-                     delay MS, rate MBIT, size BYTES, partition leader, partition followers, heal, \
-                     policy NAME K+M"
+                    "unknown fault '{text}'; the faults are: kill leader, kill follower, kill \
+                     data holder, kill balancer, restart, pause leader, resume, loss PERCENT, \
+                     delay MS, rate MBIT, size BYTES, partition leader, partition followers, \
+                     heal, policy NAME K+M"
                 ));
             }
         })

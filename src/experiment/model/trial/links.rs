@@ -82,11 +82,12 @@ impl Parameters {
         let changes =
             self.faults.iter().any(|step| matches!(step.action.parse(), Ok(FaultAction::Rate(_))));
         let problem = if is_kernel && (changes || self.links == LinkModel::Egress) {
-            "shaper 'kernel': only links 'duplex' and 'shared', at a rate that no fault changes"
+            "shaper 'kernel': only links 'duplex' and 'shared', at a bandwidth that no fault \
+             changes"
         } else if self.links == LinkModel::Shared && !self.node_rate_shares.is_empty() {
-            "node_rate_shares: a shared link has one rate; use links 'duplex'"
+            "node_rate_shares: a shared link has a single bandwidth; use links 'duplex'"
         } else if self.losing(self.loss_percent.max(self.client_loss_percent)).burst_enter > 1.0 {
-            "loss_burst: so much loss does not fit into bursts that short; raise it"
+            "loss_burst: the bursts are too short for this loss rate; increase it"
         } else {
             return None;
         };

@@ -129,10 +129,10 @@ impl Parameters {
             return self.workload_problem().or_else(|| self.site_name_problem());
         };
         let remedy = match suggestion(name, known) {
-            near if near.is_empty() && key == "store" => "; one of your own needs a command".into(),
+            near if near.is_empty() && key == "store" => "; a custom store needs a command".into(),
             near => near,
         };
-        Some(format!("{key} '{name}' is none of {}{remedy}", known.join(", ")))
+        Some(format!("{key} '{name}' is not one of {}{remedy}", known.join(", ")))
     }
 
     /// What is wrong with the parameters, if anything.
@@ -179,7 +179,7 @@ impl Parameters {
         let is_closed = self.kind == TrialKind::Cluster && self.offered_ops_per_s == 0.0;
         let is_timed = self.duration_ms > 0 && self.overwrite_rounds == 0;
         if self.clients_max > 0 && !(is_closed && is_timed && self.front == Front::Direct) {
-            return Some("clients_max: for timed closed loops without balancers alone".to_owned());
+            return Some("clients_max: only for timed closed loops without balancers".to_owned());
         }
         None
     }
@@ -245,8 +245,8 @@ impl Parameters {
             TrialKind::Codec | TrialKind::Failover | TrialKind::Rejoin | TrialKind::Replace => {
                 format!("kind {:?}", self.kind).to_lowercase()
             }
-            _ if !self.transport.is_plain() => "sealed datagrams".to_owned(),
-            _ if self.shaper == Shaper::Kernel => "links of the kernel".to_owned(),
+            _ if !self.transport.is_plain() => "encrypted transport".to_owned(),
+            _ if self.shaper == Shaper::Kernel => "kernel traffic shaping".to_owned(),
             _ if self.generators > 1 => "several generators".to_owned(),
             _ if self.front == Front::Balancer => "load balancers".to_owned(),
             TrialKind::Cluster | TrialKind::Capacity => return None,

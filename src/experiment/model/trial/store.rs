@@ -138,7 +138,7 @@ impl Parameters {
         let has_network = self.store != "command"
             && (self.loss_percent > 0.0 || self.delay_ms > 0.0 || is_limited);
         let remedy = match can_have_links && is_limited && has_network {
-            true => "; with shaper 'kernel', its links can have a rate",
+            true => "; with shaper 'kernel', its bandwidth can be limited",
             false => "",
         };
         (!is_plain || has_network).then(|| {
@@ -202,7 +202,7 @@ impl Parameters {
         let is_closed = self.kind == TrialKind::Cluster && self.offered_ops_per_s == 0.0;
         (!is_of_puts || !is_closed).then(|| {
             let keys = "no workload, read_share, offered_ops_per_s or other kind";
-            format!("store '{}': only puts in a closed loop, so {keys}", self.store)
+            format!("store '{}': only closed-loop writes, so {keys}", self.store)
         })
     }
 }

@@ -66,7 +66,7 @@ impl Parameters {
             "a trace has its own data and length: it needs the kind cluster on distkv, etcd or \
              redis, without --data (stored_bytes), overwrite_rounds or clients_max"
         } else if self.trace.is_some() && self.trace_speed > 0.0 && self.offered_ops_per_s > 0.0 {
-            "trace_speed and offered_ops_per_s both set the pace: omit one"
+            "trace_speed and offered_ops_per_s both set the request rate: omit one"
         } else {
             return None;
         };

@@ -38,15 +38,20 @@ impl Parameters {
             ("node_disk_delays_ms", &self.node_disk_delays_ms),
         ] {
             if !list.is_empty() && list.len() != usize::from(self.nodes) {
-                return Some(format!("{name} has a number for each of the {} nodes", self.nodes));
+                return Some(format!(
+                    "{name} needs one number for each of the {} nodes",
+                    self.nodes
+                ));
             }
         }
         let is_share = |share: &f64| *share > 0.0 && *share <= 1.0;
         if !self.node_rate_shares.iter().all(is_share) {
-            return Some("node_rate_shares are above 0 and at most 1".to_owned());
+            return Some("node_rate_shares must be above 0 and at most 1".to_owned());
         }
         if !self.node_rate_shares.is_empty() && self.rate_mbit <= 0.0 {
-            return Some("node_rate_shares are shares of rate_mbit, which must be above 0".into());
+            return Some(
+                "node_rate_shares are fractions of rate_mbit, which must be above 0".into(),
+            );
         }
         if self.node_delays_ms.iter().any(|delay| !delay.is_finite() || *delay < 0.0) {
             return Some("node_delays_ms must not be negative".to_owned());
@@ -64,11 +69,13 @@ impl Parameters {
             return Some(format!("store '{}': no emulated disks", self.store));
         }
         if (self.disk_tail_percent == 0.0) != (self.disk_tail_ms == 0.0) {
-            return Some("disk_tail_percent and disk_tail_ms are set together".to_owned());
+            return Some("disk_tail_percent and disk_tail_ms must be set together".to_owned());
         }
         if self.durability != Durability::Sync.name() {
             let mode = &self.durability;
-            return Some(format!("durability '{mode}' waits for no disk: slow ones need 'sync'"));
+            return Some(format!(
+                "durability '{mode}' does not wait for the disk: emulated slow disks need 'sync'"
+            ));
         }
         self.slow_syncs().problem().map(|problem| format!("emulated disks: {problem}"))
     }

@@ -38,7 +38,7 @@ impl Parameters {
         (!name.is_empty() && self.named_workload().is_none()).then(|| {
             let known = Vec::from_iter(WORKLOADS.iter().map(|known| known.0));
             let (near, known) = (suggestion(name, &known), known.join(", "));
-            format!("workload '{name}' is no file, and none of a to f, {known}{near}")
+            format!("workload '{name}' is neither a file nor one of a to f, {known}{near}")
         })
     }
 }

@@ -59,9 +59,9 @@ enum Exclusion {
     /// [`Parameters::cannot_serve`].
     #[error("{0}")]
     Impossible(String),
-    #[error("it tolerates only {0}")]
+    #[error("its fault tolerance is only {0}")]
     LowTolerance(u32),
-    #[error("a load needs a client")]
+    #[error("a workload needs at least one client")]
     NoClient,
 }
 
@@ -150,7 +150,7 @@ impl Sweep {
             BaselineBy::Tolerance
         } else if name.parse::<Code>().is_ok() {
             if !asked.axes.contains_key("code") {
-                return Err(refused(format!("--baseline {name}: give --code in place of --nodes")));
+                return Err(refused(format!("--baseline {name}: use --code instead of --nodes")));
             }
             add_to_axis(asked, "code", name);
             BaselineBy::Name
@@ -167,7 +167,7 @@ impl Sweep {
             let policies = NamedPolicy::all().map(NamedPolicy::name);
             let nearest = suggestion(name, backends.chain(policies).chain(["copies"]));
             return Err(refused(format!(
-                "--baseline {name}: it is no code, policy, backend or name in a list{nearest}"
+                "--baseline {name}: it is not a code, policy, backend or name in a list{nearest}"
             )));
         };
         let written = Value::try_from(baseline_by).map_err(refused)?;
@@ -209,7 +209,7 @@ impl Sweep {
             possible.push(Combination { table, point });
         }
         for (reason, common) in left_out {
-            notice(&format!("left out: {}: {reason}", Value::from(common)).replace("{}: ", ""));
+            notice(&format!("omitted: {}: {reason}", Value::from(common)).replace("{}: ", ""));
         }
         if possible.is_empty() {
             return Err(refused("no combination is possible, for the reasons above"));
@@ -315,7 +315,7 @@ fn adapt_to_sites(
     if let Some(name) = asked.fixed.get(ROUND_TRIPS).and_then(Value::as_str)
         && let Some(used) = asked.round_trips(name, &asked.combinations()?).map_err(refused)?
     {
-        notice(&format!("{name} gives these round trips in ms: {used}"));
+        notice(&format!("{name} gives these round-trip times in ms: {used}"));
         asked.fixed.insert(ROUND_TRIPS.to_owned(), used.into());
     }
     if !settings.contains("workload") && !settings.contains("read_share") {
@@ -437,7 +437,7 @@ fn note_empty_sites(possible: &[Combination], notice: &dyn Fn(&str)) {
         let empty: Vec<&str> = sites.split(',').skip((*nodes).into()).collect();
         let empty = empty.join(",");
         if !empty.is_empty() {
-            lines.insert(format!("--sites: {nodes} nodes leave out the last ones, {empty}"));
+            lines.insert(format!("--sites: {nodes} nodes leave the last sites unused: {empty}"));
         }
     }
     for line in lines {

@@ -136,7 +136,7 @@ impl Target for Floor {
             (self.answered, self.progress_at) = (self.answered + 1, completed_at);
         }
         let is_silent = !self.waiting.is_empty() && self.progress_at.elapsed() > self.timeout;
-        let silence = || format!("no answer in {} s", self.timeout.as_secs());
+        let silence = || format!("no response within {} s", self.timeout.as_secs());
         let silence = is_silent.then(silence);
         let reason = if completions.is_empty() { self.broken().or(silence) } else { None };
         reason.map_or(Ok(()), |reason| Err(TargetError { reason }))
@@ -163,7 +163,7 @@ impl TestedStore for Floor {
     }
 
     fn inject(&mut self, _action: Fault) -> Result<String, String> {
-        Err("faults are for clusters of ours".to_owned())
+        Err("faults can be injected only into DistKV clusters".to_owned())
     }
 
     fn broken(&mut self) -> Option<String> {

@@ -1,0 +1,205 @@
+//! Prints the plan of a run before it begins.
+
+use crate::experiment::effort::budget_text;
+use crate::experiment::{Experiment, Plan, Trial, runner};
+use std::collections::BTreeSet;
+
+/// How much of a plan is printed.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::cli) enum PlanStyle {
+    /// A row for each experiment, and their total.
+    Table,
+    /// Two lines, for the single experiment of a sweep.
+    Brief,
+}
+
+/// Prints the planned trials with their expected time.
+pub(super) fn print(plan: &Plan, style: PlanStyle) {
+    match style {
+        PlanStyle::Table => print_table(plan),
+        PlanStyle::Brief => print_brief(plan),
+    }
+    let unknown: BTreeSet<_> = plan
+        .trials
+        .iter()
+        .filter_map(|trial| trial.parameters().store_of_unknown_start())
+        .collect();
+    for store in unknown {
+        println!("the estimate excludes the startup time of {store} in each of its trials");
+    }
+    print_foreign(plan);
+}
+
+/// Prints where and when the first figures will appear.
+pub(super) fn print_first_figures(plan: &Plan) {
+    let Some(Trial { experiment: id, repeat, .. }) = plan.trials.first() else { return };
+    let seconds =
+        plan.expected_time(|trial| trial.experiment == *id && trial.repeat == *repeat).as_secs();
+    let report = plan.out.join("report.html");
+    println!("first figures: {id}, in about {seconds} s, in {}", report.display());
+}
+
+fn print_brief(plan: &Plan) {
+    let (done, foreign) = plan.done();
+    let mut kept: BTreeSet<&str> = done.iter().map(|result| result.id.as_str()).collect();
+    if plan.request.fresh {
+        for result in foreign {
+            kept.remove(result.id.as_str());
+        }
+    }
+    let mut parts = vec![trials_text(plan.trials.len())];
+    if !kept.is_empty() {
+        parts[0] += &format!(" ({} done)", kept.len());
+    }
+    let left = plan.expected_time(|trial| !kept.contains(trial.id().as_str()));
+    if !left.is_zero() {
+        parts.push(format!("about {}", time_text(left.as_secs().max(1))));
+        parts.extend(disk_text(plan));
+    }
+    let ranges = value_ranges(&plan.trials);
+    let sizes = ranges.iter().flatten();
+    if let (Some(least), Some(most)) = (sizes.clone().min(), sizes.max()) {
+        parts.push(format!("values of {} B", range_text([*least, *most])));
+    }
+    println!("Plan: {}.", parts.join(", "));
+    let repeats = if plan.open.is_empty() {
+        String::new()
+    } else {
+        format!("More repeats until {}. ", goal_text(plan))
+    };
+    println!("{repeats}Live report: {}", plan.out.join("report.html").display());
+}
+
+/// An experiment in the table of a plan.
+struct Row<'a> {
+    experiment: &'a Experiment,
+    /// The trials that do not take their result from another experiment.
+    own: Vec<Trial>,
+    shared_count: usize,
+    seconds: u64,
+}
+
+fn rows(plan: &Plan) -> Vec<Row<'_>> {
+    let is_shared = runner::shared(&plan.trials);
+    let mut rows = Vec::new();
+    for experiment in plan.experiments.iter().filter(|experiment| experiment.repeats > 0) {
+        let seconds = plan.expected_time(|trial| trial.experiment == experiment.id).as_secs();
+        let mut row = Row { experiment, own: Vec::new(), shared_count: 0, seconds };
+        for (trial, is_shared) in plan.trials.iter().zip(&is_shared) {
+            if trial.experiment != experiment.id {
+                continue;
+            }
+            if *is_shared {
+                row.shared_count += 1;
+            } else {
+                row.own.push(trial.clone());
+            }
+        }
+        rows.push(row);
+    }
+    rows
+}
+
+fn print_table(plan: &Plan) {
+    println!("profile {}, seed {}", plan.request.profile, plan.request.seed);
+    let rows = rows(plan);
+    let width = rows.iter().map(|row| row.experiment.name().len()).fold(11, usize::max);
+    let (shared, shared_width) =
+        if rows.iter().any(|row| row.shared_count > 0) { ("shared", 8) } else { ("", 0) };
+    let count_text = |count: usize| if count == 0 { String::new() } else { count.to_string() };
+    println!(
+        "{:width$}{:>7}{shared:>shared_width$}{:>9}{:>15}",
+        "experiment", "trials", "repeats", "expected time"
+    );
+    for Row { experiment, own, shared_count, seconds } in &rows {
+        let more = if plan.open.contains(&experiment.id) { "+" } else { "" };
+        println!(
+            "{:width$}{:>7}{:>shared_width$}{:>9}{:>15}   {}: {}",
+            experiment.name(),
+            count_text(own.len()),
+            count_text(*shared_count),
+            format!("{}{more}", experiment.repeats),
+            time_text(*seconds),
+            experiment.id,
+            experiment.title
+        );
+    }
+    let omitted = plan.experiments.iter().filter(|experiment| experiment.repeats == 0);
+    let omitted: Vec<&str> = omitted.map(Experiment::name).collect();
+    if !omitted.is_empty() {
+        println!("omitted unless --only names them: {}", omitted.join(", "));
+    }
+    let sizes: Vec<String> = value_ranges(&plan.trials).into_iter().map(range_text).collect();
+    println!("value sizes in bytes: {}", sizes.join(", "));
+    println!("total: {}", total_text(plan, &rows));
+    if !plan.open.is_empty() {
+        println!("+: more repeats until {}", goal_text(plan));
+    }
+    let (done, _) = plan.done();
+    if !done.is_empty() {
+        println!("already measured: {} in {}", trials_text(done.len()), plan.out.display());
+    }
+}
+
+fn total_text(plan: &Plan, rows: &[Row<'_>]) -> String {
+    let seconds: u64 = rows.iter().map(|row| row.seconds).sum();
+    // Trials that will be skipped take no time.
+    let measuring_seconds: u64 =
+        rows.iter().map(|row| runner::measuring_time(&row.own).as_secs().min(row.seconds)).sum();
+    let mut parts =
+        vec![trials_text(rows.iter().map(|row| row.own.len()).sum()), time_text(seconds)];
+    if measuring_seconds > 0 {
+        parts.push(format!("{} % of it measuring", 100 * measuring_seconds / seconds));
+    }
+    parts.extend(disk_text(plan));
+    parts.join(", ")
+}
+
+/// Prints how many of the finished trials another build or machine has measured.
+fn print_foreign(plan: &Plan) {
+    let (_, foreign) = plan.done();
+    if foreign.is_empty() {
+        return;
+    }
+    let commits: BTreeSet<&str> = foreign
+        .iter()
+        .map(|result| result.provenance.commit.get(..8).unwrap_or("unknown"))
+        .collect();
+    let commits = commits.into_iter().collect::<Vec<_>>().join(", ");
+    let action = if plan.request.fresh { "to be rerun" } else { "kept unless you add --fresh" };
+    let trials = trials_text(foreign.len());
+    println!("{trials} measured by another build or machine (commit {commits}): {action}");
+}
+
+/// The precision and the budget at which the run stops adding repeats.
+fn goal_text(plan: &Plan) -> String {
+    let percent = (plan.request.wanted_precision() * 1e3).round() / 10.0;
+    format!("±{percent} % or {}", budget_text(plan.request.allowed_time()))
+}
+
+fn disk_text(plan: &Plan) -> Option<String> {
+    let mib = plan.needed_bytes().div_ceil(1 << 20);
+    (mib > 0).then(|| format!("{mib} MiB of disk"))
+}
+
+fn trials_text(count: usize) -> String {
+    if count == 1 { "1 trial".to_owned() } else { format!("{count} trials") }
+}
+
+fn time_text(seconds: u64) -> String {
+    match (seconds / 60, seconds % 60) {
+        (0, seconds) => format!("{seconds} s"),
+        (minutes, 0) => format!("{minutes} min"),
+        (minutes, seconds) => format!("{minutes} min {seconds:02} s"),
+    }
+}
+
+/// The smallest and largest value size of each trial.
+fn value_ranges(trials: &[Trial]) -> BTreeSet<[u64; 2]> {
+    let points = trials.iter().map(Trial::parameters);
+    points.map(|point| point.value_range().unwrap_or([point.value_bytes; 2])).collect()
+}
+
+fn range_text([least, most]: [u64; 2]) -> String {
+    if least == most { least.to_string() } else { format!("{least} to {most}") }
+}
