@@ -10,6 +10,11 @@ use distkv_core::types::Code;
 use distkv_experiment::{Parameter, Parameters, StoreKind};
 use serde_json::Value;
 
+/// The height of a stacked bar.
+pub const SUM: &str = "sum";
+/// The height of a stacked bar whose parts are times.
+pub const SUM_OF_STAGES: &str = "time of an operation";
+
 /// A parameter's value with its unit.
 pub fn parameter_text(key: &str, value: &Value) -> String {
     Parameter::named(key).value_text(value)

@@ -121,6 +121,12 @@ impl Metric {
         }
     }
 
+    /// The first metric of the table whose [`Self::written_words`] are `words`.
+    #[doc(hidden)]
+    pub fn from_written_words(words: &str) -> Option<Self> {
+        METRICS.iter().map(Row::metric).find(|metric| metric.written_words() == words)
+    }
+
     /// The words by which files name the metric as a part of a stacked bar.
     #[doc(hidden)]
     pub fn written_words(&self) -> String {

@@ -2,7 +2,7 @@
 
 use super::grid::Grid;
 use crate::figures::{Plot, Stack, StackedBars};
-use crate::names::Quantity;
+use crate::names::{Quantity, released, stacked_name};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::stats::Estimate;
@@ -24,15 +24,15 @@ pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
     }
     let unit = parts.first().map_or(Unit::Count, Metric::unit_kind);
     let is_latency = matches!(unit, Unit::Microseconds | Unit::Milliseconds);
-    let name = if is_latency { "latency" } else { "total" };
-    let written_quantity = if is_latency { "time of an operation" } else { "sum" };
+    let written_quantity = if is_latency { released::SUM_OF_STAGES } else { released::SUM };
     let style = &spec.adjusted;
+    let name = stacked_name(written_quantity, style);
     let part_name = |part: &Metric| match style.names.get(&part.written_words()) {
         Some(name) => name.clone(),
         None => style.shown(&part.what()),
     };
     Plot::Stacked(StackedBars {
-        quantity: Quantity { name: name.to_owned(), unit },
+        quantity: Quantity { name: name.clone(), unit },
         heading: format!("{name} ({unit})"),
         parts: parts.iter().map(part_name).collect(),
         written_quantity: written_quantity.to_owned(),

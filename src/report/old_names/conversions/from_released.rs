@@ -11,7 +11,7 @@ use crate::figures::{
     Stack, StackedBars, Surface, Timeline, XKind,
 };
 use crate::format::Bounded;
-use crate::names::{Quantity, Setting, axis_label, legend_name, policy_text};
+use crate::names::{Quantity, Setting, axis_label, legend_name, policy_text, stacked_name};
 use crate::old_names::data as released;
 use crate::old_names::data::{AxisValues, FigureData, SeriesKey};
 use crate::trials::Note;
@@ -272,10 +272,11 @@ impl<'a> PanelReader<'a> {
             parts: stack.parts.clone(),
             total: stack.total,
         });
+        let style = &self.data.adjusted;
         StackedBars {
-            quantity: Quantity { name: bars.y_what.clone(), unit: bars.unit_kind() },
+            quantity: Quantity { name: stacked_name(&bars.y_what, style), unit: bars.unit_kind() },
             heading: bars.y_label.clone(),
-            parts: bars.parts.iter().map(|part| part.name.clone()).collect(),
+            parts: bars.parts.iter().map(|part| stacked_name(&part.name, style)).collect(),
             written_quantity: bars.y_what.clone(),
             written_parts: bars.parts.iter().map(|part| part.name.clone()).collect(),
             stacks: stacks.collect(),

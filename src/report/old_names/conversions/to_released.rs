@@ -196,13 +196,17 @@ fn stacked_bars(panel: &Panel, bars: &StackedBars) -> released::StackedBars {
     });
     released::StackedBars {
         x_label: panel.x_axis.label.clone(),
-        y_what: bars.quantity.name.clone(),
+        y_what: bars.written_quantity.clone(),
         unit: unit.to_string(),
         unit_of_parts: unit,
         y_label: bars.heading.clone(),
         categories: panel.x_axis.values.iter().map(|x| x.text.clone()).collect(),
         bars: panel.series.iter().map(|series| series.legend.clone()).collect(),
-        parts: bars.parts.iter().map(|name| released::BarPart { name: name.clone() }).collect(),
+        parts: bars
+            .written_parts
+            .iter()
+            .map(|name| released::BarPart { name: name.clone() })
+            .collect(),
         stacks: stacks.collect(),
     }
 }

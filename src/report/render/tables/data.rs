@@ -145,7 +145,7 @@ fn stacks_table(panel: &Panel, bars: &StackedBars) -> Table {
         let series = &panel.series[stack.series];
         let measured =
             bars.written_parts.iter().zip(&stack.parts).filter(|(_, height)| height.is_some());
-        let written_names = measured.map(|(name, _)| name.as_str()).chain(["sum"]);
+        let written_names = measured.map(|(name, _)| name.as_str()).chain([released::SUM]);
         for ((part, height), written) in bars.named_parts(stack).zip(written_names) {
             let mut row = series_fields(panel, &series.legend, Some(series));
             row.extend([
