@@ -5,8 +5,9 @@
 
 use crate::trials::Trial;
 use distkv_core::config::NamedPolicy;
+use distkv_core::types::Code;
 use distkv_experiment::Parameters;
-use distkv_experiment::figure_spec::BoundKind;
+use distkv_experiment::figure_spec::{Adjusted, BoundKind};
 use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::quantity;
 use distkv_experiment::trial::DISTKV;
@@ -17,6 +18,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Bound {
     /// The name in the legend.
     pub name: String,
+    /// The name in CSV files, by which experiment files may refer to it too.
+    pub key: String,
+    /// True for the ratio of two bounds. That is a model and no limit: a measured ratio exceeds it
+    /// whenever the baseline is further from its own bound.
+    pub is_ratio: bool,
     /// True for the bound of full replication.
     pub is_of_replication: bool,
     /// In the order of x.
@@ -38,7 +44,58 @@ pub struct TrialsAt<'a> {
     pub trials: Vec<&'a Trial>,
 }
 
+const BANDWIDTH_BOUND: &str = "Bandwidth bound";
+pub const ANALYTICAL_MODEL: &str = "Analytical model";
+
+/// The names that built-in experiments give to bounds in CSV files. Recorded runs contain these
+/// definitions, and are drawn in the standard terms all the same.
+const RELEASED_COMMON_NAME: &str = "what the links allow";
+const RELEASED_NAMES: [&str; 4] =
+    ["arithmetic, 2+3", "arithmetic, copies", "links' bound, coded", "links' bound, copies"];
+
 impl Bound {
+    /// A bound that is no ratio, and not that of replication.
+    pub const fn new(name: String, key: String, points: Vec<BoundPoint>) -> Self {
+        Self { name, key, is_ratio: false, is_of_replication: false, points }
+    }
+
+    /// The bandwidth bound of a store that spreads `code` over more nodes than it has shards.
+    pub fn of_spread(code: Code, nodes: u8, points: Vec<BoundPoint>) -> Self {
+        let (system, key) = match (code.k(), code.n()) {
+            (1, 1) => ("Replication (1x)".to_owned(), "1 copy".to_owned()),
+            (1, copies) => (format!("Replication ({copies}x)"), format!("{copies} copies")),
+            _ => (format!("EC {code}"), code.to_string()),
+        };
+        let name = format!("{BANDWIDTH_BOUND}, {system} across {nodes} nodes");
+        Self::new(name, format!("bound of {key} spread over {nodes} nodes"), points)
+    }
+
+    /// Applies the `names` of a figure, which may refer to the key or to the name as it is drawn.
+    pub fn rename(&mut self, style: &Adjusted) {
+        if let Some(given) = style.names.get(&self.key) {
+            self.key.clone_from(given);
+            if given == RELEASED_COMMON_NAME {
+                self.common_name().clone_into(&mut self.name);
+            } else if !RELEASED_NAMES.contains(&given.as_str()) {
+                self.name.clone_from(given);
+            }
+        }
+        self.name = style.shown(&self.name);
+    }
+
+    const fn common_name(&self) -> &'static str {
+        if self.is_ratio { ANALYTICAL_MODEL } else { BANDWIDTH_BOUND }
+    }
+
+    /// The note of its rows in CSV files, which spell its key as `key`.
+    pub fn note(&self, key: &str) -> String {
+        if !self.is_ratio {
+            return key.to_owned();
+        }
+        let subject = if key == RELEASED_COMMON_NAME { "analytical model" } else { key };
+        format!("{subject}; ratio of two bounds")
+    }
+
     pub fn y_at(&self, position: usize) -> Option<f64> {
         self.points.iter().find(|point| point.position == position).map(|point| point.y)
     }
@@ -48,41 +105,61 @@ impl Bound {
 /// have a line each.
 pub fn bounds(kind: BoundKind, metric: &Metric, columns: &[TrialsAt<'_>]) -> Vec<Bound> {
     if kind != BoundKind::RoundTripAndSync {
-        return lines(kind, metric, columns);
+        let lines = lines(kind, metric, columns).into_iter();
+        return lines.map(|(class, points)| class.bound(term(kind), points)).collect();
     }
     let mut points = Vec::new();
     for column in columns {
         let Some(y) = round_trip_and_sync(&column.trials) else { return Vec::new() };
         points.push(BoundPoint { position: column.position, x: column.x, y });
     }
-    vec![Bound { name: "one round trip + one sync".to_owned(), is_of_replication: false, points }]
+    vec![Bound::new(term(kind).to_owned(), "one round trip + one sync".to_owned(), points)]
 }
 
 /// The calculated speedups: all other lines divided by that of replication. Empty without that line.
 pub fn speedups(kind: BoundKind, metric: &Metric, columns: &[TrialsAt<'_>]) -> Vec<Bound> {
     let mut lines = lines(kind, metric, columns);
     // Of two such lines, that of leader writes comes before that of any-node writes.
-    let Some(index) = lines.iter().position(|line| line.is_of_replication) else {
-        return Vec::new();
-    };
-    let replication = lines.remove(index);
-    for line in &mut lines {
-        line.points.retain_mut(|point| match replication.y_at(point.position) {
-            Some(base) if base > 0.0 => {
-                point.y /= base;
-                true
-            }
-            Some(_) | None => false,
+    let base = lines.keys().find(|class| class.is_of_replication).cloned();
+    let Some(replication) = base.and_then(|class| lines.remove(&class)) else { return Vec::new() };
+    let mut speedups = Vec::new();
+    for (class, mut points) in lines {
+        points.retain_mut(|point| {
+            let base = replication.iter().find(|base| base.position == point.position);
+            let Some(base) = base.filter(|base| base.y > 0.0) else { return false };
+            point.y /= base.y;
+            true
         });
+        speedups.push(Bound { is_ratio: true, ..class.bound(ANALYTICAL_MODEL, points) });
     }
-    lines
+    speedups
+}
+
+/// What the legend calls a line of this kind.
+pub const fn term(kind: BoundKind) -> &'static str {
+    match kind {
+        BoundKind::Link | BoundKind::LinkFullCopies => BANDWIDTH_BOUND,
+        BoundKind::NOverK => "Lower bound n/k",
+        BoundKind::WireShards => "Lower bound (N-1)/k",
+        BoundKind::RoundTripAndSync => "One round trip + one sync",
+    }
 }
 
 /// The configurations that share a line.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Class {
-    name: String,
+    key: String,
+    /// The system for readers; None if the line holds for all systems.
+    system: Option<String>,
     is_of_replication: bool,
+}
+
+impl Class {
+    fn bound(self, term: &str, points: Vec<BoundPoint>) -> Bound {
+        let name =
+            self.system.map_or_else(|| term.to_owned(), |system| format!("{term}, {system}"));
+        Bound { is_of_replication: self.is_of_replication, ..Bound::new(name, self.key, points) }
+    }
 }
 
 /// The bound of a class at one position, and the policy that has it.
@@ -91,7 +168,11 @@ struct Best<'a> {
     policy: &'a str,
 }
 
-fn lines(kind: BoundKind, metric: &Metric, columns: &[TrialsAt<'_>]) -> Vec<Bound> {
+fn lines(
+    kind: BoundKind,
+    metric: &Metric,
+    columns: &[TrialsAt<'_>],
+) -> BTreeMap<Class, Vec<BoundPoint>> {
     let classes = Classes::new(columns);
     let is_more_better = metric.more_is_better() == Some(true);
     let mut lines: BTreeMap<Class, Vec<BoundPoint>> = BTreeMap::new();
@@ -119,15 +200,8 @@ fn lines(kind: BoundKind, metric: &Metric, columns: &[TrialsAt<'_>]) -> Vec<Boun
             lines.entry(class).or_default().push(point);
         }
     }
+    lines.retain(|class, _| !ambiguous.contains(class));
     lines
-        .into_iter()
-        .filter(|(class, _)| !ambiguous.contains(class))
-        .map(|(Class { name, is_of_replication }, points)| Bound {
-            name,
-            is_of_replication,
-            points,
-        })
-        .collect()
 }
 
 /// The classes of configurations with a line each: replication, erasure coding, or each code if one
@@ -165,12 +239,33 @@ impl<'a> Classes<'a> {
         let has_own_line = kind != BoundKind::NOverK || self.has_both;
         let is_replicated = !is_coded(parameters) && !parameters.is_relayed();
         Class {
-            name: self.name(kind, parameters),
+            key: self.key(kind, parameters),
+            system: has_own_line.then(|| self.system(kind, parameters)),
             is_of_replication: kind == BoundKind::LinkFullCopies || has_own_line && is_replicated,
         }
     }
 
-    fn name(&self, kind: BoundKind, parameters: &Parameters) -> String {
+    fn has_line_per_code(&self) -> bool {
+        self.codes.len() == 1 || self.has_several_codes_at_one_position
+    }
+
+    fn system(&self, kind: BoundKind, parameters: &Parameters) -> String {
+        if kind == BoundKind::LinkFullCopies {
+            return "replication".to_owned();
+        }
+        let system = if parameters.is_relayed() {
+            format!("{} replication", parameters.policy)
+        } else if !is_coded(parameters) {
+            "replication".to_owned()
+        } else if self.has_line_per_code() {
+            format!("EC {}", parameters.code)
+        } else {
+            "EC".to_owned()
+        };
+        if has_route(kind, parameters) { format!("{system}, any-node writes") } else { system }
+    }
+
+    fn key(&self, kind: BoundKind, parameters: &Parameters) -> String {
         let what = match kind {
             BoundKind::NOverK if !self.has_both => return "theory n/k".to_owned(),
             BoundKind::NOverK => "theory n/k",
@@ -183,15 +278,18 @@ impl<'a> Classes<'a> {
             &parameters.policy
         } else if !is_coded(parameters) {
             "full copies"
-        } else if self.codes.len() == 1 || self.has_several_codes_at_one_position {
+        } else if self.has_line_per_code() {
             &parameters.code
         } else {
             "coded"
         };
-        let has_route = parameters.has_entry_nodes() && kind != BoundKind::NOverK;
-        let route = if has_route { " via any node" } else { "" };
+        let route = if has_route(kind, parameters) { " via any node" } else { "" };
         format!("{what}, {system}{route}")
     }
+}
+
+fn has_route(kind: BoundKind, parameters: &Parameters) -> bool {
+    parameters.has_entry_nodes() && kind != BoundKind::NOverK
 }
 
 fn is_coded(parameters: &Parameters) -> bool {
@@ -284,6 +382,23 @@ mod tests {
         // Each link receives a whole copy of every put, or 7/15 of its bytes.
         assert_eq!(found.len(), 1);
         assert!((found[0].points[0].y - 15.0 / 7.0).abs() < 0.1, "{found:?}");
+    }
+
+    #[test]
+    fn a_ratio_of_bounds_is_a_model_under_any_name() {
+        let trials = systems(|parameters| parameters.rate_mbit = 50.0);
+        let renamed = |names: &[(&str, &str)]| {
+            let mut bound =
+                speedups(BoundKind::Link, &Metric::Throughput, &column(&trials)).remove(0);
+            let names = names.iter().map(|&(old, new)| (old.into(), new.into())).collect();
+            bound.rename(&Adjusted { names, ..Adjusted::default() });
+            assert!(bound.note().ends_with("; ratio of two bounds"));
+            bound.name
+        };
+        assert_eq!(renamed(&[]), "Analytical model, EC 3+2");
+        assert_eq!(renamed(&[("link, 3+2", RELEASED_COMMON_NAME)]), ANALYTICAL_MODEL);
+        assert_eq!(renamed(&[("link, 3+2", "Modell")]), "Modell");
+        assert_eq!(renamed(&[("Analytical model, EC 3+2", "Modell")]), "Modell");
     }
 
     #[test]

@@ -18,6 +18,7 @@ pub mod published;
 pub mod samples;
 #[cfg(test)]
 mod tests;
+pub mod wording;
 
 pub use build::{build_all, build_metric_panels, build_one, plotted_estimates};
 pub use error::{FigureError, Mixed};

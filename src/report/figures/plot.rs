@@ -255,11 +255,6 @@ impl Surface {
         self.cells.iter().find(|cell| cell.x == x && cell.y == y)
     }
 
-    /// True if all ratios are above 1, or none is.
-    pub fn is_on_one_side(&self) -> bool {
-        are_on_one_side(&self.cells)
-    }
-
     /// The name of the baseline among the `series` of its panel.
     pub fn baseline_name<'a>(&self, series: &'a [super::Series]) -> &'a str {
         self.baseline.map_or("its baseline", |index| &series[index].legend)

@@ -41,9 +41,14 @@ pub struct LargerUnit {
 }
 
 impl LargerUnit {
+    /// All multiples of `unit`, from the largest down.
+    pub fn all(unit: Unit) -> impl Iterator<Item = Self> {
+        LARGER_UNITS.into_iter().filter(move |larger| larger.base == unit)
+    }
+
     /// The largest multiple of `unit` that suits `amount`, if any does.
     pub fn for_amount(unit: Unit, amount: f64) -> Option<Self> {
-        LARGER_UNITS.into_iter().find(|larger| larger.base == unit && amount >= 1.5 * larger.factor)
+        Self::all(unit).find(|larger| amount >= 1.5 * larger.factor)
     }
 }
 
@@ -72,6 +77,29 @@ pub fn number_text(value: f64) -> String {
         format!("{value:.2e}")
     }
 }
+
+/// The number of decimals for all `values` of one panel: the greatest gets three significant digits,
+/// and the least at least two, unless it is smaller by several orders of magnitude.
+pub fn common_decimals(values: &[f64]) -> usize {
+    if values.iter().all(|value| value.fract() == 0.0) {
+        return 0;
+    }
+    let sizes = values.iter().map(|value| value.abs()).filter(|size| *size > 0.0);
+    let decimals = |size: f64, least_digits: f64| {
+        (0..MAX_DECIMALS).take_while(|&count| size * 10_f64.powi(count) < least_digits).count()
+    };
+    let of_greatest = decimals(sizes.clone().fold(0.0, f64::max), 99.95);
+    let of_least = decimals(sizes.fold(f64::INFINITY, f64::min), 9.95);
+    of_least.clamp(of_greatest, of_greatest + 2)
+}
+
+/// The number of decimals for all `ratios` of one panel: two, unless all are far from 1.
+pub fn ratio_decimals(ratios: &[f64]) -> usize {
+    let is_near_one = ratios.iter().any(|ratio| (0.1..10.0).contains(ratio));
+    if is_near_one { 2 } else { common_decimals(ratios) }
+}
+
+const MAX_DECIMALS: i32 = 8;
 
 /// An amount with its unit, or with a larger one.
 pub fn amount_text(amount: f64, unit: Unit) -> String {
@@ -141,6 +169,15 @@ pub fn factor_range(ratios: impl IntoIterator<Item = f64>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_values_of_a_panel_share_their_decimals() {
+        assert_eq!(common_decimals(&[89.5, 274.2]), 0);
+        assert_eq!(common_decimals(&[5.55, 41.5]), 1);
+        assert_eq!(common_decimals(&[0.31, 141.5]), 2);
+        assert_eq!(common_decimals(&[0.0, 2.0]), 0);
+        assert_eq!(ratio_decimals(&[1.52, 2.9, 25.4]), 2);
+    }
 
     #[test]
     fn large_amounts_have_the_units_of_axes() {

@@ -4,7 +4,6 @@
 use super::{assemble, panel, peak, select};
 use crate::figures::bounds::{Bound, BoundPoint};
 use crate::figures::{Figure, Panel, PanelLabel, Plot, Split};
-use crate::names::released;
 use crate::trials::{Note, Trial, durability, peak_metric};
 use distkv_core::types::Code;
 use distkv_experiment::figure_spec::FigureSpec;
@@ -79,14 +78,10 @@ fn add_spread_bound(panel: &mut Panel, code: Code, trials: &[&Trial]) {
     let Some(y) = largest.spread_puts_per_s(code) else { return };
     let Plot::Points(points) = &mut panel.plot else { return };
     let first_series = points.lines.iter().take(1).flat_map(|line| &line.points);
-    let system = released::axis_text("code", &code.to_string().into());
-    points.bounds.push(Bound {
-        name: format!("bound of {system} spread over {} nodes", largest.nodes),
-        is_of_replication: false,
-        points: first_series
-            .map(|point| BoundPoint { position: point.position, x: point.x, y })
-            .collect(),
-    });
+    let line = first_series.map(|point| BoundPoint { position: point.position, x: point.x, y });
+    let mut bound = Bound::of_spread(code, largest.nodes, line.collect());
+    bound.rename(&panel.style);
+    points.bounds.push(bound);
 }
 
 /// Replaces the measured points of `panel` by what follows from the parameters of their trials. None if

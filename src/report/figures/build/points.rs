@@ -141,7 +141,7 @@ fn bounds(
         Vec::new()
     };
     for bound in &mut found {
-        bound.name = spec.adjusted.shown(&bound.name);
+        bound.rename(&spec.adjusted);
     }
     found
 }

@@ -4,7 +4,7 @@
 use super::problem::{Problem, Selection, missing_ratios, no_ratio};
 use crate::figures::build::axes::{measured_values, position, values_in_file};
 use crate::figures::build::{peak, plots_ratios, select};
-use crate::figures::{Figure, Panel, Plot, build_one};
+use crate::figures::{Figure, Panel, Plot, build_one, wording};
 use crate::names::value_spellings;
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
@@ -137,6 +137,10 @@ fn unknown_names(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) 
     others.extend(figure.series().iter().map(|series| series.released_name.clone()));
     others.extend(figure.series().iter().map(|series| series.name.clone()));
     others.extend(labels(&figure, spec));
+    // The legend of a map contains the names that its series were given.
+    if let Ok(Some(adjusted)) = build_one(experiment, spec, trials) {
+        others.extend(wording::replaceable_texts(&adjusted));
+    }
     // The figure of the peak has labels of its own.
     if let Some(peak_spec) = peak::spec(&unadjusted)
         && let Ok(Some(peak)) = build_one(experiment, &peak_spec, trials)
@@ -170,6 +174,7 @@ fn series_names(figure: &Figure) -> BTreeSet<String> {
 /// All other texts that `names` can replace in the figure of `spec`, in each of their spellings.
 fn labels(figure: &Figure, spec: &FigureSpec) -> Vec<String> {
     let mut labels = vec![figure.title.clone()];
+    labels.extend(wording::replaceable_texts(figure));
     for panel in &figure.panels {
         let what = panel.y_quantity().name;
         labels.push(format!("{what} relative to {}", panel.baseline_name()));

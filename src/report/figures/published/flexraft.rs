@@ -7,9 +7,12 @@ use distkv_experiment::quantity::PUT;
 
 /// The paper's ratios are over the first system.
 pub const SYSTEMS: [PublishedSystem; 3] = [
-    PublishedSystem { name: "CRaft, k = 3", parameters: &[("policy", "craft"), ("code", "3+2")] },
-    PublishedSystem { name: "CRaft, k = 2", parameters: &[("policy", "craft"), ("code", "2+3")] },
-    PublishedSystem { name: "FlexRaft", parameters: &[("policy", "flexraft"), ("code", "3+2")] },
+    PublishedSystem { name: "EC 3+2", parameters: &[("policy", "craft"), ("code", "3+2")] },
+    PublishedSystem { name: "EC 2+3", parameters: &[("policy", "craft"), ("code", "2+3")] },
+    PublishedSystem {
+        name: "FlexRaft 3+2",
+        parameters: &[("policy", "flexraft"), ("code", "3+2")],
+    },
 ];
 const SIZES_KIB: [u32; 5] = [4, 64, 256, 1024, 2048];
 /// The mean milliseconds of a write, by failed nodes, system and size.

@@ -16,7 +16,7 @@ pub enum Publication {
 /// A system of a publication.
 #[derive(Clone, Copy, Debug)]
 pub struct PublishedSystem {
-    /// Its name there.
+    /// Its name in our terms.
     pub name: &'static str,
     /// The parameters of our system that corresponds to it.
     pub parameters: &'static [(&'static str, &'static str)],
@@ -42,11 +42,15 @@ impl Publication {
         }
     }
 
+    fn series_name(self, system: PublishedSystem) -> String {
+        format!("{}: {}", self.name(), system.name)
+    }
+
     /// Adds the series of `system` to `panel`, and returns its index.
     fn add_series(self, panel: &mut Panel, system: PublishedSystem) -> usize {
         let keys = panel.series[0].parameters.iter().map(|(key, _)| key);
         let parameters = keys.map(|key| (key, Value::from(system.value(key)))).collect();
-        let name = format!("{}: {}", self.name(), system.name);
+        let name = panel.style.shown(&self.series_name(system));
         panel.series.push(Series::new(&name, Source::Published(self), parameters));
         panel.series.len() - 1
     }
@@ -74,6 +78,15 @@ impl PublishedSystem {
     fn value(&self, key: &str) -> Option<&'static str> {
         self.parameters.iter().find(|(name, _)| *name == key).map(|(_, value)| *value)
     }
+}
+
+/// The default names of all published series, and of the panels that compare with them.
+pub fn drawn_names() -> Vec<String> {
+    let mut names = Vec::from(thesis::PANEL_NAMES.map(str::to_owned));
+    let of_thesis = [thesis::CODED, thesis::REPLICATED];
+    names.extend(of_thesis.map(|system| Publication::Thesis.series_name(system)));
+    names.extend(flexraft::SYSTEMS.map(|system| Publication::FlexRaft.series_name(system)));
+    names
 }
 
 /// A number without an interval.

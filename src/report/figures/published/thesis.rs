@@ -7,9 +7,10 @@ use distkv_experiment::quantity::PUT;
 use std::sync::LazyLock;
 
 pub const CODED: PublishedSystem =
-    PublishedSystem { name: "coded 2+3", parameters: &[("policy", "craft")] };
+    PublishedSystem { name: "EC 2+3", parameters: &[("policy", "craft")] };
 pub const REPLICATED: PublishedSystem =
-    PublishedSystem { name: "5 copies", parameters: &[("policy", "replicate")] };
+    PublishedSystem { name: "Replication (5x)", parameters: &[("policy", "replicate")] };
+pub const PANEL_NAMES: [&str; 2] = ["this run", "the thesis"];
 
 /// The latencies of both systems under the same conditions, in milliseconds.
 #[derive(Clone, Copy, Debug)]
@@ -79,8 +80,8 @@ pub fn add_to(figure: &mut Figure) {
     } else if let Some(published) = published_surface(figure.first_panel()) {
         figure.split = Some(Split::Source);
         figure.panels.push(published);
-        for (panel, name) in figure.panels.iter_mut().zip(["this run", "the thesis"]) {
-            panel.label = Some(PanelLabel { value: name.into(), name: name.to_owned() });
+        for (panel, name) in figure.panels.iter_mut().zip(PANEL_NAMES) {
+            panel.label = Some(PanelLabel { value: name.into(), name: figure.style.shown(name) });
         }
     }
 }

@@ -3,7 +3,7 @@
 //! A name that the data does not explain becomes a series or a position without parameters.
 
 use super::{BASELINES, LOAD_CURVE_X, MEASURED_BY, TOLERANCE};
-use crate::figures::bounds::{Bound, BoundPoint};
+use crate::figures::bounds::BoundPoint;
 use crate::figures::published::Publication;
 use crate::figures::{
     Axis, AxisValue, Baseline, BaselineSize, Coordinate, Distribution, Event, Figure, Line,
@@ -220,12 +220,11 @@ impl<'a> PanelReader<'a> {
                 };
                 bound_points.push(BoundPoint { position, x, y });
             }
-            let is_of_replication = self.name_before_renaming(&bound.name).contains("full copies");
-            bounds.push(Bound {
-                name: bound.name.clone(),
-                is_of_replication,
-                points: bound_points,
-            });
+            let key = self.name_before_renaming(&bound.name);
+            let mut restored =
+                super::bound_names::bound(key, self.data.adjusted.ratio, bound_points);
+            restored.rename(&self.data.adjusted);
+            bounds.push(restored);
         }
         Points { x_kind, as_bars: points.as_bars, lines, bounds }
     }

@@ -4,6 +4,7 @@
 //! of the baselines, a published series has one more parameter, and plots refer to series and positions
 //! by their names. No other module knows of these conventions.
 
+mod bound_names;
 mod from_released;
 #[cfg(test)]
 mod tests;

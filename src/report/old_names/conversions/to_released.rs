@@ -59,7 +59,7 @@ impl FigureData {
 impl crate::old_names::bound::Bound {
     pub(in crate::old_names) fn from_model(bound: &Bound) -> Self {
         let points = bound.points.iter().map(|point| (point.x, point.y)).collect();
-        Self { name: bound.name.clone(), points }
+        Self { name: bound.key.clone(), points }
     }
 }
 

@@ -4,12 +4,17 @@ use super::canvas::{Canvas, font};
 use super::context::PanelContext;
 use super::sheet::{LegendEntry, Sample, Sheet, SheetSize, Subplot};
 use super::{PlotError, Theme, kinds};
-use crate::figures::{Figure, Panel, Plot};
+use crate::figures::{Figure, Panel, wording};
 use crate::text::caption;
+
+/// From this number of lines on, a panel is drawn higher.
+const CROWDED_LINES: usize = 4;
 
 pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canvas, PlotError> {
     font::load()?;
-    let size = SheetSize::new(figure.style.width, theme.width_cm, theme.height_cm);
+    let mut size = SheetSize::new(figure.style.width, theme.width_cm, theme.height_cm);
+    let mut plots = figure.panels.iter().filter_map(Panel::points);
+    size.is_crowded = plots.any(|points| !points.as_bars && points.lines.len() >= CROWDED_LINES);
     let panel_width = size.estimated_panel_width(figure.panels.len());
     let contexts = PanelContext::for_all_panels(figure, theme, panel_width);
     let mut subplots: Vec<Subplot<'_>> =
@@ -19,28 +24,18 @@ pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canv
             label_subplot(subplot, figure, panel, letter);
         }
     }
+    for subplot in &mut subplots {
+        subplot.x.label = figure.style.shown(&subplot.x.label);
+        subplot.y.label = figure.style.shown(&subplot.y.label);
+    }
     let sheet = Sheet {
-        title: if is_bare { String::new() } else { title(figure) },
+        title: if is_bare { String::new() } else { figure.title.clone() },
         legend: legend(figure, &subplots),
         panels: subplots,
         footnote: if is_bare { String::new() } else { caption::footnote(figure) },
         size,
     };
     sheet.draw()
-}
-
-/// The title of the figure. For a ratio over two parameters it names series and baseline, which no
-/// axis does.
-fn title(figure: &Figure) -> String {
-    let panel = figure.first_panel();
-    let Plot::Surface(surface) = &panel.plot else { return figure.title.clone() };
-    format!(
-        "{}: {} of {}, times that of {}",
-        figure.title,
-        figure.metric().what(),
-        panel.series[surface.series].legend,
-        surface.baseline_name(&panel.series),
-    )
 }
 
 /// The entries of all panels, each once, and that of the line at 1 in a plot of ratios.
@@ -51,6 +46,7 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
             legend.push(entry.clone());
         }
     }
+    legend.sort_by_key(|entry| matches!(entry.sample, Sample::Bound(_)));
     let shows_one = subplots.iter().any(|subplot| subplot.y.contains(1.0));
     if figure.style.ratio && shows_one && !figure.has_several_baselines() {
         let label = figure.baseline_name().to_owned();
@@ -63,7 +59,11 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
 fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, letter: char) {
     let mut title = format!("({letter}) {}", panel.name());
     if figure.style.ratio && figure.has_several_baselines() {
-        title.push_str(&format!(", over {}", panel.baseline_name()));
+        title.push_str(&format!(
+            ", {} {}",
+            figure.style.shown(wording::RELATIVE_TO),
+            panel.baseline_name()
+        ));
         subplot.y.label = figure.y_quantity().name;
     }
     subplot.title = Some(title);
@@ -74,5 +74,32 @@ fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, lett
             subplot.x.ticks.clear();
             subplot.x.label.clear();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::diagnostics::find_problems;
+    use crate::figures::samples;
+    use crate::trials::Trial;
+
+    #[test]
+    fn names_replace_fixed_texts_and_whole_labels() {
+        let results = samples::results(&[(1024, 50.0), (4096, 50.0)]);
+        let block = "x = 'value_bytes'\ny = 'throughput'\nbound = 'link'";
+        let plain = samples::figure(&samples::experiment(block), &results);
+        let y_label = plain.y_quantity().label();
+        let experiment = samples::experiment(&format!(
+            "{block}\nnames = {{ '{y_label}' = 'laju', 'higher is better' = 'tinggi', \
+             'Bandwidth bound, EC 3+2' = 'batas' }}"
+        ));
+        let figure = samples::figure(&experiment, &results);
+        let markup = Theme::default().draw_inline(&figure, true).unwrap().markup;
+        for text in ["laju", "tinggi", "batas"] {
+            assert!(markup.contains(&format!(">{text}</text>")), "{text}");
+        }
+        let problems = find_problems(&[experiment], &Trial::from_results(&results));
+        assert!(problems.is_empty(), "{problems:?}");
     }
 }

@@ -1,10 +1,12 @@
 //! What a panel takes from the rest of its figure: the styles and indices of its series, and the
 //! values that decide the range and the unit of its axes.
 
+use super::kinds::LegendItem;
 use super::sheet::{Axis, LegendEntry, Sample, Scale, ScaleStart};
 use super::style::SeriesStyle;
+use super::system::System;
 use super::{Theme, kinds};
-use crate::figures::{Figure, Panel};
+use crate::figures::{Figure, Panel, Point, Series};
 use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::metric::Unit;
@@ -12,6 +14,7 @@ use distkv_experiment::metric::Unit;
 pub(super) struct PanelContext<'a> {
     pub figure: &'a Figure,
     pub panel: &'a Panel,
+    theme: &'a Theme,
     /// One for each line of the plot, or for each part of its bars, in the plot's order.
     pub series: Vec<StyledSeries<'a>>,
     /// For each bound of the plot, its index among those of the figure, which selects its dashes.
@@ -37,7 +40,7 @@ pub(super) struct StyledSeries<'a> {
 }
 
 impl<'a> PanelContext<'a> {
-    pub fn for_all_panels(figure: &'a Figure, theme: &Theme, estimated_width: i32) -> Vec<Self> {
+    pub fn for_all_panels(figure: &'a Figure, theme: &'a Theme, estimated_width: i32) -> Vec<Self> {
         let panels = || figure.panels.iter();
         let shared_x_values: Vec<f64> =
             panels().flat_map(|panel| kinds::for_panel(panel).shared_x_values()).collect();
@@ -50,12 +53,12 @@ impl<'a> PanelContext<'a> {
             all_y_values.iter().copied().fold(0.0, f64::max)
         };
 
-        let mut figure_series = Vec::new();
         let mut figure_bounds = Vec::new();
         let context = |panel| Self {
             figure,
             panel,
-            series: merge_series(&mut figure_series, panel, theme),
+            theme,
+            series: styled_series(figure, panel, theme),
             bound_indices: merge_bounds(&mut figure_bounds, panel),
             shared_x_values: shared_x_values.clone(),
             y_values: if figure.style.own_y { y_values(panel) } else { all_y_values.clone() },
@@ -69,13 +72,91 @@ impl<'a> PanelContext<'a> {
         self.figure.panels.len() == 1
     }
 
+    /// A fixed text, or what the figure's block replaces it with.
+    pub fn text(&self, fixed: &str) -> String {
+        self.figure.style.shown(fixed)
+    }
+
+    /// The style of a point of the line with this index.
+    pub fn point_style(&self, line_index: usize, point: &Point) -> SeriesStyle {
+        let style = self.series[line_index].style;
+        self.style_on_x(self.panel, line_index, point, style).unwrap_or(style)
+    }
+
+    /// True if the x axis names a system for every point, and not just its code.
+    pub fn has_systems_on_x(&self) -> bool {
+        let Some(points) = self.panel.points() else { return false };
+        let has_own_style =
+            |point| self.style_on_x(self.panel, 0, point, self.series[0].style).is_some();
+        self.panel.x_axis.key != "code" && points.all().all(has_own_style)
+    }
+
+    /// The distinct styles that the points of `series` have in all panels.
+    pub fn styles_along_x(&self, series: &StyledSeries<'_>) -> Vec<SeriesStyle> {
+        let mut styles = Vec::new();
+        for panel in &self.figure.panels {
+            let lines = panel.points().into_iter().flat_map(|points| &points.lines);
+            for (line_index, line) in lines.enumerate() {
+                if panel.series[line.series].legend != series.label {
+                    continue;
+                }
+                for point in &line.points {
+                    let on_x = self.style_on_x(panel, line_index, point, series.style);
+                    let style = on_x.unwrap_or(series.style);
+                    if !styles.contains(&style) {
+                        styles.push(style);
+                    }
+                }
+            }
+        }
+        styles
+    }
+
+    /// The style of the system at `point`, if the x axis decides which system that is.
+    fn style_on_x(
+        &self,
+        panel: &Panel,
+        line_index: usize,
+        point: &Point,
+        of_series: SeriesStyle,
+    ) -> Option<SeriesStyle> {
+        let lines = &panel.points()?.lines;
+        let series = &panel.series[lines[line_index].series];
+        let key = panel.x_axis.key.as_str();
+        let value = &panel.x_value(point).value;
+        if key == "label" && series.parameters.is_empty() {
+            return Some(SeriesStyle::new(
+                self.theme.style_of_label(value)?,
+                series.is_simulated(),
+            ));
+        }
+        let has_condition = series.parameters.iter().any(|(key, _)| !System::KEYS.contains(&key));
+        if !System::KEYS.contains(&key) || has_condition && lines.len() > 1 {
+            return None;
+        }
+        let mut parameters = series.parameters.clone();
+        parameters.push(key, value.clone());
+        let system = System::in_panel(&parameters, panel);
+        let style = SeriesStyle::new(system.style()?, series.is_simulated());
+        if system.is_foreign() && key == "code" {
+            // Other stores share the colours of each family, so their patterns must stay distinct.
+            return Some(SeriesStyle { colour: style.colour, ..of_series });
+        }
+        let is_told_apart_by_code = lines.len() > 1 && series.parameters.contains("code");
+        (!is_told_apart_by_code).then_some(style)
+    }
+
     /// The y axis of the panel's metric, or of its ratio to the baseline.
     pub fn metric_axis(&self) -> Axis {
         let quantity = self.panel.y_quantity();
         let scale = Scale::new(&self.y_values, ScaleStart::Zero, &self.panel.style.y);
         let mut axis = Axis::with_unit(scale, &quantity.name, quantity.unit, self.max_y);
+        // As on the x axis, a given label with brackets states its own unit.
+        if let Some(given) = self.panel.style.y.label.as_ref().filter(|given| given.contains('(')) {
+            axis.label.clone_from(given);
+        }
         if quantity.unit == Unit::Count && self.y_values.iter().all(|count| count.fract() == 0.0) {
-            axis.ticks.retain(|tick| tick.value.fract() == 0.0);
+            axis.keep_whole_ticks();
         }
         axis
     }
@@ -120,23 +201,43 @@ fn y_values(panel: &Panel) -> Vec<f64> {
     kinds::for_panel(panel).y_values(panel)
 }
 
-/// Returns the series of `panel`, and adds the new ones among them to `figure_series`.
-fn merge_series<'a>(
-    figure_series: &mut Vec<StyledSeries<'a>>,
-    panel: &'a Panel,
-    theme: &Theme,
-) -> Vec<StyledSeries<'a>> {
+fn styled_series<'a>(figure: &'a Figure, panel: &'a Panel, theme: &Theme) -> Vec<StyledSeries<'a>> {
     let mut panel_series = Vec::new();
     for item in kinds::for_panel(panel).legend_items(panel) {
-        let known = figure_series.iter().position(|known| known.label == item.label());
-        let index = known.unwrap_or(figure_series.len());
-        if known.is_none() {
-            let style = theme.style(item.name(), item.is_simulated());
-            figure_series.push(StyledSeries { index, label: item.label(), style });
+        // The page refers to a series by its own name, even if it shares an entry of the legend.
+        let index = figure.legend().iter().position(|name| *name == item.label()).unwrap_or(0);
+        let item = match item {
+            LegendItem::Series(series) => LegendItem::Series(most_general(figure, series)),
+            LegendItem::Part(_) => item,
+        };
+        let mut style = theme.style(item.name(), item.is_simulated());
+        if let LegendItem::Series(series) = item
+            && series.parameters.is_empty()
+            && let Some(of_system) = System::in_panel(&series.parameters, panel).style()
+        {
+            style = SeriesStyle::new(of_system, series.is_simulated());
         }
-        panel_series.push(figure_series[index]);
+        panel_series.push(StyledSeries { index, label: item.label(), style });
     }
     panel_series
+}
+
+/// The same series in a panel that shows it with several codes, or else `series` itself. A panel
+/// with a single code adds that to the name, which would put the system into the legend twice.
+fn most_general<'a>(figure: &'a Figure, series: &'a Series) -> &'a Series {
+    for panel in &figure.panels {
+        if !["code", "nodes", "k", "m"].contains(&panel.x_axis.key.as_str()) {
+            continue;
+        }
+        for line in panel.points().into_iter().flat_map(|points| &points.lines) {
+            let other = &panel.series[line.series];
+            let is_same = other.parameters == series.parameters && other.source == series.source;
+            if is_same && line.points.len() > 1 {
+                return other;
+            }
+        }
+    }
+    series
 }
 
 /// Adds the new bounds of `panel` to `figure_bounds`, and returns the indices of all its bounds.
@@ -146,4 +247,29 @@ fn merge_bounds<'a>(figure_bounds: &mut Vec<&'a str>, panel: &'a Panel) -> Vec<u
     let new_names: Vec<&str> = names.clone().filter(|name| !figure_bounds.contains(name)).collect();
     figure_bounds.extend(new_names);
     names.filter_map(|name| figure_bounds.iter().position(|known| *known == name)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples::figures_of;
+    use distkv_experiment::Experiment;
+    use distkv_experiment::sample::sample;
+
+    #[test]
+    fn a_system_has_one_name_and_style_in_all_panels() {
+        let text = "id = 'X'\nrepeats = 1\nfixed.policy = 'hybrid'\n\
+            cases = [{ code = '2+1', clients = 1 }, { code = '3+2', clients = 1 }, \
+            { code = '3+2', clients = 8 }]\n\
+            [[figures]]\nid = 'x'\ntitle = 'x'\nkind = 'bars'\nx = 'code'\ny = 'throughput'\n\
+            series = ['policy']\nfacet = 'clients'";
+        let experiments = [Experiment::parse("x.toml", text).unwrap()];
+        let trials = experiments[0].trials(1).unwrap().into_iter();
+        let results: Vec<_> = trials.map(|trial| sample("X", 0, trial.config, 900)).collect();
+        let figures = figures_of(&experiments, &results);
+        let theme = Theme::new(&figures, &experiments);
+        let contexts = PanelContext::for_all_panels(&figures[0], &theme, 3000);
+        let [first, second] = [0, 1].map(|panel| contexts[panel].series[0]);
+        assert_eq!((first.label, first.style), (second.label, second.style));
+    }
 }

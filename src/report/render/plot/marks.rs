@@ -61,6 +61,18 @@ fn marker_corners(marker: Marker) -> Option<&'static [(i32, i32)]> {
         Marker::Diamond => Some(&[(0, -43), (43, 0), (0, 43), (-43, 0)]),
         Marker::TriangleDown => Some(&[(0, 41), (37, -28), (-37, -28)]),
         Marker::Pentagon => Some(&[(0, -38), (36, -12), (22, 31), (-22, 31), (-36, -12)]),
+        Marker::TriangleLeft => Some(&[(-41, 0), (28, -37), (28, 37)]),
+        Marker::TriangleRight => Some(&[(41, 0), (-28, 37), (-28, -37)]),
+        Marker::Star => Some(&[
+            (-38, -38),
+            (0, -16),
+            (38, -38),
+            (16, 0),
+            (38, 38),
+            (0, 16),
+            (-38, 38),
+            (-16, 0),
+        ]),
         Marker::Plus => Some(&[
             (-14, -38),
             (14, -38),
@@ -125,15 +137,24 @@ fn dots(bar: Rect) -> Vec<Position> {
 fn hatching(pattern: Pattern, bar: Rect) -> Vec<[Position; 2]> {
     match pattern {
         Pattern::Plain => Vec::new(),
-        Pattern::Rising => diagonals(bar, 1),
-        Pattern::Falling => diagonals(bar, -1),
-        Pattern::Crossed => [diagonals(bar, 1), diagonals(bar, -1)].concat(),
+        Pattern::Rising => diagonals(bar, 1, HATCH_STEP),
+        Pattern::Falling => diagonals(bar, -1, HATCH_STEP),
+        Pattern::WideRising => diagonals(bar, 1, 2 * HATCH_STEP),
+        Pattern::WideFalling => diagonals(bar, -1, 2 * HATCH_STEP),
+        Pattern::Crossed => {
+            [diagonals(bar, 1, CROSS_STEP), diagonals(bar, -1, CROSS_STEP)].concat()
+        }
         Pattern::Horizontal => horizontals(bar, HATCH_STEP),
         Pattern::WideHorizontal => horizontals(bar, 2 * HATCH_STEP),
-        Pattern::Vertical => multiples_between(bar.left, bar.right, HATCH_STEP)
-            .map(|x| [Position::new(x, bar.top), Position::new(x, bar.bottom)])
-            .collect(),
+        Pattern::Vertical => verticals(bar),
+        Pattern::Grid => [horizontals(bar, HATCH_STEP), verticals(bar)].concat(),
     }
+}
+
+fn verticals(bar: Rect) -> Vec<[Position; 2]> {
+    multiples_between(bar.left, bar.right, HATCH_STEP)
+        .map(|x| [Position::new(x, bar.top), Position::new(x, bar.bottom)])
+        .collect()
 }
 
 fn horizontals(bar: Rect, step: i32) -> Vec<[Position; 2]> {
@@ -143,11 +164,11 @@ fn horizontals(bar: Rect, step: i32) -> Vec<[Position; 2]> {
 }
 
 /// The lines x + `sign` * y = c inside the bar. They rise if `sign` is 1, and fall if it is -1.
-fn diagonals(bar: Rect, sign: i32) -> Vec<[Position; 2]> {
+fn diagonals(bar: Rect, sign: i32, step: i32) -> Vec<[Position; 2]> {
     let min_y_term = (sign * bar.top).min(sign * bar.bottom);
     let max_y_term = (sign * bar.top).max(sign * bar.bottom);
     let mut lines = Vec::new();
-    for c in multiples_between(bar.left + min_y_term, bar.right + max_y_term, HATCH_STEP) {
+    for c in multiples_between(bar.left + min_y_term, bar.right + max_y_term, step) {
         let left = (c - max_y_term).max(bar.left);
         let right = (c - min_y_term).min(bar.right);
         if left < right {
@@ -163,6 +184,7 @@ fn multiples_between(from: i32, to: i32, step: i32) -> impl Iterator<Item = i32>
 }
 
 const HATCH_STEP: i32 = 52;
+const CROSS_STEP: i32 = 78;
 const DOT_STEP: i32 = 34;
 
 const BOUND_DASHES: [Dash; 4] = [

@@ -13,6 +13,7 @@ mod kinds;
 mod marks;
 mod sheet;
 mod style;
+mod system;
 mod theme;
 
 pub(crate) use canvas::{Drawing, InlineSvg};

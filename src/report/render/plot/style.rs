@@ -1,12 +1,9 @@
 //! The styles of the series in all figures: colours, dashes, markers and patterns.
 //!
-//! Replication is blue and erasure codes are warm in all figures. Colour is never the only cue:
-//! each series also has a dash and a marker, and each bar a pattern, so that a print in grey can be
-//! read.
+//! Colour is never the only cue: each series also has a dash and a marker, and each bar a pattern,
+//! so that a print in grey can be read.
 
 use super::canvas::Dash;
-use crate::trials::ParameterList;
-use distkv_core::types::Code;
 use plotters::style::RGBColor;
 
 /// The appearance of a series.
@@ -21,9 +18,9 @@ pub(super) struct SeriesStyle {
 }
 
 /// A choice among the available styles.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct StyleIndex {
-    /// The index in the palette, below [`COLOUR_COUNT`].
+    /// The index in the palette.
     pub colour: usize,
     /// The full colour is 0, a darker shade 1, and a lighter one 2.
     pub shade: usize,
@@ -40,6 +37,9 @@ pub(super) enum Marker {
     TriangleDown,
     Pentagon,
     Plus,
+    TriangleLeft,
+    TriangleRight,
+    Star,
 }
 
 /// The hatching over the colour of a bar.
@@ -52,6 +52,9 @@ pub(super) enum Pattern {
     Crossed,
     Vertical,
     WideHorizontal,
+    Grid,
+    WideRising,
+    WideFalling,
 }
 
 impl SeriesStyle {
@@ -76,29 +79,14 @@ fn shade_of(colour: RGBColor, shade: usize) -> RGBColor {
     RGBColor(shaded(red), shaded(green), shaded(blue))
 }
 
-/// The fixed colour of a series with these parameters: that of its policy, or else of another
-/// value, or else of its code.
-pub(super) fn fixed_colour(parameters: &ParameterList) -> Option<usize> {
-    for (name, colour) in FIXED_COLOURS {
-        if parameters.iter().any(|(key, value)| key != "label" && value == name) {
-            return Some(colour);
-        }
-    }
-    if parameters.contains("policy") || parameters.contains("store") {
-        return None;
-    }
-    let code: Code = parameters.get("code")?.as_str()?.parse().ok()?;
-    Some(if code.k() == 1 { BLUE } else { VERMILION })
-}
-
 pub(super) const GRID_COLOUR: RGBColor = RGBColor(215, 215, 215);
 
-pub(super) const COLOUR_COUNT: usize = 7;
 pub(super) const SHADE_COUNT: usize = 3;
-pub(super) const FORM_COUNT: usize = 7;
+pub(super) const FORM_COUNT: usize = 10;
 
-/// Okabe and Ito's palette, without yellow, which is too light for a thin line.
-pub(super) const PALETTE: [RGBColor; COLOUR_COUNT] = [
+/// Okabe and Ito's palette, without yellow, which is too light for a thin line, and further
+/// colours for other stores and for series that are no systems.
+pub(super) const PALETTE: [RGBColor; 12] = [
     RGBColor(0, 114, 178),
     RGBColor(213, 94, 0),
     RGBColor(0, 158, 115),
@@ -106,34 +94,30 @@ pub(super) const PALETTE: [RGBColor; COLOUR_COUNT] = [
     RGBColor(86, 180, 233),
     RGBColor(230, 159, 0),
     RGBColor(90, 90, 90),
+    RGBColor(70, 70, 190),
+    RGBColor(125, 155, 215),
+    RGBColor(175, 45, 65),
+    RGBColor(160, 160, 50),
+    RGBColor(135, 75, 165),
 ];
 pub(super) const BLUE: usize = 0;
 pub(super) const VERMILION: usize = 1;
 const GREEN: usize = 2;
-const PURPLE: usize = 3;
-const SKY_BLUE: usize = 4;
-const ORANGE: usize = 5;
-const GREY: usize = 6;
+pub(super) const PURPLE: usize = 3;
+pub(super) const SKY_BLUE: usize = 4;
+pub(super) const ORANGE: usize = 5;
+pub(super) const GREY: usize = 6;
+pub(super) const INDIGO: usize = 7;
+pub(super) const SLATE_BLUE: usize = 8;
+pub(super) const WINE: usize = 9;
+const OLIVE: usize = 10;
+const VIOLET: usize = 11;
 
-/// The values of parameters that have a fixed colour.
-const FIXED_COLOURS: [(&str, usize); 16] = [
-    ("replicate", BLUE),
-    ("chain", SKY_BLUE),
-    ("craft", VERMILION),
-    ("rs-paxos", VERMILION),
-    ("hybrid", ORANGE),
-    ("crossword", PURPLE),
-    ("flexraft", PURPLE),
-    ("reed-solomon-erasure", BLUE),
-    ("reed-solomon-simd", VERMILION),
-    ("rusty-erasure", GREEN),
-    ("distkv", VERMILION),
-    ("etcd", GREEN),
-    ("redis", GREY),
-    ("linearizable", BLUE),
-    ("lease", GREEN),
-    ("eventual", VERMILION),
-];
+/// The colours of series that belong neither to replication nor to erasure coding.
+pub(super) const NEUTRAL_COLOURS: [usize; 4] = [GREEN, VIOLET, OLIVE, GREY];
+/// The colours of the parts of stacked bars.
+pub(super) const PART_COLOURS: [usize; 7] =
+    [BLUE, VERMILION, GREEN, PURPLE, SKY_BLUE, ORANGE, GREY];
 
 const DASHES: [Dash; FORM_COUNT] = [
     Dash::Solid,
@@ -143,6 +127,9 @@ const DASHES: [Dash; FORM_COUNT] = [
     Dash::Dashed { length: 100, gap: 30 },
     Dash::Dashed { length: 200, gap: 80 },
     Dash::Dashed { length: 45, gap: 25 },
+    Dash::Dashed { length: 130, gap: 70 },
+    Dash::Dashed { length: 20, gap: 60 },
+    Dash::Dashed { length: 260, gap: 40 },
 ];
 
 const MARKERS: [Marker; FORM_COUNT] = [
@@ -153,6 +140,9 @@ const MARKERS: [Marker; FORM_COUNT] = [
     Marker::TriangleDown,
     Marker::Pentagon,
     Marker::Plus,
+    Marker::TriangleLeft,
+    Marker::TriangleRight,
+    Marker::Star,
 ];
 
 const PATTERNS: [Pattern; FORM_COUNT] = [
@@ -163,4 +153,7 @@ const PATTERNS: [Pattern; FORM_COUNT] = [
     Pattern::Crossed,
     Pattern::Vertical,
     Pattern::WideHorizontal,
+    Pattern::Grid,
+    Pattern::WideRising,
+    Pattern::WideFalling,
 ];

@@ -1,8 +1,11 @@
 //! What all figures of a run have in common: the style of each series, the size and the colours.
 
 use super::kinds::{self, LegendItem};
-use super::style::{COLOUR_COUNT, FORM_COUNT, SHADE_COUNT, SeriesStyle, StyleIndex, fixed_colour};
-use crate::figures::Figure;
+use super::style::{
+    FORM_COUNT, NEUTRAL_COLOURS, PART_COLOURS, SHADE_COUNT, SeriesStyle, StyleIndex,
+};
+use super::system::{FOREIGN_FORMS, System};
+use crate::figures::{Figure, Panel};
 use crate::trials::ParameterList;
 use distkv_experiment::Experiment;
 use serde_json::Value;
@@ -27,12 +30,11 @@ struct Entry {
     name: String,
     /// The indices of the figures that have it, among those that were added last.
     figures: BTreeSet<usize>,
-    /// The parameters behind the name, with the policy and the code as far as they are known. They
-    /// decide the colour, so that a renamed series keeps it.
+    /// The parameters behind the name. They decide the style, so that a renamed series keeps it.
     parameters: ParameterList,
+    system: System,
     is_published: bool,
-    /// The colour of its policy or library, if that has one.
-    fixed_colour: Option<usize>,
+    is_part: bool,
     style: StyleIndex,
 }
 
@@ -62,16 +64,33 @@ impl Theme {
             let experiment = experiments.iter().find(|known| known.id == figure.experiment);
             for panel in &figure.panels {
                 for item in kinds::for_panel(panel).legend_items(panel) {
-                    self.entry_for(item, figure, experiment).figures.insert(figure_index);
+                    self.entry_for(item, panel, experiment).figures.insert(figure_index);
                 }
             }
         }
-        self.entries[known_count..].sort_by_key(|entry| {
-            (entry.is_published, entry.fixed_colour.is_none(), Reverse(entry.figures.len()))
+        let mut new_entries = self.entries.split_off(known_count);
+        new_entries.sort_by_key(|entry| {
+            let is_system = entry.system.style().is_some();
+            (entry.is_published, !is_system, entry.has_condition(), Reverse(entry.figures.len()))
         });
-        for index in known_count..self.entries.len() {
-            self.entries[index].style = self.entries[index].choose_style(&self.entries[..index]);
+        // Systems get their fixed styles first, so that no variant of another system takes them.
+        let mut variants = Vec::new();
+        for entry in new_entries {
+            match entry.system.style().filter(|style| entry.can_have(*style, &self.entries)) {
+                Some(style) => self.entries.push(Entry { style, ..entry }),
+                None => variants.push(entry),
+            }
         }
+        for entry in variants {
+            let style = entry.choose_style(&self.entries);
+            self.entries.push(Entry { style, ..entry });
+        }
+    }
+
+    /// The style of the series whose only parameter is this label.
+    pub(super) fn style_of_label(&self, label: &Value) -> Option<StyleIndex> {
+        let parameters: ParameterList = [("label", label.clone())].into_iter().collect();
+        self.entries.iter().find(|entry| entry.parameters == parameters).map(|entry| entry.style)
     }
 
     /// The style of the series with this name. A simulated one looks like its measured twin.
@@ -91,15 +110,15 @@ impl Theme {
     fn entry_for(
         &mut self,
         item: LegendItem<'_>,
-        figure: &Figure,
+        panel: &Panel,
         experiment: Option<&Experiment>,
     ) -> &mut Entry {
         let known = self.entries.iter().position(|entry| entry.name == item.name());
         let index = known.unwrap_or(self.entries.len());
-        if known.is_some() {
-            self.entries[index].learn_code(item.parameters().get("code"));
-        } else {
-            self.entries.push(Entry::new(item, figure, experiment));
+        let entry = Entry::new(item, panel, experiment);
+        match self.entries.get_mut(index) {
+            Some(known) => known.system.code = known.system.code.or(entry.system.code),
+            None => self.entries.push(entry),
         }
         &mut self.entries[index]
     }
@@ -109,56 +128,64 @@ impl Theme {
         if entry.is_published || !entry.has_condition() {
             return None;
         }
-        let policy = entry.policy()?;
+        let policy = entry.system.policy.as_ref()?;
         self.entries.iter().find(|other| {
             !other.is_published
                 && !other.has_condition()
-                && other.policy() == Some(policy)
-                && entry.code().is_none_or(|code| other.code() == Some(code))
+                && other.system.policy.as_ref() == Some(policy)
+                && entry.system.code.is_none_or(|code| other.system.code == Some(code))
         })
     }
 }
 
 impl Entry {
-    fn new(item: LegendItem<'_>, figure: &Figure, experiment: Option<&Experiment>) -> Self {
-        let mut parameters = item.parameters();
-        if !parameters.contains("policy")
-            && let Some(experiment) = experiment
+    fn new(item: LegendItem<'_>, panel: &Panel, experiment: Option<&Experiment>) -> Self {
+        let parameters = item.parameters();
+        let mut known = parameters.clone();
+        if let Some(experiment) = experiment
             && let Some(label) = parameters.get("label")
-            && let Some(policy) = policy_of_label(experiment, label)
         {
-            parameters.push("policy", policy.into());
+            for key in System::KEYS {
+                if let Some(value) = value_of_label(experiment, label, key) {
+                    known.push(key, value.into());
+                }
+            }
         }
-        let mut entry = Self {
+        // Series that differ only in a condition would all have the style of the same system.
+        let names_system = System::KEYS.iter().any(|key| known.contains(key));
+        Self {
             name: item.name().to_owned(),
             figures: BTreeSet::new(),
-            fixed_colour: fixed_colour(&parameters),
+            system: if names_system { System::in_panel(&known, panel) } else { System::default() },
             parameters,
             is_published: item.is_published(),
+            is_part: matches!(item, LegendItem::Part(_)),
             style: StyleIndex::default(),
-        };
-        entry.learn_code(figure.common_value("code"));
-        entry
+        }
     }
 
-    fn learn_code(&mut self, code: Option<&Value>) {
-        if self.code().is_none()
-            && let Some(code) = code
-        {
-            self.parameters.push("code", code.clone());
-        }
+    /// True if it is ours, and none of the `earlier` entries has this form in one of its figures.
+    fn can_have(&self, style: StyleIndex, earlier: &[Self]) -> bool {
+        let usage = self.usage(earlier, &|other| other.form == style.form);
+        !self.is_published && usage.in_same_figures == 0
     }
 
     /// The style that differs most from those of the `earlier` entries.
     fn choose_style(&self, earlier: &[Self]) -> StyleIndex {
         let usage = |is_alike: &dyn Fn(StyleIndex) -> bool| self.usage(earlier, is_alike);
+        let colours: &[usize] = if self.is_part { &PART_COLOURS } else { &NEUTRAL_COLOURS };
         let rarest_colour =
-            (0..COLOUR_COUNT).min_by_key(|&colour| usage(&|other| other.colour == colour));
-        let colour = self.fixed_colour.or(rarest_colour).unwrap_or(0);
+            colours.iter().copied().min_by_key(|&colour| usage(&|other| other.colour == colour));
+        let colour = self.system.style().map(|style| style.colour).or(rarest_colour).unwrap_or(0);
         let shade = (0..SHADE_COUNT).min_by_key(|&shade| {
             usage(&|other| other.colour == colour && other.shade == shade).in_same_figures
         });
-        let form = (0..FORM_COUNT).map(|step| (colour + step) % FORM_COUNT).min_by_key(|&form| {
+        let forms: Vec<usize> = if self.system.is_foreign() {
+            FOREIGN_FORMS.to_vec()
+        } else {
+            (0..FORM_COUNT).map(|step| (colour + step) % FORM_COUNT).collect()
+        };
+        let form = forms.into_iter().min_by_key(|&form| {
             let in_any_colour = usage(&|other| other.form == form);
             let in_this_colour = usage(&|other| other.colour == colour && other.form == form);
             (in_any_colour.in_same_figures, in_this_colour, in_any_colour.overall)
@@ -183,34 +210,25 @@ impl Entry {
     }
 
     fn is_twin_of(&self, other: &Self) -> bool {
-        self.policy() == other.policy()
-            && self.code() == other.code()
-            && self.shares_figure_with(other)
+        let is_same_code = self.system.code.is_none() || self.system.code == other.system.code;
+        self.system.policy == other.system.policy && is_same_code && self.shares_figure_with(other)
     }
 
     fn shares_figure_with(&self, other: &Self) -> bool {
         !self.figures.is_disjoint(&other.figures)
     }
 
-    /// True if it has a parameter besides the two that make a system.
+    /// True if it has a parameter besides those that make a system.
     fn has_condition(&self) -> bool {
-        self.parameters.iter().any(|(key, _)| key != "policy" && key != "code")
-    }
-
-    fn policy(&self) -> Option<&Value> {
-        self.parameters.get("policy")
-    }
-
-    fn code(&self) -> Option<&Value> {
-        self.parameters.get("code")
+        self.parameters.iter().any(|(key, _)| !System::KEYS.contains(&key))
     }
 }
 
-/// The policy of the experiment's first case with this value of the parameter `label`.
-fn policy_of_label<'a>(experiment: &'a Experiment, label: &Value) -> Option<&'a str> {
+/// The value of `key` in the experiment's first case with this value of the parameter `label`.
+fn value_of_label<'a>(experiment: &'a Experiment, label: &Value, key: &str) -> Option<&'a str> {
     let mut cases = experiment.cases.iter();
     let case = cases.find(|case| case.get("label").and_then(toml::Value::as_str) == label.as_str());
-    case?.get("policy")?.as_str()
+    case?.get(key)?.as_str()
 }
 
 #[cfg(test)]
@@ -219,51 +237,72 @@ mod tests {
     use crate::figures::samples::built_in;
     use plotters::style::RGBColor;
 
-    fn styles<const N: usize>(ids: &[&str], names: [&str; N]) -> [SeriesStyle; N] {
+    fn theme(ids: &[&str]) -> Theme {
         let (experiments, figures) = built_in(ids);
-        let theme = Theme::new(&figures, &experiments);
-        for name in names {
-            assert!(theme.entries.iter().any(|entry| entry.name == name), "{name}: {theme:?}");
-        }
-        names.map(|name| theme.style(name, false))
+        Theme::new(&figures, &experiments)
+    }
+
+    /// The styles of the entries with this policy that are `wanted`.
+    fn styles(theme: &Theme, policy: &str, wanted: impl Fn(&Entry) -> bool) -> Vec<SeriesStyle> {
+        let entries = theme.entries.iter().filter(|entry| wanted(entry));
+        let entries = entries.filter(|entry| entry.system.policy.as_deref() == Some(policy));
+        let styles: Vec<_> = entries.map(|entry| theme.style(&entry.name, false)).collect();
+        assert!(!styles.is_empty(), "{policy}: {theme:?}");
+        styles
     }
 
     #[test]
     fn replication_is_blue_and_codes_are_warm_whatever_their_labels() {
-        let names = [
-            "5 copies",
-            "3 copies",
-            "chain of 5",
-            "coded 3+2 via any node",
-            "hybrid 3+2",
-            "RS-Paxos 3+2",
-        ];
-        let colours = styles(&["E23", "E19"], names).map(|style| style.colour);
-        let is_blue = colours.map(|RGBColor(red, _, blue)| blue > red);
-        assert_eq!(is_blue, [true, true, true, false, false, false]);
-        let greens_of_one_figure: BTreeSet<u8> =
-            colours[..4].iter().map(|RGBColor(_, green, _)| *green).collect();
-        assert_eq!(greens_of_one_figure.len(), 4);
+        let theme = theme(&["E23", "E19"]);
+        for policy in ["replicate", "chain", "craft", "hybrid", "rs-paxos"] {
+            for style in styles(&theme, policy, |_| true) {
+                let RGBColor(red, _, blue) = style.colour;
+                assert_eq!(blue > red, ["replicate", "chain"].contains(&policy), "{policy}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_series_of_a_figure_differ_in_grey() {
+        let theme = theme(&["E23", "E19", "E18"]);
+        for (index, entry) in theme.entries.iter().enumerate() {
+            let alike =
+                entry.usage(&theme.entries[..index], &|other| other.form == entry.style.form);
+            assert_eq!(alike.in_same_figures, 0, "{entry:?}");
+        }
+    }
+
+    #[test]
+    fn a_system_has_the_same_style_in_different_runs() {
+        for policy in ["replicate", "craft"] {
+            let first = |id| styles(&theme(&[id]), policy, |entry| !entry.has_condition())[0];
+            assert_eq!(first("E6"), first("E19"), "{policy}");
+        }
     }
 
     #[test]
     fn a_system_keeps_its_marker_under_a_condition() {
-        let names = ["5 copies", "coded 3+2", "coded 3+2 on loopback", "coded 3+2 at 200 Mbit/s"];
-        let [replicated, coded, on_loopback, throttled] = styles(&["E1"], names);
-        assert_eq!(on_loopback.marker, coded.marker);
-        assert_eq!(throttled.marker, coded.marker);
-        assert_ne!(replicated.marker, coded.marker);
-        assert_ne!(on_loopback.dash, throttled.dash);
-        assert_ne!(on_loopback.pattern, throttled.pattern);
+        let theme = theme(&["E1"]);
+        let coded = styles(&theme, "craft", |entry| !entry.has_condition())[0];
+        let by_rate = styles(&theme, "craft", |entry| entry.parameters.contains("rate_mbit"));
+        assert!(by_rate.iter().all(|style| style.marker == coded.marker));
+        assert_ne!(styles(&theme, "replicate", |_| true)[0].marker, coded.marker);
+        assert_ne!(by_rate[0].dash, by_rate[1].dash);
+        assert_ne!(by_rate[0].pattern, by_rate[1].pattern);
     }
 
     #[test]
     fn published_numbers_have_the_colour_of_ours_and_another_marker() {
-        let names = ["coded 3+2", "paper: CRaft, k = 3", "coded 2+3", "paper: CRaft, k = 2"];
-        let [ours_k3, theirs_k3, ours_k2, theirs_k2] = styles(&["E25"], names);
-        assert_eq!(ours_k3.colour, theirs_k3.colour);
-        assert_eq!(ours_k2.colour, theirs_k2.colour);
-        assert_ne!(ours_k3.colour, ours_k2.colour);
-        assert_ne!(ours_k3.marker, theirs_k3.marker);
+        let theme = theme(&["E25"]);
+        let style = |code: &str, is_published| {
+            let is_wanted = |entry: &Entry| {
+                entry.is_published == is_published && entry.system.code == code.parse().ok()
+            };
+            styles(&theme, "craft", is_wanted)[0]
+        };
+        assert_eq!(style("3+2", false).colour, style("3+2", true).colour);
+        assert_eq!(style("2+3", false).colour, style("2+3", true).colour);
+        assert_ne!(style("3+2", false).colour, style("2+3", false).colour);
+        assert_ne!(style("3+2", false).marker, style("3+2", true).marker);
     }
 }

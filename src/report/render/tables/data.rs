@@ -127,7 +127,8 @@ fn bound_rows(figure_id: &str, panel: &Panel, bound: &Bound) -> Vec<Vec<Field>> 
         row.extend([axis_field(&panel.x_axis, point.position), Field::Number(point.y)]);
         row.extend([Field::Empty, Field::Empty, Field::Empty, Field::Empty]);
         row.push(Field::plain("theory"));
-        row.push(Field::Named(name_in_files(figure_id, &bound.name).into(), "theory".to_owned()));
+        let note = bound.note(name_in_files(figure_id, &bound.key));
+        row.push(Field::Named(note.into(), "calculated".to_owned()));
         rows.push(row);
     }
     rows

@@ -14,10 +14,10 @@ pub(super) const PLOTTERS_FAMILY: &str = "sans-serif";
 /// The sizes by which plotters measures text are this multiple of SVG's `font-size`.
 pub(super) const SIZE_PER_EM: f64 = 1.24;
 
-/// Text sizes at 1000 units per inch: 7.5 pt, 8 pt and 5.8 pt.
+/// Text sizes at 1000 units per inch: 7.5 pt, 8 pt and 7 pt, which is the least that print allows.
 pub(crate) const TEXT_SIZE: f64 = 104.0 * SIZE_PER_EM;
 pub(crate) const TITLE_SIZE: f64 = 112.0 * SIZE_PER_EM;
-pub(crate) const NOTE_SIZE: f64 = 80.0 * SIZE_PER_EM;
+pub(crate) const NOTE_SIZE: f64 = 98.0 * SIZE_PER_EM;
 
 /// Registers the font with plotters, once.
 pub(crate) fn load() -> Result<(), PlotError> {
@@ -41,14 +41,29 @@ pub(crate) fn text_width(text: &str, size: f64) -> i32 {
     font.box_size(text).map_or(estimate, |(width, _)| i32::try_from(width).unwrap_or(estimate))
 }
 
-/// [`TEXT_SIZE`], or the smaller size at which `text` is `max_width` wide.
-pub(crate) fn fitting_size(text: &str, max_width: i32) -> f64 {
-    let factor = f64::from(max_width) / f64::from(text_width(text, TEXT_SIZE).max(1));
-    TEXT_SIZE * factor.min(1.0)
+/// Wraps a text into lines no wider than `max_width`. A word that is wider is broken, if possible
+/// behind a punctuation mark.
+pub(crate) fn wrap(text: &str, size: f64, max_width: i32) -> Vec<String> {
+    let fits = |text: &str| text_width(text, size) <= max_width;
+    let mut lines = Vec::new();
+    for wide_line in wrap_words(text, size, max_width) {
+        let mut line = String::new();
+        for part in wide_line.split_inclusive(['_', '-', '/', ',']) {
+            let is_too_long = !fits(part);
+            for piece in part.split_inclusive(|_| is_too_long) {
+                if !line.is_empty() && !fits(&format!("{line}{piece}")) {
+                    lines.push(std::mem::take(&mut line));
+                }
+                line.push_str(piece);
+            }
+        }
+        lines.push(line);
+    }
+    lines
 }
 
 /// Wraps a text into lines no wider than `max_width`, except for single words that are wider.
-pub(crate) fn wrap(text: &str, size: f64, max_width: i32) -> Vec<String> {
+pub(crate) fn wrap_words(text: &str, size: f64, max_width: i32) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         match lines.last_mut() {
@@ -71,7 +86,8 @@ mod tests {
         load().unwrap();
         let width = text_width("throughput (op/s)", TEXT_SIZE);
         assert!((800..1000).contains(&width), "{width}");
-        let lines = wrap("all nodes on one machine; medians of 3 trials", NOTE_SIZE, 1200);
+        let lines =
+            wrap("medians of distkv_workloadc_coded_3+2_clients_16 trials", NOTE_SIZE, 1200);
         assert!(lines.len() > 1);
         assert!(lines.iter().all(|line| text_width(line, NOTE_SIZE) <= 1200));
     }

@@ -11,29 +11,24 @@ use plotters::style::{BLACK, Color as _, WHITE};
 use std::ops::Range;
 
 /// The share of a category's width that its bars fill.
-pub(super) const GROUP_WIDTH: f64 = 0.8;
-/// The size of the text above bars.
-pub(super) const LABEL_SIZE: f64 = 0.9 * NOTE_SIZE;
-
-/// Writes a label above the `top` of a bar.
-pub(super) fn draw_label(canvas: &mut Canvas, top: Position, label: &str) {
-    canvas.text(label, top.offset(0, -50), TextStyle::new(LABEL_SIZE, HPos::Center, VPos::Center));
-}
+pub(super) const GROUP_WIDTH: f64 = 0.84;
 
 /// Writes a label that runs upwards from the `top` of a bar.
 pub(super) fn draw_rotated_label(canvas: &mut Canvas, top: Position, label: &str) {
-    let centre = top.offset(0, -25 - text_width(label, LABEL_SIZE) / 2);
-    canvas.text(label, centre, TextStyle::new(LABEL_SIZE, HPos::Center, VPos::Center).rotated());
+    let centre = top.offset(0, -25 - text_width(label, NOTE_SIZE) / 2);
+    canvas.text(label, centre, TextStyle::new(NOTE_SIZE, HPos::Center, VPos::Center).rotated());
 }
 
+/// Draws an error bar at `x`, with caps that stay within the bar.
 pub(super) fn draw_error_bar(
     canvas: &mut Canvas,
     frame: &Frame<'_>,
     columns: &Range<i32>,
+    x: i32,
     estimate: &Estimate,
 ) {
-    let cap = ((columns.end - columns.start) / 3).min(28);
-    frame.draw_error_bar(canvas, estimate, i32::midpoint(columns.start, columns.end), cap, BLACK);
+    let cap = ((columns.end - x) * 2 / 3).min(24);
+    frame.draw_error_bar(canvas, estimate, x, cap, BLACK);
 }
 
 /// Breaks a bar of this `value` at each end where the axis cuts it off.

@@ -1,7 +1,7 @@
 //! Cumulative distributions.
 
 use super::{LegendItem, PlotKind};
-use crate::figures::{Distribution, Panel};
+use crate::figures::{Distribution, Panel, wording};
 use crate::format::unit_symbol;
 use crate::names::metric_label;
 use crate::render::plot::canvas::{Canvas, Position};
@@ -87,11 +87,11 @@ fn draw_curve(canvas: &mut Canvas, frame: &Frame<'_>, curve: &Distribution, styl
 }
 
 fn share_axis(context: &PanelContext<'_>) -> Axis {
-    let tick = |value: f64| Tick { value, label: value.to_string() };
+    let tick = |value: f64| Tick { value, label: format!("{value:.2}") };
     Axis {
         scale: Scale::between(0.0, 1.03),
         ticks: [0.0, 0.25, 0.5, 0.75, 1.0].into_iter().map(tick).collect(),
-        label: context.y_label("share of events"),
+        label: context.y_label(&context.text(wording::CUMULATIVE_FRACTION)),
         is_categorical: false,
     }
 }

@@ -2,7 +2,7 @@
 
 use super::bar_marks::{self, GROUP_WIDTH};
 use super::{LegendItem, PlotKind};
-use crate::figures::{Panel, Stack, StackedBars};
+use crate::figures::{Panel, Stack, StackedBars, wording};
 use crate::format::amount_text;
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Position, Rect};
@@ -108,7 +108,7 @@ impl<'a> StackedBar<'a> {
             let low = height + low - total.value();
             let high = height + high - total.value();
             let around_top = Estimate { low: Some(low), high: Some(high), ..total };
-            bar_marks::draw_error_bar(canvas, frame, &columns, &around_top);
+            bar_marks::draw_error_bar(canvas, frame, &columns, centre_x, &around_top);
             top.y = top.y.min(frame.y_at(high));
         }
         if !self.label.is_empty() {
@@ -149,9 +149,9 @@ fn is_drawn_as_shares(bars: &StackedBars, context: &PanelContext<'_>) -> bool {
 }
 
 fn y_axis(bars: &StackedBars, context: &PanelContext<'_>, as_shares: bool) -> Axis {
-    let name = context.y_label(&bars.quantity.name);
+    let name = context.y_label(&context.text(&bars.quantity.name));
     if as_shares {
-        let name = format!("share of the {name}");
+        let name = context.y_label(&context.text(wording::SHARE_OF_TOTAL));
         return Axis::with_unit(Scale::between(0.0, 100.0), &name, Unit::Percent, 100.0);
     }
     let scale = match context.panel.style.y.range {

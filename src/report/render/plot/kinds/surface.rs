@@ -1,15 +1,16 @@
 //! A ratio over two parameters: a cell for each measured point in the colour of its winner, and the
-//! break-even line between the cells of the two winners.
+//! break-even line between cells whose intervals lie on opposite sides of 1.
 
 use super::{LegendItem, PlotKind};
-use crate::figures::{self, Cell, Coordinate, Panel, Surface};
+use crate::figures::wording::{self, MapLegend};
+use crate::figures::{self, Cell, Coordinate, Panel, Plot, Surface};
+use crate::format::ratio_decimals;
 use crate::names::legend_name;
 use crate::render::plot::canvas::font::{NOTE_SIZE, TEXT_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Rect, TextStyle};
 use crate::render::plot::context::PanelContext;
 use crate::render::plot::sheet::{Axis, Content, Frame, LegendEntry, Sample, Subplot};
 use crate::render::plot::style::{BLUE, PALETTE, VERMILION};
-use distkv_experiment::stats::Estimate;
 use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{BLACK, Color as _, RGBColor, WHITE};
 
@@ -22,20 +23,36 @@ impl PlotKind for Surface {
         let panel = context.panel;
         let y_axis = panel.surface_y_axis();
         let is_less_better = panel.metric.more_is_better() == Some(false);
+        let cells = Cells { surface: self, context, is_less_better };
         Subplot {
             title: None,
             x: cell_axis(&panel.x_axis, &self.xs, context.parameter_label()),
             y: cell_axis(y_axis, &self.ys, context.y_label(&y_axis.label)),
-            legend: legend(self, panel),
+            legend: cells.legend(),
             header_rows: 0,
-            content: Box::new(Cells { surface: self, is_less_better }),
+            content: Box::new(cells),
         }
     }
 }
 
 struct Cells<'a> {
     surface: &'a Surface,
+    context: &'a PanelContext<'a>,
     is_less_better: bool,
+}
+
+/// The side of 1 on which a ratio lies beyond doubt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Side {
+    Below,
+    Above,
+}
+
+/// The one format of all ratios of a figure.
+struct RatioFormat {
+    decimals: usize,
+    suffix: &'static str,
+    size: f64,
 }
 
 impl Content for Cells<'_> {
@@ -43,11 +60,15 @@ impl Content for Cells<'_> {
         for cell in &self.surface.cells {
             self.draw_background(canvas, frame, cell);
         }
-        for cell in &self.surface.cells {
-            self.draw_break_even_edges(canvas, frame, cell);
+        for edge in self.break_even_edges() {
+            canvas.polyline(&edge.map(|[x, y]| frame.position(x, y)), BLACK.stroke_width(16));
         }
+        let format = self.format(frame.category_width());
+        let style = TextStyle::new(format.size, HPos::Center, VPos::Center);
         for cell in &self.surface.cells {
-            draw_ratio(canvas, frame, cell);
+            let centre = frame.position(cell.x as f64, cell.y as f64);
+            canvas.annotate_point(centre);
+            canvas.text(&format.text(cell), centre, style);
         }
     }
 }
@@ -62,41 +83,98 @@ impl Cells<'_> {
         let y = cell.y as f64;
         let rect =
             Rect::from_corners(frame.position(x - 0.5, y - 0.5), frame.position(x + 0.5, y + 0.5));
-        canvas.rectangle(rect, colour.mix(0.6 * strength.abs()).filled());
+        if !is_within_noise(cell) {
+            canvas.rectangle(rect, colour.mix(0.6 * strength.abs()).filled());
+        }
         canvas.rectangle(rect, WHITE.stroke_width(8));
     }
 
-    /// Draws the right and the upper edge of a cell, where the neighbour's ratio is on the other
-    /// side of 1.
-    fn draw_break_even_edges(&self, canvas: &mut Canvas, frame: &Frame<'_>, cell: &Cell) {
-        let is_above_one = |cell: &Cell| cell.ratio.value() > 1.0;
-        let is_opposite = |neighbour: &Cell| is_above_one(neighbour) != is_above_one(cell);
-        let right = cell.x as f64 + 0.5;
-        let top = cell.y as f64 + 0.5;
-        let corner = frame.position(right, top);
-        if self.surface.cell(cell.x + 1, cell.y).is_some_and(is_opposite) {
-            canvas.polyline(&[frame.position(right, top - 1.0), corner], BLACK.stroke_width(16));
+    /// The ends of the edges between cells on opposite sides of 1, as x and y.
+    fn break_even_edges(&self) -> Vec<[[f64; 2]; 2]> {
+        let is_published = self.context.panel.is_published();
+        let mut edges = Vec::new();
+        for cell in &self.surface.cells {
+            let Some(own) = side(cell, is_published) else { continue };
+            let is_opposite = |x, y| {
+                let other = self.surface.cell(x, y).and_then(|other| side(other, is_published));
+                other.is_some_and(|other| other != own)
+            };
+            let right = cell.x as f64 + 0.5;
+            let top = cell.y as f64 + 0.5;
+            if is_opposite(cell.x + 1, cell.y) {
+                edges.push([[right, top - 1.0], [right, top]]);
+            }
+            if is_opposite(cell.x, cell.y + 1) {
+                edges.push([[right - 1.0, top], [right, top]]);
+            }
         }
-        if self.surface.cell(cell.x, cell.y + 1).is_some_and(is_opposite) {
-            canvas.polyline(&[frame.position(right - 1.0, top), corner], BLACK.stroke_width(16));
+        edges
+    }
+
+    /// The most explicit format in which the cells of all panels fit into `cell_width`.
+    fn format(&self, cell_width: i32) -> RatioFormat {
+        let mut cells: Vec<&Cell> = Vec::new();
+        for panel in &self.context.figure.panels {
+            if let Plot::Surface(surface) = &panel.plot {
+                cells.extend(&surface.cells);
+            }
         }
+        let ratios: Vec<f64> = cells.iter().map(|cell| cell.ratio.value()).collect();
+        let decimals = ratio_decimals(&ratios);
+        let widest = |format: &RatioFormat| {
+            cells.iter().map(|cell| text_width(&format.text(cell), format.size)).fold(1, i32::max)
+        };
+        let room = cell_width - 40;
+        for (suffix, size) in [("x", TEXT_SIZE), ("x", NOTE_SIZE)] {
+            let format = RatioFormat { decimals, suffix, size };
+            if widest(&format) <= room {
+                return format;
+            }
+        }
+        // Smaller text is the last resort, because numbers that overlap cannot be read at all.
+        let plain = RatioFormat { decimals, suffix: "", size: NOTE_SIZE };
+        let factor = f64::from(cell_width - 10) / f64::from(widest(&plain));
+        RatioFormat { size: NOTE_SIZE * factor.clamp(0.3, 1.0), ..plain }
+    }
+
+    fn legend(&self) -> Vec<LegendEntry> {
+        let panel = self.context.panel;
+        let entry = |sample, text: &str| LegendEntry { sample, label: self.context.text(text) };
+        let mut legend = Vec::new();
+        // The panel of a publication shares the legend of ours.
+        if !panel.is_published() {
+            let texts = MapLegend::new(panel, self.surface);
+            legend.push(entry(Sample::None, &texts.numbers));
+            legend.push(entry(Sample::Area(SERIES_COLOUR.mix(0.5)), &texts.series_wins));
+            legend.push(entry(Sample::Area(BASELINE_COLOUR.mix(0.5)), &texts.baseline_wins));
+        }
+        if self.surface.cells.iter().any(is_within_noise) {
+            legend.push(entry(Sample::None, wording::WITHIN_NOISE));
+        }
+        if !self.break_even_edges().is_empty() {
+            legend.push(entry(Sample::Contour, wording::BREAK_EVEN));
+        }
+        legend
     }
 }
 
-/// Writes the ratio of a cell, in brackets if its interval includes 1.
-fn draw_ratio(canvas: &mut Canvas, frame: &Frame<'_>, cell: &Cell) {
-    let Estimate { median, low, high, .. } = cell.ratio;
-    let mut text = if median >= 1.95 { format!("{median:.1}x") } else { format!("{median:.2}x") };
-    if let (Some(low), Some(high)) = (low, high)
-        && (low..=high).contains(&1.0)
-    {
-        text = format!("({text})");
+impl RatioFormat {
+    /// The ratio of a cell, in brackets if its interval includes 1.
+    fn text(&self, cell: &Cell) -> String {
+        let Self { decimals, suffix, .. } = *self;
+        let text = format!("{:.decimals$}{suffix}", cell.ratio.value());
+        if is_within_noise(cell) { format!("({text})") } else { text }
     }
-    let fits = text_width(&text, TEXT_SIZE) + 120 < frame.category_width();
-    let size = if fits { TEXT_SIZE } else { NOTE_SIZE };
-    let centre = frame.position(cell.x as f64, cell.y as f64);
-    canvas.annotate_point(centre);
-    canvas.text(&text, centre, TextStyle::new(size, HPos::Center, VPos::Center));
+}
+
+fn is_within_noise(cell: &Cell) -> bool {
+    cell.ratio.low.zip(cell.ratio.high).is_some_and(|(low, high)| (low..=high).contains(&1.0))
+}
+
+/// None unless the interval excludes 1. A published ratio has no interval, and is taken as stated.
+fn side(cell: &Cell, is_published: bool) -> Option<Side> {
+    let is_certain = is_published || cell.ratio.low.is_some() && !is_within_noise(cell);
+    is_certain.then_some(if cell.ratio.value() > 1.0 { Side::Above } else { Side::Below })
 }
 
 fn cell_axis(axis: &figures::Axis, coordinates: &[Coordinate], label: String) -> Axis {
@@ -107,27 +185,29 @@ fn cell_axis(axis: &figures::Axis, coordinates: &[Coordinate], label: String) ->
     Axis::categorical(names, label)
 }
 
-fn legend(surface: &Surface, panel: &Panel) -> Vec<LegendEntry> {
-    let comparative = if panel.metric.more_is_better().is_some() { "better" } else { "more" };
-    let winner = |colour: RGBColor, name: &str| LegendEntry {
-        sample: Sample::Area(colour.mix(0.5)),
-        label: format!("{comparative}: {name}"),
-    };
-    let mut legend = Vec::new();
-    // The panel of a publication shares the legend of ours.
-    if !panel.is_published() {
-        legend.push(winner(SERIES_COLOUR, &panel.series[surface.series].legend));
-        legend.push(winner(BASELINE_COLOUR, surface.baseline_name(&panel.series)));
-    }
-    if !surface.is_on_one_side() {
-        legend.push(LegendEntry { sample: Sample::Contour, label: "break-even".to_owned() });
-    }
-    legend
-}
-
 /// The colour of the cells in which the series is better.
 const SERIES_COLOUR: RGBColor = PALETTE[VERMILION];
 /// The colour of the cells in which its baseline is better.
 const BASELINE_COLOUR: RGBColor = PALETTE[BLUE];
 /// From this ratio on, and from its inverse down, the colour has its full strength.
 const SATURATION_RATIO: f64 = 4.0;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use distkv_experiment::stats::Estimate;
+
+    #[test]
+    fn only_an_interval_that_excludes_one_puts_a_cell_on_a_side() {
+        let cell = |median, low, high| Cell {
+            x: 0,
+            y: 0,
+            ratio: Estimate { median, low, high, trials: 3 },
+        };
+        assert_eq!(side(&cell(1.2, Some(1.1), Some(1.3)), false), Some(Side::Above));
+        assert_eq!(side(&cell(0.8, Some(0.7), Some(0.9)), false), Some(Side::Below));
+        assert_eq!(side(&cell(0.99, Some(0.9), Some(1.1)), false), None);
+        assert_eq!(side(&cell(0.8, None, None), false), None);
+        assert_eq!(side(&cell(0.8, None, None), true), Some(Side::Below));
+    }
+}

@@ -1,7 +1,7 @@
 //! Timelines, with the bands of their intervals and their numbered events.
 
 use super::{LegendItem, PlotKind, value_and_interval};
-use crate::figures::{Event, Panel, Timeline, TimelinePoint};
+use crate::figures::{Event, Panel, Timeline, TimelinePoint, wording};
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Dash, Position, TextStyle, to_units};
 use crate::render::plot::context::{PanelContext, StyledSeries};
@@ -132,7 +132,7 @@ fn time_axis(timelines: &[Timeline], context: &PanelContext<'_>) -> Axis {
         Scale::new(&times, ScaleStart::Zero, spec)
     };
     let tick_count = if context.estimated_width > 4000 { 12 } else { Axis::DEFAULT_TICK_COUNT };
-    Axis::with_tick_count(scale, context.x_label("time (s)", Some("s")), tick_count)
+    Axis::with_tick_count(scale, context.x_label(wording::TIME, Some("s")), tick_count)
 }
 
 /// Puts the number of each event on the axis into the lowest row where it touches no other number.

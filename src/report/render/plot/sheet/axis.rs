@@ -31,12 +31,7 @@ impl Axis {
 
     /// An axis of plain numbers with about `tick_count` ticks, if it is linear.
     pub fn with_tick_count(scale: Scale, label: String, tick_count: u32) -> Self {
-        let values = scale.major_ticks(tick_count);
-        // On a linear scale, 5000 would look odd beside 10k.
-        let has_thousands = !scale.is_log && values.iter().any(|value| value.abs() >= 1e4);
-        let thousands_from = if has_thousands { 1e3 } else { 1e4 };
-        let tick = |value| Tick { value, label: tick_label(value, thousands_from) };
-        Self { ticks: values.into_iter().map(tick).collect(), scale, label, is_categorical: false }
+        Self { ticks: ticks(&scale, tick_count, 1.0), scale, label, is_categorical: false }
     }
 
     /// An axis of a quantity in `unit`, or in a larger unit if `max_value` has many digits.
@@ -45,9 +40,7 @@ impl Axis {
             Some(LargerUnit { factor, symbol, .. }) => (factor, format!("{quantity} ({symbol})")),
             None => (1.0, with_unit(quantity, unit)),
         };
-        let suffix = if unit == Unit::Times { unit.symbol() } else { "" };
-        let tick = |value| Tick { value, label: tick_label(value / factor, 1e4) + suffix };
-        let ticks = scale.major_ticks(Self::DEFAULT_TICK_COUNT).into_iter().map(tick).collect();
+        let ticks = ticks(&scale, Self::DEFAULT_TICK_COUNT, factor);
         Self { scale, ticks, label, is_categorical: false }
     }
 
@@ -59,31 +52,58 @@ impl Axis {
         Self { scale, ticks, label, is_categorical: true }
     }
 
+    /// Removes the ticks between whole numbers.
+    pub fn keep_whole_ticks(&mut self) {
+        if self.ticks.iter().any(|tick| tick.value.fract() != 0.0) {
+            self.ticks.retain(|tick| tick.value.fract() == 0.0);
+            for tick in &mut self.ticks {
+                tick.label = tick.value.to_string();
+            }
+        }
+    }
+
     pub fn contains(&self, value: f64) -> bool {
         (-1e-6..=1.0 + 1e-6).contains(&self.scale.fraction(value))
     }
 }
 
-/// A number on an axis: `0.5`, `12k`, `3M`.
-fn tick_label(value: f64, thousands_from: f64) -> String {
-    if value.abs() >= 1e6 {
-        without_trailing_zeros(value / 1e6) + "M"
-    } else if value.abs() >= thousands_from {
-        without_trailing_zeros(value / 1e3) + "k"
+/// The ticks of `scale` in multiples of `unit`. All have the same suffix, and on a linear scale the
+/// same number of decimals.
+fn ticks(scale: &Scale, count: u32, unit: f64) -> Vec<Tick> {
+    let values = scale.major_ticks(count);
+    let sizes = values.iter().map(|value| value.abs() / unit).filter(|size| *size > 0.0);
+    let greatest = sizes.clone().fold(0.0, f64::max);
+    // A suffix must suit the least tick of a logarithmic scale too.
+    let deciding = if scale.is_log { sizes.fold(greatest, f64::min) } else { greatest };
+    let (divisor, suffix) = if deciding >= 1e6 {
+        (unit * 1e6, "M")
+    } else if deciding >= 1e3 && greatest >= 1e4 {
+        (unit * 1e3, "k")
     } else {
-        without_trailing_zeros(value)
-    }
+        (unit, "")
+    };
+    let most_decimals = values.iter().map(|value| decimals(value / divisor)).max().unwrap_or(0);
+    let tick = |value: f64| {
+        let number = value / divisor;
+        let decimals = if scale.is_log { decimals(number) } else { most_decimals };
+        let label =
+            if value == 0.0 { "0".to_owned() } else { format!("{number:.decimals$}{suffix}") };
+        Tick { value, label }
+    };
+    values.iter().copied().map(tick).collect()
 }
 
-fn without_trailing_zeros(value: f64) -> String {
-    let text = format!("{value:.4}");
-    let text = text.trim_end_matches('0').trim_end_matches('.');
-    if text == "-0" { "0".to_owned() } else { text.to_owned() }
+/// The number of decimals that a round number needs.
+fn decimals(number: f64) -> usize {
+    let text = format!("{number:.8}");
+    text.trim_end_matches('0').split_once('.').map_or(0, |(_, fraction)| fraction.len())
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::ScaleStart;
     use super::*;
+    use distkv_experiment::figure_spec::AxisSpec;
 
     #[test]
     fn long_numbers_get_a_larger_unit() {
@@ -92,6 +112,19 @@ mod tests {
         assert_eq!(bytes.label, "sent (MB)");
         assert_eq!(bytes.ticks[1].label, "10");
         assert_eq!(axis(Unit::Microseconds, 900.0).label, "sent (\u{b5}s)");
-        assert_eq!(axis(Unit::Times, 4.0).ticks[1].label, "1x");
+    }
+
+    #[test]
+    fn the_ticks_of_an_axis_have_one_format() {
+        let labels = |from, to| {
+            let spec = AxisSpec { range: Some([from, to]), ..AxisSpec::default() };
+            let scale = Scale::new(&[], ScaleStart::Zero, &spec);
+            let ticks = Axis::with_unit(scale, "", Unit::Times, to).ticks;
+            ticks.into_iter().map(|tick| tick.label).collect::<Vec<_>>()
+        };
+        assert_eq!(labels(0.0, 15e3), ["0", "5k", "10k", "15k"]);
+        assert_eq!(labels(0.0, 1.5), ["0", "0.5", "1.0", "1.5"]);
+        assert_eq!(labels(10.0, 1e4), ["10", "100", "1000", "10000"]);
+        assert_eq!(labels(1e3, 1e6), ["1k", "10k", "100k", "1000k"]);
     }
 }

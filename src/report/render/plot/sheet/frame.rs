@@ -11,6 +11,8 @@ pub(in crate::render::plot) struct Frame<'a> {
     pub rect: Rect,
     pub x: &'a Axis,
     pub y: &'a Axis,
+    /// The rows for annotations above it, which are as many for all panels side by side.
+    pub header_rows: i32,
 }
 
 impl Frame<'_> {

@@ -19,7 +19,7 @@ pub(super) use size::SheetSize;
 pub(super) use subplot::{Content, HEADER_ROW_HEIGHT, Subplot};
 
 use super::PlotError;
-use super::canvas::font::{NOTE_SIZE, TEXT_SIZE, TITLE_SIZE, fitting_size, text_width, wrap};
+use super::canvas::font::{NOTE_SIZE, TEXT_SIZE, TITLE_SIZE, text_width, wrap};
 use super::canvas::{Canvas, Position, Rect, TextStyle};
 use legend::Legend;
 use plotters::style::text_anchor::{HPos, VPos};
@@ -41,13 +41,15 @@ pub(super) struct Sheet<'a> {
 /// The positions of all parts of a sheet.
 struct Layout<'a> {
     title: Vec<String>,
-    legend: Legend<'a>,
+    legend: Legend,
     legend_top: i32,
     /// Never empty.
     panels: Vec<PlacedSubplot<'a>>,
     /// The rectangle around the frames of all panels.
     plot_area: Rect,
+    x_label: Vec<String>,
     x_label_top: i32,
+    y_label: Vec<String>,
     footnote: Vec<String>,
     footnote_top: i32,
     height: i32,
@@ -80,7 +82,7 @@ impl Sheet<'_> {
             None => 0,
         };
         let widest = self.legend.iter().map(LegendEntry::width).fold(x_label_width, i32::max);
-        let min_width = widest + 2 * MARGIN;
+        let min_width = widest.min(WRAPPED_WIDTH) + 2 * MARGIN;
         if self.size.is_width_given && min_width > self.size.width {
             return Err(PlotError::TooNarrow { min_width_cm: self.size.units_to_cm(min_width) });
         }
@@ -109,7 +111,10 @@ impl Sheet<'_> {
         let legend = Legend::new(&self.legend, inner_width);
         let legend_top = MARGIN + TITLE_LINE_HEIGHT * count(title.len());
 
-        let panels = self.place_panels(legend_top + legend.height(), panel_height);
+        let y_label = self.y_label(panel_height);
+        let left = Y_LABEL_WIDTH + TEXT_LINE_HEIGHT * count(y_label.len().saturating_sub(1));
+        let panels =
+            self.place_panels(Position::new(left, legend_top + legend.height()), panel_height);
         let (Some(first), Some(last)) = (panels.first(), panels.last()) else {
             return Err(PlotError::NoPanel);
         };
@@ -117,8 +122,10 @@ impl Sheet<'_> {
         let plot_area = Rect { right, bottom: last.frame.rect.bottom, ..first.frame.rect };
 
         let x_label_top = plot_area.bottom + x_labels_height(&panels);
+        let x_label_width = 2 * (self.size.width - plot_area.centre_x() - MARGIN);
+        let x_label = wrap(&first.subplot.x.label, TEXT_SIZE, x_label_width);
         let x_label_height =
-            if first.subplot.x.label.is_empty() { 0 } else { TEXT_LINE_HEIGHT + 35 };
+            if x_label.is_empty() { 0 } else { TEXT_LINE_HEIGHT * count(x_label.len()) + 35 };
         let footnote = wrap(&self.footnote, NOTE_SIZE, inner_width);
         let footnote_top = x_label_top + x_label_height;
         let height = footnote_top + NOTE_LINE_HEIGHT * count(footnote.len()) + 15;
@@ -128,26 +135,42 @@ impl Sheet<'_> {
             legend_top,
             panels,
             plot_area,
+            x_label,
             x_label_top,
+            y_label,
             footnote,
             footnote_top,
             height,
         })
     }
 
-    /// Places all panels from `top` down.
-    fn place_panels(&self, mut top: i32, panel_height: i32) -> Vec<PlacedSubplot<'_>> {
+    /// The lines of the label of y, which may reach a little beyond the panels.
+    fn y_label(&self, panel_height: i32) -> Vec<String> {
+        let Some(first) = self.panels.first() else { return Vec::new() };
+        let row_count = self.panels.len().div_ceil(self.size.column_count(self.panels.len()));
+        wrap(&first.y.label, TEXT_SIZE, panel_height * count(row_count) + 250)
+    }
+
+    /// Places all panels to the right of `corner` and below it.
+    fn place_panels(&self, corner: Position, panel_height: i32) -> Vec<PlacedSubplot<'_>> {
         let column_count = self.size.column_count(self.panels.len());
-        let column_width = self.size.column_width(self.panels.len());
+        let column_width = self.size.column_width(self.panels.len(), corner.x);
         let y_ticks = self.panels.iter().flat_map(|panel| &panel.y.ticks);
         let y_ticks_width = y_ticks.map(|tick| text_width(&tick.label, TEXT_SIZE)).max();
+        let title_of = |panel: &Subplot<'_>| {
+            wrap(panel.title.as_deref().unwrap_or_default(), TEXT_SIZE, column_width - 3 * MARGIN)
+        };
 
         let mut placed = Vec::new();
+        let mut top = corner.y;
         for row in self.panels.chunks(column_count) {
             let row_start = placed.len();
-            let frame_top = top + header_height(row);
+            let title_lines = row.iter().map(|panel| title_of(panel).len()).max().unwrap_or(0);
+            let header_rows = row.iter().map(|panel| panel.header_rows).max().unwrap_or(0);
+            let frame_top =
+                top + TEXT_LINE_HEIGHT * count(title_lines) + HEADER_ROW_HEIGHT * header_rows + 80;
             for (column, panel) in row.iter().enumerate() {
-                let left = Y_LABEL_WIDTH + column_width * count(column);
+                let left = corner.x + column_width * count(column);
                 let is_last_column = column + 1 == column_count;
                 let right = if is_last_column { self.size.width } else { left + column_width };
                 let rect = Rect {
@@ -156,47 +179,38 @@ impl Sheet<'_> {
                     right: right - MARGIN - last_label_overhang(&panel.x),
                     bottom: frame_top + panel_height,
                 };
-                let frame = Frame { rect, x: &panel.x, y: &panel.y };
+                let frame = Frame { rect, x: &panel.x, y: &panel.y, header_rows };
                 let labels_left = if column == 0 { 0 } else { left };
                 let x_labels = XLabels::new(&frame, &(labels_left..=right - 5));
-                placed.push(PlacedSubplot { subplot: panel, frame, x_labels });
+                let title = title_of(panel);
+                let widest = title.iter().map(|line| text_width(line, TEXT_SIZE)).max();
+                let title_x = rect.centre_x().min(right - MARGIN - widest.unwrap_or(0) / 2);
+                let title_top = Position::new(title_x, top + 45);
+                placed.push(PlacedSubplot { subplot: panel, frame, x_labels, title, title_top });
             }
-            let labels_height = x_labels_height(&placed[row_start..]).max(label_rows_height(1));
-            top = frame_top + panel_height + labels_height;
+            top = frame_top + panel_height + x_labels_height(&placed[row_start..]);
         }
         placed
     }
 }
 
 impl Layout<'_> {
-    /// Draws the labels of x and y. That of y is smaller if it is longer than the panels are high.
     fn draw_axis_labels(&self, canvas: &mut Canvas) {
-        let Subplot { x, y, .. } = self.panels[0].subplot;
         let area = self.plot_area;
-        let style = TextStyle::new(TEXT_SIZE, HPos::Center, VPos::Top);
-        canvas.text(&x.label, Position::new(area.centre_x(), self.x_label_top), style);
+        let x_top = Position::new(area.centre_x(), self.x_label_top);
+        draw_centred_lines(canvas, &self.x_label, x_top, TEXT_SIZE, TEXT_LINE_HEIGHT);
 
-        let size = fitting_size(&y.label, area.height() + 250);
-        let position = Position::new(MARGIN - 10, i32::midpoint(area.top, area.bottom));
-        canvas.text(&y.label, position, TextStyle::new(size, HPos::Center, VPos::Top).rotated());
+        let style = TextStyle::new(TEXT_SIZE, HPos::Center, VPos::Top).rotated();
+        let y_top = Position::new(MARGIN - 10, i32::midpoint(area.top, area.bottom));
+        for (index, line) in self.y_label.iter().enumerate() {
+            canvas.text(line, y_top.offset(TEXT_LINE_HEIGHT * count(index), 0), style);
+        }
     }
-}
-
-/// The height of the titles and annotations above a row of panels.
-fn header_height(row: &[Subplot<'_>]) -> i32 {
-    let has_title = row.iter().any(|panel| panel.title.is_some());
-    let title_height = if has_title { TEXT_LINE_HEIGHT } else { 0 };
-    let header_rows = row.iter().map(|panel| panel.header_rows).max().unwrap_or(0);
-    title_height + HEADER_ROW_HEIGHT * header_rows + 45
 }
 
 /// The height of the highest tick labels below any of these panels.
 fn x_labels_height(panels: &[PlacedSubplot<'_>]) -> i32 {
-    label_rows_height(panels.iter().map(|panel| panel.x_labels.row_count).max().unwrap_or(1))
-}
-
-fn label_rows_height(row_count: usize) -> i32 {
-    50 + TEXT_LINE_HEIGHT * count(row_count) + 15
+    panels.iter().map(|panel| panel.x_labels.height()).max().unwrap_or(0) + 65
 }
 
 /// The space to the right of a frame for the last number on its x axis.
@@ -230,6 +244,8 @@ const MARGIN: i32 = 45;
 const MIN_PANEL_HEIGHT: i32 = 400;
 const TITLE_LINE_HEIGHT: i32 = 140;
 const TEXT_LINE_HEIGHT: i32 = 125;
-const NOTE_LINE_HEIGHT: i32 = 100;
+const NOTE_LINE_HEIGHT: i32 = 118;
+/// Legends and labels are wrapped, but to no less than this width.
+const WRAPPED_WIDTH: i32 = 1850;
 /// The space for the label of y, left of the numbers.
 const Y_LABEL_WIDTH: i32 = MARGIN + TEXT_LINE_HEIGHT + 30;

@@ -13,6 +13,8 @@ pub(in crate::render::plot) struct Scale {
     pub is_log: bool,
     /// The exponent at which 0 stands on a logarithmic scale that includes 0.
     zero_at: Option<f64>,
+    /// The values that stand at 0, 1, 2 and so on, if the scale spaces them evenly.
+    steps: Vec<f64>,
 }
 
 /// Where a linear scale starts.
@@ -33,7 +35,7 @@ impl Scale {
                 None => from > 0.0 && to / from >= MIN_LOG_RATIO,
             };
             if is_log {
-                return Self { low: from.log10(), high: to.log10(), is_log, zero_at: None };
+                return Self { is_log, ..Self::between(from.log10(), to.log10()) };
             }
             return Self::between(from, to);
         }
@@ -47,6 +49,37 @@ impl Scale {
         Self::linear(values, start)
     }
 
+    /// The scale for the measured `values` of a parameter, which are ascending and distinct. If they
+    /// would clump, it is of the other kind, or else spaces them evenly. A range or a linear scale
+    /// in `spec` is kept.
+    pub fn without_clumps(values: &[f64], spec: &AxisSpec) -> Self {
+        let usual = Self::new(values, ScaleStart::LeastValue, spec);
+        if spec.range.is_some() || spec.scale == Some(ScaleKind::Linear) || !usual.clumps(values) {
+            return usual;
+        }
+        if spec.scale.is_none() {
+            let linear = Self::linear(values, ScaleStart::LeastValue);
+            let mut others = [linear].into_iter().chain(Self::logarithmic(values));
+            if let Some(other) = others.find(|other| !other.clumps(values)) {
+                return other;
+            }
+        }
+        if values.len() > MAX_STEPS {
+            return usual;
+        }
+        Self { steps: values.to_vec(), ..Self::between(-0.5, values.len() as f64 - 0.5) }
+    }
+
+    /// True if two neighbours are too close for their labels, and far closer than the average.
+    fn clumps(&self, values: &[f64]) -> bool {
+        let least_gap = f64::min(0.06, 0.3 / (values.len() as f64 - 1.0));
+        values.windows(2).any(|pair| self.fraction(pair[1]) - self.fraction(pair[0]) < least_gap)
+    }
+
+    pub const fn is_evenly_spaced(&self) -> bool {
+        !self.steps.is_empty()
+    }
+
     /// A logarithmic scale, with a separate step for 0 if there is one; None if no value is
     /// positive.
     fn logarithmic(values: &[f64]) -> Option<Self> {
@@ -57,7 +90,7 @@ impl Scale {
         let has_zero = values.iter().any(|value| *value <= 0.0);
         let zero_at = has_zero.then_some(low - 0.2 * (high - low));
         let low = zero_at.unwrap_or(low);
-        Some(Self { low: low - margin, high: high + margin, is_log: true, zero_at })
+        Some(Self { is_log: true, zero_at, ..Self::between(low - margin, high + margin) })
     }
 
     /// A linear scale with a margin at its ends, but none below a scale that starts at 0.
@@ -75,13 +108,16 @@ impl Scale {
 
     /// A linear scale from exactly `low` to `high`.
     pub fn between(low: f64, high: f64) -> Self {
-        Self { low, high, is_log: false, zero_at: None }
+        Self { low, high, is_log: false, zero_at: None, steps: Vec::new() }
     }
 
     /// The position of `value` on the scale: 0 at the lower end, 1 at the upper end.
     pub fn fraction(&self, value: f64) -> f64 {
         let coordinate = match self.zero_at {
             Some(zero) if value <= 0.0 => zero,
+            Some(_) | None if self.is_evenly_spaced() => {
+                self.steps.partition_point(|step| *step < value) as f64
+            }
             Some(_) | None if self.is_log => value.max(1e-12).log10(),
             Some(_) | None => value,
         };
@@ -167,6 +203,8 @@ fn positive_range(values: &[f64]) -> Option<[f64; 2]> {
 
 /// A scale is logarithmic by default if its ends differ by this factor, a decade and a half.
 const MIN_LOG_RATIO: f64 = 30.0;
+/// The most values that a scale spaces evenly, because each then needs a label.
+const MAX_STEPS: usize = 12;
 
 #[cfg(test)]
 mod tests {
@@ -210,6 +248,18 @@ mod tests {
         assert_eq!(labels(&wide).len(), 5);
         assert_eq!(wide.fraction(10.0), 0.0);
         assert_eq!(wide.fraction(1000.0), 1.0);
+    }
+
+    #[test]
+    fn values_that_would_clump_get_another_scale() {
+        let scale = |values: &[f64]| Scale::without_clumps(values, &AxisSpec::default());
+        assert!(scale(&[1.0, 2.0, 4.0, 25.0]).is_log);
+        assert!(!scale(&[50.0, 200.0, 550.0, 1000.0]).is_log);
+        let rates = [1.0, 10.0, 25.0, 40.0, 55.0, 70.0, 10000.0];
+        assert!(scale(&rates).is_evenly_spaced());
+        assert_eq!(scale(&rates).fraction(40.0), 0.5);
+        let linear = AxisSpec { scale: Some(ScaleKind::Linear), ..AxisSpec::default() };
+        assert!(!Scale::without_clumps(&rates, &linear).is_evenly_spaced());
     }
 
     #[test]

@@ -14,6 +14,8 @@ pub(in crate::render::plot) struct SheetSize {
     pub(super) height: Option<i32>,
     pub(super) inches_per_unit: f64,
     single_panel_height: i32,
+    /// True if the panels have so many lines that they need more height.
+    pub is_crowded: bool,
     /// The largest number of panels side by side.
     max_columns: usize,
 }
@@ -45,20 +47,23 @@ impl SheetSize {
 
     /// The approximate width between the axes of a panel, before its labels are known.
     pub fn estimated_panel_width(&self, panel_count: usize) -> i32 {
-        self.column_width(panel_count) - 580
+        self.column_width(panel_count, Y_LABEL_WIDTH) - 450
     }
 
+    /// The rows are filled evenly: six panels stand three by two, and not four and two.
     pub(super) fn column_count(&self, panel_count: usize) -> usize {
-        self.max_columns.min(panel_count).max(1)
+        let row_count = panel_count.div_ceil(self.max_columns.max(1)).max(1);
+        panel_count.div_ceil(row_count).max(1)
     }
 
-    pub(super) fn column_width(&self, panel_count: usize) -> i32 {
-        (self.width - Y_LABEL_WIDTH) / count(self.column_count(panel_count))
+    /// The width of a column of panels, which start at `left`.
+    pub(super) fn column_width(&self, panel_count: usize, left: i32) -> i32 {
+        (self.width - left) / count(self.column_count(panel_count))
     }
 
-    /// Panels side by side are lower, so that each is about as wide as high.
+    /// Panels side by side are lower, so that each is about as wide as high, unless they are crowded.
     pub(super) fn default_panel_height(&self, panel_count: usize) -> i32 {
-        if self.column_count(panel_count) > 1 {
+        if self.column_count(panel_count) > 1 && !self.is_crowded {
             self.single_panel_height * 4 / 5
         } else {
             self.single_panel_height
@@ -82,6 +87,7 @@ const COLUMN: SheetSize = SheetSize {
     height: None,
     inches_per_unit: 0.001,
     single_panel_height: 1500,
+    is_crowded: false,
     max_columns: 2,
 };
 const MIN_COLUMN_WIDTH: i32 = 1600;

@@ -1,15 +1,15 @@
 //! One panel of a sheet: its title, grid and axes around the content that a kind of plot draws.
 
 use super::x_labels::XLabels;
-use super::{Axis, Frame, LegendEntry, MARGIN};
-use crate::render::plot::canvas::font::{TEXT_SIZE, fitting_size};
+use super::{Axis, Frame, LegendEntry, TEXT_LINE_HEIGHT, draw_centred_lines};
+use crate::render::plot::canvas::font::TEXT_SIZE;
 use crate::render::plot::canvas::{Canvas, Position, Rect, TextStyle};
 use crate::render::plot::style::GRID_COLOUR;
 use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{BLACK, Color as _};
 
 /// The height of a row of annotations above a panel.
-pub(in crate::render::plot) const HEADER_ROW_HEIGHT: i32 = 105;
+pub(in crate::render::plot) const HEADER_ROW_HEIGHT: i32 = 120;
 
 /// What a kind of plot draws between the axes, and in the rows above them.
 pub(in crate::render::plot) trait Content {
@@ -34,6 +34,9 @@ pub(super) struct PlacedSubplot<'a> {
     pub subplot: &'a Subplot<'a>,
     pub frame: Frame<'a>,
     pub x_labels: XLabels,
+    /// The lines of its title, and the middle of their upper edge.
+    pub title: Vec<String>,
+    pub title_top: Position,
 }
 
 impl PlacedSubplot<'_> {
@@ -41,7 +44,7 @@ impl PlacedSubplot<'_> {
         self.draw_grid(canvas);
         self.subplot.content.draw(canvas, &self.frame);
         self.draw_axes(canvas);
-        self.draw_title(canvas);
+        draw_centred_lines(canvas, &self.title, self.title_top, TEXT_SIZE, TEXT_LINE_HEIGHT);
     }
 
     fn draw_grid(&self, canvas: &mut Canvas) {
@@ -70,14 +73,5 @@ impl PlacedSubplot<'_> {
         let axes =
             [Position::new(left, top), Position::new(left, bottom), Position::new(right, bottom)];
         canvas.polyline(&axes, BLACK.stroke_width(8));
-    }
-
-    fn draw_title(&self, canvas: &mut Canvas) {
-        let title = self.subplot.title.as_deref().unwrap_or_default();
-        let rect = self.frame.rect;
-        let size = fitting_size(title, rect.width() + 2 * MARGIN);
-        let y = rect.top - HEADER_ROW_HEIGHT * self.subplot.header_rows - 30;
-        let style = TextStyle::new(size, HPos::Center, VPos::Bottom);
-        canvas.text(title, Position::new(rect.centre_x(), y), style);
     }
 }

@@ -1,69 +1,102 @@
-//! The labels of the ticks on an x axis, laid out so that no two touch.
+//! The labels of the ticks on an x axis, laid out so that all are legible and no two touch.
 
-use super::{Frame, NOTE_LINE_HEIGHT, TEXT_LINE_HEIGHT, count, draw_centred_lines};
-use crate::render::plot::canvas::font::{TEXT_SIZE, text_width};
-use crate::render::plot::canvas::{Canvas, Position};
+use super::{Frame, TEXT_LINE_HEIGHT, count, draw_centred_lines};
+use crate::render::plot::canvas::font::{NOTE_SIZE, TEXT_SIZE, text_width, wrap, wrap_words};
+use crate::render::plot::canvas::{Canvas, Position, TextStyle};
+use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{BLACK, Color as _};
 use std::ops::RangeInclusive;
 
 pub(super) struct XLabels {
     labels: Vec<Label>,
     size: f64,
-    /// The number of rows that the labels take.
-    pub row_count: usize,
-    /// True if the labels alternate between the rows, instead of being broken into lines.
-    is_staggered: bool,
+    arrangement: Arrangement,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Arrangement {
+    Level,
+    /// The labels alternate between two rows.
+    Staggered,
+    Rotated,
+}
+
+#[derive(Clone)]
 struct Label {
     x: i32,
-    text: String,
+    lines: Vec<String>,
 }
 
 impl XLabels {
-    /// The first layout that fits within `span`: one row, smaller text, and for categories also two
-    /// rows or broken lines. If numbers do not fit, some are left out.
+    /// The first layout that fits within `span`. Names of categories are wrapped, staggered or
+    /// rotated. If numbers do not fit even when staggered, some are left out.
     pub fn new(frame: &Frame<'_>, span: &RangeInclusive<i32>) -> Self {
-        let ticks = frame.x.ticks.iter();
-        let labels: Vec<Label> = ticks
-            .map(|tick| Label { x: frame.x_at(tick.value), text: tick.label.clone() })
-            .collect();
-        let layouts: &[(f64, usize)] = if frame.x.is_categorical {
-            &[(1.0, 1), (0.85, 1), (0.75, 1), (0.75, 2)]
-        } else {
-            &[(1.0, 1), (0.85, 1)]
+        let layout = |size, arrangement, lines: &dyn Fn(&str) -> Vec<String>| {
+            let ticks = frame.x.ticks.iter();
+            let labels = ticks
+                .map(|tick| Label { x: frame.x_at(tick.value), lines: lines(&tick.label) })
+                .collect();
+            Self { labels, size, arrangement }
         };
-        for &(factor, row_count) in layouts {
-            let size = factor * TEXT_SIZE;
-            if fit(&labels, size, row_count, span) {
-                return Self { labels, size, row_count, is_staggered: true };
-            }
-        }
+        let whole = |text: &str| vec![text.to_owned()];
+        let slot = frame.rect.width() / count(frame.x.ticks.len().max(1));
+        let mut candidates = vec![
+            layout(TEXT_SIZE, Arrangement::Level, &whole),
+            layout(NOTE_SIZE, Arrangement::Level, &whole),
+        ];
         if frame.x.is_categorical {
-            Self::with_broken_lines(labels, frame.rect.width())
-        } else {
-            Self::with_omissions(labels, span)
+            let wrapped = |text: &str| wrap_words(text, NOTE_SIZE, slot - LABEL_GAP);
+            candidates.push(layout(NOTE_SIZE, Arrangement::Level, &wrapped));
         }
+        candidates.push(layout(NOTE_SIZE, Arrangement::Staggered, &whole));
+        if let Some(fitting) = candidates.into_iter().find(|labels| labels.fit(span)) {
+            return fitting;
+        }
+        if !frame.x.is_categorical {
+            return layout(NOTE_SIZE, Arrangement::Level, &whole).with_omissions(span);
+        }
+        layout(NOTE_SIZE, Arrangement::Rotated, &|text| {
+            let lines = wrap(text, NOTE_SIZE, ROTATED_LENGTH);
+            if TEXT_LINE_HEIGHT * count(lines.len()) <= slot { lines } else { whole(text) }
+        })
     }
 
-    fn with_broken_lines(mut labels: Vec<Label>, axis_width: i32) -> Self {
-        let max_width = axis_width / count(labels.len().max(1)) - 30;
-        for label in &mut labels {
-            label.text = break_into_lines(&label.text, max_width);
-        }
-        let row_count = labels.iter().map(|label| label.text.lines().count()).max().unwrap_or(1);
-        Self { labels, size: MIN_SIZE, row_count, is_staggered: false }
-    }
-
-    fn with_omissions(candidates: Vec<Label>, span: &RangeInclusive<i32>) -> Self {
-        let mut labels = Vec::new();
-        for label in candidates {
-            labels.push(label);
-            if !fit(&labels, TEXT_SIZE, 1, span) {
-                labels.pop();
+    fn with_omissions(mut self, span: &RangeInclusive<i32>) -> Self {
+        for label in std::mem::take(&mut self.labels) {
+            self.labels.push(label);
+            if !self.fit(span) {
+                self.labels.pop();
             }
         }
-        Self { labels, size: TEXT_SIZE, row_count: 1, is_staggered: false }
+        self
+    }
+
+    /// True if no label touches the next one in its row, and all labels lie within `span`.
+    fn fit(&self, span: &RangeInclusive<i32>) -> bool {
+        let mut free_from = [*span.start(); 2];
+        for (index, label) in self.labels.iter().enumerate() {
+            let half_width = label.width(self.size) / 2;
+            let row = self.row(index);
+            if label.x - half_width < free_from[row] || label.x + half_width > *span.end() {
+                return false;
+            }
+            free_from[row] = label.x + half_width + LABEL_GAP;
+        }
+        true
+    }
+
+    fn row(&self, index: usize) -> usize {
+        if self.arrangement == Arrangement::Staggered { index % 2 } else { 0 }
+    }
+
+    /// The height of the labels, which is at least that of a line.
+    pub fn height(&self) -> i32 {
+        let height = |label: &Label| match self.arrangement {
+            Arrangement::Level => TEXT_LINE_HEIGHT * count(label.lines.len()),
+            Arrangement::Staggered => 2 * TEXT_LINE_HEIGHT,
+            Arrangement::Rotated => label.width(self.size) + 20,
+        };
+        self.labels.iter().map(height).fold(TEXT_LINE_HEIGHT, i32::max)
     }
 
     /// Draws the ticks and their labels below the axis at `axis_y`.
@@ -71,45 +104,54 @@ impl XLabels {
         for (index, label) in self.labels.iter().enumerate() {
             let tick = Position::new(label.x, axis_y);
             canvas.polyline(&[tick, tick.offset(0, 25)], BLACK.stroke_width(6));
-            let row = if self.is_staggered { index % self.row_count } else { 0 };
-            let top = tick.offset(0, 50 + TEXT_LINE_HEIGHT * count(row));
-            draw_centred_lines(canvas, label.text.lines(), top, self.size, NOTE_LINE_HEIGHT);
-        }
-    }
-}
-
-/// Breaks a name into lines of at most `max_width`: behind its words, or within those that are too
-/// long.
-fn break_into_lines(name: &str, max_width: i32) -> String {
-    let fits = |text: &str| text_width(text, MIN_SIZE) <= max_width;
-    let mut text = String::new();
-    for word in name.split_inclusive([' ', '_', '-', '/']) {
-        let is_too_long = !fits(word);
-        for piece in word.split_inclusive(|_| is_too_long) {
-            if let Some(line) = text.lines().last()
-                && !fits(&format!("{line}{piece}"))
-            {
-                text.push('\n');
+            let top = tick.offset(0, 50 + TEXT_LINE_HEIGHT * count(self.row(index)));
+            if self.arrangement == Arrangement::Rotated {
+                label.draw_rotated(canvas, top, self.size);
+            } else {
+                draw_centred_lines(canvas, &label.lines, top, self.size, TEXT_LINE_HEIGHT);
             }
-            text.push_str(piece);
         }
     }
-    text
 }
 
-/// True if no label touches the next one in its row, and all labels lie within `span`.
-fn fit(labels: &[Label], size: f64, row_count: usize, span: &RangeInclusive<i32>) -> bool {
-    for row in 0..row_count {
-        let mut free_from = *span.start();
-        for label in labels.iter().skip(row).step_by(row_count) {
-            let half_width = text_width(&label.text, size) / 2;
-            if label.x - half_width < free_from || label.x + half_width > *span.end() {
-                return false;
-            }
-            free_from = label.x + half_width + 35;
+impl Label {
+    fn width(&self, size: f64) -> i32 {
+        self.lines.iter().map(|line| text_width(line, size)).max().unwrap_or(0)
+    }
+
+    /// Draws lines that run upwards and end at `top`.
+    fn draw_rotated(&self, canvas: &mut Canvas, top: Position, size: f64) {
+        let style = TextStyle::new(size, HPos::Center, VPos::Center).rotated();
+        for (index, line) in self.lines.iter().enumerate() {
+            let dx = TEXT_LINE_HEIGHT * (2 * count(index) + 1 - count(self.lines.len())) / 2;
+            canvas.text(line, top.offset(dx, text_width(line, size) / 2), style);
         }
     }
-    true
 }
 
-const MIN_SIZE: f64 = 0.65 * TEXT_SIZE;
+const LABEL_GAP: i32 = 45;
+/// The length at which rotated labels are wrapped.
+const ROTATED_LENGTH: i32 = 800;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::render::plot::canvas::{Rect, font};
+    use crate::render::plot::sheet::Axis;
+
+    #[test]
+    fn long_names_are_wrapped_and_then_rotated() {
+        font::load().unwrap();
+        let arrangement = |count: usize| {
+            let names = vec!["Chain replication (5x), any-node writes".to_owned(); count];
+            let axis = Axis::categorical(names, String::new());
+            let rect = Rect { left: 0, top: 0, right: 2800, bottom: 1500 };
+            let labels =
+                XLabels::new(&Frame { rect, x: &axis, y: &axis, header_rows: 0 }, &(0..=2800));
+            assert!(labels.labels.len() == count && labels.labels[0].lines.len() > 1);
+            labels.arrangement
+        };
+        assert_eq!(arrangement(3), Arrangement::Level);
+        assert_eq!(arrangement(7), Arrangement::Rotated);
+    }
+}

@@ -1,22 +1,21 @@
-//! Points as bars side by side, each with its value above it.
+//! Points as bars side by side, each with its value.
 
+use super::values::{self, ValueLayout};
 use super::{PointPlot, point_fill};
 use crate::figures::{Line, Point};
-use crate::format::{LargerUnit, factor_text, number_text};
-use crate::render::plot::canvas::font::text_width;
+use crate::format::{LargerUnit, common_decimals, ratio_decimals};
+use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Position, Rect, to_units};
-use crate::render::plot::kinds::bar_marks::{self, GROUP_WIDTH, LABEL_SIZE};
+use crate::render::plot::kinds::bar_marks::{self, GROUP_WIDTH};
 use crate::render::plot::marks;
-use crate::render::plot::sheet::{Axis, Content, Frame, HEADER_ROW_HEIGHT, Sample, Subplot};
-use crate::render::plot::style::{FORM_COUNT, SeriesStyle, StyleIndex, fixed_colour};
+use crate::render::plot::sheet::{
+    Axis, Content, Frame, HEADER_ROW_HEIGHT, LegendEntry, Sample, Subplot,
+};
+use crate::render::plot::style::SeriesStyle;
 
 pub(super) fn subplot(plot: PointPlot<'_>, y: Axis) -> Subplot<'_> {
-    let bars = Bars::new(plot);
-    // Policies that are named on the axis keep their colours and need no legend.
-    let mut legend = match bars.category_styles {
-        Some(_) => Vec::new(),
-        None => plot.series_legend(Sample::Bar),
-    };
+    let bars = Bars::new(plot, &y);
+    let mut legend = legend(plot);
     legend.extend(plot.bounds_legend());
     Subplot {
         title: None,
@@ -28,83 +27,137 @@ pub(super) fn subplot(plot: PointPlot<'_>, y: Axis) -> Subplot<'_> {
     }
 }
 
+/// A store that is shown with replication and with erasure coding has both styles in its entry.
+fn legend(plot: PointPlot<'_>) -> Vec<LegendEntry> {
+    let context = plot.context;
+    // Systems that are named on the axis need no legend.
+    if plot.points.lines.len() == 1 && context.is_only_panel() && context.has_systems_on_x() {
+        return Vec::new();
+    }
+    let mut legend = Vec::new();
+    for series in plot.visible_series() {
+        let sample = match context.styles_along_x(series)[..] {
+            [first, second, ..] => Sample::SplitBar(first, second),
+            [only] => Sample::Bar(only),
+            [] => Sample::Bar(series.style),
+        };
+        legend.push(LegendEntry { sample, label: series.label.to_owned() });
+    }
+    legend
+}
+
 struct Bars<'a> {
     plot: PointPlot<'a>,
     /// The width of a bar as a share of a category's width.
     bar_width: f64,
-    /// The style of each category, if the bars do not have that of their series.
-    category_styles: Option<Vec<SeriesStyle>>,
-    are_labels_rotated: bool,
-    /// The rows above the frame that the label of the highest bar may need.
+    format: ValueFormat,
+    /// The width of the longest value.
+    label_width: i32,
+    /// The rows above the frame that the value of the highest bar may need.
     label_rows: i32,
 }
 
+/// A bar at its place on the canvas.
+struct PlacedBar<'a> {
+    point: &'a Point,
+    /// The index of its series in the figure.
+    series: usize,
+    style: SeriesStyle,
+    rect: Rect,
+    whisker_top: i32,
+}
+
 impl<'a> Bars<'a> {
-    fn new(plot: PointPlot<'a>) -> Self {
+    fn new(plot: PointPlot<'a>, y: &Axis) -> Self {
         let points = plot.points;
         let group_sizes = points.all().map(|point| bar_count_at(&points.lines, point.position));
         let bar_width = GROUP_WIDTH / group_sizes.fold(1.0, f64::max);
+        let format = ValueFormat::new(plot);
+        let widths = points.all().map(|point| text_width(&format.text(point), NOTE_SIZE));
+        let label_width = widths.max().unwrap_or(0);
 
-        // Labels above narrow bars are rotated, and so need more room above the highest one.
         let category_count = points.categories().map_or(1, <[usize]>::len).max(1) as f64;
         let bar_units =
             to_units(f64::from(plot.context.estimated_width) * bar_width / category_count);
-        let lengths = points.all().map(|point| value_label(plot, point).chars().count());
-        let label_width = text_width(&"0".repeat(lengths.fold(4, usize::max)), LABEL_SIZE);
-        let are_labels_rotated = label_width > bar_units;
-        let label_rows =
-            if are_labels_rotated { (label_width + 30) / HEADER_ROW_HEIGHT } else { 0 };
-
-        let category_styles = category_styles(plot);
-        Self { plot, bar_width, category_styles, are_labels_rotated, label_rows }
+        let highest = points.all().map(|point| y.scale.fraction(point.y.value()));
+        let free_height = to_units((1.0 - highest.fold(0.0, f64::max).min(1.0)) * LOW_PANEL_HEIGHT);
+        let excess = values::height_above_bar(bar_units, label_width) - free_height;
+        let label_rows = (excess + HEADER_ROW_HEIGHT - 30).max(0) / HEADER_ROW_HEIGHT;
+        Self { plot, bar_width, format, label_width, label_rows }
     }
 
-    fn draw_bar(&self, canvas: &mut Canvas, frame: &Frame<'_>, line_index: usize, point: &Point) {
-        // The bars of a category are centred on it, whichever series it lacks.
+    fn place(&self, frame: &Frame<'_>) -> Vec<PlacedBar<'a>> {
+        let context = self.plot.context;
         let lines = &self.plot.points.lines;
-        let bars_before = bar_count_at(&lines[..line_index], point.position);
-        let left =
-            point.x + self.bar_width * (bars_before - bar_count_at(lines, point.position) / 2.0);
-        let foot = frame.corner(left, frame.y.scale.floor());
-        let head = frame.corner(left + self.bar_width, point.y.value());
-        let columns = foot.x..head.x;
-        let centre_x = i32::midpoint(foot.x, head.x);
-
-        let style = self.style(line_index, point);
-        marks::draw_bar(canvas, Rect::from_corners(foot, head), style, point_fill(point, style));
-        bar_marks::draw_breaks(canvas, frame, &columns, point.y.value());
-        canvas.annotate_point(Position::new(centre_x, head.y));
-        bar_marks::draw_error_bar(canvas, frame, &columns, &point.y);
-
-        let top = Position::new(centre_x, frame.y_at(point.y.high.unwrap_or(point.y.value())));
-        let label = value_label(self.plot, point);
-        if self.are_labels_rotated {
-            bar_marks::draw_rotated_label(canvas, top, &label);
-        } else {
-            bar_marks::draw_label(canvas, top, &label);
+        let mut bars = Vec::new();
+        for (line_index, (line, series)) in lines.iter().zip(&context.series).enumerate() {
+            for point in &line.points {
+                // The bars of a category are centred on it, whichever series it lacks.
+                let bars_before = bar_count_at(&lines[..line_index], point.position);
+                let offset = bars_before - bar_count_at(lines, point.position) / 2.0;
+                let left = point.x + self.bar_width * offset;
+                let foot = frame.corner(left, frame.y.scale.floor());
+                let head = frame.corner(left + self.bar_width, point.y.value());
+                let rect = Rect::from_corners(foot, head);
+                bars.push(PlacedBar {
+                    point,
+                    series: series.index,
+                    style: context.point_style(line_index, point),
+                    rect,
+                    whisker_top: point.y.high.map_or(rect.top, |y| frame.y_at(y).min(rect.top)),
+                });
+            }
         }
-    }
-
-    fn style(&self, line_index: usize, point: &Point) -> SeriesStyle {
-        // The x of a bar is the index of its category.
-        let category = usize::try_from(to_units(point.x)).unwrap_or(0);
-        let category_style = self.category_styles.as_ref().and_then(|styles| styles.get(category));
-        *category_style.unwrap_or(&self.plot.context.series[line_index].style)
+        bars
     }
 }
 
 impl Content for Bars<'_> {
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
-        self.plot.draw_hint(canvas, frame, self.label_rows);
-        for (line_index, line) in self.plot.points.lines.iter().enumerate() {
-            canvas.start_series(self.plot.context.series[line_index].index);
-            for point in &line.points {
-                self.draw_bar(canvas, frame, line_index, point);
+        self.plot.draw_hint(canvas, frame);
+        let bars = self.place(frame);
+        let width = to_units(self.bar_width * f64::from(frame.category_width()));
+        let whisker = bars.iter().map(|bar| bar.rect.top - bar.whisker_top).max().unwrap_or(0);
+        let layout = ValueLayout::new(width, self.label_width, whisker);
+        let by_series = || bars.chunk_by(|bar, next| bar.series == next.series);
+
+        for series in by_series() {
+            canvas.start_series(series[0].series);
+            for bar in series {
+                bar.draw(canvas, frame);
             }
         }
         canvas.end_series();
         self.plot.draw_baseline(canvas, frame);
         self.plot.draw_bounds(canvas, frame, GROUP_WIDTH / 2.0);
+
+        // Values and error bars come last, so that no line runs through them.
+        for series in by_series() {
+            canvas.start_series(series[0].series);
+            for bar in series {
+                let mut x = bar.rect.centre_x();
+                let text = self.format.text(bar.point);
+                // A bar without height would be invisible without its value.
+                let is_flat = bar.rect.height() == 0;
+                let own_layout = ValueLayout::new(width, text_width(&text, NOTE_SIZE), 0);
+                if let Some(layout) = layout.or(own_layout.filter(|_| is_flat)) {
+                    layout.draw(canvas, &text, bar.rect, bar.whisker_top);
+                    x = layout.error_bar_x(bar.rect);
+                }
+                let columns = bar.rect.left..bar.rect.right;
+                bar_marks::draw_error_bar(canvas, frame, &columns, x, &bar.point.y);
+            }
+        }
+        canvas.end_series();
+    }
+}
+
+impl PlacedBar<'_> {
+    fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
+        let Self { point, style, rect, .. } = *self;
+        marks::draw_bar(canvas, rect, style, point_fill(point, style));
+        bar_marks::draw_breaks(canvas, frame, &(rect.left..rect.right), point.y.value());
+        canvas.annotate_point(Position::new(rect.centre_x(), frame.y_at(point.y.value())));
     }
 }
 
@@ -113,35 +166,28 @@ fn bar_count_at(lines: &[Line], position: usize) -> f64 {
     points.filter(|point| point.position == position).count() as f64
 }
 
-/// The value of a bar, in the unit of the y axis.
-fn value_label(plot: PointPlot<'_>, point: &Point) -> String {
-    let panel = plot.context.panel;
-    let larger_unit = LargerUnit::for_amount(panel.y_quantity().unit, plot.context.max_y);
-    let value = point.y.value() / larger_unit.map_or(1.0, |unit| unit.factor);
-    let number = if value.fract() == 0.0 {
-        value.to_string()
-    } else if panel.style.ratio {
-        factor_text(value)
-    } else {
-        number_text(value)
-    };
-    format!("{}{number}", point.bounded().sign())
+/// The one format of all values of a panel, in the unit of its y axis.
+struct ValueFormat {
+    divisor: f64,
+    decimals: usize,
 }
 
-/// The style of each category, if there is one series and every category has a fixed colour.
-fn category_styles(plot: PointPlot<'_>) -> Option<Vec<SeriesStyle>> {
-    let panel = plot.context.panel;
-    let [line] = plot.points.lines.as_slice() else { return None };
-    let axis = &panel.x_axis;
-    if axis.key == "code" {
-        return None;
+impl ValueFormat {
+    fn new(plot: PointPlot<'_>) -> Self {
+        let panel = plot.context.panel;
+        let larger_unit = LargerUnit::for_amount(panel.y_quantity().unit, plot.context.max_y);
+        let divisor = larger_unit.map_or(1.0, |unit| unit.factor);
+        let values: Vec<f64> = plot.points.all().map(|point| point.y.value() / divisor).collect();
+        let decimals =
+            if panel.style.ratio { ratio_decimals(&values) } else { common_decimals(&values) };
+        Self { divisor, decimals }
     }
-    let mut styles = Vec::new();
-    for (index, position) in plot.points.categories()?.iter().enumerate() {
-        let parameter = (axis.key.as_str(), axis.values[*position].value.clone());
-        let colour = fixed_colour(&std::iter::once(parameter).collect())?;
-        let style = StyleIndex { colour, shade: 0, form: index % FORM_COUNT };
-        styles.push(SeriesStyle::new(style, panel.series[line.series].is_simulated()));
+
+    fn text(&self, point: &Point) -> String {
+        let value = point.y.value() / self.divisor;
+        format!("{}{value:.decimals$}", point.bounded().sign(), decimals = self.decimals)
     }
-    Some(styles)
 }
+
+/// The height of panels that stand side by side, for estimates before the layout.
+const LOW_PANEL_HEIGHT: f64 = 1200.0;

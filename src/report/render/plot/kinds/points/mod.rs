@@ -3,12 +3,13 @@
 
 mod bars;
 mod lines;
+mod values;
 
 use super::{LegendItem, PlotKind, value_and_interval};
-use crate::figures::{Panel, Point, Points, XKind};
+use crate::figures::{Panel, Point, Points, XKind, wording};
 use crate::render::plot::canvas::font::NOTE_SIZE;
 use crate::render::plot::canvas::{Canvas, Position, TextStyle};
-use crate::render::plot::context::PanelContext;
+use crate::render::plot::context::{PanelContext, StyledSeries};
 use crate::render::plot::marks::{self, Fill};
 use crate::render::plot::sheet::{
     Axis, Frame, HEADER_ROW_HEIGHT, LegendEntry, Sample, Scale, ScaleStart, Subplot, Tick,
@@ -40,7 +41,14 @@ impl PlotKind for Points {
         let reach = min / INTERVAL_REACH..=max * INTERVAL_REACH;
         let interval_ends = self.all().flat_map(|point| value_and_interval(&point.y));
         values.extend(interval_ends.filter(|end| reach.contains(end)));
-        values.extend(self.bounds.iter().flat_map(|bound| &bound.points).map(|point| point.y));
+        // Nor must a line that runs far away from all points, which is clipped instead.
+        let reach = min / BOUND_REACH_BELOW..=max * BOUND_REACH_ABOVE;
+        let is_clipped = |y: &f64| self.x_kind == XKind::Number && !reach.contains(y);
+        for bound in &self.bounds {
+            let ys = bound.points.iter().map(|point| point.y);
+            let is_out_of_reach = ys.clone().all(|y| is_clipped(&y));
+            values.extend(ys.filter(|y| is_out_of_reach || !is_clipped(y)));
+        }
         // A ratio is compared with 1, so the axis includes 1.
         if panel.style.ratio {
             values.push(1.0);
@@ -66,7 +74,7 @@ struct PointPlot<'a> {
     context: &'a PanelContext<'a>,
 }
 
-impl PointPlot<'_> {
+impl<'a> PointPlot<'a> {
     fn x_axis(&self) -> Axis {
         let spec = &self.context.panel.style.x;
         match &self.points.x_kind {
@@ -79,7 +87,12 @@ impl PointPlot<'_> {
             XKind::Throughput => {
                 let throughputs: Vec<f64> = self.points.all().map(|point| point.x).collect();
                 let scale = Scale::linear(&throughputs, ScaleStart::Zero);
-                Axis::with_unit(scale, "throughput", Unit::OperationsPerSecond, 0.0)
+                Axis::with_unit(
+                    scale,
+                    &self.context.text(wording::THROUGHPUT),
+                    Unit::OperationsPerSecond,
+                    0.0,
+                )
             }
         }
     }
@@ -91,7 +104,11 @@ impl PointPlot<'_> {
         points.dedup_by_key(|point| point.x.to_bits());
         let mut values: Vec<f64> = points.iter().map(|point| point.x).collect();
         values.extend(&self.context.shared_x_values);
-        let scale = Scale::new(&values, ScaleStart::LeastValue, spec);
+        let scale = if self.points.x_kind == XKind::Number {
+            Scale::without_clumps(&values, spec)
+        } else {
+            Scale::new(&values, ScaleStart::LeastValue, spec)
+        };
 
         let x_axis = &self.context.panel.x_axis;
         let ticks = points
@@ -99,12 +116,17 @@ impl PointPlot<'_> {
             .filter(|point| has_tick(point.x) && (0.0..=1.0).contains(&scale.fraction(point.x)))
             .map(|point| Tick { value: point.x, label: x_axis.tick(point.position) })
             .collect();
-        Axis { scale, ticks, label: self.context.parameter_label(), is_categorical: false }
+        let mut label = self.context.parameter_label();
+        let remark = self.context.text(wording::NOT_TO_SCALE);
+        if scale.is_evenly_spaced() && !remark.is_empty() {
+            label = format!("{label}, {remark}");
+        }
+        Axis { scale, ticks, label, is_categorical: false }
     }
 
-    /// The legend entries of the series that are at least partly within the axes.
-    fn series_legend(&self, sample: fn(SeriesStyle) -> Sample) -> Vec<LegendEntry> {
-        let mut legend = Vec::new();
+    /// The series that are at least partly within the axes.
+    fn visible_series(&self) -> Vec<&'a StyledSeries<'a>> {
+        let mut visible = Vec::new();
         for (line, series) in self.points.lines.iter().zip(&self.context.series) {
             let xs: Vec<f64> = line.points.iter().map(|point| point.x).collect();
             let mut ys: Vec<f64> = line.points.iter().map(|point| point.y.value()).collect();
@@ -113,10 +135,10 @@ impl PointPlot<'_> {
                 ys.push(0.0);
             }
             if self.is_visible(&xs, &ys) {
-                legend.push(series.legend_entry(sample));
+                visible.push(series);
             }
         }
-        legend
+        visible
     }
 
     /// The legend entries of the bounds that are at least partly within the axes.
@@ -143,15 +165,15 @@ impl PointPlot<'_> {
     fn hint(&self) -> Option<&'static str> {
         let PanelContext { figure, panel, .. } = self.context;
         if self.points.all().all(|point| point.has(Note::CALCULATED)) {
-            Some("calculated; more is better")
+            Some(wording::CALCULATED)
         } else if self.points.x_kind == XKind::Throughput {
-            Some("lower right is better")
+            Some(wording::LOWER_RIGHT_IS_BETTER)
         } else if panel.style.ratio && figure.tolerance.is_some() {
-            Some("nearer to 1 is better")
+            Some(wording::CLOSER_TO_ONE_IS_BETTER)
         } else if panel.metric.more_is_better()? {
-            Some("more is better")
+            Some(wording::HIGHER_IS_BETTER)
         } else {
-            Some("less is better")
+            Some(wording::LOWER_IS_BETTER)
         }
     }
 
@@ -159,12 +181,12 @@ impl PointPlot<'_> {
         i32::from(self.hint().is_some())
     }
 
-    /// Draws the hint above the frame, and above `rows_below` rows of other annotations.
-    fn draw_hint(&self, canvas: &mut Canvas, frame: &Frame<'_>, rows_below: i32) {
+    /// Draws the hint in the top row above the frame.
+    fn draw_hint(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         let Some(hint) = self.hint() else { return };
-        let y = frame.rect.top - HEADER_ROW_HEIGHT * rows_below - 25;
+        let y = frame.rect.top - HEADER_ROW_HEIGHT * (frame.header_rows - 1) - 45;
         let style = TextStyle::new(NOTE_SIZE, HPos::Center, VPos::Bottom);
-        canvas.text(hint, Position::new(frame.rect.centre_x(), y), style);
+        canvas.text(&self.context.text(hint), Position::new(frame.rect.centre_x(), y), style);
     }
 
     /// Draws the line at 1 if y is a ratio.
@@ -218,3 +240,6 @@ fn overlaps_range(values: &[f64], spec: &AxisSpec) -> bool {
 
 /// The y axis includes the ends of intervals up to this factor beyond all points.
 const INTERVAL_REACH: f64 = 1.6;
+/// It includes the points of a bound up to these factors below and above all points.
+const BOUND_REACH_BELOW: f64 = 2.5;
+const BOUND_REACH_ABOVE: f64 = 8.0;

@@ -1,0 +1,86 @@
+//! The fixed texts of drawings. The `names` of a figure can replace each, keyed by the whole text.
+
+use super::{Figure, Panel, Plot, Surface, published};
+use crate::format::{LargerUnit, capitalised, with_unit};
+use crate::names::{Quantity, metric_label};
+
+pub const HIGHER_IS_BETTER: &str = "higher is better";
+pub const LOWER_IS_BETTER: &str = "lower is better";
+pub const LOWER_RIGHT_IS_BETTER: &str = "lower right is better";
+pub const CLOSER_TO_ONE_IS_BETTER: &str = "closer to 1 is better";
+pub const CALCULATED: &str = "calculated; higher is better";
+pub const NOT_TO_SCALE: &str = "not to scale";
+pub const RELATIVE_TO: &str = "relative to";
+pub const BREAK_EVEN: &str = "Break-even";
+pub const WITHIN_NOISE: &str = "( ): 95 % interval includes 1";
+pub const CUMULATIVE_FRACTION: &str = "cumulative fraction";
+pub const SHARE_OF_TOTAL: &str = "share of the total";
+pub const THROUGHPUT: &str = "throughput";
+pub const TIME: &str = "time (s)";
+
+const FIXED: [&str; 13] = [
+    HIGHER_IS_BETTER,
+    LOWER_IS_BETTER,
+    LOWER_RIGHT_IS_BETTER,
+    CLOSER_TO_ONE_IS_BETTER,
+    CALCULATED,
+    NOT_TO_SCALE,
+    RELATIVE_TO,
+    SHARE_OF_TOTAL,
+    THROUGHPUT,
+    TIME,
+    BREAK_EVEN,
+    WITHIN_NOISE,
+    CUMULATIVE_FRACTION,
+];
+
+/// The entries of the legend of a map of ratios.
+pub struct MapLegend {
+    /// What the numbers in the cells are.
+    pub numbers: String,
+    pub series_wins: String,
+    pub baseline_wins: String,
+}
+
+impl MapLegend {
+    pub fn new(panel: &Panel, surface: &Surface) -> Self {
+        let series = &panel.series[surface.series].legend;
+        let baseline = surface.baseline_name(&panel.series);
+        let comparative = if panel.metric.more_is_better().is_some() { "better" } else { "higher" };
+        Self {
+            numbers: format!("Cells: {} of {series} relative to {baseline}", panel.metric.what()),
+            series_wins: format!("{series} is {comparative}"),
+            baseline_wins: format!("{} is {comparative}", capitalised(baseline)),
+        }
+    }
+}
+
+/// The keys of `names` for the fixed texts, bounds and published numbers of `figure`, and for the
+/// labels of its axes with their units.
+pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
+    let mut texts = published::drawn_names();
+    texts.extend(FIXED.map(str::to_owned));
+    for panel in &figure.panels {
+        texts.push(metric_label(&panel.metric));
+        texts.push(format!("{}, {NOT_TO_SCALE}", panel.x_axis.label));
+        texts.extend(axis_labels(&panel.y_quantity()));
+        if let Plot::Stacked(bars) = &panel.plot {
+            texts.extend(axis_labels(&bars.quantity));
+        }
+        if let Plot::Surface(surface) = &panel.plot {
+            let MapLegend { numbers, series_wins, baseline_wins } = MapLegend::new(panel, surface);
+            texts.extend([numbers, series_wins, baseline_wins]);
+        }
+        for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
+            texts.extend([bound.name.clone(), bound.key.clone()]);
+        }
+    }
+    texts
+}
+
+/// The name of a quantity, alone and with each unit that its axis may have.
+fn axis_labels(Quantity { name, unit }: &Quantity) -> Vec<String> {
+    let mut labels = vec![name.clone(), with_unit(name, *unit)];
+    labels.extend(LargerUnit::all(*unit).map(|larger| format!("{name} ({})", larger.symbol)));
+    labels
+}
