@@ -20,7 +20,7 @@ fn operations_that_are_longer_than_a_trial_reach_their_bound_and_name_their_limi
         ),
         0,
     );
-    assert!(said.contains("values of 200000 B") && said.contains("100 % reads"), "{said}");
+    assert!(said.contains("values of 200000 B") && said.contains("reads only"), "{said}");
     let rates = numbers(&folder, "r/sweep-table.csv", "throughput_ops_per_s");
     for (rate, values) in rates.iter().zip([5.0, 3.0, 1.0, 1.5]) {
         assert!((0.8..1.0).contains(&(rate * values * 1.6)), "{said}");

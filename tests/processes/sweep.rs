@@ -52,7 +52,7 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
     assert!(folder.run(&format!("{line} --budget 1s"), 1).contains("give at least --budget"));
     assert!(!folder.0.path().join("r").exists());
     let said = folder.run(line, 0);
-    assert!(said.contains("\n  coded 4+2 ") && said.contains(" 2.00 %"), "{said}");
+    assert!(said.contains("\n  EC 4+2 ") && said.contains(" 2.00 %"), "{said}");
     let progress: Vec<&str> = said.lines().filter(|line| line.starts_with('[')).collect();
     assert!(
         progress.len() == 4 && progress.iter().all(|line| line.chars().count() <= 80),
@@ -75,7 +75,7 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
     }
     fs::remove_file(folder.0.path().join("mixed")).unwrap();
     fs::rename(folder.0.path().join("r"), folder.0.path().join("moved")).unwrap();
-    assert!(folder.run("plot --results moved", 0).contains("\n  coded 4+2 "));
+    assert!(folder.run("plot --results moved", 0).contains("\n  EC 4+2 "));
     assert!(folder.read("moved/report.html").contains("<td>coded 4+2"));
 }
 

@@ -1,5 +1,5 @@
 //! Compares one system with another in all scenarios of a dataset: where it is ahead, and the trend
-//! of that.
+//! of that. The trend chooses among the sentences that an experiment file has written.
 
 use super::dataset::{Dataset, Observation};
 use crate::trials::ParameterList;
@@ -87,11 +87,6 @@ impl<'a> Comparison<'a> {
             .min_by(|left, right| left.mean_advantage().total_cmp(&right.mean_advantage()))
     }
 
-    /// The comparison of the best system.
-    pub fn for_best_system(dataset: &'a Dataset<'a>) -> Option<Self> {
-        Self::new(dataset, &Selection::default())
-    }
-
     /// The comparison of `subject` with its baseline; None if it has none.
     pub fn with_baseline(dataset: &'a Dataset<'a>, subject: usize) -> Option<Self> {
         Self::between(dataset, subject, None, &ParameterList::default())
@@ -177,55 +172,6 @@ impl<'a> Comparison<'a> {
         self.points.iter().fold(&self.points[0], worse)
     }
 
-    /// The comparisons of the subject with each third system, in the scenarios of this one.
-    pub fn with_third_systems(&self) -> Vec<Self> {
-        // Equal values may be unequal speedups over baselines of different sizes.
-        if self.dataset.has_several_baselines() {
-            return Vec::new();
-        }
-        let everywhere = ParameterList::default();
-        let mut comparisons = Vec::new();
-        for third in 0..self.dataset.systems.len() {
-            if [self.reference, self.dataset.baseline].contains(&Some(third)) {
-                continue;
-            }
-            let found = Self::between(self.dataset, self.subject, Some(third), &everywhere);
-            let Some(mut comparison) = found else { continue };
-            comparison.points.retain(|point| self.covers(point.observation.scenario));
-            if !comparison.points.is_empty() {
-                comparisons.push(comparison);
-            }
-        }
-        comparisons
-    }
-
-    /// Its comparisons with the systems that have the same trend against the reference, and that
-    /// the subject is neither ahead of nor behind.
-    pub fn peers(&self) -> Vec<Self> {
-        let everywhere = ParameterList::default();
-        let mut comparisons = self.with_third_systems();
-        comparisons.retain(|direct| {
-            let of_peer = direct
-                .reference
-                .and_then(|peer| Self::between(self.dataset, peer, self.reference, &everywhere));
-            of_peer.is_some_and(|of_peer| of_peer.trend() == self.trend())
-                && direct.points.len() == self.points.len()
-                && matches!(direct.trend(), Trend::Tied | Trend::Uncertain)
-        });
-        comparisons
-    }
-
-    /// True if other systems have other baselines, so that the best speedup is not the best value.
-    pub fn is_among_several_baselines(&self) -> bool {
-        let mut observations = self.dataset.observations.iter();
-        self.dataset.has_several_baselines()
-            && observations.any(|other| other.system != self.subject && other.ratio.is_some())
-    }
-
-    fn covers(&self, scenario: usize) -> bool {
-        self.points.iter().any(|point| point.observation.scenario == scenario)
-    }
-
     /// True if the points lie along the x axis, and the subject is ahead at the last `count`.
     fn is_ahead_at_the_end(&self, count: usize) -> bool {
         let first = self.dataset.conditions(self.points[0].observation);
@@ -253,7 +199,7 @@ impl<'a> Comparison<'a> {
 impl<'a> ComparedPoint<'a> {
     /// Compares `observation` with the system `reference`, or else with its baseline. None if they
     /// have no ratio.
-    fn new(
+    pub(super) fn new(
         dataset: &Dataset<'_>,
         observation: &'a Observation<'a>,
         reference: Option<usize>,
@@ -283,7 +229,7 @@ impl<'a> ComparedPoint<'a> {
 }
 
 impl Standing {
-    fn new(ratio: &Estimate, advantage: f64) -> Self {
+    pub(super) fn new(ratio: &Estimate, advantage: f64) -> Self {
         let interval = ratio.low.zip(ratio.high);
         let is_clear = match interval {
             Some((low, high)) => advantage.abs() > LEAD_MIN.ln() && !(low..=high).contains(&1.0),
@@ -377,18 +323,6 @@ mod tests {
     }
 
     #[test]
-    fn the_best_system_is_taken_and_those_as_good_are_its_peers() {
-        let speedups =
-            [("craft", &[2.0, 2.0][..]), ("hybrid", &[2.0, 2.02]), ("crossword", &[1.5, 2.0])];
-        LossSweep::new(&speedups).check(|comparison| {
-            assert_eq!(policy(comparison, comparison.subject), "hybrid");
-            let peers = comparison.peers();
-            assert_eq!(peers.len(), 1);
-            assert_eq!(policy(comparison, peers[0].reference.unwrap()), "craft");
-        });
-    }
-
-    #[test]
     fn a_system_that_wins_once_or_is_measured_everywhere_comes_first() {
         for sweep in [
             LossSweep::new(&[("craft", &[1.3, 0.4]), ("hybrid", &[1.0, 1.0])]),
@@ -429,7 +363,7 @@ mod tests {
         );
         let figure = samples::figure(&experiment, results);
         let analysis = FigureAnalysis::new(&figure);
-        let comparison = Comparison::for_best_system(&analysis.datasets[0]).unwrap();
+        let comparison = Comparison::new(&analysis.datasets[0], &Selection::default()).unwrap();
         (comparison.count(Standing::Ahead), comparison.count(Standing::Behind))
     }
 

@@ -4,6 +4,7 @@ pub mod agreement;
 pub mod caveat;
 pub mod comparison;
 pub mod configurations;
+pub mod contrast;
 pub mod costs;
 pub mod dataset;
 pub mod environment;

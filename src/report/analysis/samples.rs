@@ -1,6 +1,6 @@
 //! Sweeps with made-up numbers, for the tests of this layer and those above it.
 
-use super::comparison::Comparison;
+use super::comparison::{Comparison, Selection};
 use super::figure::FigureAnalysis;
 use crate::figures::{Figure, samples};
 use distkv_experiment::Experiment;
@@ -70,7 +70,7 @@ impl LossSweep {
     pub fn check(&self, assertions: impl FnOnce(&Comparison<'_>)) {
         let figures = self.figures();
         let analysis = FigureAnalysis::new(&figures[0]);
-        assertions(&Comparison::for_best_system(&analysis.datasets[0]).unwrap());
+        assertions(&Comparison::new(&analysis.datasets[0], &Selection::default()).unwrap());
     }
 }
 

@@ -392,7 +392,7 @@ mod tests {
                 speedups(BoundKind::Link, &Metric::Throughput, &column(&trials)).remove(0);
             let names = names.iter().map(|&(old, new)| (old.into(), new.into())).collect();
             bound.rename(&Adjusted { names, ..Adjusted::default() });
-            assert!(bound.note().ends_with("; ratio of two bounds"));
+            assert!(bound.note(&bound.key).ends_with("; ratio of two bounds"));
             bound.name
         };
         assert_eq!(renamed(&[]), "Analytical model, EC 3+2");

@@ -153,19 +153,6 @@ pub fn factor_text(ratio: f64) -> String {
     }
 }
 
-/// The least and the greatest of some ratios, or a single one if both read the same.
-pub fn factor_range(ratios: impl IntoIterator<Item = f64>) -> String {
-    let mut least = f64::INFINITY;
-    let mut greatest = f64::NEG_INFINITY;
-    for ratio in ratios {
-        least = least.min(ratio);
-        greatest = greatest.max(ratio);
-    }
-    let least = factor_text(least);
-    let greatest = factor_text(greatest);
-    if least == greatest { least } else { format!("{least} to {greatest}") }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

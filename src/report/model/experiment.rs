@@ -1,13 +1,15 @@
 //! The results of one experiment: its points, figures, answer and predictions.
 
 use super::{FigureReport, Given, Run, commands};
+use crate::analysis::configurations::Configurations;
+use crate::analysis::contrast::Contrasts;
 use crate::analysis::figure::FigureAnalysis;
 use crate::analysis::point::PointSummary;
 use crate::analysis::predictions::Prediction;
 use crate::figures::diagnostics::FigureProblem;
 use crate::figures::{build_metric_panels, ids};
 use crate::format::table::Table;
-use crate::text::answer::{AnswerText, answer};
+use crate::text::answer::{AnswerText, Evidence, answer};
 use crate::text::configurations::ConfigurationTable;
 use crate::text::costs::cost_table;
 use crate::text::predictions;
@@ -38,7 +40,8 @@ pub struct ExperimentReport<'a> {
     /// Its main figures come first. The answer is about the very first.
     pub figures: Vec<&'a FigureReport<'a>>,
     pub problems: Vec<&'a FigureProblem>,
-    /// Without sentences if it has neither a figure nor a prediction.
+    /// The ratios between its systems and their baselines, in its table or else its main figure.
+    pub contrasts: Contrasts,
     pub answer: AnswerText,
     /// Its table of configurations, if its file asks for one.
     pub configurations: Option<ConfigurationTable>,
@@ -60,24 +63,22 @@ impl<'a> ExperimentReport<'a> {
             .iter()
             .filter(|prediction| !prediction.is_check && prediction.experiment == id)
             .collect();
-        let configurations =
-            entry.and_then(|entry| configurations(run, experiment, entry, &points, &trials));
-        let mut answer = if figures.is_empty() {
-            answer_from_predictions(&predictions)
+        let Tabulated { configurations, sweep_contrasts } = entry
+            .map(|entry| Tabulated::new(run, experiment, entry, &points, &trials))
+            .unwrap_or_default();
+        let sweep_table = configurations.as_ref().filter(|_| sweep_contrasts.is_some());
+        let analyses: Vec<&FigureAnalysis<'_>> =
+            figures.iter().map(|report| &report.analysis).collect();
+        let mut contrasts = Contrasts::default();
+        let answer = if let Some(main) = analyses.first() {
+            contrasts = sweep_contrasts.unwrap_or_else(|| {
+                Contrasts::from_main_figure(&main.datasets[0], experiment, &trials)
+            });
+            let (figures, trials, contrasts) = (&analyses, &trials, &contrasts);
+            answer(Evidence { experiment, entry, figures, trials, contrasts, sweep_table })
         } else {
-            let analyses: Vec<&FigureAnalysis<'_>> =
-                figures.iter().map(|report| &report.analysis).collect();
-            answer(experiment, entry, &analyses, &trials)
+            answer_from_predictions(&predictions)
         };
-        if let Some((entry, table)) = entry.zip(configurations.as_ref())
-            && entry.answers.is_empty()
-            && !table.is_of_panels
-        {
-            let (table, mut notes) = table.narrow();
-            notes.extend(entry.remark.clone());
-            answer.table = Some(table);
-            answer.notes = notes;
-        }
         let profile = narrowest_profile(run, experiment, &trials);
         // Several profiles can have the same points, so the one that the user gave counts. But
         // `quick` may have run last in a folder that also holds the points of a wider profile.
@@ -97,10 +98,16 @@ impl<'a> ExperimentReport<'a> {
             points,
             figures,
             problems: run.problems.iter().filter(|problem| problem.experiment == id).collect(),
+            contrasts,
             answer,
             configurations,
             predictions,
         }
+    }
+
+    /// With many contrasts, the answer is a table without sentences.
+    pub const fn has_answer(&self) -> bool {
+        !self.answer.sentences.is_empty() || !self.contrasts.systems.is_empty()
     }
 
     /// Its question, or else its id and title.
@@ -141,16 +148,41 @@ fn main_figures_first<'a>(
     figures
 }
 
-fn configurations(
-    run: &Run<'_>,
+/// What follows from the table of configurations of an experiment.
+#[derive(Default)]
+struct Tabulated {
+    configurations: Option<ConfigurationTable>,
+    /// None unless that table is the answer, as it is in a sweep.
+    sweep_contrasts: Option<Contrasts>,
+}
+
+impl Tabulated {
+    fn new(
+        run: &Run<'_>,
+        experiment: &Experiment,
+        entry: &Entry,
+        points: &[PointSummary<'_>],
+        trials: &[&Trial],
+    ) -> Self {
+        let Some(disks) = entry.disks else {
+            let configurations = table_of_panels(experiment, entry, trials);
+            return Self { configurations, sweep_contrasts: None };
+        };
+        let Some(rows) = Configurations::new(experiment, points, disks, run.prices) else {
+            return Self::default();
+        };
+        Self {
+            configurations: Some(ConfigurationTable::new(&rows, disks, run.prices)),
+            sweep_contrasts: entry.answers.is_empty().then(|| Contrasts::from_rows(&rows)),
+        }
+    }
+}
+
+fn table_of_panels(
     experiment: &Experiment,
     entry: &Entry,
-    points: &[PointSummary<'_>],
     trials: &[&Trial],
 ) -> Option<ConfigurationTable> {
-    if let Some(disks) = entry.disks {
-        return ConfigurationTable::from_points(experiment, points, disks, run.prices);
-    }
     let (spec, panels) =
         experiment.figures.iter().find_map(|spec| Some((spec, entry.panels.get(&spec.id)?)))?;
     // The table does not depend on which figures the report shows.
@@ -163,7 +195,9 @@ fn answer_from_predictions(predictions: &[&Prediction]) -> AnswerText {
     let mut answer = AnswerText::default();
     if !predictions.is_empty() {
         let measured = predictions.iter().find_map(|prediction| predictions::sentence(prediction));
-        answer.sentences.push(measured.unwrap_or_else(|| "Nothing is measured yet.".to_owned()));
+        answer
+            .sentences
+            .push(measured.unwrap_or_else(|| "Nothing has been measured yet.".to_owned()));
     }
     answer
 }

@@ -16,7 +16,7 @@ use crate::analysis::predictions::{self, Claims, Prediction};
 use crate::analysis::quality::Quality;
 use crate::figures::Figure;
 use crate::figures::diagnostics::FigureProblem;
-use crate::text::finding::finding;
+use crate::text::answer::about_figure;
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::effort::{Efforts, budget_text};
@@ -111,7 +111,7 @@ impl<'a> Report<'a> {
     /// catalogue.
     pub fn answered(&self) -> Vec<&ExperimentReport<'a>> {
         let mut answered: Vec<_> =
-            self.experiments.iter().filter(|report| !report.answer.sentences.is_empty()).collect();
+            self.experiments.iter().filter(|report| report.has_answer()).collect();
         answered.sort_by_key(|report| (report.question.is_none(), report.rank));
         answered
     }
@@ -131,7 +131,7 @@ impl<'a> Report<'a> {
 impl<'a> FigureReport<'a> {
     pub fn new(figure: &'a Figure) -> Self {
         let analysis = FigureAnalysis::new(figure);
-        Self { figure, finding: finding(&analysis), analysis }
+        Self { figure, finding: about_figure(&analysis), analysis }
     }
 
     pub fn for_all(figures: &'a [Figure]) -> Vec<Self> {

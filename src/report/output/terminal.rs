@@ -4,6 +4,7 @@ use crate::analysis::predictions::Prediction;
 use crate::format::table::TERMINAL_WIDTH;
 use crate::format::wrapped;
 use crate::model::{ExperimentReport, FigureReport, Report};
+use crate::text::answer::about_figure;
 use crate::text::{predictions, quality};
 use distkv_store::system::quoting::one_line;
 use std::fmt::Write as _;
@@ -23,7 +24,7 @@ pub fn report(report: &Report<'_>) -> String {
     }
     let mut lines = predictions::tallies(report.predictions);
     if let Some(budget) = &report.next_budget {
-        lines.push(format!("To decide more, go on with --budget {budget}."));
+        lines.push(format!("To decide more predictions, continue with --budget {budget}."));
     }
     lines.extend(quality::histories_and_warnings(&report.quality));
     for line in lines {
@@ -34,7 +35,10 @@ pub fn report(report: &Report<'_>) -> String {
 
 /// A line for each figure.
 pub fn findings(figures: &[FigureReport<'_>]) -> String {
-    figures.iter().map(|report| format!("{}: {}\n", report.figure.id, report.finding)).collect()
+    let line = |report: &FigureReport<'_>| {
+        format!("{}: {}\n", report.figure.id, about_figure(&report.analysis))
+    };
+    figures.iter().map(line).collect()
 }
 
 /// The answer of one experiment, which ends with an empty line.
@@ -44,13 +48,16 @@ fn answer(experiment: &ExperimentReport<'_>) -> String {
     for sentence in &answer.sentences {
         text.push_str(&paragraph(sentence));
     }
-    if let Some(table) = &answer.table {
+    if let Some(table) = &answer.terminal_table {
+        text.push('\n');
+        text.extend(table.lines().iter().map(|line| indented(line)));
+    } else if let Some(table) = &answer.table {
         text.push('\n');
         text.extend(table.plain().lines().map(indented));
     }
     if !answer.notes.is_empty() {
         text.push('\n');
-        text.push_str(&paragraph(&answer.notes.join(" ")));
+        text.extend(answer.notes.iter().map(|note| paragraph(note)));
     }
     text + "\n"
 }
@@ -60,5 +67,5 @@ fn paragraph(text: &str) -> String {
 }
 
 fn indented(line: &str) -> String {
-    format!("  {line}\n")
+    if line.is_empty() { "\n".to_owned() } else { format!("  {line}\n") }
 }

@@ -4,8 +4,9 @@ use crate::analysis::costs::{CostComparison, CostRow, Prices, RelativePrice};
 use crate::analysis::point::PointSummary;
 use crate::format::ratio_text;
 use crate::format::table::{Field, Table};
-use crate::names::plain_value;
+use crate::names::{condition_text, policy_text};
 use distkv_experiment::Experiment;
+use distkv_experiment::terms::coded_system_name;
 
 /// The cost of an operation at every point; None if no point can be compared with the baseline.
 pub fn cost_table(
@@ -16,13 +17,13 @@ pub fn cost_table(
     let CostComparison { baseline, rows } = CostComparison::new(experiment, points, prices)?;
     let currency = &prices.currency;
     let headings = [
-        "at",
+        "configuration",
         "CPU (\u{b5}s)",
         "written (B)",
         "sent (B)",
-        &format!("{currency} for a million"),
-        &format!("over {baseline}"),
-        &format!("{currency} a month for a GB"),
+        &format!("{currency} per 1M ops"),
+        &format!("relative to {}", policy_text(&baseline)),
+        &format!("{currency} per GB-month"),
     ];
     Some(Table::for_people(headings, rows.iter().map(fields)))
 }
@@ -45,12 +46,17 @@ fn fields(row: &CostRow) -> Vec<Field> {
 }
 
 fn point_name(row: &CostRow) -> String {
-    let parts: Vec<String> = row
-        .parameters
-        .iter()
-        .filter(|(key, _)| !IMPLIED_BY_POLICY.contains(key))
-        .map(|(key, value)| format!("{key} {}", plain_value(value)))
-        .collect();
+    let text = |key: &str| row.parameters.get(key)?.as_str();
+    let system = text("policy").zip(text("code"));
+    let mut parts: Vec<String> =
+        system.iter().map(|(policy, code)| coded_system_name(policy, code)).collect();
+    for (key, value) in row.parameters.iter() {
+        let is_named = system.is_some() && ["policy", "code"].contains(&key);
+        if !is_named && !IMPLIED_BY_POLICY.contains(&key) {
+            parts.push(condition_text(key, value));
+        }
+    }
+    parts.retain(|part| !part.is_empty());
     parts.join(", ")
 }
 

@@ -5,7 +5,6 @@ pub mod caption;
 pub mod configurations;
 pub mod costs;
 pub mod environment;
-pub mod finding;
 pub mod predictions;
 pub mod quality;
 pub mod reproduction;

@@ -1,6 +1,7 @@
 //! Which configuration to deploy: what each one tolerates, stores, achieves, costs and risks, and
 //! whether another one dominates it under the same conditions.
 
+mod references;
 mod scores;
 mod sites;
 
@@ -15,6 +16,7 @@ use crate::trials::{ParameterList, baseline, peak_metric};
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::Metric;
 use distkv_experiment::spec::catalogue::DiskFailures;
+use distkv_experiment::stats::Estimate;
 use distkv_experiment::{Experiment, Parameters};
 use std::collections::BTreeSet;
 
@@ -25,6 +27,8 @@ pub struct Configurations<'a> {
     pub system_keys: Vec<String>,
     /// The parameters that tell conditions apart.
     pub condition_keys: Vec<String>,
+    /// The parameters that vary, but never between a row and its reference.
+    pub scenario_keys: Vec<String>,
     /// By conditions, then by tolerated failures, then by data shards; never empty.
     pub rows: Vec<Row<'a>>,
 }
@@ -39,6 +43,12 @@ pub struct Row<'a> {
     pub released_name: String,
     pub system: ParameterList,
     pub conditions: ParameterList,
+    /// Its baseline under the same route.
+    pub reference: Option<usize>,
+    /// The parameters that tell its system from the others in a scenario.
+    pub identity: ParameterList,
+    /// The name of that identity.
+    pub short_name: String,
     pub scores: Scores,
     /// The first row that dominates it under the same conditions.
     pub dominated_by: Option<usize>,
@@ -48,12 +58,12 @@ pub struct Row<'a> {
     pub sites: Option<Sites>,
 }
 
-/// A throughput relative to that of the baseline, from paired trials.
+/// A metric relative to that of the baseline, from paired trials.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Speedup {
     /// The index of the baseline's row.
     pub baseline: usize,
-    pub ratio: f64,
+    pub ratio: Estimate,
     pub bounded: Bounded,
 }
 
@@ -78,11 +88,14 @@ impl<'a> Configurations<'a> {
             return None;
         }
         rows.sort_by_cached_key(Row::sort_key);
-        let mut configurations = Self { system_keys, condition_keys, rows };
+        let mut configurations =
+            Self { system_keys, condition_keys, scenario_keys: Vec::new(), rows };
         configurations.find_dominated();
         if let Some(baseline) = &experiment.baseline {
             configurations.compare_with_baseline(baseline);
+            configurations.find_references(baseline);
         }
+        configurations.name_systems();
         Some(configurations)
     }
 
@@ -130,6 +143,9 @@ impl<'a> Row<'a> {
                 .unwrap_or_else(|| point.parameters().policy.clone()),
             system,
             conditions: select(point, condition_keys),
+            reference: None,
+            identity: ParameterList::default(),
+            short_name: String::new(),
             scores,
             dominated_by: None,
             speedup: None,
@@ -157,7 +173,7 @@ impl Speedup {
         baseline_index: usize,
         metric: &Metric,
     ) -> Option<Self> {
-        let ratio = point.trials.ratio_to(&baseline.trials, metric)?.value();
+        let ratio = point.trials.ratio_to(&baseline.trials, metric)?;
         let bounded = Bounded::new(
             point.trials.is_lower_bound(metric),
             baseline.trials.is_lower_bound(metric),
@@ -217,7 +233,7 @@ mod tests {
             rows.iter().map(|row| Some(row.speedup?.baseline)).collect();
         assert_eq!(baselines, [None, Some(0), None, Some(2)]);
         let speedup = rows[1].speedup.unwrap();
-        assert!((speedup.ratio - 2.0).abs() < 0.01, "{speedup:?}");
+        assert!((speedup.ratio.value() - 2.0).abs() < 0.01, "{speedup:?}");
         assert_eq!(speedup.bounded, Bounded::Exact);
         assert_eq!(rows[0].scores.survived_disk_failures, Some(4));
         assert_eq!(rows[1].scores.survived_disk_failures, Some(2));

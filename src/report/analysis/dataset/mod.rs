@@ -8,7 +8,7 @@ mod baseline;
 mod reader;
 
 use crate::figures::{Axis, Figure, Panel, Series, Split};
-use crate::names::{Setting, parameter_text};
+use crate::names::{legend_name, parameter_text};
 use crate::trials::{Note, ParameterList, matches};
 use distkv_experiment::figure_spec::Adjusted;
 use distkv_experiment::metric::Metric;
@@ -97,11 +97,23 @@ pub struct Observation<'a> {
 impl<'a> Dataset<'a> {
     /// The dataset of all panels of a figure that has one metric.
     pub(super) fn from_figure(figure: &'a Figure) -> Self {
-        let mut dataset = Self::empty(figure, None);
-        for panel in &figure.panels {
-            reader::read(&mut dataset, panel, panel_condition(figure, panel));
+        Self::empty(figure, None).with_all_panels()
+    }
+
+    /// The highest load that each system serves; None unless `figure` shows latencies up to overload.
+    pub(super) fn of_served_load(figure: &'a Figure) -> Option<Self> {
+        if !figure.panels.iter().any(reader::is_under_rising_load) {
+            return None;
         }
-        dataset.finished()
+        Some(Self { measure: Measure::ServedLoad, ..Self::empty(figure, None) }.with_all_panels())
+    }
+
+    fn with_all_panels(mut self) -> Self {
+        let figure = self.figure;
+        for panel in &figure.panels {
+            reader::read(&mut self, panel, panel_condition(figure, panel));
+        }
+        self.finished()
     }
 
     /// The dataset of a panel that has a metric of its own.
@@ -154,17 +166,34 @@ impl<'a> Dataset<'a> {
         self.panel.map_or(&self.figure.style, |panel| &panel.style)
     }
 
-    /// The parameters that all its trials have in common.
-    pub fn setup(&self) -> Vec<&'a Setting> {
-        match self.panel {
-            Some(panel) => panel.setup.iter().collect(),
-            None => self.figure.setup(),
-        }
-    }
-
     /// The baseline as a sentence names it.
     pub fn baseline_name(&self) -> &'a str {
         self.panel.map_or_else(|| self.figure.baseline_name(), Panel::baseline_name)
+    }
+
+    /// The value of a parameter by which the experiment file selects the baseline.
+    pub fn baseline_selector(&self) -> Option<&'a str> {
+        let panels = self.panel.map_or(&self.figure.panels[..], std::slice::from_ref);
+        panels.iter().find_map(|panel| Some(panel.baseline.as_ref()?.selector.as_str()))
+    }
+
+    /// The name of the system with this index.
+    pub fn system_name(&self, index: usize) -> String {
+        legend_name(&self.systems[index].name, self.is_marked_as_simulated(index))
+    }
+
+    /// The name of the system with this index, or else that of the baseline.
+    pub fn reference_name(&self, index: Option<usize>) -> String {
+        index.map_or_else(|| self.baseline_name().to_owned(), |index| self.system_name(index))
+    }
+
+    /// False if all systems are simulated, since the answer then says so once.
+    pub fn is_marked_as_simulated(&self, index: usize) -> bool {
+        self.systems[index].is_simulated && self.systems.iter().any(|other| !other.is_simulated)
+    }
+
+    pub fn is_ratio(&self) -> bool {
+        self.measure == Measure::Ratio
     }
 
     /// True if its systems have baselines of different sizes.
@@ -208,7 +237,8 @@ impl<'a> Dataset<'a> {
         })
     }
 
-    fn common_value(&self, key: &str) -> Option<&'a Value> {
+    /// The value of a parameter that all its trials share.
+    pub fn common_value(&self, key: &str) -> Option<&'a Value> {
         match self.panel {
             Some(panel) => panel.common_value(key),
             None => self.figure.common_value(key),
@@ -225,7 +255,7 @@ impl System {
 }
 
 impl Condition {
-    fn from_parameter(key: &str, value: &Value) -> Self {
+    pub fn from_parameter(key: &str, value: &Value) -> Self {
         Self::Parameter {
             key: key.to_owned(),
             value: value.clone(),
@@ -276,7 +306,8 @@ mod tests {
             }
         }
         let figure = figure(&experiment("x = 'offered_ops_per_s'\ny = 'put_p99'"), &all_results);
-        let dataset = Dataset::from_figure(&figure);
+        assert_eq!(Dataset::from_figure(&figure).measure, Measure::Metric);
+        let dataset = Dataset::of_served_load(&figure).unwrap();
         let served: Vec<f64> =
             dataset.observations.iter().map(|observation| observation.value.value()).collect();
         assert_eq!(dataset.measure, Measure::ServedLoad);

@@ -34,7 +34,9 @@ impl<'a> Reader<'_, 'a> {
     fn read(&mut self) {
         let panel = self.panel;
         match &panel.plot {
-            Plot::Points(points) if is_under_rising_load(panel, points) => self.read_loads(points),
+            Plot::Points(points) if self.dataset.measure == Measure::ServedLoad => {
+                self.read_loads(points);
+            }
             Plot::Points(points) => self.read_points(points),
             Plot::Surface(surface) => self.read_surface(surface),
             Plot::Timelines(timelines) => self.read_timelines(timelines),
@@ -83,7 +85,6 @@ impl<'a> Reader<'_, 'a> {
     }
 
     fn read_loads(&mut self, points: &Points) {
-        self.dataset.measure = Measure::ServedLoad;
         for line in &points.lines {
             let last_served = line.points.iter().take_while(|point| point.is_served()).last();
             let load = exactly(last_served.map_or(0.0, |point| point.x));
@@ -216,7 +217,8 @@ fn has_systems_on_x(panel: &Panel, points: &Points) -> bool {
 }
 
 /// True for latencies over an offered load that rises until some system no longer serves it.
-fn is_under_rising_load(panel: &Panel, points: &Points) -> bool {
+pub fn is_under_rising_load(panel: &Panel) -> bool {
+    let Plot::Points(points) = &panel.plot else { return false };
     let has_load_on_x = panel.x_axis.key == "offered_ops_per_s" && points.x_kind == XKind::Number;
     let is_overloaded = points.all().any(|point| !point.is_served());
     let all_serve_at_first =

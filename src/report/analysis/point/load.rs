@@ -95,11 +95,6 @@ impl Peak {
         let (_, limit) = HARNESS_LIMITS.iter().find(|(note, _)| self.notes.contains(note))?;
         Some(*limit)
     }
-
-    /// The resource of the store that limited most of its trials.
-    pub fn bottleneck(&self) -> Option<&'static str> {
-        self.notes.iter().find_map(|note| note.bottleneck())
-    }
 }
 
 impl LoadStep {

@@ -155,11 +155,6 @@ impl<'a> PointSummary<'a> {
         self.notes.contains(&note)
     }
 
-    /// The resource that limited most of its trials.
-    pub fn bottleneck(&self) -> Option<&'static str> {
-        self.notes.last()?.bottleneck()
-    }
-
     /// The latencies of one kind of operation, or of [`ALL_KINDS`].
     pub fn percentiles(&self, kind: &str) -> Percentiles {
         self.percentiles.get(kind).copied().unwrap_or_default()

@@ -112,6 +112,11 @@ impl Field {
         Self::Text(text.to_owned())
     }
 
+    /// A cell in which nothing is missing, and which leaves a column of numbers numeric.
+    pub(crate) fn blank() -> Self {
+        Self::Named(0.into(), String::new())
+    }
+
     pub(crate) fn count(count: usize) -> Self {
         Self::Named(count.into(), count.to_string())
     }

@@ -6,7 +6,7 @@ use distkv_store::system::quoting::one_line;
 use std::fmt::Write as _;
 
 /// The characters in a line of a terminal, after the indent of an answer.
-pub const TERMINAL_WIDTH: usize = 98;
+pub const TERMINAL_WIDTH: usize = 78;
 
 /// A column as people read it.
 struct TextColumn<'a> {
@@ -123,7 +123,11 @@ impl TextColumn<'_> {
 fn is_numeric(field: &Field) -> bool {
     match field {
         Field::Number(_) | Field::Empty => true,
-        Field::Named(value, text) => value.is_number() && !text.contains(' '),
+        // A space sets off a unit, unless it belongs to a margin or a bound.
+        Field::Named(value, text) => {
+            let has_sign = text.contains(['\u{b1}', '\u{2265}', '\u{2264}']);
+            value.is_number() && (has_sign || !text.contains(' '))
+        }
         Field::Text(_) => false,
     }
 }

@@ -8,44 +8,20 @@ use crate::analysis::agreement::{
 };
 use crate::figures::Figure;
 use crate::format::table::{Field, Table};
-use crate::format::{capitalised, factor_text, number_text};
+use crate::format::{factor_text, number_text};
 use crate::names::metric_label;
-
-/// Where the sentences stand.
-#[derive(Clone, Copy)]
-enum Context {
-    AfterQuestion,
-    /// A caption has no question, so "Yes" and "No" are left out.
-    Caption,
-}
-
-impl Context {
-    fn reply(self, agrees: bool, clause: &str) -> Sentence {
-        Sentence::new(match self {
-            Self::AfterQuestion if agrees => format!("Yes: {clause}"),
-            Self::AfterQuestion => format!("No: {clause}"),
-            Self::Caption => capitalised(clause),
-        })
-    }
-}
 
 /// The answer from figures of ratios, or from one of stores and codes; None for other figures.
 pub(super) fn answer(figures: &[&Figure]) -> Option<Draft> {
-    draft(figures, Context::AfterQuestion)
-}
-
-/// The sentences of the answer from one figure, for its caption; empty if there is no answer.
-pub fn without_question(figure: &Figure) -> Vec<Sentence> {
-    draft(&[figure], Context::Caption).map(|draft| draft.sentences).unwrap_or_default()
-}
-
-fn draft(figures: &[&Figure], context: Context) -> Option<Draft> {
     let tolerance = figures[0].tolerance?;
-    about_ratios(figures, tolerance, context)
-        .or_else(|| about_stores(figures[0], tolerance, context))
+    about_ratios(figures, tolerance).or_else(|| about_stores(figures[0], tolerance))
 }
 
-fn about_ratios(figures: &[&Figure], tolerance: f64, context: Context) -> Option<Draft> {
+fn reply(agrees: bool, clause: &str) -> Sentence {
+    Sentence::new(format!("{}: {clause}", if agrees { "Yes" } else { "No" }))
+}
+
+fn about_ratios(figures: &[&Figure], tolerance: f64) -> Option<Draft> {
     let panels = panel_agreements(figures[0], tolerance);
     let worst = panels.iter().max_by_key(|panel| panel.count - panel.agreeing_count)?;
     let agreeing: usize = panels.iter().map(|panel| panel.agreeing_count).sum();
@@ -56,7 +32,7 @@ fn about_ratios(figures: &[&Figure], tolerance: f64, context: Context) -> Option
         let baseline = figures[0].baseline_name();
         let clause =
             format!("the {metric} is within {percent} % of that of '{baseline}' at all points");
-        vec![context.reply(true, &clause)]
+        vec![reply(true, &clause)]
     } else {
         vec![
             Sentence::new(format!(
@@ -70,7 +46,7 @@ fn about_ratios(figures: &[&Figure], tolerance: f64, context: Context) -> Option
             )),
         ]
     };
-    Some(Draft { sentences, table: Some(ratio_table(figures, tolerance)), notes: Vec::new() })
+    Some(Draft { sentences, table: Some(ratio_table(figures, tolerance)), ..Draft::default() })
 }
 
 fn ratio_table(figures: &[&Figure], tolerance: f64) -> Table {
@@ -87,30 +63,31 @@ fn ratio_table(figures: &[&Figure], tolerance: f64) -> Table {
         }
     }
     let within = format!("within {} %", percent_text(tolerance));
-    Table::for_people(["", "points", &within, "least ratio", "greatest ratio"], rows)
+    Table::for_people(["", "points", &within, "min ratio", "max ratio"], rows)
 }
 
-fn about_stores(figure: &Figure, tolerance: f64, context: Context) -> Option<Draft> {
+fn about_stores(figure: &Figure, tolerance: f64) -> Option<Draft> {
     let stores = store_values(figure);
     let difference = greatest_difference(&stores)?;
     let clause = format!(
-        "coding gains {} times in {}, where it gains {} times in ours",
+        "erasure coding gives a speedup of {}x in {}, and of {}x in DistKV",
         factor_text(difference.theirs),
         difference.store.legend,
         factor_text(difference.ours)
     );
-    let mut sentences = vec![context.reply(difference.share() <= tolerance, &clause)];
+    let mut sentences = vec![reply(difference.share() <= tolerance, &clause)];
     let over_spread = stores.iter().filter_map(|store| store.speedup_over_spread);
     if let Some(greatest) = over_spread.reduce(f64::max) {
         sentences.push(Sentence::new(format!(
-            "Over fewer copies that are spread over the same nodes, it gains at most {} times",
+            "Relative to fewer replicas spread across the same nodes, the speedup is at most {}x",
             factor_text(greatest)
         )));
     }
     let metric = metric_label(figure.metric());
-    let headings = [&metric, "copies", "coded", "gain", "spread copies", "gain over these"];
+    let headings =
+        [&metric, "replication", "EC", "speedup", "fewer replicas", "speedup over these"];
     let table = Table::for_people(headings, stores.iter().map(store_row)).without_empty_columns();
-    Some(Draft { sentences, table: Some(table), notes: Vec::new() })
+    Some(Draft { sentences, table: Some(table), ..Draft::default() })
 }
 
 fn store_row(store: &StoreValues<'_>) -> Vec<Field> {

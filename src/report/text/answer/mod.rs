@@ -1,110 +1,166 @@
-//! The answer of an experiment in words: one sentence, its caveats, and a small table.
+//! The answer of an experiment in words: its sentences, at most one caveat, and a small table.
 //!
 //! Every sentence is written whole, here or in an experiment file, and has placeholders for names
 //! and numbers. The data chooses it and fills them. It says what was measured, and never why.
 
-pub(super) mod agreement;
-pub(super) mod caveats;
+mod agreement;
+mod caveats;
 mod decision;
-pub(super) mod generic;
+mod generic;
 mod phrases;
 mod published;
-pub(super) mod reliability;
-pub(super) mod sentence;
+mod reliability;
+mod sentence;
 mod table;
 mod template;
 #[cfg(test)]
 mod tests;
 mod written;
 
+use super::configurations::{ConfigurationTable, GroupedTable};
+use crate::analysis::contrast::Contrasts;
 use crate::analysis::dataset::Dataset;
 use crate::analysis::figure::FigureAnalysis;
 use crate::figures::Figure;
 use crate::format::listed;
 use crate::format::table::Table;
 use crate::trials::Trial;
-use decision::{Decision, Statement};
+use decision::Decision;
 use distkv_experiment::Experiment;
 use distkv_experiment::spec::catalogue::Entry;
 use sentence::Sentence;
 use written::{Blocks, Written};
 
+/// All that an answer is made from.
+#[derive(Clone, Copy)]
+pub struct Evidence<'a> {
+    pub experiment: &'a Experiment,
+    pub entry: Option<&'a Entry>,
+    /// The first is the main one, and is no load curve.
+    pub figures: &'a [&'a FigureAnalysis<'a>],
+    pub trials: &'a [&'a Trial],
+    pub contrasts: &'a Contrasts,
+    /// The table of a sweep, which replaces that of the main figure.
+    pub sweep_table: Option<&'a ConfigurationTable>,
+}
+
 /// An answer in words and numbers.
 #[derive(Clone, Debug, Default)]
 pub struct AnswerText {
-    /// The sentence that answers the question, and then those of the caveats.
+    /// The sentences that answer the question, and then the caveat. Empty if the table speaks alone.
     pub sentences: Vec<String>,
     pub table: Option<Table>,
-    /// What a reader of the table must know.
+    /// The form of that table for a terminal, if it is a sweep's.
+    pub terminal_table: Option<GroupedTable>,
+    /// What a reader of the table must know. In a terminal, each note starts a line.
     pub notes: Vec<String>,
 }
 
 /// An answer that does not yet say how reliable its trials are.
+#[derive(Default)]
 struct Draft {
     sentences: Vec<Sentence>,
+    caveat: Option<Sentence>,
     table: Option<Table>,
+    terminal_table: Option<GroupedTable>,
     notes: Vec<String>,
 }
 
-/// The answer of `experiment` from its `figures` and its `trials`. The first figure is the main
-/// one, and is no load curve.
-pub fn answer(
-    experiment: &Experiment,
-    entry: Option<&Entry>,
-    figures: &[&FigureAnalysis<'_>],
-    trials: &[&Trial],
-) -> AnswerText {
-    let datasets: Vec<&Dataset<'_>> =
-        figures.iter().flat_map(|analysis| &analysis.datasets).collect();
+pub fn answer(evidence: Evidence<'_>) -> AnswerText {
+    let Evidence { experiment, entry, figures, trials, .. } = evidence;
     let blocks = match entry {
         // The sentences of a file speak of its own setup.
         Some(entry) if !experiment.has_overridden_parameters() => Blocks::resolve(entry, figures),
         Some(_) | None => Blocks::default(),
     };
-    let draft = special_answer(figures, &blocks).unwrap_or_else(|| {
-        comparing_answer(&Decision::new(experiment, &blocks, &datasets, trials), figures)
-    });
-
-    let main_figure = figures[0].figure;
-    let mut sentences = reliability::qualified(main_figure, &draft.sentences);
-    sentences.extend(reliability::remedy_for_peaks(main_figure));
-    let mut notes = draft.notes;
-    if let Some(name) = blocks.unknown_system(&datasets) {
-        let known: Vec<&str> = datasets[0].systems.iter().map(|system| &*system.name).collect();
-        let known = listed(&known);
-        notes.push(format!("The file's sentences name '{name}', but the series are {known}."));
-    }
+    let main = figures[0].figure;
+    let own = special_answer(figures, &blocks).or_else(|| written_answer(evidence, &blocks));
+    let Draft { sentences, caveat, table, terminal_table, mut notes } = match own {
+        Some(mut draft) => {
+            draft.sentences[0] = reliability::marked(main, &draft.sentences[0]);
+            draft
+        }
+        None => generic_answer(evidence, &blocks),
+    };
+    notes.extend(reliability::shared_cores(main, trials, evidence.sweep_table.is_some()));
+    notes.extend(reliability::lower_bounds(main));
+    notes.extend(unknown_system(figures, &blocks));
     notes.extend(entry.and_then(|entry| entry.remark.clone()));
-    AnswerText { sentences, table: draft.table, notes }
+    let caveat = reliability::implausibility(main).or(caveat);
+    let sentences = sentences.iter().chain(&caveat).map(Sentence::to_string).collect();
+    AnswerText { sentences, table, terminal_table, notes }
+}
+
+/// The contrasts of a figure that is drawn without its experiment, in words.
+pub fn about_figure(analysis: &FigureAnalysis<'_>) -> String {
+    // Only a load curve has no dataset.
+    let Some(dataset) = analysis.datasets.first() else {
+        return "Each line is one system, whose clients double from point to point.".to_owned();
+    };
+    let contrasts = Contrasts::from_dataset(dataset);
+    let mut sentences = generic::sentences(&contrasts, dataset);
+    if sentences.is_empty() {
+        sentences.push(generic::value_range(dataset));
+    }
+    if !contrasts.are_noise() {
+        sentences[0] = reliability::marked(analysis.figure, &sentences[0]);
+    }
+    sentences.extend(reliability::implausibility(analysis.figure));
+    let texts: Vec<String> = sentences.iter().map(Sentence::to_string).collect();
+    texts.join(" ")
 }
 
 /// The answer of an experiment that repeats a publication or asks for agreement; None for any
 /// other.
 fn special_answer(figures: &[&FigureAnalysis<'_>], blocks: &Blocks<'_>) -> Option<Draft> {
     let figures: Vec<&Figure> = figures.iter().map(|analysis| analysis.figure).collect();
-    let mut draft = published::thesis(&figures)
+    let draft = published::thesis(&figures)
         .or_else(|| published::flexraft(&figures))
         .or_else(|| agreement::answer(&figures))?;
-    draft.sentences.extend(blocks.caveat().map(Written::sentence));
-    Some(draft)
+    Some(Draft { caveat: blocks.caveat().map(Written::sentence), ..draft })
 }
 
-/// The words and the table for `decision`.
-fn comparing_answer(decision: &Decision<'_>, figures: &[&FigureAnalysis<'_>]) -> Draft {
-    let mut sentences = vec![match &decision.statement {
-        Statement::Written(written) => written.sentence(),
-        Statement::Generic(comparison) => generic::verdict(comparison),
-        Statement::ValueRange(dataset) => generic::value_range(dataset),
-    }];
-    sentences.extend(decision.written_caveat.map(Written::sentence));
-    let mut shown = figures[0];
-    if let Some(comparison) = decision.statement.comparison() {
-        for caveat in &decision.caveats {
-            sentences.push(caveats::sentence(comparison, caveat));
+/// The answer that the experiment file has written; None if none of its blocks applies.
+fn written_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Option<Draft> {
+    let Decision { block, statement, caveat } =
+        Decision::new(evidence.experiment, blocks, evidence.trials)?;
+    let id = block.comparison.as_ref().map(|comparison| &comparison.dataset.figure.id);
+    let named = evidence.figures.iter().find(|analysis| Some(&analysis.figure.id) == id);
+    let shown = named.unwrap_or(&evidence.figures[0]);
+    let (table, notes) = table::build(shown.written_datasets(), Some(block.wording));
+    Some(Draft { sentences: vec![statement], caveat, table, terminal_table: None, notes })
+}
+
+/// A sentence for each system, and the table of the sweep or else that of the main figure.
+fn generic_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Draft {
+    let Evidence { contrasts, figures, .. } = evidence;
+    let main = figures[0];
+    let sentences = generic::sentences(contrasts, &main.datasets[0]);
+    // A written caveat speaks of the systems of the written answer.
+    let written = blocks.caveat().filter(|_| blocks.answers.is_empty()).map(Written::sentence);
+    let weakness = contrasts.systems.iter().find_map(|contrast| {
+        Some(caveats::weakness(contrast.weakness?, &contrast.subject, &contrast.reference))
+    });
+    let caveat = written.or(weakness).or_else(|| generic::advice(contrasts));
+    let mut draft = Draft { sentences, caveat, ..Draft::default() };
+    match evidence.sweep_table {
+        Some(sweep_table) => {
+            let narrow = sweep_table.narrow();
+            draft.table = Some(narrow.table);
+            draft.terminal_table = Some(narrow.grouped);
+            draft.notes = narrow.notes;
         }
-        let id = &comparison.dataset.figure.id;
-        shown = figures.iter().find(|analysis| analysis.figure.id == *id).unwrap_or(&shown);
+        None => (draft.table, draft.notes) = table::build(&main.datasets, None),
     }
-    let (table, notes) = table::build(shown, decision.block);
-    Draft { sentences, table, notes }
+    draft.notes.extend(reliability::provenance(main.figure));
+    draft
+}
+
+/// The note on a block that names a system which the run lacks.
+fn unknown_system(figures: &[&FigureAnalysis<'_>], blocks: &Blocks<'_>) -> Option<String> {
+    let datasets: Vec<&Dataset<'_>> =
+        figures.iter().flat_map(|analysis| &analysis.datasets).collect();
+    let name = blocks.unknown_system(&datasets)?;
+    let known: Vec<&str> = datasets[0].systems.iter().map(|system| &*system.name).collect();
+    Some(format!("The file's sentences name '{name}', but the series are {}.", listed(&known)))
 }

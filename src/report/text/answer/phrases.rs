@@ -1,21 +1,26 @@
-//! The systems, scenarios and values of a dataset, as sentences and tables name them.
+//! The ratios, scenarios and values of a dataset, as sentences and tables name them.
 
 use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
 use crate::figures::Plot;
 use crate::format::{Bounded, amount_text, factor_text, number_text};
-use crate::names::{condition_text, legend_name};
+use crate::names::condition_text;
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::metric::Unit;
 use serde_json::Value;
 
-/// The name of the system with this index.
-pub fn system(dataset: &Dataset<'_>, index: usize) -> String {
-    legend_name(&dataset.systems[index].name, is_marked_as_simulated(dataset, index))
-}
-
-/// False if all systems are simulated, since the answer then says so once.
-pub fn is_marked_as_simulated(dataset: &Dataset<'_>, index: usize) -> bool {
-    dataset.systems[index].is_simulated && dataset.systems.iter().any(|other| !other.is_simulated)
+/// The least and the greatest of some ratios, each followed by `sign`: `2.5x to 2.9x`.
+pub fn factors(ratios: impl Iterator<Item = f64> + Clone, bounded: Bounded, sign: &str) -> String {
+    let text = |ratio: f64| {
+        if ratio.is_finite() { factor_text(ratio) + sign } else { format!("\u{221e}{sign}") }
+    };
+    let least = text(ratios.clone().fold(f64::INFINITY, f64::min));
+    let greatest = text(ratios.fold(f64::NEG_INFINITY, f64::max));
+    let range = if least == greatest { least } else { format!("{least} to {greatest}") };
+    match bounded {
+        Bounded::Exact => range,
+        Bounded::AtLeast => format!("at least {range}"),
+        Bounded::AtMost => format!("at most {range}"),
+    }
 }
 
 /// What the values of a dataset are, without an article or a unit.
@@ -29,7 +34,7 @@ pub fn measure(dataset: &Dataset<'_>) -> String {
     match dataset.measure {
         Measure::Metric | Measure::Ratio => name,
         Measure::Median => format!("median {name}"),
-        Measure::ServedLoad => "highest served load".to_owned(),
+        Measure::ServedLoad => "highest sustained load".to_owned(),
     }
 }
 
@@ -59,11 +64,11 @@ pub fn observed_value(dataset: &Dataset<'_>, observation: &Observation<'_>) -> S
     format!("{}{}", bounded.sign(), value(dataset, observation.value.value()))
 }
 
-/// A scenario as it follows the word "at": `1 % loss with 16 KiB`.
+/// A scenario as it follows the word "at": `1 % packet loss and 16 KiB`.
 pub fn scenario(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
     if !conditions.is_empty() {
         let texts: Vec<String> = conditions.iter().map(|part| condition(dataset, part)).collect();
-        return texts.join(" with ");
+        return texts.join(" and ");
     }
     let x_axis = dataset.x_axis();
     match Condition::from_axis(x_axis, 0) {
@@ -72,11 +77,33 @@ pub fn scenario(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
     }
 }
 
+/// The `conditions` with their prepositions, each after a space: ` in workload A with 8 clients`.
+pub fn circumstances(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
+    let mut text = String::new();
+    let mut previous = "";
+    for part in conditions {
+        let (preposition, phrase) = match part {
+            Condition::Phase { event: None, .. } => ("at", condition(dataset, part)),
+            Condition::Phase { .. } => ("after", condition(dataset, part)),
+            Condition::Parameter { key, value, .. } => match key.as_str() {
+                PERCENTILE => ("at", condition(dataset, part)),
+                "workload" => ("in", condition(dataset, part)),
+                "label" => ("for", condition(dataset, part)),
+                _ => ("with", condition_text(key, value)),
+            },
+        };
+        let word = if preposition == previous { "and" } else { preposition };
+        text = format!("{text} {word} {phrase}");
+        previous = preposition;
+    }
+    text
+}
+
 /// A condition with as many words as it needs apart from its axis.
 pub fn condition(dataset: &Dataset<'_>, condition: &Condition) -> String {
     match condition {
         Condition::Phase { event: None, .. } => "the start".to_owned(),
-        Condition::Phase { event: Some(event), .. } => format!("the event '{event}'"),
+        Condition::Phase { event: Some(event), .. } => format!("the '{event}' event"),
         Condition::Parameter { key, value, text } => parameter(dataset, key, value, text),
     }
 }
@@ -86,7 +113,7 @@ fn parameter(dataset: &Dataset<'_>, key: &str, value: &Value, text: &str) -> Str
         PERCENTILE => format!("p{}", value.as_f64().unwrap_or_default()),
         "value_bytes" => text.to_owned(),
         "label" => match &dataset.style().x.label {
-            Some(axis_label) if dataset.x_axis().key == key => format!("{axis_label} = {text}"),
+            Some(axis_label) if dataset.x_axis().key == key => format!("{text} ({axis_label})"),
             Some(_) | None => format!("the case '{text}'"),
         },
         _ => condition_text(key, value),

@@ -1,11 +1,12 @@
 //! The answers of experiments that repeat what others have published.
 
 use super::Draft;
+use super::phrases;
 use super::sentence::Sentence;
 use crate::analysis::published::flexraft::{Fit, Fits};
 use crate::analysis::published::thesis::{Finding, Reproduced, Reproduction, TestedFinding};
 use crate::figures::Figure;
-use crate::format::factor_range;
+use crate::format::Bounded;
 use crate::format::table::{Field, Table};
 
 /// Up to this error, our ratios agree with those of the FlexRaft paper.
@@ -23,14 +24,19 @@ pub fn thesis(figures: &[&Figure]) -> Option<Draft> {
             tested.len()
         )),
         Sentence::new(format!(
-            "Where the thesis finds that {}, our coding takes {} times as long as copies",
+            "Where the thesis finds that {}, we measure {} the latency of replication",
             finding_text(example.finding),
             range_text(&example.ours)
         )),
     ];
-    let headings = ["The thesis finds that", "ours too", "same winner", "our ratio", "its ratio"];
+    let headings = ["finding of the thesis", "reproduced", "agreeing", "our ratio", "its ratio"];
     let table = Table::for_people(headings, tested.iter().map(finding_row));
-    Some(Draft { sentences, table: Some(table), notes: thesis_notes(&over_bound) })
+    Some(Draft {
+        sentences,
+        table: Some(table),
+        notes: thesis_notes(&over_bound),
+        ..Draft::default()
+    })
 }
 
 fn finding_row(test: &TestedFinding) -> Vec<Field> {
@@ -43,36 +49,37 @@ fn finding_row(test: &TestedFinding) -> Vec<Field> {
         Field::plain(finding_text(test.finding)),
         Field::plain(reproduced),
         Field::Text(format!("{} of {}", test.same_winner_count(), test.ours.len())),
-        Field::Text(range_text(&test.ours)),
-        Field::Text(range_text(&test.theirs)),
+        Field::Text(ratios_text(&test.ours)),
+        Field::Text(ratios_text(&test.theirs)),
     ]
 }
 
 const fn finding_text(finding: Finding) -> &'static str {
     match finding {
-        Finding::CodingWinsOnSlowLinks => "coding writes large values faster up to 25 Mbit/s",
-        Finding::CodingStopsPaying => "coding stops paying between 40 and 70 Mbit/s",
-        Finding::ReplicationWinsOnFastLinks => "copies write large values faster at 10 Gbit/s",
-        Finding::ReplicationWinsForSmallValues => "copies write 1 KiB faster from 10 Mbit/s on",
-        Finding::ReplicationReadsFaster => "copies read faster",
+        Finding::CodingWinsOnSlowLinks => "EC writes large values faster up to 25 Mbit/s",
+        Finding::CodingStopsPaying => "EC breaks even between 40 and 70 Mbit/s",
+        Finding::ReplicationWinsOnFastLinks => "EC writes large values slower at 10 Gbit/s",
+        Finding::ReplicationWinsForSmallValues => "EC writes 1 KiB slower from 10 Mbit/s upwards",
+        Finding::ReplicationReadsFaster => "EC reads slower",
     }
 }
 
 fn thesis_notes(over_bound: &[f64]) -> Vec<String> {
     let mut notes = vec![
-        "A ratio is the mean latency of coding over that of copies, and names the winner \
-         even within the noise. For writes, arithmetic gives 0.6."
+        "A ratio is the mean latency of erasure coding relative to that of replication. Points \
+         agree if their ratios are on the same side of 1, even within the noise. For writes, the \
+         analytical model gives 0.6x."
             .to_owned(),
-        "The thesis's client sends its values in base64, and the answers to it are not \
-         limited. Ours cross the link, and have no cache."
+        "The thesis's client sends its values in base64, and its responses bypass the bandwidth \
+         limit. Ours are subject to it, and are not cached."
             .to_owned(),
     ];
     let least = over_bound.iter().copied().reduce(f64::min);
     let greatest = over_bound.iter().copied().reduce(f64::max);
     if let Some((least, greatest)) = least.zip(greatest) {
         notes.push(format!(
-            "From 200 kB on and at 1 to 70 Mbit/s, our writes take {least:.2} to {greatest:.2} \
-             times what arithmetic allows."
+            "From 200 kB upwards and at 1 to 70 Mbit/s, our write latency is {least:.2}x to \
+             {greatest:.2}x the bandwidth bound."
         ));
     }
     notes
@@ -85,11 +92,11 @@ pub fn flexraft(figures: &[&Figure]) -> Option<Draft> {
     let mut rows = Vec::new();
     if let Some(fit) = large {
         sentences.push(large_values_sentence(&fit));
-        rows.push(fit_row("from 1 MiB on", &fit));
+        rows.push(fit_row("1 MiB and above", &fit));
     }
     if let Some(fit) = small {
         sentences.push(Sentence::new(format!(
-            "Below 1 MiB, our latencies are {} times those of the paper",
+            "Below 1 MiB, our latencies are {} those of the paper",
             range_text(&fit.ratios)
         )));
         rows.push(fit_row("below 1 MiB", &fit));
@@ -97,21 +104,23 @@ pub fn flexraft(figures: &[&Figure]) -> Option<Draft> {
     if sentences.is_empty() {
         return None;
     }
-    let table =
-        Table::for_people(["values", "error of ratios (%)", "our latency over theirs"], rows);
-    Some(Draft { sentences, table: Some(table), notes: Vec::new() })
+    let table = Table::for_people(
+        ["value size", "error of ratios (%)", "latency relative to the paper"],
+        rows,
+    );
+    Some(Draft { sentences, table: Some(table), ..Draft::default() })
 }
 
 fn large_values_sentence(fit: &Fit) -> Sentence {
     let percent = error_percent(fit);
     Sentence::new(if percent <= AGREEING_PERCENT_MAX {
         format!(
-            "Yes, from 1 MiB on: our ratios between the policies are within {percent} % of \
+            "Yes, from 1 MiB upwards: our ratios between the policies are within {percent} % of \
              the paper's"
         )
     } else {
         format!(
-            "No: even from 1 MiB on, our ratios between the policies differ by up to {percent} % \
+            "No: even from 1 MiB upwards, our ratios between the policies differ by up to {percent} % \
              from the paper's"
         )
     })
@@ -131,5 +140,10 @@ fn error_percent(fit: &Fit) -> f64 {
 }
 
 fn range_text(ratios: &[f64]) -> String {
-    factor_range(ratios.iter().copied())
+    phrases::factors(ratios.iter().copied(), Bounded::Exact, "x")
+}
+
+/// A range for a column whose heading says that these are ratios.
+fn ratios_text(ratios: &[f64]) -> String {
+    phrases::factors(ratios.iter().copied(), Bounded::Exact, "")
 }

@@ -1,104 +1,109 @@
 //! What a reader must know about the trials of a figure before trusting a sentence about it.
 
 use super::sentence::Sentence;
-use crate::figures::{Figure, Origin, Plot};
-use crate::format::{listed, trials_text};
-use crate::trials::{Note, peak_metric};
+use crate::figures::{Figure, Plot};
+use crate::format::trials_text;
+use crate::trials::{Note, Trial, peak_metric};
 
-/// Something other than the store that can limit a peak.
+/// A part of the harness that can cut a peak short.
 struct PeakLimit {
     note: Note,
-    cause: &'static str,
     /// How to lift it.
-    remedy: Option<&'static str>,
+    remedy: &'static str,
 }
 
-const PEAK_LIMITS: [PeakLimit; 5] = [
-    PeakLimit { note: Note::PEAK_OF_CORES, cause: "the cores that all nodes share", remedy: None },
+const PEAK_LIMITS: [PeakLimit; 4] = [
     PeakLimit {
         note: Note::PEAK_OF_GENERATOR,
-        cause: "the load generator",
-        remedy: Some("add generators with --set generators=2"),
+        remedy: "add a load generator with --set generators=2",
     },
     PeakLimit {
         note: Note::PEAK_OF_LOAD_LINK,
-        cause: "the link of the load host",
-        remedy: Some("add a host with the role 'load' to the hosts file"),
+        remedy: "add a host with the role 'load' to the hosts file",
     },
     PeakLimit {
         note: Note::MOST_CLIENTS,
-        cause: "the number of clients",
-        remedy: Some(
-            "give --set clients=N --set peak=true, which allows four times N clients (with reads, \
-             also --set records= eight times N)",
-        ),
+        remedy: "allow 4N clients with --set clients=N --set peak=true",
     },
-    PeakLimit {
-        note: Note::PEAK_OF_RECORDS,
-        cause: "the number of records",
-        remedy: Some("give --set records=N, with eight records for each client that reads"),
-    },
+    PeakLimit { note: Note::PEAK_OF_RECORDS, remedy: "use --set records=N, 8 per reading client" },
 ];
 
-/// The `sentences` about `figure`, with marks on the first and followed by warnings. Empty without
-/// any sentence.
-pub fn qualified(figure: &Figure, sentences: &[Sentence]) -> Vec<String> {
-    let Some((first, rest)) = sentences.split_first() else { return Vec::new() };
-    let origin = figure.origin();
-    let marks = marks(figure, &origin);
-    let first = if marks.is_empty() { first.clone() } else { first.with_remark(&marks.join(", ")) };
-    let mut texts = vec![first.to_string()];
-    texts.extend(rest.iter().map(Sentence::to_string));
-    texts.extend(limits_of_peaks(figure, &origin));
-    if let Some(count) = origin.notes.get(&Note::BEYOND_BOUND) {
-        texts.push(format!(
-            "Do not rely on it: the throughput is {} in {}.",
-            Note::BEYOND_BOUND,
-            trials_text(*count)
-        ));
-    }
-    texts
+/// `sentence`, with a remark in brackets if `figure` is simulated or rests on single trials.
+pub fn marked(figure: &Figure, sentence: &Sentence) -> Sentence {
+    let remark = match (is_simulated(figure), has_single_trials(figure)) {
+        (true, true) => "simulated, one trial",
+        (true, false) => "simulated",
+        (false, true) => "one trial",
+        (false, false) => return sentence.clone(),
+    };
+    sentence.with_remark(remark)
 }
 
-/// Tells how to lift the limits for which peaks of `figure` are lower bounds.
-pub fn remedy_for_peaks(figure: &Figure) -> Option<String> {
+/// The same facts as a sentence of their own.
+pub fn provenance(figure: &Figure) -> Option<String> {
+    let text = match (is_simulated(figure), has_single_trials(figure)) {
+        (true, true) => "Results are simulated, with one trial per point.",
+        (true, false) => "Results are simulated.",
+        (false, true) => "Each point has one trial.",
+        (false, false) => return None,
+    };
+    Some(text.to_owned())
+}
+
+/// The warning that the numbers of `figure` cannot be right.
+pub fn implausibility(figure: &Figure) -> Option<Sentence> {
+    let count = *figure.origin().notes.get(&Note::BEYOND_BOUND)?;
+    Some(Sentence::new(format!(
+        "These results are unreliable: the throughput exceeds the bandwidth bound in {}",
+        trials_text(count)
+    )))
+}
+
+/// Says how to lift the limits for which peaks of `figure` are lower bounds.
+pub fn lower_bounds(figure: &Figure) -> Option<String> {
     let notes = figure.origin().notes;
-    if !notes.contains_key(&Note::LOWER_BOUND) {
+    if !has_peaks(figure) || !notes.contains_key(&Note::LOWER_BOUND) {
         return None;
     }
     let limits = PEAK_LIMITS.iter().filter(|limit| notes.contains_key(&limit.note));
-    let remedies: Vec<&str> = limits.filter_map(|limit| limit.remedy).collect();
-    Some(format!("To lift the limit, {}.", remedies.join(", and ")))
+    let remedies: Vec<&str> = limits.map(|limit| limit.remedy).collect();
+    Some(format!("To lift the limit (\u{2265}), {}.", remedies.join(", and ")))
 }
 
-fn marks(figure: &Figure, origin: &Origin) -> Vec<&'static str> {
-    let mut marks = Vec::new();
-    if figure.series().iter().all(|series| series.is_simulated()) {
-        marks.push("simulated");
+/// Says if the cores of a shared machine have limited the peaks of `figure`. Only a sweep has the
+/// options that the advice names.
+pub fn shared_cores(figure: &Figure, trials: &[&Trial], is_sweep: bool) -> Option<String> {
+    if !has_peaks(figure) || !figure.origin().notes.contains_key(&Note::PEAK_OF_CORES) {
+        return None;
     }
-    let has_samples = matches!(figure.first_panel().plot, Plot::Distributions(_));
-    if origin.trials_max == 1 && !has_samples {
-        marks.push("one trial");
-    }
-    marks
+    let is_common = figure.all_points().all(|point| point.has(Note::PEAK_OF_CORES));
+    let which = if is_common { "These" } else { "Some" };
+    let mut limited = trials.iter().filter_map(|trial| trial.at_peak());
+    let trial = limited.find(|trial| trial.has_remark(Note::PEAK_OF_CORES))?;
+    let cores = match trial.result().provenance.cores {
+        count if count == 0 || trial.is_simulated() => "one machine".to_owned(),
+        1 => "1 core".to_owned(),
+        count => format!("{count} cores"),
+    };
+    let advice = if !is_sweep {
+        ""
+    } else if trial.parameters().rate_mbit > 0.0 {
+        " Use a lower --rate, or --hosts, to measure the network."
+    } else {
+        " Use --rate or --hosts to measure the network."
+    };
+    Some(format!("{which} peaks are CPU-bound, and all nodes share {cores}.{advice}"))
 }
 
-/// Says if the harness or its machine has limited some peaks.
-fn limits_of_peaks(figure: &Figure, origin: &Origin) -> Vec<String> {
-    let mut causes = Vec::new();
-    for PeakLimit { note, cause, .. } in &PEAK_LIMITS {
-        if let Some(count) = origin.notes.get(note) {
-            causes.push(format!("by {cause} in {}", trials_text(*count)));
-        }
-    }
-    let has_peaks = figure.panels.iter().any(|panel| panel.metric == peak_metric());
-    if !has_peaks || causes.is_empty() {
-        return Vec::new();
-    }
-    let mut sentences = vec![format!("The peak was limited {}.", listed(&causes))];
-    if origin.notes.contains_key(&Note::LOWER_BOUND) {
-        let rest = if figure.has_baseline() { ", and two such peaks have no ratio" } else { "" };
-        sentences.push(format!("A peak with \u{2265} is a lower bound{rest}."));
-    }
-    sentences
+fn has_peaks(figure: &Figure) -> bool {
+    figure.panels.iter().any(|panel| panel.metric == peak_metric())
+}
+
+fn is_simulated(figure: &Figure) -> bool {
+    figure.series().iter().all(|series| series.is_simulated())
+}
+
+/// One trial of a distribution still has many samples.
+fn has_single_trials(figure: &Figure) -> bool {
+    figure.origin().trials_max == 1 && !matches!(figure.first_panel().plot, Plot::Distributions(_))
 }

@@ -4,8 +4,7 @@ use super::phrases;
 use super::written::wanted_values;
 use crate::analysis::comparison::Comparison;
 use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
-use crate::analysis::figure::FigureAnalysis;
-use crate::format::table::{Field, Pivot, Table};
+use crate::format::table::{Field, Pivot, TERMINAL_WIDTH, Table};
 use crate::format::{Bounded, LargerUnit, capitalised, number_text, ratio_number, with_unit};
 use crate::names::legend_name;
 use crate::trials::{Note, ParameterList};
@@ -14,19 +13,14 @@ use std::collections::BTreeSet;
 
 /// It stands before a value with flaws.
 const FLAW_MARK: &str = "\u{2020}";
-/// A wider table is transposed if that makes it narrower.
-const WIDTH_MAX: usize = 88;
 
-/// The table of a figure, and the notes on its marks. If each panel has a metric of its own,
+/// The table of a figure's datasets, and the notes on its marks. If each panel has a metric of its own,
 /// `block` may select panels and scenarios.
-pub fn build(
-    analysis: &FigureAnalysis<'_>,
-    block: Option<&Wording>,
-) -> (Option<Table>, Vec<String>) {
-    let Some(first) = analysis.datasets.first() else { return (None, Vec::new()) };
+pub fn build(datasets: &[Dataset<'_>], block: Option<&Wording>) -> (Option<Table>, Vec<String>) {
+    let Some(first) = datasets.first() else { return (None, Vec::new()) };
     let mut builder = Builder::default();
-    if analysis.figure.has_several_metrics() {
-        builder.add_metrics(&analysis.datasets, block.unwrap_or(&Wording::default()));
+    if first.figure.has_several_metrics() {
+        builder.add_metrics(datasets, block.unwrap_or(&Wording::default()));
     } else if first.scenarios.len() == 1 {
         builder.add_values_and_ratios(first);
     } else {
@@ -90,18 +84,18 @@ impl Builder {
         let heading = Heading::new(dataset);
         for observation in &dataset.observations {
             let field = self.field(dataset, observation, heading.factor);
-            self.insert(phrases::system(dataset, observation.system), &heading.text, field);
+            self.insert(dataset.system_name(observation.system), &heading.text, field);
         }
         if dataset.measure == Measure::Ratio {
             return;
         }
-        let column = format!("over {}", short_baseline_name(dataset));
+        let column = format!("relative to {}", short_baseline_name(dataset));
         for system in 0..dataset.systems.len() {
             let Some(comparison) = Comparison::with_baseline(dataset, system) else { continue };
             let point = comparison.best();
             let bounded = Bounded::new(point.observation.is_lower_bound, point.is_upper_bound);
             let field = ratio_field(point.ratio.value()).bounded(bounded);
-            self.insert(phrases::system(dataset, system), &column, field);
+            self.insert(dataset.system_name(system), &column, field);
         }
     }
 
@@ -164,7 +158,8 @@ impl Builder {
         }
         let upright = self.pivot.table(&[&self.corner]);
         let transposed = self.pivot.transposed().table(&[&self.corner]);
-        let is_transposed = upright.width() > WIDTH_MAX && transposed.width() < upright.width();
+        let is_transposed =
+            upright.width() > TERMINAL_WIDTH && transposed.width() < upright.width();
         Some(if is_transposed { transposed } else { upright })
     }
 
@@ -172,7 +167,8 @@ impl Builder {
         if self.flaws.is_empty() {
             return Vec::new();
         }
-        vec![format!("{FLAW_MARK} {}.", capitalised(&Note::join(&self.flaws, ", ")))]
+        let terms: Vec<&str> = self.flaws.iter().map(|flaw| flaw.term()).collect();
+        vec![format!("{FLAW_MARK} {}.", capitalised(&terms.join(", ")))]
     }
 }
 
@@ -180,7 +176,7 @@ impl Heading {
     fn new(dataset: &Dataset<'_>) -> Self {
         let what = phrases::measure(dataset);
         if dataset.measure == Measure::Ratio {
-            let text = format!("{what} over {}", short_baseline_name(dataset));
+            let text = format!("{what} relative to {}", short_baseline_name(dataset));
             return Self { text, factor: 1.0 };
         }
         let unit = phrases::unit(dataset);
@@ -210,13 +206,13 @@ fn row_name(
     observation: &Observation<'_>,
     conditions: &[Condition],
 ) -> String {
-    let mut name = phrases::system(dataset, observation.system);
+    let mut name = dataset.system_name(observation.system);
     let mut unnamed: Vec<&Condition> = conditions.iter().collect();
     // The name of such a series has some of the conditions already.
     if let Some(series) = observation.series_with_conditions
         && !conditions.is_empty()
     {
-        let is_marked = phrases::is_marked_as_simulated(dataset, observation.system);
+        let is_marked = dataset.is_marked_as_simulated(observation.system);
         name = legend_name(&series.name, is_marked);
         unnamed.retain(|condition| !series.parameters.iter().any(|(key, _)| condition.is_of(key)));
     }
@@ -228,5 +224,5 @@ fn row_name(
 }
 
 fn short_baseline_name<'a>(dataset: &Dataset<'a>) -> &'a str {
-    if dataset.has_several_baselines() { "its baseline" } else { dataset.baseline_name() }
+    if dataset.has_several_baselines() { "the baseline" } else { dataset.baseline_name() }
 }

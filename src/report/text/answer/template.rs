@@ -4,7 +4,7 @@ use super::phrases;
 use super::sentence::Sentence;
 use crate::analysis::comparison::{ComparedPoint, Comparison, Standing};
 use crate::analysis::dataset::Condition;
-use crate::format::{Bounded, factor_range, listed};
+use crate::format::Bounded;
 
 /// More points than these are counted instead of listed.
 const LISTED_POINTS_MAX: usize = 3;
@@ -35,13 +35,6 @@ enum Placeholder {
     OverValue,
     What,
     OthersAt,
-    // Experiment files may not use the following ones.
-    Peers,
-    Range,
-    Panel,
-    Wins,
-    Losses,
-    Points,
 }
 
 impl Template {
@@ -69,13 +62,25 @@ impl Template {
 
     pub fn fill(&self, comparison: &Comparison<'_>) -> Sentence {
         let mut body = String::new();
-        for part in &self.parts {
+        for (index, part) in self.parts.iter().enumerate() {
             match part {
                 Part::Text(text) => body.push_str(text),
-                Part::Placeholder(placeholder) => body.push_str(&placeholder.text(comparison)),
+                Part::Placeholder(placeholder) => {
+                    // The sign of a factor belongs to both ends of a range: "2.5x to 2.9x".
+                    let is_factor = self.parts.get(index + 1).is_some_and(Part::starts_with_x);
+                    let sign = if is_factor { "x" } else { "" };
+                    let text = placeholder.text(comparison, sign);
+                    body.push_str(text.strip_suffix(sign).unwrap_or(&text));
+                }
             }
         }
         Sentence { body, ending: self.ending.clone() }
+    }
+}
+
+impl Part {
+    fn starts_with_x(&self) -> bool {
+        matches!(self, Self::Text(text) if text.starts_with('x'))
     }
 }
 
@@ -94,28 +99,20 @@ impl Placeholder {
             "over_value" => Self::OverValue,
             "what" => Self::What,
             "others_at" => Self::OthersAt,
-            "peers" => Self::Peers,
-            "range" => Self::Range,
-            "panel" => Self::Panel,
-            "wins" => Self::Wins,
-            "losses" => Self::Losses,
-            "points" => Self::Points,
             _ => return None,
         })
     }
 
-    fn text(self, comparison: &Comparison<'_>) -> String {
+    /// `sign` follows each factor.
+    fn text(self, comparison: &Comparison<'_>, sign: &str) -> String {
         let dataset = comparison.dataset;
         match self {
-            Self::Of => phrases::system(dataset, comparison.subject),
-            Self::Over => match comparison.reference {
-                Some(reference) => phrases::system(dataset, reference),
-                None => dataset.baseline_name().to_owned(),
-            },
-            Self::Ratio => ratio_range(&comparison.deciding_points()),
-            Self::Best => ratio_range(&[comparison.best()]),
+            Self::Of => dataset.system_name(comparison.subject),
+            Self::Over => dataset.reference_name(comparison.reference),
+            Self::Ratio => ratio_range(&comparison.deciding_points(), sign),
+            Self::Best => ratio_range(&[comparison.best()], sign),
             Self::BestAt => point_text(comparison, comparison.best()),
-            Self::Worst => ratio_range(&[comparison.worst()]),
+            Self::Worst => ratio_range(&[comparison.worst()], sign),
             Self::WorstAt => point_text(comparison, comparison.worst()),
             Self::From => {
                 let conditions = dataset.conditions(comparison.deciding_points()[0].observation);
@@ -125,29 +122,17 @@ impl Placeholder {
             Self::OverValue => reference_value(comparison),
             Self::What => phrases::measure(dataset),
             Self::OthersAt => points_not_ahead(comparison),
-            Self::Peers => subject_and_peers(comparison),
-            Self::Range => ratio_range(&comparison.points.iter().collect::<Vec<_>>()),
-            Self::Panel => match dataset.panel {
-                Some(panel) => panel.name().to_owned(),
-                None => phrases::measure(dataset),
-            },
-            Self::Wins => comparison.count(Standing::Ahead).to_string(),
-            Self::Losses => comparison.count(Standing::Behind).to_string(),
-            Self::Points => comparison.points.len().to_string(),
         }
     }
 }
 
 /// The range of the ratios of `points`, which says so if all are bounds on the same side.
-fn ratio_range(points: &[&ComparedPoint<'_>]) -> String {
-    let range = factor_range(points.iter().map(|point| point.ratio.value()));
-    if points.iter().all(|point| point.observation.is_lower_bound) {
-        format!("at least {range}")
-    } else if points.iter().all(|point| point.is_upper_bound) {
-        format!("at most {range}")
-    } else {
-        range
-    }
+fn ratio_range(points: &[&ComparedPoint<'_>], sign: &str) -> String {
+    let bounded = Bounded::new(
+        points.iter().all(|point| point.observation.is_lower_bound),
+        points.iter().all(|point| point.is_upper_bound),
+    );
+    phrases::factors(points.iter().map(|point| point.ratio.value()), bounded, sign)
 }
 
 /// The scenario of `point`, without the conditions that all points of `comparison` share.
@@ -183,15 +168,4 @@ fn reference_value(comparison: &Comparison<'_>) -> String {
         };
     let bounded = Bounded::new(best.is_upper_bound, false);
     format!("{}{}", bounded.sign(), phrases::value(dataset, value))
-}
-
-fn subject_and_peers(comparison: &Comparison<'_>) -> String {
-    let mut systems = vec![comparison.subject];
-    systems.extend(comparison.peers().iter().filter_map(|peer| peer.reference));
-    let mut names = Vec::new();
-    for system in systems {
-        let name = phrases::system(comparison.dataset, system);
-        names.push(if name.contains(',') { format!("'{name}'") } else { name });
-    }
-    listed(&names)
 }

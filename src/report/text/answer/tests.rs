@@ -3,8 +3,6 @@
 use super::*;
 use crate::analysis::samples::{LossSweep, THREE_SITES};
 use crate::figures::build_all;
-use crate::text::caption::setup_sentence;
-use crate::text::finding::finding;
 use distkv_experiment::quantity::{
     CLIENTS_COUNT, CURVE_RECORDS_COUNT, IDLE_SHARE, SEARCH_CUT_COUNT,
 };
@@ -24,7 +22,9 @@ fn answer_from(
     let analyses: Vec<&FigureAnalysis<'_>> = analyses.iter().collect();
     let trials: Vec<&Trial> =
         trials.iter().filter(|trial| trial.experiment() == experiment.id).collect();
-    answer(experiment, entry, &analyses, &trials)
+    let contrasts = &Contrasts::from_main_figure(&analyses[0].datasets[0], experiment, &trials);
+    let (figures, trials) = (&analyses, &trials);
+    answer(Evidence { experiment, entry, figures, trials, contrasts, sweep_table: None })
 }
 
 fn sweep_answer(sweep: &LossSweep, entry: Option<&Entry>) -> AnswerText {
@@ -45,8 +45,8 @@ fn plain(answer: &AnswerText) -> String {
     format!("{}\n{table}{}\n", answer.sentences.join("\n"), answer.notes.join(" "))
 }
 
-fn caption(figure: &Figure) -> String {
-    format!("{} {}", finding(&FigureAnalysis::new(figure)), setup_sentence(figure))
+fn about(figure: &Figure) -> String {
+    about_figure(&FigureAnalysis::new(figure))
 }
 
 #[test]
@@ -63,24 +63,32 @@ fn fixed_forms() {
         LossSweep::with_fixed(THREE_SITES, &[("rs-paxos", &[2.0])]),
     ];
     let mut text: String = sweeps.iter().map(|sweep| plain(&sweep_answer(sweep, None))).collect();
-    text.push_str(&caption(&sweeps[1].figures()[0]));
+    text.push_str(&about(&sweeps[1].figures()[0]));
     insta::assert_snapshot!(text);
+}
+
+#[test]
+fn with_more_than_three_systems_the_table_speaks_alone() {
+    let policies = ["craft", "hybrid", "crossword", "flexraft"].map(|name| (name, &[2.0][..]));
+    assert_eq!(sweep_answer(&LossSweep::new(&policies[..3]), None).sentences.len(), 3);
+    let answer = sweep_answer(&LossSweep::new(&policies), None);
+    assert!(answer.sentences.is_empty() && answer.table.is_some(), "{answer:?}");
 }
 
 #[test]
 fn the_sentences_of_a_file_are_chosen_by_the_trend_and_not_used_for_another_setup() {
     let entry = entry_with(
-        "from = 'From {from}: {ratio}, {value} over {over_value}.'",
+        "from = 'From {from}: {ratio}x, {value} over {over_value}.'",
         "figure = 'absent'\nunmeasured = 'Not measured.'",
     );
     let mut rising = LossSweep::new(&[("craft", &[1.0, 1.3, 1.4])]);
     assert_eq!(
         sweep_answer(&rising, Some(&entry)).sentences,
-        ["From 1 % loss: 1.3 to 1.4, 140 op/s over 100 op/s.", "Not measured."]
+        ["From 1 % packet loss: 1.3x to 1.4x, 140 ops/s over 100 ops/s.", "Not measured."]
     );
 
     let ahead = LossSweep::new(&[("craft", &[2.0])]);
-    let generic = finding(&FigureAnalysis::new(&ahead.figures()[0]));
+    let generic = about(&ahead.figures()[0]);
     assert_eq!(sweep_answer(&ahead, Some(&entry)).sentences, [generic]);
 
     rising.experiment.overridden = vec!["clients=1".to_owned()];
@@ -158,7 +166,7 @@ fn the_peak_answers_and_says_if_the_shared_cores_have_ended_its_search() {
     }
     let mut text = plain(&sweep_answer(&sweep, None));
     for figure in sweep.figures() {
-        text.push_str(&caption(&figure));
+        text.push_str(&about(&figure));
         text.push('\n');
     }
     insta::assert_snapshot!(text);

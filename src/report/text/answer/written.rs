@@ -73,6 +73,11 @@ impl<'a> Block<'a> {
         Self { wording, comparison, template: text.map(Template::parse) }
     }
 
+    /// True if its sentence speaks of the points at which the subject is not ahead.
+    pub fn mentions_weak_points(&self) -> bool {
+        self.template.as_ref().is_some_and(Template::mentions_weak_points)
+    }
+
     /// None if it has no sentence for what the run shows.
     pub fn written(&self) -> Option<Written<'_>> {
         match &self.comparison {
@@ -127,10 +132,10 @@ fn named_dataset<'a>(
         with_id(&ids::peak(id))
     };
     let analysis = preferred.or_else(|| with_id(id))?;
-    let Some(column) = &wording.panel else { return analysis.datasets.first() };
+    let Some(column) = &wording.panel else { return analysis.written_datasets().first() };
     let mut labels = analysis.figure.panels.iter().map(|panel| panel.label.as_ref());
     let index = labels.position(|label| label.is_some_and(|label| label.value == *column))?;
-    analysis.datasets.get(index)
+    analysis.written_datasets().get(index)
 }
 
 fn text_for(wording: &Wording, trend: Trend) -> Option<&str> {

@@ -1,22 +1,22 @@
 //! The columns of the table of configurations, each defined once, in the order of the files.
 //!
 //! A definition gives the column's name in CSV and JSON, its heading and the field of a row. The
-//! methods of [`ColumnDefinition`] add when people see it, its notes, and its priority in a narrow
-//! terminal. Priorities are ten apart, so that a new column fits between any two.
+//! methods of [`ColumnDefinition`] add when people see it, its notes, and its place and priority in
+//! a terminal. Priorities are ten apart, so that a new column fits between any two.
 
 use super::definition::{ColumnDefinition, Section, Topic};
-use super::notes;
-use crate::analysis::configurations::{Configurations, DataSurvival, Row, Sites, Speedup};
+use super::{fields, notes};
+use crate::analysis::configurations::{Configurations, DataSurvival, Row, Sites};
 use crate::analysis::costs::Prices;
-use crate::analysis::point::{HarnessLimit, Peak, PointSummary};
+use crate::analysis::point::PointSummary;
 use crate::format::Bounded;
 use crate::format::table::Field;
 use crate::names::{parameter_text, shown_value};
-use crate::trials::{Note, ParameterList};
+use crate::trials::{ParameterList, peak_metric};
 use distkv_experiment::Parameter;
+use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{GET, OPERATION_KINDS, PUT, RMW, SCAN};
 use distkv_experiment::spec::catalogue::DiskFailures;
-use distkv_experiment::stats::Estimate;
 use serde_json::Value;
 
 /// The rows of a table, and the facts about them that its columns depend on.
@@ -24,7 +24,8 @@ pub struct Columns<'a> {
     configurations: &'a Configurations<'a>,
     disks: DiskFailures,
     prices: &'a Prices,
-    pub has_peaks: bool,
+    /// True if the peaks are the main result.
+    compares_peaks: bool,
     has_sites: bool,
     /// True if some load has several kinds of operation.
     is_mixed: bool,
@@ -43,7 +44,7 @@ impl<'a> Columns<'a> {
             configurations,
             disks,
             prices,
-            has_peaks: configurations.points().any(|point| point.peak.is_some()),
+            compares_peaks: configurations.compares_peaks(),
             has_sites: configurations.points().any(|point| !point.parameters().sites.is_empty()),
             is_mixed: configurations.points().any(|point| kind_count(point) > 1),
         }
@@ -67,155 +68,186 @@ impl<'a> Columns<'a> {
     }
 
     fn identity(&self) -> Vec<ColumnDefinition> {
+        let configurations = self.configurations;
         let mut columns = Vec::new();
-        for key in &self.configurations.condition_keys {
-            columns.push(self.parameter(key, &condition_heading(key), |row| &row.conditions));
+        for key in &configurations.condition_keys {
+            columns.push(self.parameter(key, |row| &row.conditions));
         }
+        let short_name =
+            |row: &Row<'_>| Field::Text(fields::marked(&row.short_name, row, self.compares_peaks));
         columns.push(
-            self.column("configuration", "configuration", |row| configuration_field(row))
-                .notes(Topic::Simulation, notes::simulated_rows(self.configurations))
-                .notes(Topic::Sites, notes::sites(self.configurations))
-                .notes(Topic::Trials, notes::reading_updates(self.configurations))
-                .notes(Topic::Trials, notes::remarks(self.configurations)),
+            self.column("configuration", "system", |row| {
+                fields::configuration(row, self.compares_peaks)
+            })
+            .notes(Topic::Simulation, notes::simulated_rows(configurations))
+            .notes(Topic::Simulation, notes::outside_model(configurations))
+            .notes(Topic::Sites, notes::sites(configurations))
+            .notes(Topic::Trials, notes::reading_updates(configurations))
+            .notes(Topic::Trials, notes::remarks(configurations))
+            .terminal(Section::System, "system")
+            .terminal_fields(self.fields(short_name))
+            .terminal_notes(Topic::Bottleneck, notes::common_bottleneck(configurations))
+            .terminal_notes(Topic::Simulation, notes::outside_model(configurations))
+            .terminal_notes(Topic::Sites, notes::sites(configurations)),
         );
-        for key in &self.configurations.system_keys {
-            columns.push(self.parameter(key, "", |row| &row.system));
+        for key in &configurations.system_keys {
+            columns.push(self.parameter(key, |row| &row.system).shown_if(false));
         }
-        columns.into_iter().map(|column| column.section(Section::Identity)).collect()
+        columns
     }
 
     fn redundancy(&self) -> Vec<ColumnDefinition> {
+        let tolerated = |row: &Row<'_>| row.scores.tolerated_node_failures;
+        let rows = &self.configurations.rows;
+        let differ_in_tolerance = rows.iter().any(|row| tolerated(row) != tolerated(&rows[0]));
         vec![
-            self.number("absent_nodes", "absent nodes", |row| {
-                row.scores.tolerated_node_failures.map(f64::from)
+            self.number("absent_nodes", "node failures tolerated", |row| {
+                tolerated(row).map(f64::from)
             })
-            .priority(140)
-            .section(Section::Redundancy)
-            .meaning("A cluster goes on serving while that many nodes are absent."),
-            self.number("lost_disks", "lost disks", |row| {
+            .meaning("A cluster stays available with as many nodes down as it tolerates.")
+            .terminal_if(differ_in_tolerance, Section::Redundancy, "tolerates")
+            .terminal_notes(Topic::Meaning, ["'tolerates' counts node failures.".to_owned()])
+            .priority(140),
+            self.number("lost_disks", "disk failures survived", |row| {
                 row.scores.survived_disk_failures.map(f64::from)
             })
-            .priority(60)
-            .section(Section::Redundancy)
             .meaning(
-                "Its data outlasts that many lost disks, if need be by 'distkv salvage' and \
-                 without the last puts.",
+                "Recovery from more disk failures than tolerated node failures requires 'distkv \
+                 salvage', which may lose the most recent writes.",
             ),
-            self.number("disk_per_user_byte", "disk B/B", |row| row.scores.storage_overhead)
-                .priority(300)
-                .section(Section::Redundancy)
-                .note(Topic::Meaning, notes::storage_bases(self.configurations))
-                .note_if(
-                    self.any(|point| point.storage.is_before_failures),
-                    Topic::Failures,
-                    "Disk is measured before the nodes fail; values written afterwards may take \
-                     more.",
-                ),
+            self.overhead("disk_per_user_byte", "storage overhead", |row| {
+                row.scores.storage_overhead
+            })
+            .note(Topic::Meaning, notes::storage_bases(self.configurations))
+            .note_if(
+                self.any(|point| point.storage.is_before_failures),
+                Topic::Failures,
+                "Storage is measured before the nodes fail; later writes may need more.",
+            )
+            .terminal(Section::Redundancy, "storage")
+            .priority(300),
         ]
     }
 
     fn performance(&self) -> Vec<ColumnDefinition> {
-        let throughput = self.number("throughput_ops_per_s", "op/s", |row| row.scores.ops_per_s);
         vec![
-            // Without a peak, this is the main result, which a terminal always shows.
-            if self.has_peaks { throughput.priority(170) } else { throughput },
-            self.number("throughput_within_percent", "within %", |row| {
-                margin_percent(row.point.throughput?)
+            self.number("throughput_ops_per_s", "ops/s", |row| row.scores.ops_per_s)
+                .terminal_if(!self.compares_peaks, Section::Throughput, "ops/s")
+                .terminal_fields(self.fields(|row| {
+                    let throughput = row.point.throughput;
+                    throughput.map_or(Field::Empty, |found| fields::throughput(found, false))
+                })),
+            self.number("throughput_within_percent", "\u{b1} %", |row| {
+                fields::margin_percent(row.point.throughput?)
             })
-            .priority(270)
-            .section(Section::Replaced)
-            .meaning("'within' is the reach of the 95 % interval of op/s."),
-            self.number("p50_ms", "p50 ms", |row| row.scores.p50_ms).priority(310),
+            .meaning("\u{b1} is how far the 95 % confidence interval extends above a throughput."),
+            self.number("p50_ms", "p50 ms", |row| row.scores.p50_ms)
+                .terminal_if(!self.has_sites, Section::Latency, "p50 ms")
+                .terminal_notes(Topic::Phase, self.clients_of_latencies())
+                .priority(310),
             self.number("p99_ms", "p99 ms", |row| row.scores.p99_ms)
-                .priority(180)
-                .note(Topic::Assumptions, "A p99 needs 100 operations.")
+                .note(Topic::Assumptions, "A p99 requires 100 operations.")
                 .note_if(
                     self.any(|point| point.is_simulated()),
                     Topic::Simulation,
-                    "A simulated p99 is no prediction.",
-                ),
+                    "A simulated p99 is outside the model's range.",
+                )
+                .terminal(Section::Latency, "p99 ms")
+                .priority(200),
         ]
     }
 
     fn costs_and_risk(&self) -> Vec<ColumnDefinition> {
         let Prices { currency, source, .. } = self.prices;
         let has_custom_prices = Prices::built_in().is_ok_and(|built_in| built_in != *self.prices);
+        let has_custom_disks = self.disks != DiskFailures::default();
         vec![
-            self.number("cost_of_million", "cost 1M ops", |row| row.scores.price_of_million)
+            self.number("cost_of_million", "cost per 1M ops", |row| row.scores.price_of_million)
+                .note(Topic::Assumptions, format!("Costs are in {currency}. Prices: {source}."))
+                .terminal_if(has_custom_prices, Section::Other, &format!("{currency}/1M ops"))
                 .priority(30)
-                .requested_if(has_custom_prices)
-                .note(Topic::Assumptions, format!("Costs are in {currency}. Prices: {source}.")),
-            self.number("cost_of_gb_month", "cost GB-month", |row| row.scores.price_of_gb_month)
-                .priority(10)
-                .requested_if(has_custom_prices),
-            self.number("yearly_loss", "loss a year", |row| row.scores.yearly_loss)
+                .requested_if(true),
+            self.number("cost_of_gb_month", "cost per GB-month", |row| {
+                row.scores.price_of_gb_month
+            })
+            .terminal_if(has_custom_prices, Section::Other, &format!("{currency}/GB-month"))
+            .priority(10)
+            .requested_if(true),
+            self.number("yearly_loss", "annual loss probability", |row| row.scores.yearly_loss)
+                .note(Topic::Assumptions, notes::disk_failures(self.disks))
+                .terminal_if(has_custom_disks, Section::Other, "P(loss)/year")
+                .terminal_notes(Topic::Assumptions, [notes::disk_failures(self.disks)])
                 .priority(40)
-                .requested_if(self.disks != DiskFailures::default())
-                .note(Topic::Assumptions, notes::disk_failures(self.disks)),
+                .requested_if(true),
         ]
     }
 
     fn comparison(&self) -> Vec<ColumnDefinition> {
+        let rows = &self.configurations.rows;
         let name = |index: Option<usize>| {
-            let Some(row) = index.map(|index| &self.configurations.rows[index]) else {
-                return Field::Empty;
-            };
+            let Some(row) = index.map(|index| &rows[index]) else { return Field::Empty };
             Field::Named(row.released_name.as_str().into(), row.name.clone())
         };
         vec![
             self.number("trials", "", |row| Some(row.point.trials.len() as f64)),
-            self.column("beaten_by", "beaten by", |row| name(row.dominated_by))
-                .priority(50)
-                .meaning(
-                    "A beaten row has no better mean than another under the same conditions. That \
-                     may be chance.",
-                ),
-            self.column("gain", "gain", |row| speedup_field(row.speedup))
-                .section(Section::Replaced)
-                .meaning("The gain is in op/s."),
-            self.column("baseline", "over", |row| {
+            self.column("beaten_by", "dominated by", |row| name(row.dominated_by)).meaning(
+                "A dominated row has no better mean than another under the same conditions, which \
+                 may be due to chance.",
+            ),
+            self.column("gain", "speedup", |row| fields::speedup(row.speedup))
+                .meaning("The speedup is the throughput relative to that of the baseline.")
+                .terminal_if(!self.compares_peaks, Section::Speedup, "speedup")
+                .terminal_fields(self.speedups(&Metric::Throughput))
+                .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
+            self.column("baseline", "baseline", |row| {
                 name(row.speedup.map(|speedup| speedup.baseline))
-            })
-            .priority(160)
-            .section(Section::Peak(4)),
+            }),
         ]
     }
 
     fn circumstances(&self) -> Vec<ColumnDefinition> {
         vec![
-            self.number("link_use_percent", "link %", |row| {
+            self.number("link_use_percent", "link utilisation %", |row| {
                 Some((100.0 * row.point.link_use?.value()).round())
             })
-            .priority(130)
-            .section(Section::Replaced)
-            .meaning("'link' is the use of the busiest limited link."),
-            self.text("limited_by", "limited by", |row| row.point.bottleneck())
-                .priority(320)
-                .section(Section::Replaced),
+            .meaning("The link utilisation is that of the busiest rate-limited link."),
+            self.column("limited_by", "bottleneck", |row| fields::bottleneck(&row.point.notes)),
             self.column("source", "", |row| {
                 Field::plain(if row.point.is_simulated() { "simulated" } else { "measured" })
             }),
-            self.column("notes", "", |row| Field::Text(Note::join_keys(&row_notes(row), "; "))),
+            self.column("notes", "", fields::notes),
         ]
     }
 
     fn gets_and_puts(&self) -> Vec<ColumnDefinition> {
         let are_shown = self.is_mixed || self.has_sites;
-        let mut columns = Vec::new();
-        columns.push(self.p50(GET).shown_if(are_shown).priority(230).requested_if(self.has_sites));
+        let mut columns = vec![self.p50(GET, are_shown).priority(150).requested_if(self.has_sites)];
         if self.has_sites {
-            let least = self
-                .site_column("least_get_ms", "get least", |sites| exact_field(sites.least_get_ms));
-            columns.push(least.priority(200));
+            columns.push(self.site_column("least_get_ms", "read min", |sites| {
+                fields::exact(sites.least_get_ms)
+            }));
         }
-        columns.push(self.p99(GET).shown_if(are_shown).priority(110));
-        columns.push(self.p50(PUT).shown_if(are_shown).priority(240).requested_if(self.has_sites));
+        columns.push(self.p99(GET).shown_if(are_shown));
+        columns.push(
+            self.p50(PUT, are_shown)
+                .terminal_notes(Topic::Trials, notes::reading_updates(self.configurations))
+                .priority(160)
+                .requested_if(self.has_sites),
+        );
         if self.has_sites {
-            let least = self
-                .site_column("least_put_ms", "put least", |sites| exact_field(sites.least_put_ms));
-            columns.push(least.priority(210));
+            let meaning = "'min' is the lowest latency that the round-trip times allow.";
+            columns.push(
+                self.site_column("least_put_ms", "write min", |sites| {
+                    fields::exact(sites.least_put_ms)
+                })
+                .note(Topic::Sites, meaning)
+                .terminal(Section::Latency, "write min")
+                .terminal_notes(Topic::Meaning, [meaning.to_owned()])
+                .priority(120)
+                .requested_if(true),
+            );
         }
-        columns.push(self.p99(PUT).shown_if(are_shown).priority(120));
+        columns.push(self.p99(PUT).shown_if(are_shown));
         columns
     }
 
@@ -224,15 +256,22 @@ impl<'a> Columns<'a> {
         if !self.has_sites {
             return Vec::new();
         }
+        let meaning = "'survives' is about the failure of any one site.".to_owned();
         vec![
-            self.site_column("kb_between_sites_per_op", "kB/op across", |sites| {
+            self.site_column("kb_between_sites_per_op", "inter-site kB/op", |sites| {
                 let bytes = sites.bytes_between_sites_per_op;
                 bytes.map_or(Field::Empty, |bytes| Field::Number(bytes / 1e3))
             })
-            .priority(190),
+            .note(Topic::Sites, "The inter-site traffic includes that of the clients."),
             self.site_column("service_survives_a_site", "service survives", |sites| {
                 Field::plain(if sites.service_survives { "yes" } else { "no" })
-            }),
+            })
+            .note(Topic::Sites, &meaning)
+            .terminal(Section::Other, "survives")
+            .terminal_fields(
+                self.fields(|row| row.sites.map_or(Field::Empty, fields::site_survival)),
+            )
+            .terminal_notes(Topic::Meaning, [meaning]),
             self.site_column("data_survives_a_site", "data survives", |sites| {
                 Field::plain(match sites.data_survival {
                     DataSurvival::Complete => "yes",
@@ -240,17 +279,21 @@ impl<'a> Columns<'a> {
                     DataSurvival::Lost => "no",
                 })
             })
-            .priority(220),
+            .note(
+                Topic::Sites,
+                "'older' means that the most recent writes may be lost, and that the rest requires \
+                 'distkv salvage'.",
+            ),
         ]
     }
 
     /// A load has these operations only if the user has chosen such a workload.
     fn other_operations(&self) -> Vec<ColumnDefinition> {
         vec![
-            self.p50(SCAN).shown_if(self.is_mixed).priority(250).requested_if(true),
-            self.p99(SCAN).shown_if(self.is_mixed).priority(90),
-            self.p50(RMW).shown_if(self.is_mixed).priority(260).requested_if(true),
-            self.p99(RMW).shown_if(self.is_mixed).priority(100),
+            self.p50(SCAN, self.is_mixed).priority(170),
+            self.p99(SCAN).shown_if(self.is_mixed),
+            self.p50(RMW, self.is_mixed).priority(180),
+            self.p99(RMW).shown_if(self.is_mixed),
         ]
     }
 
@@ -259,58 +302,59 @@ impl<'a> Columns<'a> {
         let has_program = self.any(|point| point.parameters().own_store_name().is_some());
         vec![
             self.number("error_percent", "errors %", |row| Some(row.point.error_percent?.value()))
-                .shown_if(has_program),
+                .shown_if(has_program)
+                .terminal_if(has_program, Section::Other, "errors %")
+                .priority(320),
             self.number("cpu_us_per_op", "CPU \u{b5}s/op", |row| Some(row.point.cost?.cpu_us))
                 .shown_if(has_program)
+                .terminal_if(has_program, Section::Other, "CPU \u{b5}s/op")
                 .priority(80),
             self.number("written_bytes_per_op", "written B/op", |row| {
                 Some(row.point.cost?.written_bytes)
             })
-            .shown_if(has_program)
-            .priority(20),
+            .shown_if(has_program),
             self.number("sent_bytes_per_op", "sent B/op", |row| row.point.cost?.sent_bytes)
-                .shown_if(has_program)
-                .priority(70),
+                .shown_if(has_program),
         ]
     }
 
     /// The peak, and the storage overhead before surplus shards are dropped.
     fn peak(&self) -> Vec<ColumnDefinition> {
+        let clients = notes::clients(self.configurations);
         vec![
-            self.column("peak_ops_per_s", "peak op/s", |row| {
+            self.column("peak_ops_per_s", "peak ops/s", |row| {
                 let bounded = Bounded::new(row.scores.is_peak_lower_bound, false);
                 Field::measured(row.scores.peak_ops_per_s).bounded(bounded)
             })
-            .section(Section::Peak(1))
             .note_if(
-                self.has_peaks,
+                self.any(|point| point.peak.is_some()),
                 Topic::Phase,
-                notes::clients(self.configurations),
-            ),
-            self.number("peak_within_percent", "peak within %", |row| {
-                margin_percent(row.point.peak.as_ref()?.throughput)
-            })
-            .priority(280)
-            .section(Section::Peak(2)),
-            self.column("peak_gain", "peak gain", |row| speedup_field(row.peak_speedup))
-                .section(Section::Peak(3)),
-            self.number("peak_clients", "peak clients", |row| row.point.peak.as_ref()?.clients)
-                .priority(150)
-                .section(Section::Peak(5)),
-            self.text("peak_limited_by", "peak limited by", |row| {
-                peak_limit(row.point.peak.as_ref()?)
-            })
-            .priority(330)
-            .section(Section::Peak(6)),
-            self.number("passing_disk_per_user_byte", "disk at first", |row| {
+                format!("All columns but those of the peak are measured with {clients}."),
+            )
+            .terminal_if(self.compares_peaks, Section::Throughput, "peak ops/s")
+            .terminal_fields(self.fields(|row| match &row.point.peak {
+                Some(peak) => fields::throughput(peak.throughput, peak.is_lower_bound),
+                None => Field::Empty,
+            })),
+            self.number("peak_within_percent", "peak \u{b1} %", |row| {
+                fields::margin_percent(row.point.peak.as_ref()?.throughput)
+            }),
+            self.column("peak_gain", "peak speedup", |row| fields::speedup(row.peak_speedup))
+                .terminal_if(self.compares_peaks, Section::Speedup, "speedup")
+                .terminal_fields(self.speedups(&peak_metric()))
+                .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
+            self.number("peak_clients", "peak clients", |row| row.point.peak.as_ref()?.clients),
+            self.column("peak_limited_by", "peak bottleneck", |row| {
+                row.point.peak.as_ref().map_or(Field::Empty, fields::peak_limit)
+            }),
+            self.overhead("passing_disk_per_user_byte", "initial storage overhead", |row| {
                 Some(row.point.storage.transient_overhead?.value())
             })
-            .priority(290)
-            .section(Section::Redundancy)
             .note_if(
                 self.any(|point| point.storage.transient_overhead.is_some()),
                 Topic::Phase,
-                "'disk at first' includes the surplus shards, which nodes drop after seconds.",
+                "The initial storage overhead includes surplus shards, which nodes drop within \
+                 seconds.",
             ),
             self.flag("peak_is_lower_bound", |row| Some(row.point.peak.as_ref()?.is_lower_bound)),
             self.flag("peak_gain_is_upper_bound", |row| {
@@ -328,7 +372,24 @@ impl<'a> Columns<'a> {
         heading: &str,
         field: impl Fn(&'a Row<'a>) -> Field,
     ) -> ColumnDefinition {
-        ColumnDefinition::new(name, heading, self.configurations.rows.iter().map(field).collect())
+        ColumnDefinition::new(name, heading, self.fields(field))
+    }
+
+    fn fields(&self, field: impl Fn(&'a Row<'a>) -> Field) -> Vec<Field> {
+        self.configurations.rows.iter().map(field).collect()
+    }
+
+    /// The speedups under the same route. A row that is a reference has a blank.
+    fn speedups(&self, metric: &Metric) -> Vec<Field> {
+        self.fields(|row| match row.reference {
+            Some(_) => fields::speedup(self.configurations.ratio_to_reference(row, metric)),
+            None => Field::blank(),
+        })
+    }
+
+    fn clients_of_latencies(&self) -> Option<String> {
+        let clients = notes::clients(self.configurations);
+        self.compares_peaks.then(|| format!("Latencies are with {clients}."))
     }
 
     fn number(
@@ -340,13 +401,16 @@ impl<'a> Columns<'a> {
         self.column(name, heading, |row| Field::measured(number(row)))
     }
 
-    fn text(
+    fn overhead(
         &self,
         name: &str,
         heading: &str,
-        text: impl Fn(&'a Row<'a>) -> Option<&'a str>,
+        overhead: impl Fn(&Row<'_>) -> Option<f64>,
     ) -> ColumnDefinition {
-        self.column(name, heading, |row| text(row).map_or(Field::Empty, Field::plain))
+        self.column(name, heading, |row| match overhead(row) {
+            Some(factor) if factor.is_finite() => fields::factor(factor, Bounded::Exact),
+            Some(_) | None => Field::Empty,
+        })
     }
 
     /// A Boolean for programs alone.
@@ -360,38 +424,41 @@ impl<'a> Columns<'a> {
     fn parameter(
         &self,
         key: &str,
-        heading: &str,
         parameters: impl Fn(&'a Row<'a>) -> &'a ParameterList,
     ) -> ColumnDefinition {
         let points = self.configurations.points();
         let values: Vec<Value> =
             points.filter_map(|point| point.values().get(key)).cloned().collect();
-        self.column(key, heading, |row| {
+        let heading = condition_heading(key);
+        let is_of_scenario = self.configurations.scenario_keys.iter().any(|other| other == key);
+        self.column(key, &heading, |row| {
             let value = parameters(row).get(key).unwrap_or(&Value::Null);
             Field::Named(value.clone(), parameter_text(key, &shown_value(key, value, &values)))
         })
+        .terminal_if(is_of_scenario, Section::Scenario, &heading)
     }
 
-    fn p50(&self, kind: &str) -> ColumnDefinition {
-        self.number(&format!("{kind}_p50_ms"), &format!("{kind} p50"), |row| {
-            row.point.percentiles(kind).p50_ms
-        })
+    fn p50(&self, kind: &str, is_shown: bool) -> ColumnDefinition {
+        let heading = fields::operation_heading(kind, "p50");
+        self.number(&format!("{kind}_p50_ms"), &heading, |row| row.point.percentiles(kind).p50_ms)
+            .shown_if(is_shown)
+            .terminal_if(is_shown, Section::Latency, &heading)
+            .terminal_notes(Topic::Phase, self.clients_of_latencies())
     }
 
     fn p99(&self, kind: &str) -> ColumnDefinition {
-        self.number(&format!("{kind}_p99_ms"), &format!("{kind} p99"), |row| {
+        self.number(&format!("{kind}_p99_ms"), &fields::operation_heading(kind, "p99"), |row| {
             row.point.percentiles(kind).p99_ms
         })
     }
 
-    /// A column that the user has asked for by naming sites.
     fn site_column(
         &self,
         name: &str,
         heading: &str,
         field: impl Fn(Sites) -> Field,
     ) -> ColumnDefinition {
-        self.column(name, heading, |row| row.sites.map_or(Field::Empty, &field)).requested_if(true)
+        self.column(name, heading, |row| row.sites.map_or(Field::Empty, &field))
     }
 
     fn any(&self, holds: impl Fn(&PointSummary<'_>) -> bool) -> bool {
@@ -403,60 +470,4 @@ impl<'a> Columns<'a> {
 fn condition_heading(key: &str) -> String {
     let parameter = Parameter::named(key);
     if parameter.has_unit_in_values() { parameter.name_text() } else { parameter.axis_text() }
-}
-
-/// The name of a row, with each reason not to take its numbers as they are.
-fn configuration_field(row: &Row<'_>) -> Field {
-    let mut marks = Vec::new();
-    if row.point.has_note(Note::ERRORS) {
-        marks.push(Note::ERRORS.key());
-    } else if row.point.has_unserved_operations {
-        marks.push("overloaded");
-    }
-    for note in [Note::BEYOND_BOUND, Note::NO_PREDICTION] {
-        if row.point.has_note(note) {
-            marks.push(note.key());
-        }
-    }
-    let mut released_name = row.released_name.clone();
-    let mut name = row.name.clone();
-    for mark in marks {
-        released_name = format!("{released_name} ({mark})");
-        name = format!("{name} ({})", distkv_experiment::terms::note(mark));
-    }
-    Field::Named(released_name.into(), name)
-}
-
-/// The notes of a row, without its bottleneck, which has a column of its own.
-fn row_notes(row: &Row<'_>) -> Vec<Note> {
-    let mut notes = row.point.notes.clone();
-    notes.retain(|note| note.bottleneck().is_none());
-    if row.point.storage.is_before_failures {
-        notes.push(Note::STORED_BEFORE_FAILURES);
-    }
-    notes
-}
-
-/// How far the interval of `throughput` extends above it, rounded up.
-fn margin_percent(throughput: Estimate) -> Option<f64> {
-    Some((100.0 * (throughput.high? / throughput.value() - 1.0)).ceil())
-}
-
-fn speedup_field(speedup: Option<Speedup>) -> Field {
-    speedup.map_or(Field::Empty, |speedup| Field::Number(speedup.ratio).bounded(speedup.bounded))
-}
-
-/// A calculated number, which people read with all its digits.
-fn exact_field(number: Option<f64>) -> Field {
-    number.map_or(Field::Empty, |number| Field::Named(number.into(), number.to_string()))
-}
-
-fn peak_limit(peak: &Peak) -> Option<&'static str> {
-    match peak.harness_limit() {
-        Some(HarnessLimit::LoadHostLink) => Some("the load host's link"),
-        Some(HarnessLimit::LoadGenerator) => Some("the load generator"),
-        Some(HarnessLimit::Records) => Some("the number of records"),
-        Some(HarnessLimit::Clients) => Some("the limit on clients"),
-        None => peak.bottleneck(),
-    }
 }

@@ -2,42 +2,53 @@
 
 use crate::format::table::{Column, Field, Table};
 
-/// A column with all that is known about it. By default people see it, and a terminal keeps it.
+/// A terminal moves the scenarios into subheadings before it drops a column with this priority.
+pub const MAIN_PRIORITY: u32 = 200;
+
+/// A column with all that is known about it. By default it is in the files, and not in a terminal.
 #[derive(Clone, Debug)]
 pub struct ColumnDefinition {
     pub column: Column,
     /// One for each row.
     pub fields: Vec<Field>,
     pub notes: Vec<ColumnNote>,
-    /// A narrow terminal leaves out the columns with the lowest priorities. None keeps the column.
+    /// The heading in a terminal; None if no terminal shows the column.
+    terminal_heading: Option<String>,
+    /// The fields in a terminal, if these differ.
+    terminal_fields: Option<Vec<Field>>,
+    /// A terminal leaves out the columns with the lowest priorities. None keeps the column.
     pub priority: Option<u32>,
     /// True if the user has asked for it. A terminal then leaves out all other columns first.
     pub is_requested: bool,
     pub section: Section,
 }
 
-/// Where a terminal puts a column if the table has peaks, which then come first. Within a section,
-/// columns keep their order.
+/// Where a terminal puts a column. Within a section, columns keep their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Section {
-    /// The column tells the rows apart.
-    Identity,
-    /// The column has this position among those of the peak.
-    Peak(u8),
+    Scenario,
+    System,
+    Throughput,
+    Speedup,
     /// The column is about tolerated failures or the storage that these take.
     Redundancy,
+    Latency,
     Other,
-    /// The peak's columns replace it, so the terminal leaves it out.
-    Replaced,
 }
 
 /// One or more sentences that accompany a column.
 #[derive(Clone, Debug)]
 pub struct ColumnNote {
-    pub topic: Topic,
-    pub text: String,
-    /// False for a definition that the manual and the report give, and a terminal therefore omits.
-    pub is_in_terminal: bool,
+    topic: Topic,
+    text: String,
+    audience: Audience,
+}
+
+/// Who reads a note. The files and the report have the definitions, which a terminal omits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Audience {
+    Files,
+    Terminal,
 }
 
 /// What a note is about. Notes appear in this order, and within a topic in that of their columns.
@@ -45,10 +56,11 @@ pub struct ColumnNote {
 pub enum Topic {
     Meaning,
     Assumptions,
-    Simulation,
-    Sites,
     /// In which phase of a trial a column was measured.
     Phase,
+    Bottleneck,
+    Simulation,
+    Sites,
     Failures,
     Trials,
 }
@@ -60,17 +72,35 @@ impl ColumnDefinition {
             column: Column::new(name, heading),
             fields,
             notes: Vec::new(),
+            terminal_heading: None,
+            terminal_fields: None,
             priority: None,
             is_requested: false,
             section: Section::Other,
         }
     }
 
-    /// People see the column only if `is_shown`; programs always do.
+    /// People see the column in the files only if `is_shown`; programs always do.
     pub fn shown_if(mut self, is_shown: bool) -> Self {
         if !is_shown {
-            self.hide();
+            self.column.heading.clear();
         }
+        self
+    }
+
+    /// A terminal shows the column in `section` under `heading`, if `applies`.
+    pub fn terminal_if(mut self, applies: bool, section: Section, heading: &str) -> Self {
+        self.terminal_heading = applies.then(|| heading.to_owned());
+        self.section = section;
+        self
+    }
+
+    pub fn terminal(self, section: Section, heading: &str) -> Self {
+        self.terminal_if(true, section, heading)
+    }
+
+    pub fn terminal_fields(mut self, fields: Vec<Field>) -> Self {
+        self.terminal_fields = Some(fields);
         self
     }
 
@@ -84,43 +114,53 @@ impl ColumnDefinition {
         self
     }
 
-    pub const fn section(mut self, section: Section) -> Self {
-        self.section = section;
-        self
+    /// Adds a note on the column's meaning to the files.
+    pub fn meaning(self, text: &str) -> Self {
+        self.note(Topic::Meaning, text)
     }
 
-    /// Adds a note on the column's meaning that a terminal omits.
-    pub fn meaning(mut self, text: &str) -> Self {
-        let text = text.to_owned();
-        self.notes.push(ColumnNote { topic: Topic::Meaning, text, is_in_terminal: false });
-        self
-    }
-
-    /// Adds a note that a terminal prints if it shows the column.
-    pub fn note(mut self, topic: Topic, text: impl Into<String>) -> Self {
-        self.notes.push(ColumnNote { topic, text: text.into(), is_in_terminal: true });
-        self
+    /// Adds a note to the files.
+    pub fn note(self, topic: Topic, text: impl Into<String>) -> Self {
+        self.notes(topic, [text.into()])
     }
 
     pub fn note_if(self, applies: bool, topic: Topic, text: impl Into<String>) -> Self {
         if applies { self.note(topic, text) } else { self }
     }
 
-    /// Adds any number of notes.
-    pub fn notes(mut self, topic: Topic, texts: impl IntoIterator<Item = String>) -> Self {
-        for text in texts {
-            self = self.note(topic, text);
-        }
+    /// Adds any number of notes to the files.
+    pub fn notes(self, topic: Topic, texts: impl IntoIterator<Item = String>) -> Self {
+        self.notes_for(Audience::Files, topic, texts)
+    }
+
+    /// Adds notes that a terminal prints if it shows the column.
+    pub fn terminal_notes(self, topic: Topic, texts: impl IntoIterator<Item = String>) -> Self {
+        self.notes_for(Audience::Terminal, topic, texts)
+    }
+
+    fn notes_for(
+        mut self,
+        audience: Audience,
+        topic: Topic,
+        texts: impl IntoIterator<Item = String>,
+    ) -> Self {
+        self.notes.extend(texts.into_iter().map(|text| ColumnNote { topic, text, audience }));
         self
     }
 
-    pub const fn is_visible(&self) -> bool {
-        self.column.is_visible()
-    }
-
-    /// Hides the column from people, and returns the heading that it had.
-    pub fn hide(&mut self) -> String {
-        std::mem::take(&mut self.column.heading)
+    /// The column as a terminal shows it, with the rows in this `order`; None if it has no values
+    /// there.
+    pub fn for_terminal(&self, order: &[usize]) -> Option<Self> {
+        let heading = self.terminal_heading.as_deref()?;
+        let fields = self.terminal_fields.as_ref().unwrap_or(&self.fields);
+        if fields.iter().all(|field| *field == Field::Empty || *field == Field::blank()) {
+            return None;
+        }
+        Some(Self {
+            column: Column::new(&self.column.name, heading),
+            fields: order.iter().map(|&index| fields[index].clone()).collect(),
+            ..self.clone()
+        })
     }
 }
 
@@ -133,12 +173,12 @@ pub fn to_table(columns: &[ColumnDefinition]) -> Table {
     }
 }
 
-/// The notes of `columns` in the order in which they are printed.
-pub fn sorted_notes<'a>(
-    columns: impl IntoIterator<Item = &'a ColumnDefinition>,
-) -> Vec<&'a ColumnNote> {
-    let mut notes: Vec<&ColumnNote> =
-        columns.into_iter().flat_map(|column| &column.notes).collect();
+/// The notes of `columns` for `audience`, in the order in which they are printed and each once.
+pub fn sorted_notes(columns: &[ColumnDefinition], audience: Audience) -> Vec<&str> {
+    let notes = columns.iter().flat_map(|column| &column.notes);
+    let mut notes: Vec<&ColumnNote> = notes.filter(|note| note.audience == audience).collect();
     notes.sort_by_key(|note| note.topic);
-    notes
+    let mut texts: Vec<&str> = notes.into_iter().map(|note| note.text.as_str()).collect();
+    texts.dedup();
+    texts
 }

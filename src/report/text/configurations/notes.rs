@@ -3,8 +3,10 @@
 use crate::analysis::configurations::Configurations;
 use crate::analysis::point::StorageBasis;
 use crate::format::{capitalised, listed, number_text};
+use crate::names::parameter_text;
 use crate::trials::Note;
 use distkv_experiment::Parameters;
+use distkv_experiment::remarks::LIMITED_BY;
 use distkv_experiment::sites::CREDIT;
 use distkv_experiment::spec::catalogue::DiskFailures;
 use std::collections::BTreeSet;
@@ -13,8 +15,8 @@ pub fn disk_failures(disks: DiskFailures) -> String {
     let percent = number_text(100.0 * disks.failure_rate);
     let days = number_text(disks.replacement_days);
     format!(
-        "The probability of losing data assumes that disks fail independently, {percent} % of them \
-         a year, and are replaced within {days} days."
+        "The annual loss probability assumes independent disk failures, at an annual failure rate \
+         of {percent} %, and replacement within {days} days."
     )
 }
 
@@ -29,12 +31,12 @@ pub fn storage_bases(configurations: &Configurations<'_>) -> String {
 const fn storage_basis(basis: StorageBasis) -> &'static str {
     match basis {
         StorageBasis::RecordsAfterLoad => {
-            "Disk is the log's records that stay after the load, per user byte; overwrites need \
-             more room."
+            "The storage overhead counts the log records that remain after loading, per user byte; \
+             overwrites need more space."
         }
         StorageBasis::AllocatedAfterRun => {
-            "In a steady state and for other stores, disk is the allocated space per user byte at \
-             the end."
+            "In a steady state and for other stores, the storage overhead is the allocated space \
+             per user byte at the end of the run."
         }
     }
 }
@@ -48,12 +50,51 @@ pub fn simulated_rows(configurations: &Configurations<'_>) -> Option<String> {
     }
 }
 
-/// The numbers of clients away from the peak.
+/// Explains the mark of simulated rows that depend on the modelled CPU and disk.
+pub fn outside_model(configurations: &Configurations<'_>) -> Option<String> {
+    let compares_peaks = configurations.compares_peaks();
+    let mark = Note::NO_PREDICTION;
+    let mut rows = configurations.rows.iter();
+    rows.any(|row| row.main_notes(compares_peaks).contains(&mark))
+        .then(|| format!("Rows marked '{}' are {}.", mark.key(), mark.term()))
+}
+
+/// The numbers of clients away from the peak: `8 clients`.
 pub fn clients(configurations: &Configurations<'_>) -> String {
     let counts: BTreeSet<u32> =
         configurations.points().map(|point| point.parameters().clients).collect();
+    let noun = if counts.last() == Some(&1) { "client" } else { "clients" };
     let counts: Vec<String> = counts.iter().map(u32::to_string).collect();
-    format!("All columns but those of the peak are measured with {} clients.", counts.join(" or "))
+    format!("{} {noun}", counts.join(" or "))
+}
+
+/// The resource that has limited the main result of all rows, or else where to find it.
+pub fn common_bottleneck(configurations: &Configurations<'_>) -> Option<String> {
+    let compares_peaks = configurations.compares_peaks();
+    let mut bottlenecks = BTreeSet::new();
+    for row in &configurations.rows {
+        let notes = row.main_notes(compares_peaks);
+        // The answer has notes of its own on these.
+        if notes.contains(&Note::LOWER_BOUND) || notes.contains(&Note::PEAK_OF_CORES) {
+            return None;
+        }
+        bottlenecks.insert(notes.iter().find(|note| note.key().starts_with(LIMITED_BY))?);
+    }
+    let what = if compares_peaks { "peaks" } else { "results" };
+    if bottlenecks.len() > 1 {
+        return Some("The bottlenecks differ, and the table's files name each.".to_owned());
+    }
+    Some(format!("All {what} are {}.", bottlenecks.first()?.term()))
+}
+
+/// What the speedups refer to, if the rows have several baselines.
+pub fn references(configurations: &Configurations<'_>) -> Option<String> {
+    let rows = &configurations.rows;
+    let mut references = rows.iter().filter_map(|row| Some(&rows[row.reference?]));
+    let first = references.next()?;
+    references
+        .any(|other| other.identity != first.identity)
+        .then(|| "Each speedup is relative to the baseline above it.".to_owned())
 }
 
 /// The workloads whose updates read their record first.
@@ -67,10 +108,10 @@ pub fn reading_updates(configurations: &Configurations<'_>) -> Option<String> {
     if workloads.is_empty() {
         return None;
     }
-    let workloads: Vec<&str> = workloads.into_iter().collect();
+    let workloads: Vec<String> =
+        workloads.into_iter().map(|name| parameter_text("workload", &name.into())).collect();
     Some(format!(
-        "In YCSB {}, a put is an update that reads its record first, and its latency includes that \
-         read.",
+        "In YCSB {}, the latency of a write includes reading the record.",
         listed(&workloads)
     ))
 }
@@ -87,10 +128,10 @@ pub fn remarks(configurations: &Configurations<'_>) -> Option<String> {
         return None;
     }
     let notes: Vec<Note> = notes.into_iter().collect();
-    Some(format!("Trials have these notes: {}.", Note::join(&notes, "; ")))
+    Some(format!("Remarks on the trials: {}.", Note::join(&notes, "; ")))
 }
 
-/// Where nodes and clients are, and what the columns about sites mean; empty without sites.
+/// Where nodes and clients are, and where the round trips come from; empty without sites.
 pub fn sites(configurations: &Configurations<'_>) -> Vec<String> {
     let clusters: Vec<&Parameters> = configurations
         .points()
@@ -107,14 +148,8 @@ pub fn sites(configurations: &Configurations<'_>) -> Vec<String> {
         notes.push(note.to_owned());
     }
     if first.round_trips.is_empty() {
-        notes.push(format!("The round trips are those of {CREDIT}."));
+        notes.push(format!("The round-trip times are from {CREDIT}."));
     }
-    notes.push(
-        "'least' is the lowest latency in ms that the round trips allow. 'across' is the traffic \
-         between sites, with that of clients. 'survives' is about the loss of any one site; \
-         'older' means that the newest puts may be lost, and the rest needs 'distkv salvage'."
-            .to_owned(),
-    );
     notes
 }
 
@@ -122,7 +157,7 @@ pub fn sites(configurations: &Configurations<'_>) -> Vec<String> {
 fn common_placement(clusters: &[&Parameters]) -> Option<String> {
     let mut clauses = Vec::new();
     if let Some(sites) = common_sites(clusters, |cluster| &cluster.sites) {
-        clauses.push(format!("the nodes take the sites {sites} in turn"));
+        clauses.push(format!("the nodes are placed round-robin in {sites}"));
     }
     if let Some(site) = common_sites(clusters, |cluster| &cluster.leader_site) {
         clauses.push(format!("the leader is in {site}"));
@@ -142,5 +177,5 @@ fn common_sites(clusters: &[&Parameters], sites: fn(&Parameters) -> &str) -> Opt
     if clusters.iter().any(|cluster| sites(cluster) != first) {
         return None;
     }
-    Some(first.replace(',', ", "))
+    Some(parameter_text("sites", &first.into()))
 }

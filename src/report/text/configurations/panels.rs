@@ -23,7 +23,7 @@ pub fn columns(figure: &Figure, specs: &[PanelSpec]) -> Option<Vec<ColumnDefinit
     let name = |system| Field::Named(name_in_files(&figure.id, system).into(), system.to_owned());
     let names = systems.iter().copied().map(name).collect();
     let mut columns = vec![
-        ColumnDefinition::new("configuration", "configuration", names)
+        ColumnDefinition::new("configuration", "system", names)
             .notes(Topic::Meaning, figure.panels.iter().filter_map(bottlenecks))
             .notes(Topic::Meaning, specs.iter().filter_map(|spec| spec.note.clone()))
             .note(Topic::Assumptions, setup_sentence(figure))
@@ -45,7 +45,7 @@ fn panel_column(panel: &Panel, systems: &[&str]) -> ColumnDefinition {
         .map(|system| point_of(panel, system).map_or(Field::Empty, |point| field(panel, point)))
         .collect();
     if shows_nines(panel) {
-        return ColumnDefinition::new("yearly_loss", "loss a year", fields);
+        return ColumnDefinition::new("yearly_loss", "annual loss probability", fields);
     }
     let name = panel.label.as_ref().and_then(|label| label.value.as_str()).unwrap_or_default();
     ColumnDefinition::new(name, panel.name(), fields)
@@ -88,8 +88,8 @@ fn bottlenecks(panel: &Panel) -> Option<String> {
     }
     let mut systems_by_bottleneck: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (system, point) in points(panel) {
-        if let Some(bottleneck) = point.notes.iter().find_map(|note| note.bottleneck()) {
-            systems_by_bottleneck.entry(bottleneck).or_default().push(system);
+        if let Some(note) = point.notes.iter().find(|note| note.bottleneck().is_some()) {
+            systems_by_bottleneck.entry(note.term()).or_default().push(system);
         }
     }
     if systems_by_bottleneck.is_empty() {
@@ -98,10 +98,10 @@ fn bottlenecks(panel: &Panel) -> Option<String> {
     let is_common = systems_by_bottleneck.len() == 1;
     let mut clauses = Vec::new();
     for (bottleneck, systems) in systems_by_bottleneck {
-        let systems = if is_common { "all".to_owned() } else { listed(&systems) };
+        let systems = if is_common { "all systems".to_owned() } else { listed(&systems) };
         clauses.push(format!("{bottleneck} for {systems}"));
     }
-    Some(format!("Limits in {}: {}.", panel.name(), clauses.join("; ")))
+    Some(format!("Bottlenecks of {}: {}.", panel.name(), clauses.join("; ")))
 }
 
 /// The point of each system, with the system's name in the legend.

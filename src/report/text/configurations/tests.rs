@@ -1,21 +1,28 @@
 //! Tests of the table of configurations.
 
 use super::*;
+use crate::analysis::point::{Peak, PointSummary};
 use crate::figures::samples;
 use crate::format::table::TERMINAL_WIDTH;
-use crate::trials::Trial;
+use crate::trials::{Note, Trial};
 use distkv_experiment::result::TrialResult;
 use distkv_experiment::sample::sample;
 use distkv_experiment::spec::catalogue::Catalogue;
 use std::collections::BTreeSet;
 
 fn table(results: &[TrialResult], disks: DiskFailures) -> ConfigurationTable {
-    let experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
+    table_of(&[], results, disks)
+}
+
+fn table_of(series: &[&str], results: &[TrialResult], disks: DiskFailures) -> ConfigurationTable {
+    let mut experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
+    experiment.figures[0].series.extend(series.iter().map(|key| (*key).to_owned()));
     let trials = Trial::from_results(results);
     let trials: Vec<&Trial> = trials.iter().collect();
     let points = PointSummary::for_experiment(&experiment, None, &trials);
     let prices = Prices::built_in().unwrap();
-    ConfigurationTable::from_points(&experiment, &points, disks, &prices).unwrap()
+    let configurations = Configurations::new(&experiment, &points, disks, &prices).unwrap();
+    ConfigurationTable::new(&configurations, disks, &prices)
 }
 
 fn results() -> Vec<TrialResult> {
@@ -52,14 +59,63 @@ fn no_two_columns_share_a_name_or_a_priority() {
 
 #[test]
 fn a_terminal_keeps_a_column_whose_assumptions_the_user_has_given() {
-    let (usual, _) = table(&results(), DiskFailures::default()).narrow();
+    let usual = table(&results(), DiskFailures::default()).narrow().table;
     assert!(!shows(&usual, "yearly_loss"));
 
     let mut disks = DiskFailures::default();
     disks.replacement_days = 1.0;
-    let (requested, _) = table(&results(), disks).narrow();
+    let NarrowTable { table: requested, grouped, .. } = table(&results(), disks).narrow();
     assert!(shows(&requested, "yearly_loss") && shows(&requested, "throughput_ops_per_s"));
-    assert!(requested.plain().lines().all(|line| line.chars().count() <= TERMINAL_WIDTH));
+    assert!(grouped.lines().iter().all(|line| line.chars().count() <= TERMINAL_WIDTH));
+}
+
+#[test]
+fn many_conditions_become_subheadings_and_a_long_name_takes_several_lines() {
+    for label in ["", &"a very long label ".repeat(6), &"x".repeat(100)] {
+        let mut all = Vec::new();
+        for amount in [1.0, 2.0] {
+            for mut result in results() {
+                let config = &mut result.trial.config;
+                (config.delay_ms, config.loss_percent) = (amount, amount);
+                config.rate_mbit *= amount;
+                config.label = label.to_owned();
+                all.push(result);
+            }
+        }
+        let series = ["delay_ms", "loss_percent", "rate_mbit", "label"];
+        let lines = table_of(&series, &all, DiskFailures::default()).narrow().grouped.lines();
+        let text = lines.join("\n");
+        assert!(lines.iter().all(|line| line.chars().count() <= TERMINAL_WIDTH), "{text}");
+        assert!(lines[0].starts_with("system") && lines[0].contains("speedup"), "{text}");
+        assert_eq!(lines.iter().filter(|line| line.ends_with(':')).count(), 4, "{text}");
+        assert_eq!(text.matches("2.00x").count(), 4, "{text}");
+    }
+}
+
+#[test]
+fn a_row_is_marked_by_its_peak_as_the_figure_of_peaks_is() {
+    let experiment = samples::experiment("x = 'value_bytes'\ny = 'throughput'");
+    let trials = Trial::from_results(&samples::results(&[(1024, 200.0)]));
+    let trials: Vec<&Trial> = trials.iter().collect();
+    let mut points = PointSummary::for_experiment(&experiment, None, &trials);
+    for point in &mut points {
+        let mut peak = Peak {
+            throughput: point.throughput.unwrap(),
+            clients: None,
+            is_lower_bound: false,
+            operations: None,
+            notes: Vec::new(),
+        };
+        let is_coded = point.parameters().policy == "craft";
+        let notes = if is_coded { &mut peak.notes } else { &mut point.notes };
+        notes.push(Note::NO_PREDICTION);
+        point.peak = Some(peak);
+    }
+    let (disks, prices) = (DiskFailures::default(), Prices::built_in().unwrap());
+    let rows = Configurations::new(&experiment, &points, disks, &prices).unwrap();
+    let lines = ConfigurationTable::new(&rows, disks, &prices).narrow().grouped.lines();
+    let marked: Vec<bool> = lines[1..].iter().map(|line| line.contains("no prediction")).collect();
+    assert_eq!(marked, [false, true], "{lines:?}");
 }
 
 #[test]
@@ -67,7 +123,7 @@ fn wording() {
     let mut lines = Vec::new();
     for results in [results(), results_at_sites()] {
         let table = table(&results, DiskFailures::default());
-        let (narrow, notes) = table.narrow();
+        let NarrowTable { table: narrow, notes, .. } = table.narrow();
         lines.push(table.table.without_empty_columns().markdown());
         lines.push(table.note_list().join("\n") + "\n");
         lines.push(narrow.plain());
@@ -83,7 +139,6 @@ fn a_figure_with_several_metrics_has_a_row_for_each_system_and_a_column_for_each
     let figure = figures.iter().find(|figure| figure.has_several_metrics()).unwrap();
     let panels = &catalogue.get(&figure.experiment).unwrap().panels[&figure.id];
     let table = ConfigurationTable::from_panels(figure, panels).unwrap();
-    assert!(table.is_of_panels);
     let (headings, rows) = table.table.read_by_people();
     assert_eq!(headings.len(), 1 + figure.panels.len());
     assert_eq!(rows.len(), figure.legend().len());

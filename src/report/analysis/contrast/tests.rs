@@ -1,0 +1,87 @@
+//! Tests of contrasts, from a table and from a figure.
+
+use super::*;
+use crate::analysis::configurations::Configurations;
+use crate::analysis::costs::Prices;
+use crate::analysis::figure::FigureAnalysis;
+use crate::analysis::point::PointSummary;
+use crate::analysis::samples::LossSweep;
+use crate::figures::samples;
+use crate::trials::Trial;
+use distkv_experiment::Experiment;
+use distkv_experiment::result::TrialResult;
+use distkv_experiment::sample::sample;
+use distkv_experiment::spec::catalogue::DiskFailures;
+
+fn from_rows(experiment: &Experiment, results: &[TrialResult]) -> Contrasts {
+    let trials = Trial::from_results(results);
+    let trials: Vec<&Trial> = trials.iter().collect();
+    let points = PointSummary::for_experiment(experiment, None, &trials);
+    let prices = Prices::built_in().unwrap();
+    let rows = Configurations::new(experiment, &points, DiskFailures::default(), &prices);
+    Contrasts::from_rows(&rows.unwrap())
+}
+
+fn of_sweep(sweep: &LossSweep) -> Contrasts {
+    from_rows(&sweep.experiment, &sweep.results)
+}
+
+#[test]
+fn ratios_are_a_range_only_if_they_have_one_direction() {
+    let ahead = of_sweep(&LossSweep::new(&[("craft", &[2.9, 2.5])]));
+    assert!(matches!(ahead.systems[0].summary(), Summary::Range { clear, .. } if clear.len() == 2));
+
+    let mixed = of_sweep(&LossSweep::new(&[("craft", &[1.3, 1.8, 0.99])]));
+    let Summary::Extremes { highest, lowest } = mixed.systems[0].summary() else {
+        panic!("{mixed:?}")
+    };
+    assert!((highest.value() - 1.8).abs() < 0.01 && (lowest.value() - 0.99).abs() < 0.01);
+}
+
+#[test]
+fn a_wide_interval_is_noise_only_if_it_includes_one() {
+    assert!(of_sweep(&LossSweep::noisy(&[("craft", &[1.4])])).are_noise());
+    let large = of_sweep(&LossSweep::noisy(&[("craft", &[9.0])]));
+    assert!(!large.are_noise() && large.has_wide_interval());
+    let equal = of_sweep(&LossSweep::new(&[("craft", &[1.0])]));
+    assert!(!equal.are_noise() && !equal.has_wide_interval());
+}
+
+#[test]
+fn a_contrast_knows_of_a_failure_that_only_its_baseline_survives() {
+    let contrasts = of_sweep(&LossSweep::new(&[("rs-paxos", &[2.0])]));
+    let expected = Weakness::ToleratesFewer { subject: 1, baseline: 2 };
+    assert_eq!(contrasts.systems[0].weakness, Some(expected));
+}
+
+#[test]
+fn erasure_coding_is_not_credited_with_the_speedup_of_a_route() {
+    for axes in [
+        "x = 'value_bytes'\nseries = ['policy', 'write_to']",
+        "kind = 'bars'\nx = 'write_to'\nseries = ['policy']",
+    ] {
+        let text = format!(
+            "id = 'X'\nbaseline = 'replicate'\nrepeats = 1\n\
+             axes = {{ policy = ['craft', 'replicate'], write_to = ['leader', 'any'] }}\n\
+             [[figures]]\nid = 'f'\ntitle = 'T'\ny = 'throughput'\n{axes}"
+        );
+        let experiment = Experiment::parse("x.toml", &text).unwrap();
+        let mut results = Vec::new();
+        for trial in experiment.trials(1).unwrap() {
+            let values = trial.parameters().by_name();
+            let of_code = if values["policy"] == "craft" { 2.0 } else { 1.0 };
+            let of_route = if values["write_to"] == "any" { 4.0 } else { 1.0 };
+            let mut result = sample("X", trial.repeat, trial.config, 1000);
+            result.phases[1].throughput_ops_per_s = 10.0 * of_code * of_route;
+            results.push(result);
+        }
+        let figure = samples::figure(&experiment, &results);
+        let analysis = FigureAnalysis::new(&figure);
+        for contrasts in
+            [from_rows(&experiment, &results), Contrasts::from_dataset(&analysis.datasets[0])]
+        {
+            let ratios: Vec<f64> = contrasts.ratios().map(|ratio| ratio.value().round()).collect();
+            assert_eq!(ratios, [2.0, 2.0], "{axes}: {contrasts:?}");
+        }
+    }
+}
