@@ -65,7 +65,7 @@ fn it_is_measured_again_after_an_edit(own: &Path, dir: &Path) {
         --set records=16 --set warmup_ms=20 --set duration_ms=100";
     run(own, dir, line, 0);
     let said = run(USUAL.as_ref(), dir, "plot --results run --out elsewhere", 0);
-    assert!(said.contains("this program lacks the policy cautious"), "{said}");
+    assert!(said.contains("this binary lacks the policy cautious"), "{said}");
     let results = TrialResult::read_all(&dir.join("run/trials")).unwrap();
     let result = results.iter().find(|one| one.trial.parameters().policy == "cautious").unwrap();
     // Each of four followers gets half of a value, since five nodes less three make k = 2.

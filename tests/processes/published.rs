@@ -63,19 +63,16 @@ fn the_published_table_of_the_kernels_links_follows_from_its_trials() {
 
 #[test]
 fn the_captions_of_a_question_of_agreement_name_no_winner() {
-    for (folder, found) in [
-        ("kernel-links", "They agree within 10 \\% in throughput at"),
-        ("other-stores", "Coding gains 2.8 times in Ceph"),
-    ] {
+    for folder in ["kernel-links", "other-stores"] {
         let dir = tempfile::tempdir().unwrap();
         let plot = ["plot", "--paper", "--results", &format!("{RUN}/{folder}"), "--out"];
         let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
         assert_eq!(code, Some(0), "{said}");
         let text = fs::read_to_string(dir.path().join("paper/main.tex")).unwrap();
-        assert!(
-            text.contains(found) && !text.contains(" won ") && !text.contains("best"),
-            "{text}"
-        );
+        assert!(text.contains("\\caption[") && text.contains("confidence intervals"), "{text}");
+        for judgement in [" won ", "best", "agree", "gains"] {
+            assert!(!text.contains(judgement), "{judgement} is in:\n{text}");
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use super::layout::{Layout, varied};
 use super::recorded::WorkloadSource;
 use super::{Experiment, PROFILES, SpecError, Values, parameter_names, unknown_key};
 use crate::model::metric::{Metric, Statistic};
-use crate::model::parameters::Parameters;
+use crate::model::parameters::{Parameter, Parameters};
 use crate::model::quantity;
 use crate::model::trial::Trial;
 use serde_json::json;
@@ -220,6 +220,7 @@ impl Experiment {
                 "m" => Some("parity shards m"),
                 _ => None,
             };
+            let title = title_over(x_label.unwrap_or(&axis_name(x)), title, metric, points);
             let y_label = match name {
                 GAIN => Some("relative throughput"),
                 "storage" | SENT => Some("bytes per user byte"),
@@ -269,6 +270,31 @@ impl Experiment {
             }
         }
         Ok(())
+    }
+}
+
+/// What the parameter `x` is called in a title.
+fn axis_name(x: &str) -> String {
+    if ["code", "policy", "store"].contains(&x) {
+        "system".to_owned()
+    } else {
+        Parameter::named(x).name_text()
+    }
+}
+
+/// The `title` of a figure with its `axis`: `Write throughput by packet loss`. A throughput names its
+/// operation if all `points` have only one.
+fn title_over(axis: &str, title: &str, metric: &str, points: &[Parameters]) -> String {
+    let all_have = |read_share: f64| {
+        let has = |point: &Parameters| point.read_share.total_cmp(&read_share).is_eq();
+        metric == "throughput" && points.iter().all(|point| point.workload.is_empty() && has(point))
+    };
+    if all_have(0.0) {
+        format!("Write {} by {axis}", title.to_lowercase())
+    } else if all_have(1.0) {
+        format!("Read {} by {axis}", title.to_lowercase())
+    } else {
+        format!("{title} by {axis}")
     }
 }
 

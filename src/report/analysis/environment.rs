@@ -112,7 +112,7 @@ fn properties(trial: &Trial) -> [(Property, String); 15] {
         versions.map(|(name, version)| format!("{name} {version}")).collect();
     let placement = match machines(&provenance.hosts) {
         0 | 1 if provenance.shared_machine => "one machine".to_owned(),
-        0 | 1 => "a machine each".to_owned(),
+        0 | 1 => "one machine per node".to_owned(),
         count => format!("{count} machines"),
     };
     let memory_gib = provenance.memory_bytes as f64 / f64::from(1 << 30);

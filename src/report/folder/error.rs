@@ -37,22 +37,22 @@ pub enum FolderError {
 /// their type and their `source()` there.
 #[derive(Debug, Error)]
 pub(super) enum RunError {
-    #[error("{dir}: no results; run 'distkv reproduce --out DIR' first or give --results DIR")]
+    #[error("{dir}: no results; run 'distkv reproduce --out DIR' first, or pass --results DIR")]
     NoResults { dir: PathBuf },
     #[error("{dir}: its sweep has no results yet; run the sweep again to resume it")]
     EmptySweep { dir: PathBuf },
     #[error(
-        "{dir}: no experiment file defines {}: give its path as --experiments",
+        "{dir}: no experiment file defines {}: pass its path to --experiments",
         .ids.join(", ")
     )]
     UnknownExperiments { dir: PathBuf, ids: Vec<String> },
-    #[error("--only {name}: no such figure or experiment; there are {}", .known.join(", "))]
+    #[error("--only {name}: no such figure or experiment; available: {}", .known.join(", "))]
     UnknownFigure { name: String, known: Vec<String> },
     #[error("--only {}: there are no results for it", .only.join(","))]
     UnmeasuredFigures { only: Vec<String> },
     #[error("--only: there are no results for it")]
     NoExperimentChosen,
-    #[error("--metric: no trial has enough values of it")]
+    #[error("--metric: no trial has enough samples of this metric")]
     UnmeasuredMetric,
     /// An experiment has refused the figures of `--x` and `--metric`, with this message.
     #[error("{0}")]

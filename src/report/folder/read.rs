@@ -80,7 +80,10 @@ impl<'a> RunFolder<'a> {
             if self.trials.iter().any(|trial| trial.experiment() == experiment.id)
                 && let Err(error) = experiment.check_points_with(workloads)
             {
-                (self.notice)(&format!("{}: figures may be left out: {error}", experiment.file));
+                (self.notice)(&format!(
+                    "{}: some figures may be missing: {error}",
+                    experiment.file
+                ));
             }
         }
     }
@@ -143,7 +146,7 @@ impl<'a> RunFolder<'a> {
             let removed = before - self.trials.len();
             if removed > 0 {
                 (self.notice)(&format!(
-                    "{id}: {removed} trials of other parameters than in its file are left out"
+                    "{id}: ignoring {removed} trials whose parameters are not in its file"
                 ));
             }
         }
@@ -162,8 +165,8 @@ impl<'a> RunFolder<'a> {
             if removed > 0 && has_repeat_twice(&self.trials, &id) {
                 self.trials.retain(|trial| !has_other_seed(trial));
                 (self.notice)(&format!(
-                    "{id}: {removed} trials of other seeds than {seed} are left out; to draw them, \
-                     run it with their --seed again"
+                    "{id}: ignoring {removed} trials with seeds other than {seed}; to plot them, \
+                     run it again with their --seed"
                 ));
             }
         }
@@ -214,8 +217,8 @@ fn note_unknown_policies(trials: &[Trial], notice: &dyn Fn(&str)) {
         .collect();
     for policy in policies.into_iter().filter(|policy| policy.parse::<NamedPolicy>().is_err()) {
         notice(&format!(
-            "this program lacks the policy {policy}, and so leaves out its code and what it \
-             tolerates: draw these results with the program that has measured them"
+            "this binary lacks the policy {policy}, so its code and fault tolerance are omitted: \
+             plot these results with the binary that measured them"
         ));
     }
 }

@@ -12,7 +12,7 @@ use crate::format::table::Table;
 use crate::text::answer::{AnswerText, Evidence, answer};
 use crate::text::configurations::ConfigurationTable;
 use crate::text::costs::cost_table;
-use crate::text::predictions;
+use crate::text::{environment, predictions};
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::spec::PROFILES;
@@ -120,10 +120,9 @@ impl<'a> ExperimentReport<'a> {
         }
     }
 
-    /// Each figure with what it shows. That is empty for the first, since the answer has said it.
-    pub fn findings(&self) -> impl Iterator<Item = (&'a FigureReport<'a>, &'a str)> {
-        let numbered = self.figures.iter().copied().enumerate();
-        numbered.map(|(index, report)| (report, if index == 0 { "" } else { &*report.finding }))
+    /// Its numbers of trials in words.
+    pub fn trial_counts(&self) -> String {
+        environment::trial_counts(self.trial_count, self.invalid_count, self.repeated_count)
     }
 }
 
@@ -195,9 +194,7 @@ fn answer_from_predictions(predictions: &[&Prediction]) -> AnswerText {
     let mut answer = AnswerText::default();
     if !predictions.is_empty() {
         let measured = predictions.iter().find_map(|prediction| predictions::sentence(prediction));
-        answer
-            .sentences
-            .push(measured.unwrap_or_else(|| "Nothing has been measured yet.".to_owned()));
+        answer.sentences.push(measured.unwrap_or_else(|| "There are no results yet.".to_owned()));
     }
     answer
 }

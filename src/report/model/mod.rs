@@ -16,7 +16,9 @@ use crate::analysis::predictions::{self, Claims, Prediction};
 use crate::analysis::quality::Quality;
 use crate::figures::Figure;
 use crate::figures::diagnostics::FigureProblem;
-use crate::text::answer::about_figure;
+use crate::format::table::Field;
+use crate::text::caption::{Caption, full_method, shared_setup};
+use crate::text::ratios;
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::effort::{Efforts, budget_text};
@@ -54,6 +56,8 @@ pub struct Report<'a> {
     /// In the order of their definitions, with or without trials.
     pub experiments: Vec<ExperimentReport<'a>>,
     pub figures: &'a [FigureReport<'a>],
+    /// What holds for all figures, and their captions leave out.
+    pub setup: String,
     pub predictions: &'a [Prediction],
     /// For each of `predictions`, the figure that shows it.
     pub figures_of_predictions: Vec<Option<&'a Figure>>,
@@ -71,12 +75,15 @@ pub struct Report<'a> {
     pub commands_to_repeat: Vec<String>,
 }
 
-/// A figure, and what it shows.
+/// A figure with its analysis and its texts.
 pub struct FigureReport<'a> {
     pub figure: &'a Figure,
     pub analysis: FigureAnalysis<'a>,
-    /// What it shows, in words.
-    pub finding: String,
+    pub caption: Caption,
+    /// Its whole setup, its statistics and the notes on its trials, as clauses.
+    pub method: String,
+    /// Its ratios to the baseline, under [`ratios::HEADINGS`].
+    pub ratio_rows: Vec<Vec<Field>>,
 }
 
 impl<'a> Report<'a> {
@@ -92,6 +99,7 @@ impl<'a> Report<'a> {
         Self {
             name: run.name(),
             figures: run.figures,
+            setup: shared_setup(run.figures.iter().map(|report| report.figure)),
             predictions: run.predictions,
             figures_of_predictions: evidence::figures_of_predictions(&run),
             invalid_trials: run.trials.iter().filter(|trial| !trial.is_valid()).collect(),
@@ -130,8 +138,13 @@ impl<'a> Report<'a> {
 
 impl<'a> FigureReport<'a> {
     pub fn new(figure: &'a Figure) -> Self {
-        let analysis = FigureAnalysis::new(figure);
-        Self { figure, finding: about_figure(&analysis), analysis }
+        Self {
+            figure,
+            analysis: FigureAnalysis::new(figure),
+            caption: Caption::new(figure),
+            method: full_method(figure),
+            ratio_rows: ratios::rows(figure),
+        }
     }
 
     pub fn for_all(figures: &'a [Figure]) -> Vec<Self> {

@@ -5,7 +5,6 @@ pub use crate::format::{number_text, with_unit};
 pub use crate::names::metric_label as label;
 
 use super::data::{FigureData, Origin, Plot, Timeline};
-use crate::model::FigureReport;
 use crate::text::caption;
 use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::stats::RANGE_BELOW;
@@ -27,9 +26,9 @@ pub fn note(data: &FigureData) -> String {
     caption::full_method(&data.to_figure())
 }
 
-/// What the figure shows, from the data alone.
+/// The caption of the figure.
 pub fn sentence(data: &FigureData) -> String {
-    FigureReport::new(&data.to_figure()).finding
+    caption::Caption::new(&data.to_figure()).to_string()
 }
 
 /// The figures of all panels, or the figure itself if it has no panels.

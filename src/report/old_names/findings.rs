@@ -1,6 +1,4 @@
-//! The findings of a run: the first questions of a reader, each answered from the data of a figure.
-//!
-//! The answers follow from the data alone: if erasure coding loses in a run, the answer says so.
+//! The first questions of a run, each with the caption of the figure that answers it.
 
 use super::built_in_catalogue;
 use super::caption::sentence;
@@ -40,13 +38,13 @@ pub const STORY: [(&str, &[&str]); 4] = [
 pub struct Finding<'a> {
     /// The question in words.
     pub question: String,
-    /// The answer with its numbers.
+    /// The caption of the figure.
     pub answer: String,
-    /// The figure that the numbers are from.
+    /// The figure that answers the question.
     pub figure: &'a FigureData,
 }
 
-/// The answers that these figures give to the questions of the built-in experiments.
+/// The questions of the built-in experiments that these figures answer.
 ///
 /// Each of the first experiments has one, from its figure with `paper = true` or else its first. The
 /// title of that figure stands in for a missing question.

@@ -2,7 +2,7 @@
 //! includes them all.
 //!
 //! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. A caption
-//! has the title of its figure, the finding and the setup.
+//! has the title of its figure and its conditions.
 
 pub use crate::output::latex::paper::PaperError;
 

@@ -66,7 +66,8 @@ pub fn warnings(results: &[TrialResult]) -> String {
 
 /// A warning if the host of a virtual machine withheld its cores from valid trials; else empty.
 pub fn stolen_time(results: &[TrialResult]) -> String {
-    paragraphs(quality::cpu_steal(&Quality::new(&Trial::from_results(results))))
+    let remark = quality::cpu_steal(&Quality::new(&Trial::from_results(results)));
+    paragraphs(remark.map(|remark| remark.warning.unwrap_or(remark.fact)))
 }
 
 /// A line per figure, then the findings.

@@ -1,8 +1,8 @@
-//! The texts of `claims.md` and `checks.md`: findings in one Markdown table, checks in another.
+//! The texts of `claims.md` and `checks.md`: Markdown tables of predictions and sanity checks.
 
-use crate::analysis::predictions::{Outcome, Prediction, Reason};
+use crate::analysis::predictions::{Outcome, Prediction};
 use crate::format::escape::markdown as escaped;
-use crate::text::predictions::pair_remarks;
+use crate::text::predictions::{pair_remarks, reason};
 use crate::trials::Note;
 use std::fmt::Write as _;
 
@@ -21,7 +21,7 @@ pub fn checks_md(predictions: &[Prediction], defined_count: usize) -> String {
 
 /// A Markdown table with a row for each prediction.
 pub fn table<'a>(predictions: impl IntoIterator<Item = &'a Prediction>) -> String {
-    let mut text = "| claim | experiment | threshold | ratio (95 % interval; for all claims) | \
+    let mut text = "| prediction | experiment | threshold | ratio (95 % CI; simultaneous CI) | \
                     verdict |\n| --- | --- | --- | --- | --- |\n"
         .to_owned();
     for prediction in predictions {
@@ -47,15 +47,13 @@ fn document<'a>(predictions: impl Iterator<Item = &'a Prediction>, defined_count
         paragraphs.push(table(asked));
     }
     if missing_count > 0 {
-        paragraphs.push(format!(
-            "Left out, because this run has no results for them: {missing_count}.\n"
-        ));
+        paragraphs.push(format!("Not measured in this run: {missing_count}.\n"));
     }
     let mut text = paragraphs.join("\n");
     if !aside.is_empty() {
         let names: Vec<&str> = aside.iter().map(|prediction| prediction.name()).collect();
         let names = names.join(", ");
-        let _ = writeln!(text, "\nThe profile does not ask these, but --only does: {names}.");
+        let _ = writeln!(text, "\nNot part of this profile (select them with --only): {names}.");
     }
     text
 }
@@ -83,7 +81,7 @@ fn ratio_cell(prediction: &Prediction) -> String {
     }];
     if pairs.left_out > 0 {
         let repeats = pairs.left_out + pairs.used;
-        parts.push(format!("without {} of {repeats} repeats", pairs.left_out));
+        parts.push(format!("{} of {repeats} repeats excluded", pairs.left_out));
     }
     parts.extend(pair_remarks(pairs));
     parts.join("; ")
@@ -107,24 +105,17 @@ fn ends(interval: Option<[f64; 2]>) -> String {
 }
 
 fn verdict_cell(prediction: &Prediction) -> String {
-    let reason = prediction.reason.as_ref().map(Reason::to_string);
+    let reason = reason(prediction);
     let reason = escaped(reason.as_deref().unwrap_or("not enough trials"));
     let verdict = match prediction.outcome {
-        Outcome::Holds => "holds",
-        Outcome::ReachesItsBound => "reaches its bound",
-        Outcome::DoesNotHold => "**does not hold**",
-        Outcome::NearThreshold => return reason,
-        Outcome::Undecided => return format!("undecided: {reason}"),
+        Outcome::Holds | Outcome::ReachesItsBound => "holds",
+        Outcome::DoesNotHold => "**fails**",
+        Outcome::NearThreshold | Outcome::Undecided => return format!("undecided: {reason}"),
     };
     let Some((bound, share)) = prediction.bound.zip(prediction.share_of_bound()) else {
         return verdict.to_owned();
     };
-    let bound = short_number(bound);
-    if prediction.outcome == Outcome::ReachesItsBound {
-        format!("{verdict}: {share:.2} of {bound}")
-    } else {
-        format!("{verdict}: {share:.2} of its bound, {bound}")
-    }
+    format!("{verdict}: {share:.2} of the analytical bound of {}", short_number(bound))
 }
 
 /// A number with up to two decimals, without trailing zeros.

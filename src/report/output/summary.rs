@@ -1,16 +1,11 @@
 //! `summary.md`, which has the answers of a run with their methods, and the warnings about its trials.
 //! Figures are linked relative to its folder.
 
-use crate::analysis::agreement::compares_stores;
-use crate::figures::{Figure, diagnostics};
+use crate::figures::diagnostics;
 use crate::format::escape::markdown;
-use crate::format::ratio_text;
-use crate::format::table::{Field, Table};
+use crate::format::table::Table;
 use crate::model::{ExperimentReport, Report};
-use crate::names::metric_label;
-use crate::text::caption::{full_method, note_in_trials};
-use crate::text::{predictions, quality};
-use crate::trials::Note;
+use crate::text::{predictions, quality, ratios};
 use std::fmt::Write as _;
 
 /// Whether the summary has the costs of operations.
@@ -39,7 +34,7 @@ pub fn text(report: &Report<'_>, costs: Costs) -> String {
         push_paragraph(&mut text, &method(experiment, costs));
         text.push_str("</details>\n");
     }
-    text.push_str(&about_the_numbers(report));
+    text.push_str(&setup_and_statistics(report));
     if costs == Costs::Shown {
         push_paragraph(&mut text, &format!("Prices: {}.", markdown(&report.prices.source)));
     }
@@ -49,21 +44,20 @@ pub fn text(report: &Report<'_>, costs: Costs) -> String {
 /// All that stands behind an answer: its figures, trials, predictions, ratios and costs.
 fn method(experiment: &ExperimentReport<'_>, costs: Costs) -> String {
     let mut text = String::new();
-    for (report, finding) in experiment.findings() {
-        let figure = report.figure;
+    for report in &experiment.figures {
         let _ = writeln!(
             text,
-            "- [{}](figures/{}.svg): {} Method: {}.",
-            markdown(&figure.title),
-            figure.id,
-            markdown(finding),
-            markdown(&full_method(figure))
+            "- **[{}](figures/{}.svg).** {}\n  - Method: {}.",
+            markdown(&report.caption.lead),
+            report.figure.id,
+            markdown(&report.caption.body),
+            markdown(&report.method)
         );
     }
-    push_paragraph(&mut text, &trial_counts(experiment));
+    push_paragraph(&mut text, &experiment.trial_counts());
     let expectation = &experiment.experiment.claim;
     if !expectation.is_empty() {
-        push_paragraph(&mut text, &format!("Expected before the run: {}", markdown(expectation)));
+        push_paragraph(&mut text, &format!("Hypothesis: {}", markdown(expectation)));
     }
     for message in diagnostics::messages(experiment.problems.iter().copied()) {
         push_paragraph(&mut text, &format!("Note on {}.", markdown(&message)));
@@ -76,7 +70,7 @@ fn method(experiment: &ExperimentReport<'_>, costs: Costs) -> String {
     if let Some(table) = &experiment.costs
         && costs == Costs::Shown
     {
-        push_paragraph(&mut text, "An operation takes, on all nodes together:");
+        push_paragraph(&mut text, "Cost per operation, summed over all nodes:");
         push_table(&mut text, table);
     }
     if let Some(configurations) = &experiment.configurations {
@@ -86,53 +80,21 @@ fn method(experiment: &ExperimentReport<'_>, costs: Costs) -> String {
     text
 }
 
-fn trial_counts(experiment: &ExperimentReport<'_>) -> String {
-    let ExperimentReport { trial_count, invalid_count, repeated_count, .. } = experiment;
-    let counts = format!("{trial_count} trials, {invalid_count} invalid and left out");
-    if *repeated_count == 0 {
-        return format!("{counts}.");
-    }
-    format!("{counts}; {repeated_count} more were invalid and run again (`invalid/`).")
-}
-
 fn ratios_table(experiment: &ExperimentReport<'_>) -> Table {
-    // Stores are compared by their speedups, which the answer's table has.
-    let figures = experiment.figures.iter().map(|report| report.figure);
-    let rows = figures.filter(|figure| !compares_stores(figure)).flat_map(ratio_rows);
-    Table::for_people(["figure", "measured", "at", "series", "baseline", "ratio"], rows)
+    let rows = experiment.figures.iter().flat_map(|report| report.ratio_rows.iter().cloned());
+    Table::for_people(ratios::HEADINGS, rows)
 }
 
-fn ratio_rows(figure: &Figure) -> Vec<Vec<Field>> {
-    let doubt = match figure.origin().notes.get(&Note::BEYOND_BOUND) {
-        Some(count) => format!(" ({})", note_in_trials(Note::BEYOND_BOUND, *count)),
-        None => String::new(),
-    };
-    let mut rows = Vec::new();
-    for ratio in figure.ratios() {
-        let sign = ratio.bounded.sign();
-        rows.push(vec![
-            Field::plain(&figure.title),
-            Field::Text(metric_label(figure.metric())),
-            Field::Text(ratio.position),
-            Field::plain(&ratio.series),
-            Field::plain(figure.baseline_name()),
-            Field::Text(format!("{sign}{}{doubt}", ratio_text(&ratio.estimate))),
-        ]);
-    }
-    rows
-}
-
-fn about_the_numbers(report: &Report<'_>) -> String {
+fn setup_and_statistics(report: &Report<'_>) -> String {
     let environment = &report.environment;
-    let machines = if environment.trial_count == 0 || environment.has_shared_machine {
-        "All nodes share one machine: ratios on bare loopback are not those of a cluster."
-    } else {
-        "Nodes run on machines of their own."
-    };
     let mut text = format!(
-        "\n## About the numbers\n\n\
-         Numbers are geometric means over trials, with 95 % intervals in brackets. {machines}\n"
+        "\n## Setup and statistics\n\n{} Tables give 95 % confidence intervals in brackets.\n",
+        markdown(&report.setup)
     );
+    if environment.has_shared_machine {
+        text.push_str("Ratios measured on loopback, without a bandwidth limit, ");
+        text.push_str("do not carry over to a cluster.\n");
+    }
     if environment.simulated_count > 0 {
         let simulated = environment.simulated_count;
         let _ = writeln!(text, "{simulated} of {} trials were simulated.", environment.trial_count);

@@ -35,10 +35,7 @@ pub fn report(report: &Report<'_>) -> String {
 
 /// A line for each figure.
 pub fn findings(figures: &[FigureReport<'_>]) -> String {
-    let line = |report: &FigureReport<'_>| {
-        format!("{}: {}\n", report.figure.id, about_figure(&report.analysis))
-    };
-    figures.iter().map(line).collect()
+    figures.iter().map(|report| format!("{}: {}\n", report.figure.id, report.caption)).collect()
 }
 
 /// The answer of one experiment, which ends with an empty line.

@@ -2,12 +2,15 @@
 
 use crate::analysis::environment::{Build, Environment, Property};
 use crate::format::table::{Field, Table};
+use crate::format::{capitalised, trials_text};
+use crate::names::condition_text;
 use crate::trials::Trial;
-use distkv_experiment::Parameters;
+use distkv_experiment::terms::system_name;
+use std::fmt::Write as _;
 
 /// The marks at the top of the page: the number of trials, their machines, simulation and builds.
 pub fn marks(environment: &Environment) -> Vec<String> {
-    let mut marks = vec![format!("{} trials", environment.trial_count)];
+    let mut marks = vec![trials_text(environment.trial_count)];
     if environment.has_measured_on_shared_machine {
         marks.push("all nodes of a trial share one machine".to_owned());
     }
@@ -15,15 +18,28 @@ pub fn marks(environment: &Environment) -> Vec<String> {
         marks.push(format!("nodes on {count} machines"));
     }
     if environment.simulated_count > 0 {
-        marks.push(format!("{} trials simulated", environment.simulated_count));
+        marks.push(format!("{} simulated", trials_text(environment.simulated_count)));
     }
     if environment.has_uncommitted_changes {
         marks.push("built with uncommitted changes".to_owned());
     }
     if environment.build_count > 1 {
-        marks.push(format!("trials of {} builds", environment.build_count));
+        marks.push(format!("trials from {} builds", environment.build_count));
     }
     marks
+}
+
+/// The number of an experiment's trials, with those that are `invalid` and those that were
+/// `repeated` because they were. Counts of zero are left out.
+pub fn trial_counts(total: usize, invalid: usize, repeated: usize) -> String {
+    let mut text = capitalised(&trials_text(total));
+    if invalid > 0 {
+        let _ = write!(text, ", {invalid} of them excluded as invalid");
+    }
+    if repeated > 0 {
+        let _ = write!(text, "; {repeated} more repeated as invalid and kept in invalid/");
+    }
+    text + "."
 }
 
 pub const fn property_name(property: Property) -> &'static str {
@@ -32,7 +48,7 @@ pub const fn property_name(property: Property) -> &'static str {
         Property::SourceDigest => "source digest",
         Property::Compiler => "compiler",
         Property::Versions => "versions",
-        Property::OtherStore => "other store",
+        Property::OtherStore => "baseline store",
         Property::Cpu => "CPU",
         Property::Memory => "memory",
         Property::Kernel => "kernel",
@@ -40,9 +56,9 @@ pub const fn property_name(property: Property) -> &'static str {
         Property::Disk => "disk",
         Property::FileSystem => "file system",
         Property::Durability => "durability",
-        Property::Placement => "nodes",
-        Property::Target => "trials",
-        Property::Day => "day",
+        Property::Placement => "node placement",
+        Property::Target => "source",
+        Property::Day => "date",
     }
 }
 
@@ -64,16 +80,18 @@ pub fn properties_table(environment: &Environment) -> Table {
 pub fn invalid_table(invalid: &[&Trial]) -> Table {
     let mut rows = Vec::new();
     for trial in invalid {
-        let Parameters { policy, code, value_bytes, nodes, .. } = trial.parameters();
+        let mut parameters = vec![system_name(trial.parameters())];
+        parameters
+            .extend(["nodes", "value_bytes"].map(|key| condition_text(key, trial.value(key))));
         rows.push(vec![
             Field::plain(trial.experiment()),
             Field::plain(&trial.result().id),
             Field::Text(trial.repeat().to_string()),
-            Field::Text(format!("{policy} {code} {value_bytes} B, N={nodes}")),
+            Field::Text(parameters.join(", ")),
             Field::Text(trial.result().invalid_reasons.join("; ")),
         ]);
     }
-    Table::for_people(["experiment", "trial", "repeat", "parameters", "why"], rows)
+    Table::for_people(["experiment", "trial", "repeat", "parameters", "reason"], rows)
 }
 
 /// A BibTeX entry for the software, with the builds that produced the results.

@@ -7,4 +7,5 @@ pub mod costs;
 pub mod environment;
 pub mod predictions;
 pub mod quality;
+pub mod ratios;
 pub mod reproduction;

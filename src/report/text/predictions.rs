@@ -1,6 +1,6 @@
-//! Predictions as readers get them: each has held, has failed, or is undecided.
+//! Predictions as readers get them: each holds, fails, or is undecided.
 
-use crate::analysis::predictions::{Outcome, PairCounts, Prediction, Tally};
+use crate::analysis::predictions::{Outcome, PairCounts, Prediction, Reason, Tally};
 use crate::format::table::{Field, Table};
 use crate::format::{listed, number_text};
 use crate::trials::Note;
@@ -8,8 +8,8 @@ use std::fmt::Write as _;
 
 pub const fn verdict_word(outcome: Outcome) -> &'static str {
     match outcome {
-        Outcome::Holds | Outcome::ReachesItsBound => "held",
-        Outcome::DoesNotHold => "failed",
+        Outcome::Holds | Outcome::ReachesItsBound => "holds",
+        Outcome::DoesNotHold => "fails",
         Outcome::NearThreshold | Outcome::Undecided => "undecided",
     }
 }
@@ -19,8 +19,9 @@ pub fn sentence(prediction: &Prediction) -> Option<String> {
     let ratio = prediction.ratio?;
     let mut sentence = answer(prediction)
         .unwrap_or_else(|| format!("The ratio of {} is {}", prediction.name(), number_text(ratio)));
-    for qualifier in qualifiers(prediction) {
-        let _ = write!(sentence, " ({qualifier})");
+    let qualifiers = qualifiers(prediction);
+    if !qualifiers.is_empty() {
+        let _ = write!(sentence, " ({})", qualifiers.join("; "));
     }
     Some(sentence + ".")
 }
@@ -33,7 +34,7 @@ pub fn interval(prediction: &Prediction) -> Option<String> {
 
 /// The table with all that is known of each prediction.
 pub fn table(predictions: &[&Prediction]) -> Table {
-    let headings = BRIEF_HEADINGS.into_iter().chain(["pairs", "in words", "remarks"]);
+    let headings = BRIEF_HEADINGS.into_iter().chain(["pairs", "statement", "remarks"]);
     Table::for_people(headings, predictions.iter().copied().map(full_row))
 }
 
@@ -44,9 +45,9 @@ pub fn brief_table(predictions: &[&Prediction]) -> Table {
 
 /// A line that counts the verdicts of the predictions, and one for the checks, if there are any.
 pub fn tallies(predictions: &[Prediction]) -> Vec<String> {
-    let findings = Tally::new(predictions.iter().filter(|prediction| !prediction.is_check));
+    let predicted = Tally::new(predictions.iter().filter(|prediction| !prediction.is_check));
     let checks = Tally::new(predictions.iter().filter(|prediction| prediction.is_check));
-    let lines = [tally_line("Predictions", findings), tally_line("Checks of the harness", checks)];
+    let lines = [tally_line("Predictions", predicted), tally_line("Sanity checks", checks)];
     lines.into_iter().flatten().collect()
 }
 
@@ -61,6 +62,24 @@ pub fn pair_remarks(pairs: PairCounts) -> Vec<String> {
     remarks
 }
 
+/// Why a prediction is undecided. `claims.json` keeps the released phrases of [`Reason`].
+pub fn reason(prediction: &Prediction) -> Option<String> {
+    let reason = prediction.reason.as_ref()?.recognised(prediction.pairs.used);
+    Some(match reason {
+        Reason::NothingCompleted => "no ratio, because a trial completed no operation".to_owned(),
+        Reason::MeasuredZero => "no ratio, because a trial measured 0".to_owned(),
+        Reason::TooFewPairs(_) => "too few pairs of trials".to_owned(),
+        Reason::IntervalCoversThreshold => {
+            "the simultaneous confidence interval includes the threshold".to_owned()
+        }
+        Reason::Ambiguous(_)
+        | Reason::NoResults
+        | Reason::NearThreshold { .. }
+        | Reason::NeedsMoreTime(_)
+        | Reason::Stored(_) => reason.to_string(),
+    })
+}
+
 fn brief_row(prediction: &Prediction) -> Vec<Field> {
     vec![
         Field::plain(prediction.name()),
@@ -73,9 +92,7 @@ fn brief_row(prediction: &Prediction) -> Vec<Field> {
 
 fn full_row(prediction: &Prediction) -> Vec<Field> {
     let mut remarks = qualifiers(prediction);
-    if let Some(reason) = &prediction.reason {
-        remarks.push(reason.to_string());
-    }
+    remarks.extend(reason(prediction));
     remarks.extend(pair_remarks(prediction.pairs));
 
     let mut row = brief_row(prediction);
@@ -108,13 +125,13 @@ fn qualifiers(prediction: &Prediction) -> Vec<String> {
 
 fn tally_line(subject: &str, tally: Tally) -> Option<String> {
     let mut counts = Vec::new();
-    for (count, outcome) in [
-        (tally.held, Outcome::Holds),
-        (tally.failed, Outcome::DoesNotHold),
-        (tally.undecided, Outcome::Undecided),
+    for (count, singular, plural) in [
+        (tally.held, "holds", "hold"),
+        (tally.failed, "fails", "fail"),
+        (tally.undecided, "is undecided", "are undecided"),
     ] {
         if count > 0 {
-            counts.push(format!("{count} {}", verdict_word(outcome)));
+            counts.push(format!("{count} {}", if count == 1 { singular } else { plural }));
         }
     }
     if counts.is_empty() {
@@ -123,8 +140,7 @@ fn tally_line(subject: &str, tally: Tally) -> Option<String> {
     Some(format!("{subject}: {}.", listed(&counts)))
 }
 
-const BRIEF_HEADINGS: [&str; 5] =
-    ["prediction", "threshold", "measured", "95 % interval", "verdict"];
+const BRIEF_HEADINGS: [&str; 5] = ["prediction", "threshold", "measured", "95 % CI", "verdict"];
 
 #[cfg(test)]
 mod tests {

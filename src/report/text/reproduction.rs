@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns a table for the terminal, which ends with the tolerance and a tally.
 pub fn table(rows: &[Reproduction]) -> String {
-    let headings = ["first", "verdict", "second", "verdict", "result", "claim"];
+    let headings = ["first", "verdict", "second", "verdict", "result", "prediction"];
     let mut text = Table::for_people(headings, rows.iter().map(fields)).plain();
     let differing: BTreeSet<&String> = rows.iter().flat_map(|row| &row.differing).collect();
     if !differing.is_empty() {
         let keys: Vec<&String> = differing.into_iter().collect();
         let keys = listed(&keys);
-        text += &one_line(&format!("The set-ups differ in {keys}; --json has the values."));
+        text += &one_line(&format!("The setups differ in {keys}; --json has the values."));
         text += "\n";
     }
     text + &tally_line(rows)

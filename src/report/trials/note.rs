@@ -41,6 +41,7 @@ impl Note {
     pub const NO_PREDICTION: Self = Self(remarks::NO_PREDICTION);
     pub const NOT_JUDGED: Self = Self(remarks::NOT_JUDGED);
     pub const NOT_STARTED: Self = Self(remarks::NOT_STARTED);
+    pub const OTHER_PROCESSES: Self = Self("other programs took over 10 % of CPU time");
     pub const PEAK_OF_CORES: Self = Self(remarks::PEAK_OF_CORES);
     pub const PEAK_OF_GENERATOR: Self = Self(remarks::PEAK_OF_GENERATOR);
     pub const PEAK_OF_LOAD_LINK: Self = Self(remarks::PEAK_OF_LOAD_LINK);

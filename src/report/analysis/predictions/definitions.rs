@@ -163,7 +163,7 @@ enum ParseError {
     Toml(#[from] toml::de::Error),
     #[error("{id}: bound must be above 0")]
     BoundNotPositive { id: String },
-    #[error("{id}: answer needs {{}} where the ratio is to stand")]
+    #[error("{id}: answer needs the placeholder {{}} for the ratio")]
     NoPlaceholder { id: String },
 }
 

@@ -1,7 +1,7 @@
 //! The reasons for which a prediction is undecided.
 //!
-//! `claims.json` stores a reason as a phrase, and reports show that phrase. It is therefore worded
-//! here, below the module of that file.
+//! `claims.json` stores a reason as a phrase, which keeps its released spelling. The words for
+//! readers are in `text::predictions`.
 
 use distkv_experiment::effort::budget_text;
 use std::fmt;
@@ -42,6 +42,22 @@ pub struct AmbiguousSelection {
     pub differing: Vec<String>,
 }
 
+impl Reason {
+    /// The reason that a stored phrase stands for in a row with this number of `pairs`. Any other
+    /// reason stays as it is.
+    pub fn recognised(&self, pairs: usize) -> Self {
+        let Self::Stored(phrase) = self else { return self.clone() };
+        let known = [
+            Self::NothingCompleted,
+            Self::MeasuredZero,
+            Self::TooFewPairs(pairs),
+            Self::IntervalCoversThreshold,
+        ];
+        let found = known.into_iter().find(|reason| reason.to_string() == *phrase);
+        found.unwrap_or_else(|| self.clone())
+    }
+}
+
 impl fmt::Display for Reason {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -69,6 +85,13 @@ impl fmt::Display for Reason {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_stored_phrase_is_recognised() {
+        let stored = Reason::Stored(Reason::TooFewPairs(2).to_string());
+        assert_eq!(stored.recognised(2), Reason::TooFewPairs(2));
+        assert_eq!(stored.recognised(5), stored);
+    }
 
     #[test]
     fn wording() {

@@ -1,9 +1,11 @@
 //! How far the trials of a run can be trusted: what has distorted them, what their histories have
 //! shown, their noise, and the error of the simulation.
 
+mod interference;
 mod noise;
 mod simulation;
 
+pub use interference::Interference;
 pub use noise::NoiseFloor;
 pub use simulation::{ModelError, Regime, Simulation};
 
@@ -16,16 +18,26 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug)]
 pub struct Quality {
     pub valid_count: usize,
-    /// The number of valid trials that each condition of the machine has distorted, by its warning.
-    pub distortions: BTreeMap<String, usize>,
+    /// The number of valid trials that each condition of the machine has distorted, apart from
+    /// [`Self::other_processes`].
+    pub distortions: BTreeMap<Distortion, usize>,
     /// The number of valid trials whose throughput exceeds their bandwidth bound.
     pub beyond_bound_count: usize,
     pub unlike_trace: Option<UnlikeTrace>,
     pub cpu_steal: Option<CpuSteal>,
+    pub other_processes: Option<Interference>,
     pub histories: Histories,
     pub noise_floor: Option<NoiseFloor>,
     /// None if no trial was simulated.
     pub simulation: Option<Simulation>,
+}
+
+/// A condition of the machine or the build that distorts every trial.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Distortion {
+    pub note: Note,
+    /// The runner's warning, with the details and the remedy.
+    pub warning: String,
 }
 
 /// The valid trials in which operations failed or had another answer than in their trace.
@@ -39,7 +51,7 @@ pub struct UnlikeTrace {
 /// The valid trials from which the host of a virtual machine withheld much CPU time.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct CpuSteal {
-    pub trials: usize,
+    pub interference: Interference,
     pub greatest_share: f64,
 }
 
@@ -57,7 +69,11 @@ impl Quality {
         let valid: Vec<&Trial> = trials.iter().filter(|trial| trial.is_valid()).collect();
         let mut distortions = BTreeMap::new();
         for distortion in valid.iter().flat_map(|trial| trial.distortions()) {
-            *distortions.entry(distortion.warning.clone()).or_default() += 1;
+            let note = Note::from_key(distortion.remark);
+            if note != Note::OTHER_PROCESSES {
+                let warning = distortion.warning.clone();
+                *distortions.entry(Distortion { note, warning }).or_default() += 1;
+            }
         }
         let beyond_bound = valid.iter().filter(|trial| trial.has_remark(Note::BEYOND_BOUND));
         Self {
@@ -66,6 +82,7 @@ impl Quality {
             beyond_bound_count: beyond_bound.count(),
             unlike_trace: UnlikeTrace::new(&valid),
             cpu_steal: CpuSteal::new(&valid),
+            other_processes: Interference::new(&valid, Note::OTHER_PROCESSES),
             histories: Histories::new(trials),
             noise_floor: NoiseFloor::new(&valid),
             simulation: Simulation::new(trials),
@@ -83,12 +100,12 @@ impl UnlikeTrace {
 
 impl CpuSteal {
     fn new(trials: &[&Trial]) -> Option<Self> {
-        let shares: Vec<f64> = trials
-            .iter()
-            .filter(|trial| trial.has_remark(Note::STOLEN))
-            .filter_map(|trial| trial.run()?.numbers.get(STOLEN_SHARE).copied())
-            .collect();
-        Some(Self { trials: shares.len(), greatest_share: shares.into_iter().reduce(f64::max)? })
+        let shares =
+            trials.iter().filter_map(|trial| trial.run()?.numbers.get(STOLEN_SHARE).copied());
+        Some(Self {
+            interference: Interference::new(trials, Note::STOLEN)?,
+            greatest_share: shares.reduce(f64::max)?,
+        })
     }
 }
 
@@ -121,7 +138,8 @@ mod tests {
         });
         let quality = Quality::new(&trials);
         assert_eq!(quality.valid_count, 3);
-        assert_eq!(quality.cpu_steal, Some(CpuSteal { trials: 2, greatest_share: 0.4 }));
+        let interference = Interference { trials: 2, affected_points: 0 };
+        assert_eq!(quality.cpu_steal, Some(CpuSteal { interference, greatest_share: 0.4 }));
         assert_eq!(Quality::new(&trials[..1]).cpu_steal, None);
     }
 }

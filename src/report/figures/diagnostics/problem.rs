@@ -13,21 +13,21 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum Problem {
     #[error(
-        "trials that differ in {} would be one point: name that in series, facet or only",
+        "trials that differ in {} would be merged into one point: add that to series, facet or only",
         .keys.join(" and ")
     )]
     MixedTrials { keys: Vec<String> },
-    #[error("no trial has {key} = {}; there are {}", list(.wanted), list(.measured))]
+    #[error("no trial has {key} = {}; available: {}", list(.wanted), list(.measured))]
     UnknownValues { key: String, wanted: Vec<Value>, measured: Vec<Value> },
     /// The experiment's file has the values, and this run does not.
     #[error(
-        "no trial has {key} = {}; there are {}; the run is narrower than its file",
+        "no trial has {key} = {}; available: {}; the run covers only part of its experiment file",
         list(.wanted), list(.measured)
     )]
     UnmeasuredValues { key: String, wanted: Vec<Value>, measured: Vec<Value> },
-    #[error("no trial has these {} together", .keys.join(" and "))]
+    #[error("no trial has this combination of {}", .keys.join(" and "))]
     UnknownCombination { keys: Vec<String> },
-    #[error("{option}: no series is '{name}'; there are {}", .known.join(", "))]
+    #[error("{option}: no series is named '{name}'; available: {}", .known.join(", "))]
     UnknownSeries { option: &'static str, name: String, known: Vec<String> },
     #[error("none of its trials records {0}")]
     MetricNotPlanned(Metric),
@@ -35,16 +35,16 @@ pub enum Problem {
     SamplesNotPlanned(Metric),
     #[error("no valid trial has recorded {0}")]
     MetricNotRecorded(Metric),
-    #[error("too few operations for {metric}; raise {parameter}")]
+    #[error("too few operations for {metric}; increase {parameter}")]
     TooFewOperations { metric: Metric, parameter: &'static str },
     #[error("a ratio needs a baseline, and {experiment} has none")]
     NoBaseline { experiment: String },
     #[error(
-        "a ratio needs the baseline {baseline} and something else among its series or on x, in one \
-         panel"
+        "a ratio needs the baseline {baseline} and another system in the same panel, as series or \
+         on x"
     )]
     NothingToCompare { baseline: String },
-    #[error("a surface needs numbers above 0 on both axes, and {key} has others")]
+    #[error("a surface needs positive numbers on both axes, but {key} has other values")]
     NoPositiveAxis { key: String },
     #[error("no ratio for {}{}: {}", .first.point, and_more(*.others), .first.reason)]
     MissingRatios { first: Unpaired, others: usize },

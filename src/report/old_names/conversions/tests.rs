@@ -96,7 +96,7 @@ fn outputs(figure: &Figure) -> [(&'static str, String); 5] {
         ("data table", format!("{:#?}", data_table(figure))),
         ("print table", format!("{:#?}", print_table(figure))),
         ("method", full_method(figure)),
-        ("finding", FigureReport::new(figure).finding),
+        ("caption", FigureReport::new(figure).caption.to_string()),
         ("drawing", format!("{:#?}", theme.draw_inline(figure, false).unwrap())),
     ]
 }

@@ -7,11 +7,12 @@
 use crate::analysis::predictions::{ClaimsError, ClaimsFileError, Prediction};
 use crate::figures::{Figure, FigureError};
 use crate::format::table::Table;
-use crate::format::{capitalised, escape};
+use crate::format::{escape, trials_text};
 use crate::model::{ExperimentReport, Report};
 use crate::render::plot::{InlineSvg, Theme};
 use crate::render::tables::data_table;
-use crate::text::{caption, environment, predictions, quality};
+use crate::text::caption::Caption;
+use crate::text::{environment, predictions, quality};
 use askama::Template;
 use askama::filters::Escaper;
 use distkv_experiment::Experiment;
@@ -70,8 +71,8 @@ struct FigureElement<'a> {
     drawing: &'a InlineSvg,
     /// The command that reproduces it.
     command: String,
-    /// What it shows, unless the answer says that.
-    finding: &'a str,
+    caption: &'a Caption,
+    method: &'a str,
 }
 
 /// Writes `report.html` into `out`, and returns its path.
@@ -110,14 +111,15 @@ impl<'a> Section<'a> {
         results: &'a ExperimentReport<'a>,
         drawings: &'a Drawings<'a>,
     ) -> Self {
-        let mut figures = results.findings().filter_map(|(shown, finding)| {
+        let mut figures = results.figures.iter().filter_map(|shown| {
             let figure = shown.figure;
             Some(FigureElement {
                 experiment: results.experiment,
                 figure,
                 drawing: drawings.get(figure.id.as_str())?,
                 command: report.command_for(results, figure),
-                finding,
+                caption: &shown.caption,
+                method: &shown.method,
             })
         });
         Self {
@@ -154,10 +156,6 @@ impl FigureElement<'_> {
 
     fn is_wide(&self) -> bool {
         self.figure.style.width == Width::Text
-    }
-
-    fn footnote(&self) -> String {
-        capitalised(&caption::footnote(self.figure))
     }
 }
 

@@ -1,9 +1,9 @@
 "use strict";
 const all = (what, within = document) => [...within.querySelectorAll(what)];
-const one = (id) => document.getElementById(id);
+const byId = (id) => document.getElementById(id);
 const figures = all("figure");
 
-// The numbers of a figure: rows of its table, at the places that its drawing has for them.
+// The points of a figure are the rows of its table, at the positions that its drawing records.
 function pointsOf(figure) {
   const [table, svg] = [figure.querySelector("table"), figure.querySelector("svg")];
   const heads = all("th", table).map((head) => head.textContent.trim());
@@ -43,7 +43,7 @@ function show(figure, points, index) {
   tip.style.top = `${Math.max(0, top - tip.offsetHeight - 8)}px`;
 }
 
-// By keyboard: the slider walks from number to number, past those of series that are off.
+// The slider steps through the points by keyboard, and skips those of hidden series.
 function walk(slider) {
   const figure = slider.closest("figure");
   const points = pointsOf(figure);
@@ -60,7 +60,7 @@ document.addEventListener("input", (event) => { if (event.target.type === "range
 document.addEventListener("focusin", (event) => { if (event.target.type === "range") walk(event.target); });
 document.addEventListener("focusout", hide);
 
-// By pointer: the nearest number.
+// The pointer shows the nearest point.
 const NEAR = 250;
 document.addEventListener("pointermove", (event) => {
   const svg = event.target.closest?.("svg[data-at]");
@@ -73,8 +73,8 @@ document.addEventListener("pointermove", (event) => {
   if (far[nearest] < NEAR) show(figure, points, nearest); else hide();
 });
 
-// Enlarged, a figure is the same one, elsewhere for a while.
-const dialog = one("large");
+// An enlarged figure is moved into the dialog, so that it keeps its state.
+const dialog = byId("large");
 const gap = document.createElement("div");
 let large;
 function putBack() {
@@ -117,7 +117,7 @@ document.addEventListener("click", (event) => {
   }
 });
 
-const filter = one("filter");
+const filter = byId("filter");
 function choose() {
   const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
   for (const figure of figures) {
@@ -127,20 +127,20 @@ function choose() {
   }
   document.body.classList.toggle("filtered", words.length > 0);
   const left = figures.filter((figure) => !figure.classList.contains("out")).length;
-  one("found").textContent = words.length ? `${left} of ${figures.length}` : "";
+  byId("found").textContent = words.length ? `${left} of ${figures.length}` : "";
 }
 filter.addEventListener("input", choose);
 
-// What a link leads to is neither filtered out nor folded.
+// The target of a link must be visible, even if it is filtered out or collapsed.
 window.addEventListener("hashchange", () => {
-  const target = one(decodeURIComponent(location.hash.slice(1)));
+  const target = byId(decodeURIComponent(location.hash.slice(1)));
   if (target?.closest(".out")) { filter.value = ""; choose(); }
   const folded = target?.closest("details:not([open])");
   if (folded) folded.open = true;
   target?.scrollIntoView();
 });
 
-const theme = one("theme");
+const theme = byId("theme");
 const system = matchMedia("(prefers-color-scheme: dark)");
 const isDark = () => (document.documentElement.dataset.theme ?? (system.matches ? "dark" : "light")) === "dark";
 const offer = () => { theme.textContent = isDark() ? "Light" : "Dark"; };

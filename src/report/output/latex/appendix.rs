@@ -82,7 +82,7 @@ impl<'a> Appendix<'a> {
         let measured = report.measured();
         Self {
             marks,
-            warnings: quality::histories_and_warnings(&report.quality),
+            warnings: quality::facts(&report.quality),
             properties,
             commands: &report.commands_to_repeat,
             experiments: measured.iter().map(|experiment| ExperimentRow::new(experiment)).collect(),

@@ -1,7 +1,7 @@
 //! The selected figures as PDF with their tables, and `main.tex`, which includes them all.
 //!
 //! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. A caption
-//! has the title of its figure, the finding and the setup.
+//! has the title of its figure and its conditions.
 
 use super::glyph_fallbacks;
 use crate::figures::{Figure, FigureError};
@@ -11,7 +11,7 @@ use crate::model::FigureReport;
 use crate::output::figure_files::{create_dir, draw, latex_table};
 use crate::render::plot::Theme;
 use crate::render::tables::print_table;
-use crate::text::caption::setup_sentence;
+use crate::text::caption::{Caption, shared_setup};
 use distkv_experiment::figure_spec::Width;
 use distkv_experiment::result::{ResultError, write_atomically};
 use std::path::{Path, PathBuf};
@@ -71,17 +71,16 @@ pub fn write_main(out: &Path, figures: &[FigureReport<'_>]) -> Result<(), PaperE
 
 /// The text of `main.tex`, which includes every figure with its caption and its table.
 pub fn main_tex(figures: &[&FigureReport<'_>]) -> String {
-    let mut body = String::new();
+    let setup = shared_setup(figures.iter().map(|report| report.figure));
+    let mut body = format!("\\paragraph{{Setup.}} {}\n", escape::latex(&setup));
     // All text that the document prints, with that of the included tables.
     let mut printed = String::new();
     for (index, report) in figures.iter().enumerate() {
         let figure = report.figure;
-        let description = format!("{} {}", report.finding, setup_sentence(figure));
-        let description = description.trim_start();
         let table = print_table(figure);
         printed.push_str(&table.tex(&figure.title));
-        printed.push_str(description);
-        body.push_str(&figure_float(figure, description));
+        printed.push_str(&report.caption.body);
+        body.push_str(&figure_float(figure, &report.caption));
         if table.is_long() {
             body.push_str(&long_table(&figure.id));
             continue;
@@ -101,9 +100,12 @@ pub fn main_tex(figures: &[&FigureReport<'_>]) -> String {
     )
 }
 
-fn figure_float(figure: &Figure, description: &str) -> String {
+fn figure_float(figure: &Figure, caption: &Caption) -> String {
     let id = &figure.id;
-    let caption = escape::latex(&format!("{}. {description}", figure.title));
+    let lead = escape::latex(&caption.lead);
+    let body = escape::latex(&caption.body);
+    // A closing bracket would end the optional argument.
+    let short = lead.replace(']', "{]}");
     // The environments with a star span both columns.
     let (star, width) = match figure.style.width {
         Width::Column => ("", "\\columnwidth"),
@@ -111,7 +113,8 @@ fn figure_float(figure: &Figure, description: &str) -> String {
     };
     format!(
         "\n\\begin{{figure{star}}}[ht]\n\\centering\n\\includegraphics[width={width}]{{{id}}}\n\
-         \\caption{{{caption}}}\n\\label{{fig:{id}}}\n\\end{{figure{star}}}\n"
+         \\caption[{short}]{{\\textbf{{{lead}.}} {body}}}\n\\label{{fig:{id}}}\n\
+         \\end{{figure{star}}}\n"
     )
 }
 

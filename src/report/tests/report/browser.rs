@@ -290,7 +290,7 @@ fn a_pointer_finds_every_value_and_the_filter_its_figures() {
          }).map((figure) => figure.id)",
     );
     assert_eq!(faults, json!([]));
-    let place = "(() => { const svg = one('g-size-throughput').querySelector('svg'); \
+    let place = "(() => { const svg = byId('g-size-throughput').querySelector('svg'); \
         svg.scrollIntoView({block: 'center'}); const at = pointsOf(svg.closest('figure'))[2]; \
         const to = new DOMPoint(at.x, at.y).matrixTransform(svg.getScreenCTM()); \
         return { x: to.x, y: to.y, say: at.say() }; })()";
@@ -302,12 +302,12 @@ fn a_pointer_finds_every_value_and_the_filter_its_figures() {
     browser.call("Input.insertText", &json!({"text": "G-size latency"}));
     let left = browser.eval("all('figure').filter((node) => node.offsetParent).length").as_u64();
     assert!((1..figures as u64).contains(&left.unwrap()), "{left:?}");
-    let counts = browser.eval(r"one('found').textContent.match(/\d+/g).map(Number)");
+    let counts = browser.eval(r"byId('found').textContent.match(/\d+/g).map(Number)");
     assert_eq!(counts, json!([left, figures]));
     // A link shows its figure even if the filter hides it.
     browser.eval("location.hash = 'g-codec'");
     browser.eval("new Promise((done) => setTimeout(done, 50))");
-    assert_eq!(browser.eval("one('g-codec').offsetParent !== null"), true);
+    assert_eq!(browser.eval("byId('g-codec').offsetParent !== null"), true);
     assert_quiet(&browser);
 }
 

@@ -105,7 +105,7 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
 }
 
 #[test]
-fn a_sentence_says_what_the_data_show() {
+fn a_caption_says_what_is_plotted() {
     let ids = [
         "size-throughput",
         "surface",
@@ -178,7 +178,7 @@ fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
         wording.push(format!("{}: {}", data.id, labels.join(" | ")));
     }
 
-    // These are single trials, which the sentence says, and no star.
+    // These are single trials, which the caption says, and no star.
     let gain = drawn("e1-gain");
     assert_eq!(gain.origin.trials_max, 1);
     wording.push(format!("{}: {}", gain.id, findings(&[&gain])[0].answer));

@@ -20,7 +20,7 @@ pub const FILE_NAME: &str = "claims.json";
 
 /// `claims.json` cannot be shown.
 #[derive(Debug, Error)]
-#[error("claims.json: {0}; decide the claims anew or remove the file")]
+#[error("claims.json: {0}; run 'distkv claims' again, or remove the file")]
 pub struct ClaimsError(String);
 
 /// The text of the file.
@@ -37,7 +37,7 @@ pub fn read(text: Option<&str>) -> Result<Vec<Prediction>, ClaimsError> {
     let json: Value = serde_json::from_str(text).map_err(malformed)?;
     let list = json.get("claims").unwrap_or(&json);
     if !list.is_array() {
-        return Err(ClaimsError("it holds no list of claims".to_owned()));
+        return Err(ClaimsError("it contains no list of predictions".to_owned()));
     }
     let rows = Vec::<LenientRow>::deserialize(list).map_err(malformed)?;
     Ok(rows.into_iter().filter(|row| !row.aside).map(LenientRow::into_prediction).collect())

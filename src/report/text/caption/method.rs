@@ -1,0 +1,163 @@
+//! The method of a figure, which has what its caption leaves out, and the footnote of its drawing.
+
+use super::setup::is_lasting_distortion;
+use super::{conditions, credit, marks, trial_counts};
+use crate::figures::{Figure, Origin, Plot, Point, XKind};
+use crate::format::trials_text;
+use crate::trials::Note;
+use distkv_experiment::Parameter;
+use distkv_experiment::stats::{RANGE_BELOW, TRIALS_MIN};
+
+/// The [`method`] followed by the [`footnote`].
+pub fn full_method(figure: &Figure) -> String {
+    clauses(vec![method(figure), footnote(figure)])
+}
+
+/// The setup, the statistics, and the notes on the trials that the footnote lacks.
+fn method(figure: &Figure) -> String {
+    let origin = figure.origin();
+    let setup: Vec<&str> = figure.setup().iter().map(|setting| setting.text.as_str()).collect();
+    let mut parts = vec![setup.join(", ")];
+    if !origin.durability.is_empty() {
+        parts.push(durability(&origin));
+    }
+    if origin.notes.contains_key(&Note::INTERLEAVED) {
+        parts.push(Note::INTERLEAVED.to_string());
+    }
+    parts.push(statistics(figure, &origin));
+    parts.extend(deterministic_points(figure));
+    parts.extend(pooled_points(figure));
+    let is_told_otherwise = [Note::NOT_STARTED, Note::BEHIND, Note::INTERLEAVED, Note::NOT_JUDGED];
+    for (note, count) in &origin.notes {
+        if !is_told_otherwise.contains(note) && !is_in_footnote(*note) {
+            parts.push(note_in_trials(*note, *count));
+        }
+    }
+    if origin.builds > 1 {
+        parts.push(format!("trials from {} builds, each ratio within one build", origin.builds));
+    }
+    clauses(parts)
+}
+
+/// The setup in one sentence, for a table that stands without its figure.
+pub fn setup_sentence(figure: &Figure) -> String {
+    let origin = figure.origin();
+    let parts =
+        vec![conditions(figure, &origin).join(", "), statistics(figure, &origin), footnote(figure)];
+    format!("Setup: {}.", clauses(parts))
+}
+
+/// What a reader needs even without the caption: the meaning of marks, what is missing, and where the
+/// machine was no cluster or distorted the trials.
+pub fn footnote(figure: &Figure) -> String {
+    let origin = figure.origin();
+    let mut parts = marks(figure);
+    parts.extend(about_ratios(figure, &origin));
+    let panel = figure.first_panel();
+    let has_tail = matches!(panel.plot, Plot::Distributions(_))
+        || panel.points().is_some_and(|points| points.x_kind == XKind::Percentile);
+    if origin.simulated && has_tail {
+        parts.push("simulated tails are outside the model's range".to_owned());
+    }
+    let missing = figure.missing_points();
+    if !missing.is_empty() {
+        parts.push(format!("no valid trial: {}", missing.join(", ")));
+    }
+    for (note, count) in &origin.notes {
+        if is_in_footnote(*note) {
+            parts.push(note_in_trials(*note, *count));
+        }
+    }
+    if origin.shared_machine {
+        parts.push("all nodes share one machine".to_owned());
+    }
+    parts.extend(credit(figure));
+    parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
+    clauses(parts)
+}
+
+/// A note with the number of trials that have it.
+pub fn note_in_trials(note: Note, count: usize) -> String {
+    format!("{note} ({})", trials_text(count))
+}
+
+/// The name of the intervals of a timeline: that of a median of few trials is their range.
+pub const fn interval_name(has_only_ranges: bool) -> &'static str {
+    if has_only_ranges { "range" } else { "95 % CI" }
+}
+
+/// What a reader of ratios must know about their baseline and their intervals.
+fn about_ratios(figure: &Figure, origin: &Origin) -> Vec<String> {
+    let mut parts = Vec::new();
+    if matches!(figure.first_panel().plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
+        parts.push("in parentheses: the 95 % CI includes 1".to_owned());
+    }
+    if figure.style.ratio && !figure.baseline_sizes().is_empty() {
+        let sizes = figure.baseline_sizes().iter();
+        let sizes: Vec<String> =
+            sizes.map(|size| format!("{} for {}", size.nodes, size.system)).collect();
+        parts.push(format!("baseline nodes: {}", sizes.join(", ")));
+    }
+    parts
+}
+
+/// What the figure's numbers are, and of how many trials.
+fn statistics(figure: &Figure, origin: &Origin) -> String {
+    let trials = trial_counts(origin);
+    let plot = &figure.first_panel().plot;
+    let is_timeline = matches!(plot, Plot::Timelines(_));
+    if matches!(plot, Plot::Distributions(_)) {
+        format!("samples of {trials}")
+    } else if origin.trials_max == 1 {
+        "one trial each, no interval".to_owned()
+    } else if is_timeline && origin.has_some_ranges() {
+        format!("median of {trials}, 95 % CI, or range if fewer than {RANGE_BELOW} trials")
+    } else if is_timeline {
+        format!("median of {trials}, {}", interval_name(origin.has_only_ranges()))
+    } else if origin.trials_max < TRIALS_MIN {
+        format!("geometric mean of {trials}, no interval")
+    } else if origin.trials_min < TRIALS_MIN {
+        format!("geometric mean of {trials}, 95 % CI for {TRIALS_MIN} or more trials")
+    } else {
+        format!("geometric mean of {trials}, 95 % CI")
+    }
+}
+
+fn durability(origin: &Origin) -> String {
+    let term = |mode: &String| Parameter::named("durability").term(&mode.as_str().into());
+    let modes: Vec<String> = origin.durability.iter().map(term).collect();
+    format!("durability: {}", modes.join(" or "))
+}
+
+fn deterministic_points(figure: &Figure) -> Option<String> {
+    let total = figure.all_points().count();
+    match figure.all_points().filter(|point| point.y.is_exact()).count() {
+        0 => None,
+        count if count == total => Some(Note::DETERMINISTIC.to_string()),
+        count => Some(format!("{count} of {total} points are {}", Note::DETERMINISTIC)),
+    }
+}
+
+fn pooled_points(figure: &Figure) -> Option<String> {
+    let is_pooled = |point: &&Point| point.has(Note::POOLED);
+    let first = figure.panels.iter().find_map(|panel| {
+        let point = panel.points()?.all().find(is_pooled)?;
+        Some(&panel.x_value(point).text)
+    })?;
+    match figure.all_points().filter(is_pooled).count() - 1 {
+        0 => Some(format!("at {first}: {}", Note::POOLED)),
+        more => Some(format!("at {first} and {more} more: {}", Note::POOLED)),
+    }
+}
+
+fn is_in_footnote(note: Note) -> bool {
+    is_lasting_distortion(note)
+        || [Note::BEYOND_BOUND, Note::TOO_FEW_OPERATIONS, Note::STORED_BEFORE_FAILURES]
+            .contains(&note)
+}
+
+/// Joins the `parts` that are not empty.
+fn clauses(mut parts: Vec<String>) -> String {
+    parts.retain(|part| !part.is_empty());
+    parts.join("; ")
+}

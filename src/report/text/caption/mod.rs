@@ -1,0 +1,227 @@
+//! The caption of a figure, which says what is plotted and under which conditions.
+//!
+//! A caption quotes no result and names no winner, because a generic sentence cannot know what a
+//! figure is there to show. What all figures share is in the [`shared_setup`].
+
+mod method;
+mod setup;
+#[cfg(test)]
+mod tests;
+
+pub use method::{footnote, full_method, interval_name, note_in_trials, setup_sentence};
+pub use setup::shared_setup;
+
+use crate::figures::{Figure, Origin, Plot, Series, Timeline};
+use crate::format::{capitalised, listed, trials_text};
+use crate::trials::{Note, peak_metric};
+use distkv_experiment::Parameter;
+use distkv_experiment::stats::{Estimate, TRIALS_MIN};
+use serde_json::Value;
+use std::fmt;
+
+/// The parameters that only tune the trials, and that only the method names.
+const TUNING: [&str; 9] = [
+    "round_trips",
+    "records",
+    "warmup_ms",
+    "duration_ms",
+    "interval_ms",
+    "cache_bytes",
+    "datagram_bytes",
+    "baseline_by",
+    "trace_operations",
+];
+/// A caption names up to this many missing points, and only counts more.
+const NAMED_MISSING_POINTS: usize = 2;
+const ERROR_BARS: &str = "Error bars are 95 % confidence intervals";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Caption {
+    /// What is plotted, without a full stop. It is also the entry in a list of figures.
+    pub lead: String,
+    /// Sentences with the conditions, the kind of interval and the meaning of each mark.
+    pub body: String,
+}
+
+impl Caption {
+    pub fn new(figure: &Figure) -> Self {
+        let origin = figure.origin();
+        let mut parts = vec![conditions(figure, &origin).join(", ")];
+        parts.extend(reading(figure));
+        parts.push(statistics(figure, &origin));
+        parts.extend(marks(figure));
+        parts.extend(omissions(figure, &origin));
+        parts.extend(credit(figure));
+        Self { lead: figure.title.trim_end_matches('.').to_owned(), body: sentences(&parts) }
+    }
+}
+
+impl fmt::Display for Caption {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}. {}", self.lead, self.body)
+    }
+}
+
+/// The conditions of all points, apart from those that the [`shared_setup`] states.
+fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
+    let mut conditions = Vec::new();
+    // The only position on the x axis is a condition too.
+    let x_axis = figure.x_axis();
+    if let Some(value) = x_axis.only_value() {
+        conditions.extend(Parameter::named(&x_axis.key).caption_text(value));
+    }
+    for setting in figure.setup() {
+        let key = setting.key.as_str();
+        if !TUNING.contains(&key) && !setup::is_default(key, &setting.value) {
+            conditions.push(in_words(key, &setting.value).unwrap_or_else(|| setting.text.clone()));
+        }
+    }
+    if figure.panels.iter().all(|panel| panel.metric == peak_metric()) {
+        conditions.push("best client count for each point".to_owned());
+    }
+    let modes: Vec<Value> = origin.durability.iter().map(|mode| mode.as_str().into()).collect();
+    if let [mode] = modes.as_slice()
+        && !setup::is_default("durability", mode)
+    {
+        conditions.push(Parameter::named("durability").term(mode));
+    }
+    if origin.simulated && figure.series().into_iter().all(Series::is_simulated) {
+        conditions.push("simulated".to_owned());
+    }
+    conditions.retain(|condition| !condition.is_empty());
+    conditions
+}
+
+/// A small number of nodes as a word, because it begins the sentence.
+fn in_words(key: &str, value: &Value) -> Option<String> {
+    const FROM_TWO: [&str; 8] = ["two", "three", "four", "five", "six", "seven", "eight", "nine"];
+    if key != "nodes" {
+        return None;
+    }
+    let count = usize::try_from(value.as_u64()?).ok()?;
+    Some(format!("{} nodes", FROM_TWO.get(count.checked_sub(2)?)?))
+}
+
+/// What the plotted numbers are, where the axes may not say it.
+fn reading(figure: &Figure) -> Option<String> {
+    let panel = figure.first_panel();
+    if let Plot::Surface(surface) = &panel.plot {
+        Some(format!(
+            "Cells show the {} of {} relative to {}",
+            figure.metric().what(),
+            panel.series[surface.series].name,
+            surface.baseline_name(&panel.series)
+        ))
+    } else if figure.is_load_curve() {
+        Some("The client count doubles from point to point".to_owned())
+    } else if figure.style.ratio {
+        Some(format!("Results are relative to {}", figure.baseline_name()))
+    } else {
+        None
+    }
+}
+
+/// The kind of interval, or the reason why there is none.
+fn statistics(figure: &Figure, origin: &Origin) -> String {
+    let trials = trial_counts(origin);
+    let has_interval = |estimate: &Estimate| estimate.low.is_some() && !estimate.is_exact();
+    match &figure.first_panel().plot {
+        Plot::Distributions(_) => format!("Each curve pools the samples of {trials}"),
+        _ if origin.trials_max <= 1 => "Each result is from a single trial".to_owned(),
+        Plot::Timelines(_) if origin.has_only_ranges() => {
+            format!("Lines are medians of {trials}, and bands their range")
+        }
+        Plot::Timelines(_) if origin.has_some_ranges() => {
+            "Lines are medians; bands are 95 % confidence intervals, or the range of few trials"
+                .to_owned()
+        }
+        Plot::Timelines(_) => "Lines are medians, and bands 95 % confidence intervals".to_owned(),
+        _ if origin.trials_max < TRIALS_MIN => {
+            format!("Results are geometric means of {trials}, without confidence intervals")
+        }
+        Plot::Surface(_) => {
+            "Parentheses mark ratios whose 95 % confidence interval includes 1".to_owned()
+        }
+        Plot::Stacked(_) => {
+            "Error bars, where shown, are 95 % confidence intervals of the total".to_owned()
+        }
+        Plot::Points(_) if figure.all_points().all(|point| point.y.is_exact()) => {
+            "Results are identical in all trials".to_owned()
+        }
+        Plot::Points(_) if !figure.all_points().any(|point| has_interval(&point.y)) => {
+            "Results have no confidence intervals".to_owned()
+        }
+        Plot::Points(_) if origin.trials_min < TRIALS_MIN => {
+            format!("{ERROR_BARS}, for {TRIALS_MIN} or more trials")
+        }
+        Plot::Points(_) => ERROR_BARS.to_owned(),
+    }
+}
+
+/// `3 trials`, or `3 to 7 trials`.
+fn trial_counts(origin: &Origin) -> String {
+    if origin.trials_min == origin.trials_max {
+        trials_text(origin.trials_min)
+    } else {
+        format!("{} to {} trials", origin.trials_min, origin.trials_max)
+    }
+}
+
+/// A clause for each kind of mark in the drawing.
+fn marks(figure: &Figure) -> Vec<String> {
+    let panel = figure.first_panel();
+    let has_bars = panel.points().is_some_and(|points| points.as_bars);
+    let mut clauses = Vec::new();
+    if let Plot::Timelines(timelines) = &panel.plot {
+        let numbered = (1..).zip(Timeline::most_events(timelines));
+        let events: Vec<String> =
+            numbered.map(|(number, event)| format!("({number}) {}", event.name)).collect();
+        if !events.is_empty() {
+            clauses.push(format!("events: {}", events.join(", ")));
+        }
+    }
+    let is_present = |note: &Note| figure.all_points().any(|point| point.has(*note));
+    let hollow: Vec<Note> = Note::HOLLOW.into_iter().filter(is_present).collect();
+    if !hollow.is_empty() {
+        let shapes = if has_bars { "bars" } else { "points" };
+        clauses.push(format!("hollow {shapes}: {}", Note::join(&hollow, " or ")));
+    }
+    if let Some([from, to]) = figure.style.y.range
+        && has_bars
+        && (from > 0.0 || figure.all_points().any(|point| point.y.value() > to))
+    {
+        clauses.push("broken bars extend beyond the axis".to_owned());
+    }
+    clauses
+}
+
+/// What a reader might look for in vain.
+fn omissions(figure: &Figure, origin: &Origin) -> Vec<String> {
+    let mut clauses = Vec::new();
+    let missing = figure.missing_points();
+    if missing.len() > NAMED_MISSING_POINTS {
+        clauses.push(format!("{} points have no valid trial", missing.len()));
+    } else if !missing.is_empty() {
+        clauses.push(format!("no trial of {} is valid", listed(&missing)));
+    }
+    if origin.notes.contains_key(&Note::TOO_FEW_OPERATIONS) {
+        clauses.push("points with too few samples for the percentile are omitted".to_owned());
+    }
+    if origin.notes.contains_key(&Note::STORED_BEFORE_FAILURES) {
+        clauses.push("storage was measured before the failures".to_owned());
+    }
+    clauses
+}
+
+/// The source of the published measurements that stand beside ours.
+fn credit(figure: &Figure) -> Option<String> {
+    let publication = figure.publication()?;
+    Some(format!("{}: {}", publication.name(), publication.credit()))
+}
+
+/// Makes a sentence of each of the `parts` that is not empty.
+fn sentences(parts: &[String]) -> String {
+    let filled = parts.iter().filter(|part| !part.is_empty());
+    let sentences: Vec<String> = filled.map(|part| capitalised(part) + ".").collect();
+    sentences.join(" ")
+}

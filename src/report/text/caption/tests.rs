@@ -1,0 +1,90 @@
+//! Tests of captions and methods.
+
+use super::*;
+use crate::figures::samples::{add_third_repeat, built_in, experiment, figure, results};
+use distkv_experiment::quantity::{PUT, UNPLANNED_ELECTIONS};
+use distkv_experiment::result::{StoredLatency, TrialResult};
+use distkv_experiment::sample::sample;
+
+const THROUGHPUT: &str = "x = 'value_bytes'\ny = 'throughput'";
+
+fn surface_with_a_missing_cell(has_intervals: bool) -> Figure {
+    let mut results = results(&[(1024, 10.0), (1024, 100.0), (4096, 10.0), (4096, 100.0)]);
+    if has_intervals {
+        add_third_repeat(&mut results);
+    }
+    for TrialResult { trial, invalid_reasons, .. } in &mut results {
+        let config = &trial.config;
+        if config.policy == "craft" && config.value_bytes == 1024 && config.rate_mbit > 50.0 {
+            invalid_reasons.push("the generator was late".to_owned());
+        }
+    }
+    let spec = "kind = 'surface'\nx = 'value_bytes'\ny_axis = 'rate_mbit'\ny = 'throughput'";
+    figure(&experiment(spec), &results)
+}
+
+fn disturbed() -> Figure {
+    let mut results = results(&[(1024, 0.0), (4096, 0.0)]);
+    results[0].phases[1].errors = 100;
+    results[1].phases[1].not_started = 1;
+    results[2].phases[1].numbers.insert(UNPLANNED_ELECTIONS.to_owned(), 2.0);
+    results[4].trial.config.offered_ops_per_s = 5000.0;
+    figure(&experiment(THROUGHPUT), &results)
+}
+
+fn with_too_few_operations() -> Figure {
+    let mut results = results(&[(1024, 0.0), (4096, 0.0)]);
+    let mut few = hdrhistogram::Histogram::<u64>::new(3).unwrap();
+    few.record_n(700, 100).unwrap();
+    for result in &mut results[4..] {
+        result.phases[1].latency.insert(PUT.to_owned(), StoredLatency::of(&few).unwrap());
+    }
+    figure(&experiment("x = 'value_bytes'\ny = 'put_p999'"), &results)
+}
+
+fn with_unequal_repeats() -> Figure {
+    let mut results = results(&[(1024, 0.0), (4096, 0.0)]);
+    let config = results[0].trial.config.clone();
+    for repeat in 2..6 {
+        results.push(sample("X", repeat, config.clone(), 1000 + u64::from(repeat)));
+    }
+    figure(&experiment(THROUGHPUT), &results)
+}
+
+#[test]
+fn wording() {
+    let cases = [
+        ("a surface without intervals", surface_with_a_missing_cell(false)),
+        ("a surface with intervals", surface_with_a_missing_cell(true)),
+        ("disturbed trials", disturbed()),
+        ("too few operations", with_too_few_operations()),
+        ("unequal repeats", with_unequal_repeats()),
+    ];
+    let texts = cases.map(|(case, figure)| {
+        let caption = Caption::new(&figure);
+        format!("{case}\n  {caption}\n  {}\n  {}\n", full_method(&figure), setup_sentence(&figure))
+    });
+    insta::assert_snapshot!(texts.concat() + &shared_setup([&disturbed()]));
+}
+
+#[test]
+fn a_caption_does_not_depend_on_which_system_is_ahead() {
+    let mut results = results(&[(1024, 0.0), (4096, 0.0)]);
+    add_third_repeat(&mut results);
+    let ahead = Caption::new(&figure(&experiment(THROUGHPUT), &results));
+    for result in results.iter_mut().filter(|result| result.trial.config.policy == "craft") {
+        result.phases[1].throughput_ops_per_s /= 4.0;
+    }
+    assert_eq!(Caption::new(&figure(&experiment(THROUGHPUT), &results)), ahead);
+}
+
+#[test]
+fn built_in_captions_are_short_and_have_no_raw_parameters() {
+    let (_, figures) = built_in(&["E1", "E2", "E3", "E4", "E18", "E23", "E24"]);
+    assert!(!figures.is_empty());
+    for figure in &figures {
+        let Caption { body, .. } = Caption::new(figure);
+        assert!(body.split(' ').count() <= 40, "{}: {body}", figure.id);
+        assert!(!body.contains(['=', '_']), "{}: {body}", figure.id);
+    }
+}
