@@ -228,7 +228,7 @@ fn the_paper_is_whole() {
     let main = std::fs::read_to_string(paper::write(run.path(), &drawn).unwrap()).unwrap();
     for data in &drawn {
         let id = &data.id;
-        assert!(main.contains(&format!("{{{id}}}\n\\caption{{")), "{id}");
+        assert!(main.contains(&format!("{{{id}}}\n\\caption[")), "{id}");
         let paper = std::fs::read(run.path().join(format!("paper/{id}.pdf"))).unwrap();
         let figure = std::fs::read(run.path().join(format!("figures/{id}.pdf"))).unwrap();
         assert!(paper.starts_with(b"%PDF-"));

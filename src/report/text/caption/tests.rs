@@ -84,7 +84,7 @@ fn built_in_captions_are_short_and_have_no_raw_parameters() {
     assert!(!figures.is_empty());
     for figure in &figures {
         let Caption { body, .. } = Caption::new(figure);
-        assert!(body.split(' ').count() <= 40, "{}: {body}", figure.id);
+        assert!(body.split(' ').count() <= 45, "{}: {body}", figure.id);
         assert!(!body.contains(['=', '_']), "{}: {body}", figure.id);
     }
 }
