@@ -110,7 +110,9 @@ fn the_appendix_has_two_pages_with_the_command_and_a_figure_for_each_claim() {
     }
     // The folder has moved, so the command names the experiments of which it has copies.
     assert!(text.contains("--only value-size,") && text.contains("rivals"), "{text}");
-    assert!(["unknown", "& none"].iter().all(|part| !text.contains(part)), "{text}");
+    assert!(!text.contains("unknown"), "{text}");
+    // The figure of the baselines is at 50 Mbit/s, and four predictions are about 200 Mbit/s.
+    assert_eq!(text.matches("& none").count(), 4, "{text}");
     assert!(claims().iter().all(|claim| text.contains(claim["name"].as_str().unwrap())));
     let mut latex = Command::new("pdflatex");
     latex.args(["-halt-on-error", "appendix.tex"]).current_dir(dir.path().join("paper"));

@@ -3,7 +3,7 @@
 use crate::names::store_title;
 use crate::trials::Trial;
 use distkv_experiment::hosts::facts::machines;
-use distkv_experiment::result::Provenance;
+use distkv_experiment::result::{CALIBRATION_KEY, Provenance};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
@@ -21,6 +21,8 @@ pub struct Environment {
     pub build_count: usize,
     /// The builds as a citation names them.
     pub cited_builds: BTreeSet<Build>,
+    /// The versions of each crate with which some trial ran.
+    pub crate_versions: BTreeMap<String, BTreeSet<String>>,
     /// The year in which the last trial started.
     pub year: String,
     /// The number of trials with each value of each property.
@@ -84,6 +86,11 @@ impl Environment {
             self.has_measured_on_shared_machine = true;
         } else {
             self.machine_counts.insert(machines(&provenance.hosts));
+        }
+        for (name, version) in &provenance.crate_versions {
+            if name != CALIBRATION_KEY {
+                self.crate_versions.entry(name.clone()).or_default().insert(version.clone());
+            }
         }
         self.has_uncommitted_changes |= provenance.dirty && known_commit(provenance).is_some();
         self.cited_builds.insert(match (known_commit(provenance), &provenance.source) {
@@ -158,6 +165,28 @@ mod tests {
         result.provenance.dirty = true;
         result.provenance.source = Some("d1".to_owned());
         Environment::new(&[Trial::new(result)])
+    }
+
+    #[test]
+    fn each_version_of_a_crate_is_listed_once() {
+        let trials =
+            [("1.0", false), ("1.0", true), ("1.1", false)].map(|(version, is_simulated)| {
+                let mut result = sample("X", 0, TrialConfig::default(), 900);
+                result.provenance.crate_versions =
+                    [("codec".to_owned(), version.to_owned())].into();
+                if is_simulated {
+                    result
+                        .provenance
+                        .crate_versions
+                        .insert(CALIBRATION_KEY.to_owned(), "c".to_owned());
+                }
+                Trial::new(result)
+            });
+        let versions = BTreeSet::from(["1.0".to_owned(), "1.1".to_owned()]);
+        assert_eq!(
+            Environment::new(&trials).crate_versions,
+            [("codec".to_owned(), versions)].into()
+        );
     }
 
     #[test]

@@ -111,6 +111,8 @@ pub struct BaselineSize {
 /// How the numbers of a panel or a figure were produced.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Origin {
+    /// The trials that are plotted, with those of their baselines.
+    pub trial_ids: BTreeSet<String>,
     /// The fewest trials of a point.
     pub trials_min: usize,
     /// The most trials of a point.
@@ -244,6 +246,7 @@ impl Origin {
 
     /// The common origin of two panels.
     pub(super) fn merged(mut self, other: Self) -> Self {
+        self.trial_ids.extend(other.trial_ids);
         self.trials_min = self.trials_min.min(other.trials_min);
         self.trials_max = self.trials_max.max(other.trials_max);
         self.shared_machine |= other.shared_machine;

@@ -267,7 +267,7 @@ impl RunFolder<'_> {
             paper::write_figures(out, figures, theme)?;
             let main = paper::main_path(out);
             if wanted.is_whole_report() || !main.exists() {
-                paper::write_main(out, figures)?;
+                paper::write_main(out, figures, theme)?;
             }
             places.push(("paper", main));
         }

@@ -6,6 +6,7 @@ mod evidence;
 mod experiment;
 mod state;
 
+pub use evidence::{SupportingFigure, View};
 pub use experiment::ExperimentReport;
 pub use state::{CLAIM_REPEATS, Given, RunState, Unfinished, option_value, option_values};
 
@@ -60,7 +61,7 @@ pub struct Report<'a> {
     pub setup: String,
     pub predictions: &'a [Prediction],
     /// For each of `predictions`, the figure that shows it.
-    pub figures_of_predictions: Vec<Option<&'a Figure>>,
+    pub figures_of_predictions: Vec<Option<SupportingFigure<'a>>>,
     pub invalid_trials: Vec<&'a Trial>,
     pub quality: Quality,
     pub environment: Environment,

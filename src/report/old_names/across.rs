@@ -47,8 +47,10 @@ impl Across {
     }
 
     /// Approximate width of [`Self::tex`] in characters.
+    #[expect(clippy::cast_possible_truncation, reason = "a table is at most a page wide")]
     pub fn width(&self) -> usize {
-        self.to_layout().width()
+        // A digit is half an em wide.
+        (self.to_layout().width_em() * 2.0).ceil() as usize
     }
 
     fn to_layout(&self) -> PageLayout {

@@ -5,6 +5,8 @@ pub use crate::format::{number_text, with_unit};
 pub use crate::names::metric_label as label;
 
 use super::data::{FigureData, Origin, Plot, Timeline};
+use crate::analysis::figure::FigureAnalysis;
+use crate::text::answer::about_figure;
 use crate::text::caption;
 use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::stats::RANGE_BELOW;
@@ -26,9 +28,9 @@ pub fn note(data: &FigureData) -> String {
     caption::full_method(&data.to_figure())
 }
 
-/// The caption of the figure.
+/// How the systems of the figure compare with their baseline.
 pub fn sentence(data: &FigureData) -> String {
-    caption::Caption::new(&data.to_figure()).to_string()
+    about_figure(&FigureAnalysis::new(&data.to_figure()))
 }
 
 /// The figures of all panels, or the figure itself if it has no panels.

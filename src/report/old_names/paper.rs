@@ -1,7 +1,7 @@
 //! The directory `paper/`: the selected figures as PDF with their tables, and a LaTeX file that
 //! includes them all.
 //!
-//! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. A caption
+//! Plain pdflatex compiles the file, with only geometry, graphicx and booktabs as packages. A caption
 //! has the title of its figure and its conditions.
 
 pub use crate::output::latex::paper::PaperError;
@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 /// [`PaperError`].
 pub fn write(run: &Path, figures: &[FigureData]) -> Result<PathBuf, PaperError> {
     let (main, _) = write_figures(run, figures)?;
-    paper::write_main(run, &FigureReport::for_all(&to_figures(figures)))?;
+    let figures = to_figures(figures);
+    paper::write_main(run, &FigureReport::for_all(&figures), &Theme::new(&figures, &[]))?;
     Ok(main)
 }
 
@@ -46,5 +47,5 @@ pub fn chosen<'a>(figures: impl Iterator<Item = &'a FigureData> + Clone) -> Vec<
 pub fn main_tex(figures: &[FigureData]) -> String {
     let figures = to_figures(figures);
     let reports = FigureReport::for_all(&figures);
-    paper::main_tex(&reports.iter().collect::<Vec<_>>())
+    paper::main_tex(&reports.iter().collect::<Vec<_>>(), &Theme::new(&figures, &[]))
 }

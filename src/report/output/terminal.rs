@@ -4,7 +4,6 @@ use crate::analysis::predictions::Prediction;
 use crate::format::table::TERMINAL_WIDTH;
 use crate::format::wrapped;
 use crate::model::{ExperimentReport, FigureReport, Report};
-use crate::text::answer::about_figure;
 use crate::text::{predictions, quality};
 use distkv_store::system::quoting::one_line;
 use std::fmt::Write as _;

@@ -7,7 +7,6 @@ use crate::format::ratio_text;
 use crate::format::table::Field;
 use crate::names::metric_label;
 use crate::trials::Note;
-use std::fmt::Write as _;
 
 pub const HEADINGS: [&str; 6] = ["figure", "metric", "point", "series", "baseline", "ratio"];
 
@@ -22,25 +21,16 @@ pub fn rows(figure: &Figure) -> Vec<Vec<Field>> {
         None => String::new(),
     };
     let mut rows = Vec::new();
-    for panel in &figure.panels {
-        for line in panel.points().into_iter().flat_map(|points| &points.lines) {
-            for point in &line.points {
-                let Some(ratio) = &point.ratio else { continue };
-                let mut position = panel.x_value(point).text.clone();
-                if let Some(label) = &panel.label {
-                    let _ = write!(position, ", {}", label.name);
-                }
-                let sign = point.ratio_bounded().sign();
-                rows.push(vec![
-                    Field::plain(&figure.title),
-                    Field::Text(metric_label(figure.metric())),
-                    Field::Text(position),
-                    Field::plain(&panel.series[line.series].legend),
-                    Field::plain(figure.baseline_name()),
-                    Field::Text(format!("{sign}{}{doubt}", ratio_text(ratio))),
-                ]);
-            }
-        }
+    for ratio in figure.ratios() {
+        let sign = ratio.bounded.sign();
+        rows.push(vec![
+            Field::plain(&figure.title),
+            Field::Text(metric_label(figure.metric())),
+            Field::Text(ratio.position),
+            Field::plain(&ratio.series),
+            Field::plain(figure.baseline_name()),
+            Field::Text(format!("{sign}{}{doubt}", ratio_text(&ratio.estimate))),
+        ]);
     }
     rows
 }

@@ -112,6 +112,7 @@ impl<'a> Grid<'a> {
         let builds: BTreeSet<_> =
             trials.iter().map(|trial| &trial.result().provenance.source).collect();
         let mut origin = Origin {
+            trial_ids: trials.iter().map(|trial| trial.result().id.clone()).collect(),
             trials_min: self.cells().map(|cell| cell.len()).min().unwrap_or(0),
             trials_max: self.cells().map(|cell| cell.len()).max().unwrap_or(0),
             builds: builds.len(),

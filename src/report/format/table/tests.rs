@@ -80,6 +80,58 @@ fn a_column_that_begins_late_leaves_its_first_fields_empty() {
     let wanted = "size & replicate & craft \\\\\n\\midrule\n1 KiB & 10 (9-11) & - \\\\\n\
         4 KiB & 8 & 9\\dag{} \\\\\n\\bottomrule";
     assert!(tex.contains(wanted), "{tex}");
-    assert_eq!(layout.width(), 8 + 12 + 8);
+    assert!((12.0..13.0).contains(&layout.width_em()), "{}", layout.width_em());
     assert!(tex.contains("\\toprule\n\\multicolumn{3}{c}{op/s} \\\\\n"), "{tex}");
+}
+
+/// A table of `rows` by `systems`, with long names and intervals. Each row has the `groups`.
+fn systems_table(groups: &[&str], rows: usize, systems: usize) -> PageLayout {
+    let mut cells = Pivot::default();
+    for row in 0..rows {
+        for system in 0..systems {
+            let name = format!("Chain replication ({system}x), any-node writes");
+            cells.insert(vec![format!("{row} KiB")], &name, value("22.2 (22.1-22.3)"));
+        }
+    }
+    if groups.is_empty() {
+        return PageLayout {
+            table: cells.table(&["size"]),
+            heading: "y".to_owned(),
+            label_columns: 1,
+        };
+    }
+    let mut grouped = Pivot::default();
+    for group in groups {
+        grouped.append(group, &cells);
+    }
+    PageLayout {
+        table: grouped.table(&["loss", "size"]),
+        heading: "y".to_owned(),
+        label_columns: 2,
+    }
+}
+
+#[test]
+fn a_table_of_any_size_fits_the_width_of_a_page_and_keeps_every_value() {
+    for systems in 1..12 {
+        for rows in [1, 8, 70] {
+            let layout = systems_table(&[], rows, systems);
+            assert!(layout.width_em() <= 38.5, "{systems} by {rows}: {}", layout.width_em());
+            assert_eq!(layout.tex("T").matches("(22.1-22.3)").count(), rows * systems);
+        }
+    }
+}
+
+#[test]
+fn five_systems_stand_side_by_side_under_wrapped_headings_in_groups_of_rows() {
+    let layout = systems_table(&["no loss", "5 % loss"], 2, 5);
+    assert!(!layout.is_long());
+    insta::assert_snapshot!(layout.tex("T"));
+}
+
+#[test]
+fn systems_that_do_not_fit_side_by_side_become_rows() {
+    let tex = systems_table(&[], 2, 9).tex("T");
+    assert!(tex.contains("\n & 0 KiB & 1 KiB \\\\\n"), "{tex}");
+    assert_eq!(tex.matches("Chain replication").count(), 9);
 }

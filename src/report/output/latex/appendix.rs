@@ -1,13 +1,11 @@
-//! The artifact appendix, `paper/appendix.tex`: what a reviewer needs to repeat a run. It tells in
-//! two pages of LaTeX what the report knows of the machine, the commands, the times and the
-//! predictions.
+//! The artifact appendix, `paper/appendix.tex`: what a reviewer needs to repeat a run. In two
+//! pages of LaTeX, it lists the machine, the commands, the run times and the predictions.
 
 use super::{glyph_fallbacks, paper};
-use crate::analysis::environment::Property;
+use crate::analysis::environment::{Environment, Property};
 use crate::analysis::predictions::Prediction;
-use crate::figures::Figure;
-use crate::format::escape;
-use crate::model::{ExperimentReport, Report};
+use crate::format::{capitalised, escape, listed};
+use crate::model::{ExperimentReport, Report, SupportingFigure, View};
 use crate::text::{environment, predictions, quality};
 use askama::Template;
 use askama::filters::Escaper;
@@ -35,13 +33,17 @@ const PROPERTIES: [Property; 11] = [
 struct Appendix<'a> {
     marks: Vec<String>,
     warnings: Vec<String>,
-    /// The name and the values of each property.
-    properties: Vec<(&'static str, String)>,
+    properties: Vec<PropertyRow>,
     commands: &'a [String],
     experiments: Vec<ExperimentRow<'a>>,
     trials: usize,
     minutes: String,
     predictions: Vec<PredictionRow<'a>>,
+}
+
+struct PropertyRow {
+    name: String,
+    values: String,
 }
 
 struct ExperimentRow<'a> {
@@ -72,18 +74,11 @@ impl<'a> Appendix<'a> {
         if report.unfinished.is_some() {
             marks.push("the run is unfinished".to_owned());
         }
-        let mut properties = Vec::new();
-        for property in PROPERTIES {
-            if let Some(values) = report.environment.properties.get(&property) {
-                let values: Vec<&str> = values.keys().map(String::as_str).collect();
-                properties.push((environment::property_name(property), values.join("; ")));
-            }
-        }
         let measured = report.measured();
         Self {
             marks,
             warnings: quality::facts(&report.quality),
-            properties,
+            properties: property_rows(&report.environment),
             commands: &report.commands_to_repeat,
             experiments: measured.iter().map(|experiment| ExperimentRow::new(experiment)).collect(),
             trials: measured.iter().map(|experiment| experiment.trial_count).sum(),
@@ -104,6 +99,28 @@ impl<'a> ExperimentRow<'a> {
     }
 }
 
+fn property_rows(environment: &Environment) -> Vec<PropertyRow> {
+    let mut rows = Vec::new();
+    for property in PROPERTIES {
+        let values: Vec<String> = if property == Property::Versions {
+            // The property has a whole list for each build, and these lists overlap.
+            let crates = environment.crate_versions.iter().map(|(name, versions)| {
+                let versions: Vec<&String> = versions.iter().collect();
+                format!("{name} {}", listed(&versions))
+            });
+            crates.collect()
+        } else {
+            let values = environment.properties.get(&property);
+            values.into_iter().flat_map(|values| values.keys().cloned()).collect()
+        };
+        if !values.is_empty() {
+            let name = capitalised(environment::property_name(property));
+            rows.push(PropertyRow { name, values: values.join("; ") });
+        }
+    }
+    rows
+}
+
 fn prediction_rows<'a>(report: &'a Report<'_>) -> Vec<PredictionRow<'a>> {
     let mut rows = Vec::new();
     for (prediction, figure) in report.predictions.iter().zip(&report.figures_of_predictions) {
@@ -116,12 +133,15 @@ fn prediction_rows<'a>(report: &'a Report<'_>) -> Vec<PredictionRow<'a>> {
 }
 
 /// The id of a figure, with its number if `main.tex` has it.
-fn figure_reference(report: &Report<'_>, figure: Option<&Figure>) -> String {
-    let Some(Figure { id, .. }) = figure else { return "none".to_owned() };
-    match paper::chosen(report.figures).iter().position(|included| included.figure.id == *id) {
-        Some(index) => format!("{id} (Fig. {})", index + 1),
-        None => id.clone(),
-    }
+fn figure_reference(report: &Report<'_>, supporting: Option<SupportingFigure<'_>>) -> String {
+    let Some(SupportingFigure { figure, view }) = supporting else { return "none".to_owned() };
+    let included = paper::chosen(report.figures);
+    let number = match included.iter().position(|included| included.figure.id == figure.id) {
+        Some(index) => format!(" (Fig. {})", index + 1),
+        None => String::new(),
+    };
+    let qualifier = if view == View::Peak { ", at peak load" } else { "" };
+    format!("{}{number}{qualifier}", figure.id)
 }
 
 fn minutes(seconds: Option<f64>) -> String {

@@ -1,6 +1,6 @@
 //! The selected figures as PDF with their tables, and `main.tex`, which includes them all.
 //!
-//! Plain pdflatex compiles the file, with graphicx and booktabs as the only extra packages. A caption
+//! Plain pdflatex compiles the file, with only geometry, graphicx and booktabs as packages. A caption
 //! has the title of its figure and its conditions.
 
 use super::glyph_fallbacks;
@@ -17,10 +17,22 @@ use distkv_experiment::result::{ResultError, write_atomically};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// The characters of small text across a column.
-const COLUMN_CHARACTERS: usize = 50;
-/// The same across a page.
-const PAGE_CHARACTERS: usize = 108;
+/// The size of the text on a page in centimetres, unless the figures need more. Its width is just
+/// enough for a figure of [`Width::Text`], and that of a column for one of [`Width::Column`].
+const TEXT_WIDTH_CM: f64 = 17.85;
+const TEXT_HEIGHT_CM: f64 = 22.9;
+const COLUMN_GAP_CM: f64 = 0.85;
+const COLUMN_WIDTH_CM: f64 = (TEXT_WIDTH_CM - COLUMN_GAP_CM) / 2.0;
+const MARGIN_CM: f64 = 1.87;
+/// The room that a page has for a caption below the highest figure.
+const CAPTION_HEIGHT_CM: f64 = 5.0;
+/// The width of a column in em of `\footnotesize`, less the wider padding that tables have in it.
+const COLUMN_WIDTH_EM: f64 = 27.0;
+/// Reduces only a figure that is wider than its float: a slide, or one that was drawn again at
+/// another width after `main.tex` had been written.
+const WIDTH_LIMIT: &str = "\\makeatletter\n\
+    \\def\\drawnwidth{\\ifdim\\Gin@nat@width>\\linewidth\\linewidth\\else\\Gin@nat@width\\fi}\n\
+    \\makeatother\n\\setkeys{Gin}{width=\\drawnwidth}\n";
 /// The number of figures after which LaTeX must place all waiting figures and tables.
 const FIGURES_PER_PAGE: usize = 2;
 
@@ -65,12 +77,17 @@ pub fn write_figures(
 }
 
 /// Writes `main.tex` beside the files of [`write_figures`].
-pub fn write_main(out: &Path, figures: &[FigureReport<'_>]) -> Result<(), PaperError> {
-    Ok(write_atomically(&main_path(out), main_tex(&chosen(figures)).as_bytes())?)
+pub fn write_main(
+    out: &Path,
+    figures: &[FigureReport<'_>],
+    theme: &Theme,
+) -> Result<(), PaperError> {
+    Ok(write_atomically(&main_path(out), main_tex(&chosen(figures), theme).as_bytes())?)
 }
 
-/// The text of `main.tex`, which includes every figure with its caption and its table.
-pub fn main_tex(figures: &[&FigureReport<'_>]) -> String {
+/// The text of `main.tex`, which includes every figure with its caption and its table. A figure
+/// keeps the size at which `theme` draws it.
+pub fn main_tex(figures: &[&FigureReport<'_>], theme: &Theme) -> String {
     let setup = shared_setup(figures.iter().map(|report| report.figure));
     let mut body = format!("\\paragraph{{Setup.}} {}\n", escape::latex(&setup));
     // All text that the document prints, with that of the included tables.
@@ -80,7 +97,7 @@ pub fn main_tex(figures: &[&FigureReport<'_>]) -> String {
         let table = print_table(figure);
         printed.push_str(&table.tex(&figure.title));
         printed.push_str(&report.caption.body);
-        body.push_str(&figure_float(figure, &report.caption));
+        body.push_str(&figure_float(figure, &report.caption, theme));
         if table.is_long() {
             body.push_str(&long_table(&figure.id));
             continue;
@@ -93,38 +110,51 @@ pub fn main_tex(figures: &[&FigureReport<'_>]) -> String {
     format!(
         "% Written by distkv plot --paper. Compile with: pdflatex main.tex\n\
          \\documentclass[twocolumn]{{article}}\n\\usepackage[T1]{{fontenc}}\n\
-         \\usepackage[utf8]{{inputenc}}\n\\usepackage{{graphicx}}\n\\usepackage{{booktabs}}\n{}\
+         \\usepackage[utf8]{{inputenc}}\n\\usepackage{{graphicx}}\n\\usepackage{{booktabs}}\n\
+         {}{WIDTH_LIMIT}{}\
          \\begin{{document}}\n\\title{{DistKV: measured figures}}\n\\date{{}}\n\\maketitle\n\
          {body}\\end{{document}}\n",
+        page_geometry(theme),
         glyph_fallbacks(&printed)
     )
 }
 
-fn figure_float(figure: &Figure, caption: &Caption) -> String {
+/// A page that is large enough for figures of the size that the user has asked for.
+fn page_geometry(theme: &Theme) -> String {
+    // The canvas rounds a size, so the page leaves it a millimetre.
+    let text_width = theme.width_cm.map_or(0.0, |width| width + 0.1).max(TEXT_WIDTH_CM);
+    let text_height =
+        theme.height_cm.map_or(0.0, |height| height + CAPTION_HEIGHT_CM).max(TEXT_HEIGHT_CM);
+    format!(
+        "\\usepackage[paperwidth={:.2}cm,paperheight={:.2}cm,margin={MARGIN_CM}cm,\
+         columnsep={COLUMN_GAP_CM}cm]{{geometry}}\n",
+        MARGIN_CM.mul_add(2.0, text_width),
+        MARGIN_CM.mul_add(2.0, text_height),
+    )
+}
+
+fn figure_float(figure: &Figure, caption: &Caption, theme: &Theme) -> String {
     let id = &figure.id;
     let lead = escape::latex(&caption.lead);
     let body = escape::latex(&caption.body);
     // A closing bracket would end the optional argument.
     let short = lead.replace(']', "{]}");
-    // The environments with a star span both columns.
-    let (star, width) = match figure.style.width {
-        Width::Column => ("", "\\columnwidth"),
-        Width::Text | Width::Slide => ("*", "\\textwidth"),
+    let fits_column = match theme.width_cm {
+        Some(width) => width < COLUMN_WIDTH_CM,
+        None => figure.style.width == Width::Column,
     };
+    // The environments with a star span both columns.
+    let star = if fits_column { "" } else { "*" };
     format!(
-        "\n\\begin{{figure{star}}}[ht]\n\\centering\n\\includegraphics[width={width}]{{{id}}}\n\
+        "\n\\begin{{figure{star}}}[ht]\n\\centering\n\\includegraphics{{{id}}}\n\
          \\caption[{short}]{{\\textbf{{{lead}.}} {body}}}\n\\label{{fig:{id}}}\n\
          \\end{{figure{star}}}\n"
     )
 }
 
 fn table_float(id: &str, table: &PageLayout) -> String {
-    let star = if table.width() <= COLUMN_CHARACTERS { "" } else { "*" };
-    let content = if table.width() <= PAGE_CHARACTERS {
-        format!("\\footnotesize\n\\input{{{id}.tex}}")
-    } else {
-        format!("\\resizebox{{\\textwidth}}{{!}}{{%\n\\input{{{id}.tex}}}}")
-    };
+    let star = if table.width_em() <= COLUMN_WIDTH_EM { "" } else { "*" };
+    let content = format!("\\footnotesize\n\\input{{{id}.tex}}");
     let caption = table_caption(id);
     format!(
         "\\begin{{table{star}}}[ht]\n\\centering\n{content}\n\\caption{{{caption}}}\n\
@@ -140,4 +170,30 @@ fn long_table(id: &str) -> String {
 
 fn table_caption(id: &str) -> String {
     format!("The points of Figure~\\ref{{fig:{id}}}, with any intervals in brackets.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples::{experiment, figure, results};
+
+    fn main_at(width_cm: Option<f64>) -> String {
+        let experiment = experiment("x = 'value_bytes'\ny = 'throughput'");
+        let figures = [figure(&experiment, &results(&[(1024, 200.0)]))];
+        let mut theme = Theme::new(&figures, &[]);
+        theme.width_cm = width_cm;
+        main_tex(&[&FigureReport::new(&figures[0])], &theme)
+    }
+
+    #[test]
+    fn a_figure_is_included_unscaled_in_a_float_that_is_wide_enough() {
+        let included = "[ht]\n\\centering\n\\includegraphics{x}\n";
+        for (width_cm, float) in [(None, "figure"), (Some(7.0), "figure"), (Some(14.0), "figure*")]
+        {
+            let text = main_at(width_cm);
+            assert!(text.contains(&format!("\\begin{{{float}}}{included}")), "{text}");
+            assert!(text.contains("paperwidth=21.59cm"), "{text}");
+        }
+        assert!(main_at(Some(25.0)).contains("paperwidth=28.84cm"));
+    }
 }

@@ -2,11 +2,12 @@
 //! series. Each cell holds an estimate with its interval.
 
 use crate::figures::{
-    Distribution, Figure, Panel, Plot, Point, Points, StackedBars, Surface, Timeline, XKind,
+    Distribution, Figure, Panel, Plot, Point, Points, Split, StackedBars, Surface, Timeline, XKind,
 };
 use crate::format::table::{Field, PageLayout, Pivot};
 use crate::format::{number_text, with_unit};
 use crate::names::legend_name;
+use distkv_experiment::Parameter;
 use distkv_experiment::stats::Estimate;
 use serde_json::Value;
 
@@ -25,7 +26,7 @@ struct PanelCells {
 pub fn print_table(figure: &Figure) -> PageLayout {
     let PanelCells { heading, label_headings, cells } = match &figure.split {
         None => panel_cells(figure.first_panel()),
-        Some(split) => stacked_panels(figure, split.key()),
+        Some(split) => stacked_panels(figure, split),
     };
     let mut layout = PageLayout {
         table: cells.table(&label_headings),
@@ -33,24 +34,38 @@ pub fn print_table(figure: &Figure) -> PageLayout {
         label_columns: label_headings.len(),
     };
     if figure.has_several_metrics() {
-        layout.heading.clone_from(&figure.title);
         remove_common_position(&mut layout);
     }
     layout
 }
 
 /// The rows of all panels, each after the name of its panel.
-fn stacked_panels(figure: &Figure, split_key: &str) -> PanelCells {
-    let mut all =
-        PanelCells { heading: String::new(), label_headings: Vec::new(), cells: Pivot::default() };
-    for panel in &figure.panels {
-        let of_panel = panel_cells(panel);
-        all.cells.append(panel.name(), &of_panel.cells);
-        all.heading = of_panel.heading;
-        all.label_headings = of_panel.label_headings;
+fn stacked_panels(figure: &Figure, split: &Split) -> PanelCells {
+    let panels: Vec<PanelCells> = figure.panels.iter().map(panel_cells).collect();
+    let first = &panels[0];
+    let has_common_heading =
+        *split != Split::Metric && panels.iter().all(|panel| panel.heading == first.heading);
+    // Series that only a later panel has still come before the bounds.
+    let series = if figure.first_panel().points().is_some() { figure.legend() } else { Vec::new() };
+    let mut cells = Pivot::with_columns(series);
+    for (panel, of_panel) in figure.panels.iter().zip(&panels) {
+        // The name of a metric's panel already says what its cells contain.
+        if has_common_heading || *split == Split::Metric {
+            cells.append(panel.name(), &of_panel.cells);
+        } else {
+            cells.append(&format!("{}: {}", panel.name(), of_panel.heading), &of_panel.cells);
+        }
     }
-    all.label_headings.insert(0, split_key.replace('_', " "));
-    all
+    let split_heading = match split {
+        Split::Parameter(key) => Parameter::named(key).name_text(),
+        // The names of metrics need no heading.
+        Split::Metric => String::new(),
+        Split::Source => "source".to_owned(),
+    };
+    let mut label_headings = first.label_headings.clone();
+    label_headings.insert(0, split_heading);
+    let heading = if has_common_heading { &first.heading } else { &figure.title };
+    PanelCells { heading: heading.clone(), label_headings, cells }
 }
 
 /// Removes the column of the x axis if all rows share its position, which is then part of the setup.
@@ -106,8 +121,7 @@ fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
         for line in &points.lines {
             let Some(point) = line.point_at(position) else { continue };
             let mark = if point.is_hollow { DAGGER } else { "" };
-            let text =
-                format!("{} at {}{mark}", number_text(point.x), number_text(point.y.value()));
+            let text = format!("{} ({}){mark}", number_text(point.x), number_text(point.y.value()));
             cells.insert(
                 vec![clients.text.clone()],
                 &panel.series[line.series].legend,
@@ -115,7 +129,7 @@ fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
             );
         }
     }
-    let heading = format!("throughput (op/s) at {}", panel.y_quantity().label());
+    let heading = format!("throughput (ops/s), with {} in parentheses", panel.y_quantity().label());
     PanelCells { heading, label_headings: vec![panel.x_axis.label.clone()], cells }
 }
 
@@ -128,7 +142,7 @@ fn stacks(panel: &Panel, bars: &StackedBars) -> PanelCells {
         }
     }
     let name = panel.style.y.label.as_ref().unwrap_or(&bars.quantity.name);
-    let label_headings = vec![panel.x_axis.label.clone(), "part".to_owned()];
+    let label_headings = vec![panel.x_axis.label.clone(), "component".to_owned()];
     PanelCells { heading: with_unit(name, bars.quantity.unit), label_headings, cells }
 }
 
@@ -141,20 +155,20 @@ fn timelines(panel: &Panel, timelines: &[Timeline]) -> PanelCells {
             cells.insert(row, column, value(estimate_text(&point.y)));
         }
     }
-    let label_headings = vec!["from (s)".to_owned()];
+    let label_headings = vec!["time (s)".to_owned()];
     PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
 }
 
 fn quantiles(panel: &Panel, distributions: &[Distribution]) -> PanelCells {
     let mut cells = Pivot::default();
-    for (share, name) in [(0.5, "half"), (0.9, "90 %"), (0.99, "99 %"), (1.0, "all")] {
+    for (share, name) in [(0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (1.0, "maximum")] {
         for distribution in distributions {
-            let text = format!("at most {}", number_text(distribution.quantile(share)));
+            let text = number_text(distribution.quantile(share));
             let column = &panel.series[distribution.series].legend;
             cells.insert(vec![name.to_owned()], column, value(text));
         }
     }
-    let label_headings = vec!["share of events".to_owned()];
+    let label_headings = vec!["percentile".to_owned()];
     PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
 }
 
@@ -172,7 +186,11 @@ fn surface(panel: &Panel, surface: &Surface) -> PanelCells {
     }
     let series = &panel.series[surface.series].legend;
     let baseline = surface.baseline_name(&panel.series);
-    let heading = format!("{series} over {baseline}, by {}", panel.x_axis.label);
+    let heading = format!(
+        "{} of {series} relative to {baseline}, by {}",
+        panel.metric.what(),
+        panel.x_axis.label
+    );
     PanelCells { heading, label_headings: vec![y_axis.label.clone()], cells }
 }
 
@@ -186,7 +204,10 @@ fn estimate_text(estimate: &Estimate) -> String {
     let value = estimate.value();
     match estimate.low.zip(estimate.high) {
         Some((low, high)) => {
-            format!("{} ({}-{})", number_text(value), number_text(low), number_text(high))
+            let [low, high] = [low, high].map(number_text);
+            // A hyphen would be mistaken for the sign of a number or of its exponent.
+            let separator = if low.contains('-') || high.contains('-') { " to " } else { "-" };
+            format!("{} ({low}{separator}{high})", number_text(value))
         }
         None if value.fract() == 0.0 => format!("{value:.0}"),
         None => number_text(value),

@@ -17,12 +17,12 @@ fn document_of_tables(figures: &[FigureData]) -> String {
     let large = Across {
         what: "y".to_owned(),
         places: vec!["x".to_owned()],
-        series: vec!["coded 10+4".to_owned(); 9],
+        series: vec!["Chain replication (5x), any-node writes".to_owned(); 9],
         rows: vec![(vec!["256 KiB".to_owned()], vec![field.to_owned(); 9]); 60],
     };
     let mut tables: Vec<String> = figures.iter().map(|data| Across::of(data).tex("t")).collect();
     tables.push(large.tex("t"));
-    assert_eq!(tables.last().unwrap().matches(field).count(), 60 * 9);
+    assert_eq!(tables.last().unwrap().matches("(1000-1500)").count(), 60 * 9);
 
     let mut document =
         "\\documentclass{article}\\usepackage{booktabs}\\begin{document}\n".to_owned();
