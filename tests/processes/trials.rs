@@ -323,7 +323,7 @@ fn what_is_set_has_its_own_place_and_its_figures_follow() {
     assert!(is_done && said.contains(&format!("in {set}/report.html")), "{said}");
     let (summary, drawn) = (format!("{set}/summary.md"), format!("{set}/figures/x.svg"));
     let (summary, first) = (file(&summary), file(&drawn));
-    assert!(summary.contains("1 KiB; but value_bytes=4096"), "{summary}");
+    assert!(summary.contains("changed to 4 KiB values"), "{summary}");
     let again = run_in(dir.path(), &["plot", "--results", set]);
     assert!(again.0 && file(&drawn) == first, "{}", again.1);
     // Another value would be drawn into the same points.

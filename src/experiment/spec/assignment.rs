@@ -37,6 +37,15 @@ pub(super) enum TypeError {
 }
 
 impl Assignment {
+    /// The assignment for readers, such as `1 % packet loss or 5 % packet loss`.
+    pub(super) fn phrase(&self) -> String {
+        let parameter = Parameter::named(&self.key);
+        let values = self.values.iter().map(|value| serde_json::json!(value));
+        let mut terms: Vec<String> = values.map(|value| parameter.term(&value)).collect();
+        terms.retain(|term| !term.is_empty());
+        if terms.is_empty() { format!("no {}", parameter.name_text()) } else { terms.join(" or ") }
+    }
+
     pub(super) fn parse(text: &str) -> Result<Self, SpecError> {
         let text = text.trim();
         let known = keys_of_files();

@@ -326,9 +326,10 @@ impl Experiment {
                 kept.push(figure);
             }
         }
-        let notes: Vec<&str> = set.iter().map(|assignment| assignment.text.as_str()).collect();
+        let changes: Vec<String> = set.iter().map(Assignment::phrase).collect();
         for figure in &mut kept {
-            figure.title = format!("{}; but {}", figure.title, one_line(&notes.join(", ")));
+            figure.title =
+                format!("{}, changed to {}", figure.title, one_line(&changes.join(" and ")));
         }
         self.figures = kept;
         self.overridden = assignments.to_vec();
@@ -542,7 +543,9 @@ mod tests {
         let hundred = toml::Value::Integer(100);
         // The first figure has a series for each rate.
         assert!(other.figures[1..].iter().all(|figure| figure.only["rate_mbit"] == hundred));
-        assert!(other.figures.iter().all(|figure| figure.title.ends_with("; but rate_mbit=100")));
+        assert!(
+            other.figures.iter().all(|figure| figure.title.ends_with(", changed to 100 Mbit/s"))
+        );
         let is_of_rate = |id: &str| other.figures.iter().any(|figure| figure.id == id);
         assert!(is_of_rate("e1-throughput") && !is_of_rate("e1-throughput-loopback"));
     }

@@ -172,7 +172,7 @@ mod tests {
         assert_eq!(read, hundred);
         let mut drawn = experiments.clone();
         read.let_follow(&mut drawn);
-        assert!(drawn[0].figures[0].title.ends_with("; but rate_mbit=100"));
+        assert!(drawn[0].figures[0].title.ends_with(", changed to 100 Mbit/s"));
         // Figures would mix results of different values in one point.
         let (other, experiments) = set("rate_mbit=300");
         let error = other.note(dir.path(), &experiments, |_| true).unwrap_err().to_string();

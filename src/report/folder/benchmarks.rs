@@ -3,6 +3,7 @@
 use super::error::message_with_causes;
 use super::{Drawn, FolderError, Wanted};
 use crate::figures::build_all;
+use crate::format::capitalised;
 use crate::model::FigureReport;
 use crate::output::{figure_files, terminal};
 use crate::trials::Trial;
@@ -10,6 +11,7 @@ use distkv_bench::{BenchReport, Measurement, Phase, PhaseReport};
 use distkv_experiment::quantity::{OPERATION_KINDS, TRACE_DIFFERENCES};
 use distkv_experiment::result::{Provenance, SCHEMA_VERSION, TrialResult};
 use distkv_experiment::spec::catalogue::Catalogue;
+use distkv_experiment::terms;
 use distkv_experiment::{Experiment, Parameters, SpecError, phase_result};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -84,9 +86,10 @@ fn experiment(trials: &[Trial]) -> Result<Experiment, SpecError> {
          y = 'throughput'\nseries = ['label']\n"
     );
     for operation in OPERATION_KINDS {
+        let name = capitalised(terms::operation_name(operation));
         let _ = writeln!(
             text,
-            "[[figures]]\nid = '{ID}-{operation}'\ntitle = 'Latency of {operation}'\n\
+            "[[figures]]\nid = '{ID}-{operation}'\ntitle = '{name} latency'\n\
              kind = 'percentiles'\ny = '{operation}_latency'\nseries = ['label']"
         );
     }

@@ -24,7 +24,8 @@ pub fn compare_folders(
 /// The `claims.json` of a run is missing or malformed.
 #[derive(Debug, Error)]
 #[error(
-    "{}: {source}; pass the directory of a run, or create this file with: distkv claims --results {}",
+    "{}: {source}; pass the directory of a run, or create this file with: \
+     distkv claims --results {}",
     run.join(claims_json::FILE_NAME).display(),
     shell_word(run.display())
 )]

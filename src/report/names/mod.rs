@@ -6,6 +6,7 @@
 
 mod built_in;
 mod conditions;
+mod events;
 mod metrics;
 pub mod released;
 mod systems;
@@ -15,5 +16,6 @@ pub use conditions::{
     Setting, axis_label, common_setup, condition_text, given_text, parameter_text, plain_value,
     policy_text, shown_value, tick_text, value_spellings,
 };
+pub use events::{event_name, event_phrase};
 pub use metrics::{Quantity, column_name, metric_column, metric_label, metric_name, stacked_name};
 pub use systems::{legend_name, series_name, store_name, store_title, system_name};

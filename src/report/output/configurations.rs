@@ -25,8 +25,5 @@ fn json_text(table: &ConfigurationTable) -> String {
 }
 
 fn latex_text(table: &ConfigurationTable) -> String {
-    let comment = format!("Needs booktabs and graphicx. {}", table.notes());
-    let tabular = table.table.without_empty_columns().tex(&comment);
-    // So many columns are wider than a page.
-    format!("\\resizebox{{\\linewidth}}{{!}}{{{}}}\n", tabular.trim_end())
+    table.for_print().tex(&format!("Needs booktabs. {}", table.notes()))
 }

@@ -34,7 +34,10 @@ pub enum Reason {
 
 /// One side of a claim selects two valid trials of the same repeat.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("trials {trial_id} and {other_id} are both selected: they differ in {}", differing.join(", "))]
+#[error(
+    "trials {trial_id} and {other_id} are both selected: they differ in {}",
+    differing.join(", ")
+)]
 pub struct AmbiguousSelection {
     pub trial_id: String,
     pub other_id: String,

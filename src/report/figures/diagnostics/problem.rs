@@ -13,7 +13,8 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum Problem {
     #[error(
-        "trials that differ in {} would be merged into one point: add that to series, facet or only",
+        "trials that differ in {} would be merged into one point: add that to series, \
+         facet or only",
         .keys.join(" and ")
     )]
     MixedTrials { keys: Vec<String> },

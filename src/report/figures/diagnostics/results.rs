@@ -5,7 +5,7 @@ use super::problem::{Problem, Selection, missing_ratios, no_ratio};
 use crate::figures::build::axes::{measured_values, position, values_in_file};
 use crate::figures::build::{peak, plots_ratios, select};
 use crate::figures::{Figure, Panel, Plot, build_one, wording};
-use crate::names::value_spellings;
+use crate::names::{event_name, value_spellings};
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
@@ -187,6 +187,10 @@ fn labels(figure: &Figure, spec: &FigureSpec) -> Vec<String> {
         }
         if let (Some(key), Some(label)) = (&spec.adjusted.facet, &panel.label) {
             labels.extend(value_spellings(key, &label.value, &label.name));
+        }
+        if let Plot::Timelines(timelines) = &panel.plot {
+            let events = timelines.iter().flat_map(|timeline| &timeline.events);
+            labels.extend(events.map(|event| event_name(&event.name)));
         }
         if let Plot::Stacked(bars) = &panel.plot {
             labels.extend(bars.written_parts.clone());

@@ -1,5 +1,6 @@
 //! The page `report.html`: one screen with all answers, a section for each with its figures, table and
-//! method, the environment, and the sanity checks. Each figure is there once, with its data and command.
+//! method, the environment, and the sanity checks. Each figure is there once, with its data and
+//! command.
 //!
 //! The page is one file that fetches nothing: styles, script and figures are inline, and its
 //! content security policy forbids all else. The same files of a run give the same bytes.

@@ -12,7 +12,7 @@ use crate::figures::{
 use crate::format::table::{Column, Field, Table};
 use crate::format::trials_text;
 use crate::names::{
-    column_name, legend_name, metric_column, metric_label, name_in_files, released,
+    column_name, event_name, legend_name, metric_column, metric_label, name_in_files, released,
 };
 use crate::trials::Note;
 use distkv_experiment::metric::Metric;
@@ -176,7 +176,9 @@ fn timelines_table(panel: &Panel, timelines: &[Timeline]) -> Table {
             let mut row = series_fields(panel, &series.legend, Some(series));
             row.extend([Field::Number(point.from_seconds), Field::Number(point.to_seconds)]);
             row.extend(estimate_fields(panel, &point.y));
-            row.extend([source_field(series.source), Field::Text(events.join("; "))]);
+            let names: Vec<String> = events.iter().map(|event| event_name(event)).collect();
+            row.push(source_field(series.source));
+            row.push(Field::Named(events.join("; ").into(), names.join("; ")));
             rows.push(row);
         }
     }

@@ -317,7 +317,8 @@ const FAINT: &str = "(() => {
     .map((part) => (part > 0.04045 ? ((part + 0.055) / 1.055) ** 2.4 : part / 12.92))
     .reduce((sum, part, index) => sum + part * [0.2126, 0.7152, 0.0722][index], 0);
   const behind = (node) => { const fill = getComputedStyle(node).backgroundColor;
-    return fill !== 'rgba(0, 0, 0, 0)' || !node.parentElement ? fill : behind(node.parentElement); };
+    return fill !== 'rgba(0, 0, 0, 0)' || !node.parentElement
+      ? fill : behind(node.parentElement); };
   const ink = (node) => getComputedStyle(node)[node.closest('svg') ? 'fill' : 'color'];
   const faint = (node) => {
     const [more, less] = [ink(node), behind(node)].map(light).sort((a, b) => b - a);

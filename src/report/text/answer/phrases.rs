@@ -3,7 +3,7 @@
 use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
 use crate::figures::Plot;
 use crate::format::{Bounded, amount_text, factor_text, number_text};
-use crate::names::condition_text;
+use crate::names::{condition_text, event_phrase};
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::metric::Unit;
 use serde_json::Value;
@@ -103,7 +103,7 @@ pub fn circumstances(dataset: &Dataset<'_>, conditions: &[Condition]) -> String 
 pub fn condition(dataset: &Dataset<'_>, condition: &Condition) -> String {
     match condition {
         Condition::Phase { event: None, .. } => "the start".to_owned(),
-        Condition::Phase { event: Some(event), .. } => format!("the '{event}' event"),
+        Condition::Phase { event: Some(event), .. } => event_phrase(event),
         Condition::Parameter { key, value, text } => parameter(dataset, key, value, text),
     }
 }

@@ -120,8 +120,8 @@ fn large_values_sentence(fit: &Fit) -> Sentence {
         )
     } else {
         format!(
-            "No: even from 1 MiB upwards, our ratios between the policies differ by up to {percent} % \
-             from the paper's"
+            "No: even from 1 MiB upwards, our ratios between the policies differ by up to \
+             {percent} % from the paper's"
         )
     })
 }

@@ -76,7 +76,9 @@ pub fn shared_cores(figure: &Figure, trials: &[&Trial], is_sweep: bool) -> Optio
     if !has_peaks(figure) || !figure.origin().notes.contains_key(&Note::PEAK_OF_CORES) {
         return None;
     }
-    let is_common = figure.all_points().all(|point| point.has(Note::PEAK_OF_CORES));
+    // A surface has no points.
+    let is_common = figure.all_points().next().is_some()
+        && figure.all_points().all(|point| point.has(Note::PEAK_OF_CORES));
     let which = if is_common { "These" } else { "Some" };
     let mut limited = trials.iter().filter_map(|trial| trial.at_peak());
     let trial = limited.find(|trial| trial.has_remark(Note::PEAK_OF_CORES))?;

@@ -6,7 +6,7 @@ use crate::analysis::comparison::Comparison;
 use crate::analysis::dataset::{Condition, Dataset, Measure, Observation};
 use crate::format::table::{Field, Pivot, TERMINAL_WIDTH, Table};
 use crate::format::{Bounded, LargerUnit, capitalised, number_text, ratio_number, with_unit};
-use crate::names::legend_name;
+use crate::names::{event_name, legend_name};
 use crate::trials::{Note, ParameterList};
 use distkv_experiment::spec::wording::Wording;
 use std::collections::BTreeSet;
@@ -192,7 +192,9 @@ impl Heading {
 
 fn column_name(dataset: &Dataset<'_>, condition: &Condition) -> String {
     match condition {
-        Condition::Phase { number, event: Some(event) } => format!("{number}: {event}"),
+        Condition::Phase { number, event: Some(event) } => {
+            format!("{number}: {}", event_name(event))
+        }
         Condition::Parameter { key, text, .. } if key == "label" || key == "sites" => text.clone(),
         Condition::Phase { .. } | Condition::Parameter { .. } => {
             phrases::condition(dataset, condition)

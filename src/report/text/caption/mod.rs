@@ -13,6 +13,7 @@ pub use setup::shared_setup;
 
 use crate::figures::{Figure, Origin, Plot, Series, Timeline};
 use crate::format::{capitalised, listed, trials_text};
+use crate::names::event_name;
 use crate::trials::{Note, peak_metric};
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::{Estimate, TRIALS_MIN};
@@ -174,8 +175,11 @@ fn marks(figure: &Figure) -> Vec<String> {
     let mut clauses = Vec::new();
     if let Plot::Timelines(timelines) = &panel.plot {
         let numbered = (1..).zip(Timeline::most_events(timelines));
-        let events: Vec<String> =
-            numbered.map(|(number, event)| format!("({number}) {}", event.name)).collect();
+        let events: Vec<String> = numbered
+            .map(|(number, event)| {
+                format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
+            })
+            .collect();
         if !events.is_empty() {
             clauses.push(format!("events: {}", events.join(", ")));
         }
