@@ -52,7 +52,7 @@ fn a_ratio_is_taken_against_copies_on_as_many_nodes_or_not_at_all() {
     assert!(ratio("5+4").is_some_and(|ratio| (3.5..5.1).contains(&ratio)), "{table}");
     assert_eq!(ratio("3+2"), None, "{table}");
     let summary = file(&dir, "summary.md");
-    assert!(summary.contains("| copies on as many nodes | 4."), "{summary}");
+    assert!(summary.contains("| Replication on as many nodes | 4."), "{summary}");
     assert!([said, summary].iter().all(|text| text.contains("has nodes = 5")));
 }
 

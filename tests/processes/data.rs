@@ -60,7 +60,7 @@ fn a_sweep_of_a_pipe_is_drawn_again_without_its_trace() {
     }
     let summary = || std::fs::read_to_string(folder.0.path().join("r/summary.md")).unwrap();
     let before = summary();
-    assert!(before.contains("values of 100 B to 50 kB"), "{before}");
+    assert!(before.contains("100 B to 50 kB values"), "{before}");
     std::fs::remove_dir_all(folder.0.path().join("r/definitions/sweep/workloads")).unwrap();
     folder.run("plot --results r", 0);
     assert_eq!(summary(), before);

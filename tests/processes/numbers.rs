@@ -53,8 +53,13 @@ fn an_idle_link_is_not_the_limit_and_a_point_beyond_its_bound_is_marked_everywhe
         "figures/sweep-gain.csv",
         "figures/sweep-p50.tex",
     ];
-    let marked =
-        || files.map(|name| folder.read(&format!("r/{name}")).contains("beyond the bound"));
+    let is_marked = |name: &str| {
+        // CSV files have the key of the remark, and all others its term.
+        let mark =
+            if name.contains(".csv") { "beyond the bound" } else { "above the bandwidth bound" };
+        folder.read(&format!("r/{name}")).contains(mark)
+    };
+    let marked = || files.map(is_marked);
     assert_eq!(marked(), [false; 7]);
     let trials = folder.0.path().join("r/trials");
     for mut result in TrialResult::read_all(&trials).unwrap() {
@@ -63,7 +68,7 @@ fn an_idle_link_is_not_the_limit_and_a_point_beyond_its_bound_is_marked_everywhe
             result.write(&trials).unwrap();
         }
     }
-    assert!(folder.run("plot --results r", 0).contains("beyond the bound"));
+    assert!(folder.run("plot --results r", 0).contains("above the bandwidth bound"));
     assert_eq!(marked(), [true; 7]);
 }
 
@@ -106,7 +111,7 @@ fn the_thesis_stands_beside_our_points_with_its_credit() {
          --set target=sim",
         0,
     );
-    let row = said.lines().find(|line| line.trim().starts_with("coding writes large")).unwrap();
+    let row = said.lines().find(|line| line.trim().starts_with("EC writes large")).unwrap();
     assert!(row.contains(" yes ") && row.ends_with(" 0.70"), "{said}");
     let file = "r/figures/thesis-write-by-size.csv";
     assert_eq!(numbers(&folder, file, "put_mean_ms")[2..4], [9498.4, 6626.1]);

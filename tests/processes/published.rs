@@ -63,13 +63,15 @@ fn the_published_table_of_the_kernels_links_follows_from_its_trials() {
 
 #[test]
 fn the_captions_of_a_question_of_agreement_name_no_winner() {
-    for folder in ["kernel-links", "other-stores"] {
+    for (folder, statistics) in
+        [("kernel-links", "a single trial"), ("other-stores", "confidence intervals")]
+    {
         let dir = tempfile::tempdir().unwrap();
         let plot = ["plot", "--paper", "--results", &format!("{RUN}/{folder}"), "--out"];
         let (code, said) = told(Command::new(PROGRAM).args(plot).arg(dir.path()));
         assert_eq!(code, Some(0), "{said}");
         let text = fs::read_to_string(dir.path().join("paper/main.tex")).unwrap();
-        assert!(text.contains("\\caption[") && text.contains("confidence intervals"), "{text}");
+        assert!(text.contains("\\caption[") && text.contains(statistics), "{text}");
         for judgement in [" won ", "best", "agree", "gains"] {
             assert!(!text.contains(judgement), "{judgement} is in:\n{text}");
         }

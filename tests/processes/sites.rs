@@ -62,7 +62,7 @@ fn the_flexraft_paper_is_drawn_beside_ours_and_agrees_for_large_values() {
     let folder = Folder::with("empty", "");
     let line = "reproduce --profile paper --only flexraft-paper --set repeats=1 --out r";
     let said = folder.run(line, 0);
-    let error = said.split("\n  from 1 MiB on").nth(1).map(str::trim_start);
+    let error = said.split("\n  1 MiB and above").nth(1).map(str::trim_start);
     let percent: u32 = error.and_then(|rest| rest.split(' ').next()?.parse().ok()).expect(&said);
     assert!(percent <= 10, "{said}");
     let figure = folder.read("r/figures/e25-latency.csv");

@@ -76,7 +76,7 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
     fs::remove_file(folder.0.path().join("mixed")).unwrap();
     fs::rename(folder.0.path().join("r"), folder.0.path().join("moved")).unwrap();
     assert!(folder.run("plot --results moved", 0).contains("\n  EC 4+2 "));
-    assert!(folder.read("moved/report.html").contains("<td>coded 4+2"));
+    assert!(folder.read("moved/report.html").contains("<td>EC 4+2"));
 }
 
 #[test]
@@ -227,7 +227,11 @@ fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
     let said = folder.run(&format!("{line} --x k"), 0);
     assert!(said.contains("sweep-gain-by-k: "), "{said}");
     assert_eq!(folder.column("r/figures/sweep-gain-by-k.csv", "k"), ["2", "3", "4"]);
-    assert!(folder.read("r/figures/sweep-gain.tex").contains("3 for 2+1, 5 for 3+2, 5 for 4+2"));
+    assert!(
+        folder
+            .read("r/figures/sweep-gain.tex")
+            .contains("3 for EC 2+1, 5 for EC 3+2, 5 for EC 4+2")
+    );
     assert_ne!(
         folder.read("r/figures/sweep-get-p50.csv"),
         folder.read("r/figures/sweep-put-p50.csv")

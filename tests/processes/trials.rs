@@ -332,14 +332,14 @@ fn what_is_set_has_its_own_place_and_its_figures_follow() {
     assert!(!is_done && said.contains("choose a different --out"), "{said}");
     // One of the file's own values is a part of the experiment.
     let (is_done, said) = run_in(dir.path(), &["reproduce", "--set", "value_bytes=1024"]);
-    assert!(is_done && !file("results/quick/summary.md").contains("but value_bytes"), "{said}");
+    assert!(is_done && !file("results/quick/summary.md").contains("changed to"), "{said}");
     // What the file said before is not drawn into what it says now.
     let changed = text.replace("duration_ms = 5", "duration_ms = 6");
     std::fs::write(dir.path().join("experiments/x.toml"), changed).unwrap();
     let (is_done, said) = run_in(dir.path(), &["reproduce"]);
     assert!(is_done, "{said}");
     let (is_done, said) = run_in(dir.path(), &["plot", "--results", "results/quick"]);
-    assert!(is_done && said.contains("X: 1 trials of other parameters"), "{said}");
+    assert!(is_done && said.contains("X: ignoring one trial whose parameters"), "{said}");
 }
 
 #[test]

@@ -183,6 +183,18 @@ fn a_failure_is_made_small_saved_and_replayed() {
     assert!(text.contains("1 seeds in ") && text.contains("operations"), "{text}");
 }
 
+/// The kinds of fault whose keys in JSON differ from their names in the text.
+const FAULT_TERMS: [(&str, &str); 8] = [
+    ("aimed at a moment", "fault at a critical moment"),
+    ("aimed at an entry node", "fault at an entry node"),
+    ("change by a client", "unauthorized change by a client"),
+    ("change given up", "membership change cancelled"),
+    ("cluster set up anew", "cluster recreated"),
+    ("crash while cleaning", "crash during compaction"),
+    ("paths take less", "path MTU reduced"),
+    ("power cut of all", "power cut of all nodes"),
+];
+
 #[test]
 fn totals_are_told_by_kind_the_same_as_text_and_as_json() {
     let sim = |args: &[&str]| {
@@ -198,7 +210,9 @@ fn totals_are_told_by_kind_the_same_as_text_and_as_json() {
     assert!(faults.len() > 5, "{faults:?}");
     for (kind, tried) in faults {
         let met = count("faults_with_effect", kind);
-        let line = format!("{:>7} {kind}, {met} with an effect", tried.as_u64().unwrap());
+        let term =
+            FAULT_TERMS.iter().find(|(key, _)| key == kind).map_or(kind.as_str(), |(_, term)| term);
+        let line = format!("{:>7} {term}, {met} with an effect", tried.as_u64().unwrap());
         assert!(text.contains(&line), "'{line}' is not in\n{text}");
     }
     for name in ["operations", "network", "clocks"] {

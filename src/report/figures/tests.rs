@@ -83,7 +83,7 @@ fn no_trial_is_missed_where_no_series_has_anything_to_show() {
         result.phases[1].latency.insert("get".to_owned(), latency);
     }
     let figure = figure(&experiment("x = 'value_bytes'\ny = 'get_p99'"), &results);
-    assert_eq!(figure.missing_points(), ["craft at 4 KiB"]);
+    assert_eq!(figure.missing_points(), ["EC 3+2 at 4 KiB values"]);
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn one_redis_server_stands_apart_from_replication_under_its_own_name() {
     let trials = experiment.trials(1).unwrap().into_iter();
     let results: Vec<TrialResult> = trials.map(|trial| sample("X", 0, trial.config, 900)).collect();
     let figure = figure(&experiment, &results);
-    assert_eq!(figure.legend(), ["5 copies", "redis (1 server)"]);
+    assert_eq!(figure.legend(), ["Replication (5x)", "Redis (1 server)"]);
     assert_eq!(figure.x_axis().key, "store");
     assert_eq!(figure.all_points().filter(|point| point.ratio.is_some()).count(), 1);
 }
@@ -190,7 +190,7 @@ fn one_redis_server_stands_apart_from_replication_under_its_own_name() {
 fn a_tick_leaves_out_the_unit_that_its_axis_names() {
     for (key, value, tick) in [
         ("rate_mbit", json!(200), "200"),
-        ("rate_mbit", json!(0), "no limit"),
+        ("rate_mbit", json!(0), "unlimited"),
         ("nodes", json!(5), "5"),
         ("value_bytes", json!(65536), "64 KiB"),
         ("label", json!("N=5 ms"), "N=5 ms"),

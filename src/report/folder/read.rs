@@ -4,6 +4,7 @@
 use super::error::RunError;
 use super::rewording::PresentWording;
 use super::{Definitions, FolderError, RunFolder};
+use crate::format::trials_text;
 use crate::model::{RunState, option_value};
 use crate::trials::Trial;
 use distkv_core::config::NamedPolicy;
@@ -146,7 +147,8 @@ impl<'a> RunFolder<'a> {
             let removed = before - self.trials.len();
             if removed > 0 {
                 (self.notice)(&format!(
-                    "{id}: ignoring {removed} trials whose parameters are not in its file"
+                    "{id}: ignoring {} whose parameters are not in its file",
+                    trials_text(removed)
                 ));
             }
         }

@@ -84,10 +84,15 @@ pub(crate) fn reword_predictions(
     claims: &Claims,
     wordings: &Wordings,
 ) {
+    let built_in = Claims::built_in().map(|built_in| built_in.claims).unwrap_or_default();
     for prediction in predictions {
         let Some(claim) = claims.claims.iter().find(|claim| has_decided(claim, prediction)) else {
             continue;
         };
+        // A claim that its user has changed since may be about other trials than the stored verdict.
+        if !built_in.iter().any(|present| is_same(claim, present)) {
+            continue;
+        }
         let place = Place(&claim.id);
         place.reword("claim", &mut prediction.statement, &claim.claim);
         place.reword("source", &mut prediction.source, &claim.source);

@@ -31,9 +31,12 @@ pub(super) fn figures_of_predictions<'a>(run: &Run<'a>) -> Vec<Option<Supporting
     let figures: Vec<&Figure> = run.figures.iter().map(|report| report.figure).collect();
     let mut supporting = Vec::new();
     for prediction in run.predictions {
-        let mut claims = run.claims.claims.iter().chain(&built_in);
-        let claim =
-            claims.find(|claim| claim.id == prediction.id && claim.claim == prediction.statement);
+        let claims =
+            || run.claims.claims.iter().chain(&built_in).filter(|claim| claim.id == prediction.id);
+        // The sentence may have been edited since the verdict was stored.
+        let claim = claims()
+            .find(|claim| claim.claim == prediction.statement)
+            .or_else(|| claims().find(|claim| claim.experiment == prediction.experiment));
         let named = named_figure(&figures, prediction);
         supporting.push(named.or_else(|| best_figure(&figures, claim?, run.trials)));
     }

@@ -38,7 +38,7 @@ const SPELLINGS: [Spelling; 24] = [
     spelling(RIVALS, "Chain replication (5x)", "chain of 5"),
     spelling(RIVALS, "Replication (5x), any-node writes", "5 copies via any node"),
     spelling(RIVALS, "EC 3+2", "coded 3+2"),
-    spelling(RIVALS, "EC 3+2, any-node writes", "coded 3+2 via any node"),
+    spelling(RIVALS, "EC 3+2, any-node writes, direct reads", "coded 3+2 via any node"),
     spelling(RIVALS, "writes/s", "puts a second"),
     spelling(RIVALS, "peak writes/s", "peak puts a second"),
     spelling(RIVALS, "write latency (ms), 1 ms RTT", "ms per put (RTT 1 ms)"),

@@ -34,8 +34,8 @@ fn parse(stored: &str) -> Option<Event> {
     let change = |key: &str, number: &str| {
         Some(Event::Change(condition_text(key, &serde_json::from_str(number).ok()?)))
     };
-    // The reason why a fault was not injected follows a colon, and must stay.
-    if stored.contains(':') {
+    // The reason why a fault was not injected must stay.
+    if stored.contains(": not done") {
         return None;
     }
     match stored.split(' ').collect::<Vec<_>>().as_slice() {
@@ -45,7 +45,7 @@ fn parse(stored: &str) -> Option<Event> {
         ["restart"] => Some(Event::Incident("restart")),
         ["resume"] => Some(Event::Incident("end of the pause")),
         ["heal"] => Some(Event::Incident("network recovery")),
-        ["partition", ..] => Some(Event::Incident("network partition")),
+        ["partition" | "partition:", ..] => Some(Event::Incident("network partition")),
         ["loss", percent, "%"] => change("loss_percent", percent),
         ["delay", milliseconds, "ms"] => change("delay_ms", milliseconds),
         [rate, "Mbit/s"] => change("rate_mbit", rate),

@@ -2,7 +2,7 @@
 
 use super::grid::{Cell, Grid, Group};
 use crate::figures::{Baseline, BaselineSize};
-use crate::names::{policy_text, released, series_name};
+use crate::names::{condition_text, policy_text, released, series_name};
 use crate::trials::baseline::{self, MissingBaseline, Search};
 use crate::trials::{ParameterList, Trial, TrialGroup};
 use distkv_experiment::figure_spec::FigureSpec;
@@ -107,7 +107,7 @@ impl<'g, 'a> Baselines<'g, 'a> {
         let trials: Vec<&Trial> =
             self.pairs.iter().flat_map(|pair| pair.baseline.trials.iter().copied()).collect();
         let mut baseline = Baseline {
-            name: given_name.clone().unwrap_or_else(|| policy_text(selector)),
+            name: given_name.clone().unwrap_or_else(|| selector_text(selector, &trials)),
             released_name: given_name.unwrap_or_else(|| released::policy_text(selector)),
             selector: selector.to_owned(),
             sizes: self.sizes(),
@@ -159,6 +159,15 @@ impl<'g, 'a> Baselines<'g, 'a> {
             sizes.insert(BaselineSize { nodes, system });
         }
         sizes.into_iter().collect()
+    }
+}
+
+/// The value `selector` in words. It is a policy, unless another parameter of `trials` has it.
+fn selector_text(selector: &str, trials: &[&Trial]) -> String {
+    let mut values = trials.iter().take(1).flat_map(|trial| trial.values());
+    match values.find(|(_, value)| *value == selector) {
+        Some((key, value)) => condition_text(key, value),
+        None => policy_text(selector),
     }
 }
 
