@@ -10,6 +10,7 @@ mod build;
 pub mod diagnostics;
 mod error;
 mod figure;
+pub mod footnote;
 pub mod ids;
 mod panel;
 mod plot;
@@ -24,7 +25,7 @@ pub use build::{build_all, build_metric_panels, build_one, plotted_estimates};
 pub use error::{FigureError, Mixed};
 pub use figure::{Figure, ListedRatio, Overall, Split};
 pub use panel::{
-    Axis, AxisValue, Baseline, BaselineSize, Origin, Panel, PanelLabel, Series, Source,
+    Axis, AxisValue, Baseline, BaselineSize, Mechanism, Origin, Panel, PanelLabel, Series, Source,
 };
 pub use plot::{
     Cell, Coordinate, Distribution, Event, Line, Plot, Point, Points, Stack, StackedBars, Surface,

@@ -2,8 +2,11 @@
 
 use super::plot::{Plot, Point, Points};
 use super::published::Publication;
-use crate::names::{Quantity, Setting, legend_name, metric_name, released, tick_text};
+use crate::names::{
+    Quantity, Setting, legend_name, metric_name, parameter_text, released, tick_text,
+};
 use crate::trials::{Note, ParameterList};
+use distkv_core::types::Code;
 use distkv_experiment::figure_spec::Adjusted;
 use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::spec::panel::Calculated;
@@ -119,6 +122,8 @@ pub struct Origin {
     pub trials_max: usize,
     /// True if some measured trials had all nodes on one machine.
     pub shared_machine: bool,
+    /// The numbers of logical cores of the machines that all nodes shared.
+    pub shared_cores: BTreeSet<u32>,
     /// The numbers of machines of the trials with nodes on several machines.
     pub machines: BTreeSet<usize>,
     /// True if some trials were simulated.
@@ -129,6 +134,16 @@ pub struct Origin {
     pub durability: BTreeSet<String>,
     /// The number of trials that have each note.
     pub notes: BTreeMap<Note, usize>,
+    /// The mechanisms that some trials used.
+    pub mechanisms: BTreeSet<Mechanism>,
+}
+
+/// A mechanism of DistKV whose name a reader cannot know from the literature.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Mechanism {
+    Hybrid,
+    AnyNodeWrites,
+    DirectReads,
 }
 
 impl Panel {
@@ -150,6 +165,30 @@ impl Panel {
     /// The value that `point` has on the x axis.
     pub fn x_value(&self, point: &Point) -> &AxisValue {
         &self.x_axis.values[point.position]
+    }
+
+    /// The code at a position of the x axis, such as `3+2` or `5 replicas`, if the series are
+    /// policies. Its usual name is that of one system, and would contradict the other series.
+    pub fn bare_code(&self, position: usize) -> Option<String> {
+        let AxisValue { value, text } = &self.x_axis.values[position];
+        let has_policies = self.series.iter().any(|series| series.parameters.contains("policy"));
+        // A name that the figure gives takes precedence.
+        if self.x_axis.key != "code" || !has_policies || *text != parameter_text("code", value) {
+            return None;
+        }
+        let written = value.as_str()?;
+        let code: Code = written.parse().ok()?;
+        Some(match (code.k(), code.n()) {
+            (1, 1) => "1 replica".to_owned(),
+            (1, replicas) => format!("{replicas} replicas"),
+            _ => written.to_owned(),
+        })
+    }
+
+    /// The label of a position of the x axis at its tick.
+    pub fn x_tick(&self, position: usize) -> String {
+        self.bare_code(position)
+            .map_or_else(|| self.x_axis.tick(position), |code| self.style.shown(&code))
     }
 
     /// What the y axis shows.
@@ -245,13 +284,15 @@ impl Origin {
     }
 
     /// The common origin of two panels.
-    pub(super) fn merged(mut self, other: Self) -> Self {
+    pub fn merged(mut self, other: Self) -> Self {
         self.trial_ids.extend(other.trial_ids);
         self.trials_min = self.trials_min.min(other.trials_min);
         self.trials_max = self.trials_max.max(other.trials_max);
         self.shared_machine |= other.shared_machine;
         self.simulated |= other.simulated;
         self.builds = self.builds.max(other.builds);
+        self.shared_cores.extend(other.shared_cores);
+        self.mechanisms.extend(other.mechanisms);
         self.machines.extend(other.machines);
         self.durability.extend(other.durability);
         for (note, count) in other.notes {

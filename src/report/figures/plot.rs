@@ -8,6 +8,7 @@ use crate::format::Bounded;
 use crate::names::Quantity;
 use crate::trials::Note;
 use distkv_experiment::stats::Estimate;
+use std::ops::RangeInclusive;
 
 #[derive(Clone, Debug)]
 pub enum Plot {
@@ -163,6 +164,14 @@ pub struct Cell {
 }
 
 impl Points {
+    /// The values up to which the y axis includes the ends of intervals. One very wide interval must
+    /// not flatten all points, so it runs off the axis instead.
+    pub fn interval_reach(&self) -> RangeInclusive<f64> {
+        const FACTOR: f64 = 1.6;
+        let values = || self.all().map(|point| point.y.value());
+        values().fold(f64::INFINITY, f64::min) / FACTOR..=values().fold(0.0, f64::max) * FACTOR
+    }
+
     /// The points of all series.
     pub fn all(&self) -> impl Iterator<Item = &Point> + Clone {
         self.lines.iter().flat_map(|line| &line.points)

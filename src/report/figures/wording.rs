@@ -1,6 +1,6 @@
 //! The fixed texts of drawings. The `names` of a figure can replace each, keyed by the whole text.
 
-use super::{Figure, Panel, Plot, Surface, published};
+use super::{Figure, Panel, Plot, Surface, footnote, published};
 use crate::format::{LargerUnit, capitalised, with_unit};
 use crate::names::{Quantity, metric_label};
 
@@ -60,7 +60,11 @@ impl MapLegend {
 pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
     let mut texts = published::drawn_names();
     texts.extend(FIXED.map(str::to_owned));
+    texts.extend(footnote::clauses(figure));
     for panel in &figure.panels {
+        texts.extend(
+            (0..panel.x_axis.values.len()).filter_map(|position| panel.bare_code(position)),
+        );
         texts.push(metric_label(&panel.metric));
         texts.push(format!("{}, {NOT_TO_SCALE}", panel.x_axis.label));
         texts.extend(axis_labels(&panel.y_quantity()));

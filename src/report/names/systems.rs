@@ -48,7 +48,7 @@ pub fn legend_name(name: &str, is_simulated: bool) -> String {
     if !is_simulated || name == SIMULATED {
         name.to_owned()
     } else {
-        format!("{name} ({SIMULATED})")
+        format!("{name}, {SIMULATED}")
     }
 }
 

@@ -1,8 +1,9 @@
 //! The files of each figure: SVG, PNG and PDF, with the plotted points as CSV and as a LaTeX table.
 
 use crate::figures::{Figure, FigureError};
+use crate::format::escape;
 use crate::render::plot::{Drawing, Theme};
-use crate::render::tables::{data_table, print_table};
+use crate::render::tables::{dagger_note, data_table, print_table};
 use crate::text::caption::full_method;
 use distkv_experiment::result::{ResultError, write_atomically};
 use std::path::Path;
@@ -29,7 +30,14 @@ pub fn draw(theme: &Theme, figure: &Figure, is_bare: bool) -> Result<Drawing, Fi
 
 /// The table of `figure` for print, under a comment with its title and its method.
 pub(super) fn latex_table(figure: &Figure) -> String {
-    print_table(figure).tex(&format!("{} ({}); {}", figure.title, figure.id, full_method(figure)))
+    let comment = format!("{} ({}); {}", figure.title, figure.id, full_method(figure));
+    let table = print_table(figure).tex(&comment);
+    match dagger_note(figure) {
+        Some(note) => {
+            format!("{table}\\par\\smallskip{{\\footnotesize {}\\par}}\n", escape::latex(&note))
+        }
+        None => table,
+    }
 }
 
 pub(super) fn create_dir(dir: &Path) -> Result<(), ResultError> {

@@ -114,7 +114,7 @@ impl<'g, 'a> Baselines<'g, 'a> {
         };
         if !baseline.sizes.is_empty() {
             if trials.iter().any(|trial| trial.parameters().baseline_by == BaselineBy::Tolerance) {
-                baseline.name.push_str(" with equal fault tolerance");
+                baseline.name.push_str(" that tolerates as many failures");
                 baseline.released_name.push_str(" with as many failures tolerated");
             } else {
                 baseline.name.push_str(" on as many nodes");

@@ -2,7 +2,7 @@
 
 use super::axes::{customary_rank, measured_values, position};
 use super::select;
-use crate::figures::{Axis, AxisValue, Mixed, Origin, Series, Source};
+use crate::figures::{Axis, AxisValue, Mechanism, Mixed, Origin, Series, Source};
 use crate::names::{
     axis_label, condition_text, given_text, legend_name, parameter_text, released, series_name,
     shown_value, store_name,
@@ -335,9 +335,21 @@ fn add_to_origin(origin: &mut Origin, trial: &Trial) {
     if !trial.is_simulated() {
         let provenance = &trial.result().provenance;
         origin.shared_machine |= provenance.shared_machine;
+        if provenance.shared_machine && provenance.cores > 0 {
+            origin.shared_cores.insert(provenance.cores);
+        }
         let count = machines(&provenance.hosts);
         if count > 1 {
             origin.machines.insert(count);
+        }
+    }
+    for (key, value, mechanism) in [
+        ("policy", "hybrid", Mechanism::Hybrid),
+        ("write_to", "any", Mechanism::AnyNodeWrites),
+        ("read_from", "shards", Mechanism::DirectReads),
+    ] {
+        if trial.value(key) == value {
+            origin.mechanisms.insert(mechanism);
         }
     }
     for note in trial.notes() {

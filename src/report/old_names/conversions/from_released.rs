@@ -374,7 +374,6 @@ fn coordinates(axis: &mut Axis, released: &[(f64, String)]) -> Vec<Coordinate> {
 fn origin(origin: released::Origin) -> Origin {
     let notes = origin.remarks.into_iter().map(|(key, count)| (Note::from_key(key), count));
     Origin {
-        trial_ids: std::collections::BTreeSet::new(),
         trials_min: origin.trials_min,
         trials_max: origin.trials_max,
         shared_machine: origin.shared_machine,
@@ -383,6 +382,7 @@ fn origin(origin: released::Origin) -> Origin {
         builds: origin.builds,
         durability: origin.durability,
         notes: notes.collect(),
+        ..Origin::default()
     }
 }
 

@@ -85,6 +85,19 @@ mod tests {
     use crate::trials::Trial;
 
     #[test]
+    fn names_replace_the_clauses_of_the_footnote() {
+        let mut results = samples::results(&[(1024, 0.0), (4096, 0.0)]);
+        results[0].phases[1].errors = 100;
+        let experiment = samples::experiment(
+            "x = 'value_bytes'\ny = 'throughput'\n\
+             names = { 'hollow points: errors > 1 %' = 'galat' }",
+        );
+        assert!(caption::footnote(&samples::figure(&experiment, &results)).starts_with("galat"));
+        let problems = find_problems(&[experiment], &Trial::from_results(&results));
+        assert!(problems.is_empty(), "{problems:?}");
+    }
+
+    #[test]
     fn names_replace_fixed_texts_and_whole_labels() {
         let results = samples::results(&[(1024, 50.0), (4096, 50.0)]);
         let block = "x = 'value_bytes'\ny = 'throughput'\nbound = 'link'";

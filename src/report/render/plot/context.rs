@@ -163,7 +163,7 @@ impl<'a> PanelContext<'a> {
 
     /// The x axis with these `positions` of the panel's parameter as categories.
     pub fn category_axis(&self, positions: impl Iterator<Item = usize>) -> Axis {
-        let names = positions.map(|position| self.panel.x_axis.tick(position));
+        let names = positions.map(|position| self.panel.x_tick(position));
         Axis::categorical(names, self.parameter_label())
     }
 

@@ -10,7 +10,7 @@ pub(super) enum Fill {
     Solid,
     /// Errors above the bound, or a load that was not served in full.
     Hollow,
-    /// Simulated or calculated: open, with a dot.
+    /// Simulated: open, with a dot.
     Dotted,
 }
 
@@ -157,8 +157,11 @@ fn verticals(bar: Rect) -> Vec<[Position; 2]> {
         .collect()
 }
 
+/// The lines begin near the foot of the bar, so that even a sample in the legend has one.
 fn horizontals(bar: Rect, step: i32) -> Vec<[Position; 2]> {
-    multiples_between(bar.top, bar.bottom, step)
+    (0..)
+        .map(|index| bar.bottom - step * 2 / 5 - index * step)
+        .take_while(|y| *y > bar.top)
         .map(|y| [Position::new(bar.left, y), Position::new(bar.right, y)])
         .collect()
 }

@@ -4,7 +4,7 @@ mod data;
 mod print;
 
 pub use data::data_table;
-pub use print::print_table;
+pub use print::{dagger_note, print_table};
 
 #[cfg(test)]
 mod tests {
@@ -56,6 +56,22 @@ mod tests {
         assert!(table.read_by_people().0.contains(&"95 % low"));
         let notes = column(&table, "notes");
         assert!(notes.iter().map(|notes| notes.text().contains(ELECTION)).eq([false, true]));
+    }
+
+    #[test]
+    fn a_table_has_the_given_labels_and_explains_its_daggers() {
+        let mut results = results(&[(1024, 0.0), (4096, 0.0)]);
+        let block = "x = 'value_bytes'\ny = 'throughput'";
+        let plain = figure(&experiment(block), &results);
+        assert_eq!(dagger_note(&plain), None);
+        results[0].phases[1].errors = 100;
+        let label = plain.y_quantity().label();
+        let block = format!("{block}\nx_label = 'ukuran'\nnames = {{ '{label}' = 'laju' }}");
+        let figure = figure(&experiment(&block), &results);
+        let layout = print_table(&figure);
+        assert_eq!(layout.heading, "laju");
+        assert_eq!(layout.table.columns[0].heading, "ukuran");
+        assert_eq!(dagger_note(&figure), Some(format!("\u{2020} {}", crate::trials::Note::ERRORS)));
     }
 
     #[test]

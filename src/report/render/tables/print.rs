@@ -3,10 +3,12 @@
 
 use crate::figures::{
     Distribution, Figure, Panel, Plot, Point, Points, Split, StackedBars, Surface, Timeline, XKind,
+    footnote, wording,
 };
 use crate::format::table::{Field, PageLayout, Pivot};
 use crate::format::{number_text, with_unit};
 use crate::names::legend_name;
+use crate::trials::Note;
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::Estimate;
 use serde_json::Value;
@@ -37,6 +39,41 @@ pub fn print_table(figure: &Figure) -> PageLayout {
         remove_common_position(&mut layout);
     }
     layout
+}
+
+/// The note that explains the daggers in the table of `figure`, if it has any.
+pub fn dagger_note(figure: &Figure) -> Option<String> {
+    let is_marked = |note: &Note| {
+        let mut hollow = figure.all_points().filter(|point| point.is_hollow);
+        hollow.any(|point| {
+            point.has(*note) && (figure.is_load_curve() || point.flaws().contains(note))
+        })
+    };
+    let notes: Vec<Note> = Note::HOLLOW.into_iter().filter(is_marked).collect();
+    if notes.is_empty() {
+        return None;
+    }
+    let given = footnote::hollow_clause(figure).and_then(|clause| figure.style.names.get(&clause));
+    let text = given.filter(|text| !text.is_empty()).cloned();
+    Some(format!("{DAGGER} {}", text.unwrap_or_else(|| Note::join(&notes, " or "))))
+}
+
+/// The label of the x axis. The rows have their units, so a given label needs none.
+fn x_heading(panel: &Panel) -> String {
+    let given = panel.style.x.label.as_ref().filter(|label| !label.is_empty());
+    given.unwrap_or(&panel.x_axis.label).clone()
+}
+
+/// The label of the y axis, in the unit of the cells.
+fn y_heading(panel: &Panel) -> String {
+    panel.style.shown(&panel.y_quantity().label())
+}
+
+fn row_label(panel: &Panel, position: usize) -> String {
+    match panel.bare_code(position) {
+        Some(code) => panel.style.shown(&code),
+        None => panel.x_axis.values[position].text.clone(),
+    }
 }
 
 /// The rows of all panels, each after the name of its panel.
@@ -98,7 +135,7 @@ fn points_and_bounds(panel: &Panel, points: &Points) -> PanelCells {
     let mut positions: Vec<&Point> = points.all().collect();
     positions.sort_by(|left, right| left.x.total_cmp(&right.x));
     for position in positions.into_iter().map(|point| point.position) {
-        let row = vec![panel.x_axis.values[position].text.clone()];
+        let row = vec![row_label(panel, position)];
         for line in &points.lines {
             let Some(point) = line.point_at(position) else { continue };
             let mark = if point.is_hollow && !point.flaws().is_empty() { DAGGER } else { "" };
@@ -111,8 +148,8 @@ fn points_and_bounds(panel: &Panel, points: &Points) -> PanelCells {
             }
         }
     }
-    let label_headings = vec![panel.x_axis.label.clone()];
-    PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
+    let label_headings = vec![x_heading(panel)];
+    PanelCells { heading: y_heading(panel), label_headings, cells }
 }
 
 fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
@@ -130,20 +167,24 @@ fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
         }
     }
     let heading = format!("throughput (ops/s), with {} in parentheses", panel.y_quantity().label());
-    PanelCells { heading, label_headings: vec![panel.x_axis.label.clone()], cells }
+    PanelCells { heading, label_headings: vec![x_heading(panel)], cells }
 }
 
 fn stacks(panel: &Panel, bars: &StackedBars) -> PanelCells {
     let mut cells = Pivot::default();
     for stack in &bars.stacks {
         for (part, height) in bars.named_parts(stack) {
-            let row = vec![panel.x_axis.values[stack.position].text.clone(), part.to_owned()];
+            let row = vec![row_label(panel, stack.position), part.to_owned()];
             cells.insert(row, &panel.series[stack.series].legend, value(estimate_text(&height)));
         }
     }
     let name = panel.style.y.label.as_ref().unwrap_or(&bars.quantity.name);
-    let label_headings = vec![panel.x_axis.label.clone(), "component".to_owned()];
-    PanelCells { heading: with_unit(name, bars.quantity.unit), label_headings, cells }
+    let label_headings = vec![x_heading(panel), "component".to_owned()];
+    PanelCells {
+        heading: panel.style.shown(&with_unit(name, bars.quantity.unit)),
+        label_headings,
+        cells,
+    }
 }
 
 fn timelines(panel: &Panel, timelines: &[Timeline]) -> PanelCells {
@@ -155,8 +196,8 @@ fn timelines(panel: &Panel, timelines: &[Timeline]) -> PanelCells {
             cells.insert(row, column, value(estimate_text(&point.y)));
         }
     }
-    let label_headings = vec!["time (s)".to_owned()];
-    PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
+    let label_headings = vec![panel.style.shown(wording::TIME)];
+    PanelCells { heading: y_heading(panel), label_headings, cells }
 }
 
 fn quantiles(panel: &Panel, distributions: &[Distribution]) -> PanelCells {
@@ -169,7 +210,7 @@ fn quantiles(panel: &Panel, distributions: &[Distribution]) -> PanelCells {
         }
     }
     let label_headings = vec!["percentile".to_owned()];
-    PanelCells { heading: panel.y_quantity().label(), label_headings, cells }
+    PanelCells { heading: y_heading(panel), label_headings, cells }
 }
 
 fn surface(panel: &Panel, surface: &Surface) -> PanelCells {

@@ -1,16 +1,15 @@
 //! The method of a figure, which has what its caption leaves out, and the footnote of its drawing.
 
-use super::setup::is_lasting_distortion;
-use super::{conditions, credit, marks, trial_counts};
-use crate::figures::{Figure, Origin, Plot, Point, XKind};
-use crate::format::trials_text;
+use super::{conditions, trial_counts};
+use crate::figures::footnote::{self, is_in_footnote, note_in_trials};
+use crate::figures::{Figure, Origin, Plot, Point};
 use crate::trials::Note;
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::{RANGE_BELOW, TRIALS_MIN};
 
 /// The [`method`] followed by the [`footnote`].
 pub fn full_method(figure: &Figure) -> String {
-    clauses(vec![method(figure), footnote(figure)])
+    clauses(vec![method(figure), clauses(footnote::clauses(figure))])
 }
 
 /// The setup, the statistics, and the notes on the trials that the footnote lacks.
@@ -42,63 +41,22 @@ fn method(figure: &Figure) -> String {
 /// The setup in one sentence, for a table that stands without its figure.
 pub fn setup_sentence(figure: &Figure) -> String {
     let origin = figure.origin();
-    let parts =
-        vec![conditions(figure, &origin).join(", "), statistics(figure, &origin), footnote(figure)];
+    let parts = vec![
+        conditions(figure, &origin).join(", "),
+        statistics(figure, &origin),
+        clauses(footnote::clauses(figure)),
+    ];
     format!("Setup: {}.", clauses(parts))
 }
 
-/// What a reader needs even without the caption: the meaning of marks, what is missing, and where the
-/// machine was no cluster or distorted the trials.
+/// The footnote of the drawing, with the clauses that the figure's `names` replace.
 pub fn footnote(figure: &Figure) -> String {
-    let origin = figure.origin();
-    let mut parts = marks(figure);
-    parts.extend(about_ratios(figure, &origin));
-    let panel = figure.first_panel();
-    let has_tail = matches!(panel.plot, Plot::Distributions(_))
-        || panel.points().is_some_and(|points| points.x_kind == XKind::Percentile);
-    if origin.simulated && has_tail {
-        parts.push("simulated tails are outside the model's range".to_owned());
-    }
-    let missing = figure.missing_points();
-    if !missing.is_empty() {
-        parts.push(format!("no valid trial: {}", missing.join(", ")));
-    }
-    for (note, count) in &origin.notes {
-        if is_in_footnote(*note) {
-            parts.push(note_in_trials(*note, *count));
-        }
-    }
-    if origin.shared_machine {
-        parts.push("all nodes share one machine".to_owned());
-    }
-    parts.extend(credit(figure));
-    parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
-    clauses(parts)
-}
-
-/// A note with the number of trials that have it.
-pub fn note_in_trials(note: Note, count: usize) -> String {
-    format!("{note} ({})", trials_text(count))
+    clauses(footnote::clauses(figure).iter().map(|clause| figure.style.shown(clause)).collect())
 }
 
 /// The name of the intervals of a timeline: that of a median of few trials is their range.
 pub const fn interval_name(has_only_ranges: bool) -> &'static str {
     if has_only_ranges { "range" } else { "95 % CI" }
-}
-
-/// What a reader of ratios must know about their baseline and their intervals.
-fn about_ratios(figure: &Figure, origin: &Origin) -> Vec<String> {
-    let mut parts = Vec::new();
-    if matches!(figure.first_panel().plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
-        parts.push("in parentheses: the 95 % CI includes 1".to_owned());
-    }
-    if figure.style.ratio && !figure.baseline_sizes().is_empty() {
-        let sizes = figure.baseline_sizes().iter();
-        let sizes: Vec<String> =
-            sizes.map(|size| format!("{} for {}", size.nodes, size.system)).collect();
-        parts.push(format!("baseline nodes: {}", sizes.join(", ")));
-    }
-    parts
 }
 
 /// What the figure's numbers are, and of how many trials.
@@ -148,12 +106,6 @@ fn pooled_points(figure: &Figure) -> Option<String> {
         0 => Some(format!("at {first}: {}", Note::POOLED)),
         more => Some(format!("at {first} and {more} more: {}", Note::POOLED)),
     }
-}
-
-fn is_in_footnote(note: Note) -> bool {
-    is_lasting_distortion(note)
-        || [Note::BEYOND_BOUND, Note::TOO_FEW_OPERATIONS, Note::STORED_BEFORE_FAILURES]
-            .contains(&note)
 }
 
 /// Joins the `parts` that are not empty.

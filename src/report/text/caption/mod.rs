@@ -8,14 +8,19 @@ mod setup;
 #[cfg(test)]
 mod tests;
 
-pub use method::{footnote, full_method, interval_name, note_in_trials, setup_sentence};
+pub use crate::figures::footnote::note_in_trials;
+pub use method::{footnote, full_method, interval_name, setup_sentence};
 pub use setup::shared_setup;
 
-use crate::figures::{Figure, Origin, Plot, Series, Timeline};
+use crate::figures::footnote::{credit, marks};
+use crate::figures::published::Publication;
+use crate::figures::{Figure, Origin, Panel, Plot, Series};
 use crate::format::{capitalised, listed, trials_text};
-use crate::names::event_name;
+use crate::names::policy_text;
 use crate::trials::{Note, peak_metric};
 use distkv_experiment::Parameter;
+use distkv_experiment::metric::Metric;
+use distkv_experiment::quantity::GET;
 use distkv_experiment::stats::{Estimate, TRIALS_MIN};
 use serde_json::Value;
 use std::fmt;
@@ -32,6 +37,20 @@ const TUNING: [&str; 9] = [
     "baseline_by",
     "trace_operations",
 ];
+/// The parameters that take effect only after the records are loaded.
+const OF_RUN_PHASE: [&str; 7] = [
+    "overwrite_rounds",
+    "random_overwrites",
+    "distribution",
+    "offered_ops_per_s",
+    "read_share",
+    "read_from",
+    "read_mode",
+];
+const STORAGE_AFTER_LOAD: [Metric; 3] =
+    [Metric::PayloadAfterLoad, Metric::RecordsAfterLoad, Metric::AllocatedAfterLoad];
+const STORAGE_AFTER_RUN: [Metric; 3] =
+    [Metric::PayloadAfterRun, Metric::RecordsAfterRun, Metric::AllocatedAfterRun];
 /// A caption names up to this many missing points, and only counts more.
 const NAMED_MISSING_POINTS: usize = 2;
 const ERROR_BARS: &str = "Error bars are 95 % confidence intervals";
@@ -53,6 +72,7 @@ impl Caption {
         parts.extend(marks(figure));
         parts.extend(omissions(figure, &origin));
         parts.extend(credit(figure));
+        parts.extend(thesis_caveat(figure));
         Self { lead: figure.title.trim_end_matches('.').to_owned(), body: sentences(&parts) }
     }
 }
@@ -71,13 +91,26 @@ fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
     if let Some(value) = x_axis.only_value() {
         conditions.extend(Parameter::named(&x_axis.key).caption_text(value));
     }
+    let plots_only =
+        |metrics: &[Metric]| figure.panels.iter().all(|panel| metrics.contains(&panel.metric));
+    let is_after_load = plots_only(&STORAGE_AFTER_LOAD);
     for setting in figure.setup() {
         let key = setting.key.as_str();
+        if is_after_load && OF_RUN_PHASE.contains(&key) {
+            continue;
+        }
         if !TUNING.contains(&key) && !setup::is_default(key, &setting.value) {
             conditions.push(in_words(key, &setting.value).unwrap_or_else(|| setting.text.clone()));
         }
     }
-    if figure.panels.iter().all(|panel| panel.metric == peak_metric()) {
+    if is_after_load {
+        conditions.push("measured after loading".to_owned());
+    } else if plots_only(&STORAGE_AFTER_RUN) {
+        let has_overwrites =
+            figure.common_value("overwrite_rounds").is_some_and(|rounds| *rounds != 0.0);
+        let phase = if has_overwrites { "the overwrites" } else { "the run" };
+        conditions.push(format!("measured after {phase}"));
+    } else if plots_only(&[peak_metric()]) {
         conditions.push("best client count for each point".to_owned());
     }
     let modes: Vec<Value> = origin.durability.iter().map(|mode| mode.as_str().into()).collect();
@@ -116,10 +149,31 @@ fn reading(figure: &Figure) -> Option<String> {
     } else if figure.is_load_curve() {
         Some("The client count doubles from point to point".to_owned())
     } else if figure.style.ratio {
-        Some(format!("Results are relative to {}", figure.baseline_name()))
+        Some(format!("Results are relative to {}", baseline_in_words(figure)))
     } else {
         None
     }
+}
+
+/// The baseline inside a sentence. Replication of several sizes is a description and no name, so it
+/// has no capital.
+fn baseline_in_words(figure: &Figure) -> String {
+    let name = figure.baseline_name();
+    let family = policy_text("replicate");
+    match name.strip_prefix(&family) {
+        Some(rest) if !figure.baseline_sizes().is_empty() => family.to_lowercase() + rest,
+        Some(_) | None => name.to_owned(),
+    }
+}
+
+/// Why the read latencies of the thesis can lie below the bandwidth bound.
+fn thesis_caveat(figure: &Figure) -> Option<String> {
+    let has_read_bound = |panel: &Panel| {
+        panel.metric.latency().is_some_and(|(operation, _)| operation == GET)
+            && panel.points().is_some_and(|points| !points.bounds.is_empty())
+    };
+    (figure.publication() == Some(Publication::Thesis) && figure.panels.iter().any(has_read_bound))
+        .then(|| "the thesis's responses bypassed its bandwidth limit".to_owned())
 }
 
 /// The kind of interval, or the reason why there is none.
@@ -168,37 +222,6 @@ fn trial_counts(origin: &Origin) -> String {
     }
 }
 
-/// A clause for each kind of mark in the drawing.
-fn marks(figure: &Figure) -> Vec<String> {
-    let panel = figure.first_panel();
-    let has_bars = panel.points().is_some_and(|points| points.as_bars);
-    let mut clauses = Vec::new();
-    if let Plot::Timelines(timelines) = &panel.plot {
-        let numbered = (1..).zip(Timeline::most_events(timelines));
-        let events: Vec<String> = numbered
-            .map(|(number, event)| {
-                format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
-            })
-            .collect();
-        if !events.is_empty() {
-            clauses.push(format!("events: {}", events.join(", ")));
-        }
-    }
-    let is_present = |note: &Note| figure.all_points().any(|point| point.has(*note));
-    let hollow: Vec<Note> = Note::HOLLOW.into_iter().filter(is_present).collect();
-    if !hollow.is_empty() {
-        let shapes = if has_bars { "bars" } else { "points" };
-        clauses.push(format!("hollow {shapes}: {}", Note::join(&hollow, " or ")));
-    }
-    if let Some([from, to]) = figure.style.y.range
-        && has_bars
-        && (from > 0.0 || figure.all_points().any(|point| point.y.value() > to))
-    {
-        clauses.push("broken bars extend beyond the axis".to_owned());
-    }
-    clauses
-}
-
 /// What a reader might look for in vain.
 fn omissions(figure: &Figure, origin: &Origin) -> Vec<String> {
     let mut clauses = Vec::new();
@@ -215,12 +238,6 @@ fn omissions(figure: &Figure, origin: &Origin) -> Vec<String> {
         clauses.push("storage was measured before the failures".to_owned());
     }
     clauses
-}
-
-/// The source of the published measurements that stand beside ours.
-fn credit(figure: &Figure) -> Option<String> {
-    let publication = figure.publication()?;
-    Some(format!("{}: {}", publication.name(), publication.credit()))
 }
 
 /// Makes a sentence of each of the `parts` that is not empty.

@@ -88,3 +88,23 @@ fn built_in_captions_are_short_and_have_no_raw_parameters() {
         assert!(!body.contains(['=', '_']), "{}: {body}", figure.id);
     }
 }
+
+#[test]
+fn captions_say_when_storage_was_measured_and_which_baseline_a_code_has() {
+    let (_, figures) = built_in(&["E3", "E4"]);
+    let find = |id: &str| figures.iter().find(|figure| figure.id == id).unwrap();
+    let loaded = Caption::new(find("e3-disk")).body;
+    assert!(loaded.contains("after loading") && !loaded.contains("overwrites"), "{loaded}");
+    let gain = Caption::new(find("e4-gain")).body;
+    assert!(gain.contains("to replication that tolerates as many failures"), "{gain}");
+    let panel = find("e3-disk").first_panel();
+    assert_eq!([panel.x_tick(0), panel.x_tick(1)], ["3 replicas", "2+1"]);
+}
+
+#[test]
+fn the_setup_defines_only_the_mechanisms_that_occur() {
+    let (_, figures) = built_in(&["E4"]);
+    let setup = |id: &str| shared_setup(figures.iter().filter(|figure| figure.id == id));
+    assert!(setup("e4-gain-any").contains("With any-node writes"));
+    assert!(!setup("e4-gain").contains("any-node"));
+}

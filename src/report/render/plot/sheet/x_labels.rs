@@ -29,7 +29,7 @@ struct Label {
 
 impl XLabels {
     /// The first layout that fits within `span`. Names of categories are wrapped, staggered or
-    /// rotated. If numbers do not fit even when staggered, some are left out.
+    /// rotated. If numbers do not fit in one row, some are left out.
     pub fn new(frame: &Frame<'_>, span: &RangeInclusive<i32>) -> Self {
         let layout = |size, arrangement, lines: &dyn Fn(&str) -> Vec<String>| {
             let ticks = frame.x.ticks.iter();
@@ -47,8 +47,8 @@ impl XLabels {
         if frame.x.is_categorical {
             let wrapped = |text: &str| wrap_words(text, NOTE_SIZE, slot - LABEL_GAP);
             candidates.push(layout(NOTE_SIZE, Arrangement::Level, &wrapped));
+            candidates.push(layout(NOTE_SIZE, Arrangement::Staggered, &whole));
         }
-        candidates.push(layout(NOTE_SIZE, Arrangement::Staggered, &whole));
         if let Some(fitting) = candidates.into_iter().find(|labels| labels.fit(span)) {
             return fitting;
         }

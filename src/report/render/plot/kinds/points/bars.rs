@@ -1,6 +1,6 @@
 //! Points as bars side by side, each with its value.
 
-use super::values::{self, ValueLayout};
+use super::values::{self, MAX_LIFT, SIDE_MARGIN, ValueLayout};
 use super::{PointPlot, point_fill};
 use crate::figures::{Line, Point};
 use crate::format::{LargerUnit, common_decimals, ratio_decimals};
@@ -12,6 +12,7 @@ use crate::render::plot::sheet::{
     Axis, Content, Frame, HEADER_ROW_HEIGHT, LegendEntry, Sample, Subplot,
 };
 use crate::render::plot::style::SeriesStyle;
+use std::ops::Range;
 
 pub(super) fn subplot(plot: PointPlot<'_>, y: Axis) -> Subplot<'_> {
     let bars = Bars::new(plot, &y);
@@ -79,7 +80,12 @@ impl<'a> Bars<'a> {
         let category_count = points.categories().map_or(1, <[usize]>::len).max(1) as f64;
         let bar_units =
             to_units(f64::from(plot.context.estimated_width) * bar_width / category_count);
-        let highest = points.all().map(|point| y.scale.fraction(point.y.value()));
+        let highest = points.all().map(|point| {
+            let bounds = points.bounds.iter().filter_map(|bound| bound.y_at(point.position));
+            let top = bounds.chain(point.y.high).fold(point.y.value(), f64::max);
+            let limit = y.scale.fraction(point.y.value()) + f64::from(MAX_LIFT) / LOW_PANEL_HEIGHT;
+            y.scale.fraction(top).min(limit)
+        });
         let free_height = to_units((1.0 - highest.fold(0.0, f64::max).min(1.0)) * LOW_PANEL_HEIGHT);
         let excess = values::height_above_bar(bar_units, label_width) - free_height;
         let label_rows = (excess + HEADER_ROW_HEIGHT - 30).max(0) / HEADER_ROW_HEIGHT;
@@ -135,14 +141,17 @@ impl Content for Bars<'_> {
         for series in by_series() {
             canvas.start_series(series[0].series);
             for bar in series {
-                let mut x = bar.rect.centre_x();
+                let x = bar.rect.centre_x();
                 let text = self.format.text(bar.point);
                 // A bar without height would be invisible without its value.
                 let is_flat = bar.rect.height() == 0;
                 let own_layout = ValueLayout::new(width, text_width(&text, NOTE_SIZE), 0);
                 if let Some(layout) = layout.or(own_layout.filter(|_| is_flat)) {
-                    layout.draw(canvas, &text, bar.rect, bar.whisker_top);
-                    x = layout.error_bar_x(bar.rect);
+                    let bounds = self.plot.points.bounds.iter();
+                    let bounds = bounds.filter_map(|bound| bound.y_at(bar.point.position));
+                    let bounds = bounds.filter(|y| frame.y.contains(*y)).map(|y| frame.y_at(y));
+                    let foot = layout.foot(&text, bar.whisker_top, bounds.collect());
+                    layout.draw(canvas, &text, Position::new(x, foot), bar.free_columns(&bars));
                 }
                 let columns = bar.rect.left..bar.rect.right;
                 bar_marks::draw_error_bar(canvas, frame, &columns, x, &bar.point.y);
@@ -153,6 +162,18 @@ impl Content for Bars<'_> {
 }
 
 impl PlacedBar<'_> {
+    /// The columns above it that its value may cover without touching a higher one of `bars`.
+    fn free_columns(&self, bars: &[Self]) -> Range<i32> {
+        let margin = |x: i32| {
+            let is_covered = |bar: &Self| {
+                bar.rect.top < self.rect.top && (bar.rect.left..=bar.rect.right).contains(&x)
+            };
+            if bars.iter().any(is_covered) { SIDE_MARGIN } else { 0 }
+        };
+        let Rect { left, right, .. } = self.rect;
+        left + margin(left - SIDE_MARGIN)..right - margin(right + SIDE_MARGIN)
+    }
+
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         let Self { point, style, rect, .. } = *self;
         marks::draw_bar(canvas, rect, style, point_fill(point, style));

@@ -35,13 +35,12 @@ impl PlotKind for Points {
 
     fn y_values(&self, panel: &Panel) -> Vec<f64> {
         let mut values: Vec<f64> = self.all().map(|point| point.y.value()).collect();
-        // One very wide interval must not flatten all points, so it runs off the axis instead.
         let min = values.iter().copied().fold(f64::INFINITY, f64::min);
         let max = values.iter().copied().fold(0.0, f64::max);
-        let reach = min / INTERVAL_REACH..=max * INTERVAL_REACH;
+        let reach = self.interval_reach();
         let interval_ends = self.all().flat_map(|point| value_and_interval(&point.y));
         values.extend(interval_ends.filter(|end| reach.contains(end)));
-        // Nor must a line that runs far away from all points, which is clipped instead.
+        // A line that runs far away from all points would flatten them, so it is clipped.
         let reach = min / BOUND_REACH_BELOW..=max * BOUND_REACH_ABOVE;
         let is_clipped = |y: &f64| self.x_kind == XKind::Number && !reach.contains(y);
         for bound in &self.bounds {
@@ -219,13 +218,7 @@ impl<'a> PointPlot<'a> {
 }
 
 fn point_fill(point: &Point, style: SeriesStyle) -> Fill {
-    if point.is_hollow {
-        Fill::Hollow
-    } else if point.has(Note::CALCULATED) {
-        Fill::Dotted
-    } else {
-        Fill::for_series(style)
-    }
+    if point.is_hollow { Fill::Hollow } else { Fill::for_series(style) }
 }
 
 /// True for the x of the percentiles that have a tick: 50, and 0, 90, 99, 99.9 and so on.
@@ -238,8 +231,6 @@ fn overlaps_range(values: &[f64], spec: &AxisSpec) -> bool {
     values.iter().any(|value| *value >= from) && values.iter().any(|value| *value <= to)
 }
 
-/// The y axis includes the ends of intervals up to this factor beyond all points.
-const INTERVAL_REACH: f64 = 1.6;
-/// It includes the points of a bound up to these factors below and above all points.
+/// The y axis includes the points of a bound up to these factors below and above all points.
 const BOUND_REACH_BELOW: f64 = 2.5;
 const BOUND_REACH_ABOVE: f64 = 8.0;

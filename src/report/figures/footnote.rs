@@ -1,0 +1,116 @@
+//! The clauses of the footnote below a drawing. The `names` of a figure can replace each.
+
+use super::{Figure, Origin, Plot, Timeline, XKind};
+use crate::format::trials_text;
+use crate::names::event_name;
+use crate::trials::Note;
+use distkv_experiment::stats::TRIALS_MIN;
+
+/// What a reader needs even without the caption: the meaning of marks, what is missing, and where the
+/// machine was no cluster or distorted the trials.
+pub fn clauses(figure: &Figure) -> Vec<String> {
+    let origin = figure.origin();
+    let mut parts = marks(figure);
+    parts.extend(about_ratios(figure, &origin));
+    let panel = figure.first_panel();
+    let has_tail = matches!(panel.plot, Plot::Distributions(_))
+        || panel.points().is_some_and(|points| points.x_kind == XKind::Percentile);
+    if origin.simulated && has_tail {
+        parts.push("simulated tails are outside the model's range".to_owned());
+    }
+    let missing = figure.missing_points();
+    if !missing.is_empty() {
+        parts.push(format!("no valid trial: {}", missing.join(", ")));
+    }
+    for (note, count) in &origin.notes {
+        if is_in_footnote(*note) {
+            parts.push(note_in_trials(*note, *count));
+        }
+    }
+    if origin.shared_machine {
+        parts.push("all nodes share one machine".to_owned());
+    }
+    parts.extend(credit(figure));
+    parts.extend(origin.machines.iter().map(|count| format!("{count} machines")));
+    parts
+}
+
+/// A clause for each kind of mark in the drawing.
+pub fn marks(figure: &Figure) -> Vec<String> {
+    let panel = figure.first_panel();
+    let mut clauses = Vec::new();
+    if let Plot::Timelines(timelines) = &panel.plot {
+        let numbered = (1..).zip(Timeline::most_events(timelines));
+        let events: Vec<String> = numbered
+            .map(|(number, event)| {
+                format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
+            })
+            .collect();
+        if !events.is_empty() {
+            clauses.push(format!("events: {}", events.join(", ")));
+        }
+    }
+    clauses.extend(hollow_clause(figure));
+    if figure.all_points().any(|point| point.has(Note::UNAVAILABLE)) {
+        clauses
+            .push("a zero is calculated: more nodes are down than the system tolerates".to_owned());
+    }
+    if let Some([from, to]) = figure.style.y.range
+        && has_bars(figure)
+        && (from > 0.0 || figure.all_points().any(|point| point.y.value() > to))
+    {
+        clauses.push("broken bars extend beyond the axis".to_owned());
+    }
+    clauses
+}
+
+/// The reasons why some points are hollow, if any are.
+pub fn hollow_clause(figure: &Figure) -> Option<String> {
+    let is_present = |note: &Note| figure.all_points().any(|point| point.has(*note));
+    let hollow: Vec<Note> = Note::HOLLOW.into_iter().filter(is_present).collect();
+    let shapes = if has_bars(figure) { "bars" } else { "points" };
+    (!hollow.is_empty()).then(|| format!("hollow {shapes}: {}", Note::join(&hollow, " or ")))
+}
+
+fn has_bars(figure: &Figure) -> bool {
+    figure.first_panel().points().is_some_and(|points| points.as_bars)
+}
+
+/// What a reader of ratios must know about their baseline and their intervals.
+fn about_ratios(figure: &Figure, origin: &Origin) -> Vec<String> {
+    let mut parts = Vec::new();
+    if matches!(figure.first_panel().plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
+        parts.push("in parentheses: the 95 % CI includes 1".to_owned());
+    }
+    if figure.style.ratio && !figure.baseline_sizes().is_empty() {
+        let sizes = figure.baseline_sizes().iter();
+        let sizes: Vec<String> =
+            sizes.map(|size| format!("{} for {}", size.nodes, size.system)).collect();
+        parts.push(format!("baseline nodes: {}", sizes.join(", ")));
+    }
+    parts
+}
+
+/// The source of the published measurements that stand beside ours.
+pub fn credit(figure: &Figure) -> Option<String> {
+    let publication = figure.publication()?;
+    Some(format!("{}: {}", publication.name(), publication.credit()))
+}
+
+/// A note with the number of trials that have it.
+pub fn note_in_trials(note: Note, count: usize) -> String {
+    format!("{note} ({})", trials_text(count))
+}
+
+/// True if the footnote mentions `note`.
+pub fn is_in_footnote(note: Note) -> bool {
+    is_lasting_distortion(note)
+        || [Note::BEYOND_BOUND, Note::TOO_FEW_OPERATIONS, Note::STORED_BEFORE_FAILURES]
+            .contains(&note)
+}
+
+/// True for a property of the machine or the build. Other processes come and go, and the report
+/// warns of them where they have affected a result.
+pub fn is_lasting_distortion(note: Note) -> bool {
+    note.is_distortion() && note != Note::OTHER_PROCESSES
+}
