@@ -59,7 +59,8 @@ const fn definition(mechanism: Mechanism) -> &'static str {
              time"
         }
         Mechanism::AnyNodeWrites => {
-            "With any-node writes, any node, not only the leader, receives a value and distributes it"
+            "With any-node writes, any node, not only the leader, receives a value and \
+             distributes it"
         }
         Mechanism::DirectReads => "With direct reads, the client fetches the shards itself",
     }
