@@ -7,6 +7,7 @@ use crate::model::{ExperimentReport, FigureReport, Report};
 use crate::text::{predictions, quality};
 use distkv_store::system::quoting::one_line;
 use std::fmt::Write as _;
+use std::io::IsTerminal as _;
 
 /// The answers, with the tally of the predictions. Those that failed are listed, and all if there is
 /// one question.
@@ -25,7 +26,15 @@ pub fn report(report: &Report<'_>) -> String {
     if let Some(budget) = &report.next_budget {
         lines.push(format!("To decide more predictions, continue with --budget {budget}."));
     }
-    lines.extend(quality::histories_and_warnings(&report.quality));
+    // Scripts search for whole warnings, and so do unit tests, which may run in a terminal.
+    let wraps = !cfg!(test) && std::io::stdout().is_terminal();
+    for warning in quality::histories_and_warnings(&report.quality) {
+        if wraps {
+            lines.extend(wrapped(&warning, TERMINAL_WIDTH));
+        } else {
+            lines.push(warning);
+        }
+    }
     for line in lines {
         let _ = writeln!(text, "{line}");
     }

@@ -1,6 +1,6 @@
 //! The contrasts of a figure, for experiments that have no table of configurations.
 
-use super::{Contrast, Contrasts, Quantity, Ratio};
+use super::{Contrast, Contrasts, Ratio};
 use crate::analysis::caveat::{self, Weakness};
 use crate::analysis::comparison::{ComparedPoint, Comparison};
 use crate::analysis::dataset::{Dataset, Observation};
@@ -43,27 +43,28 @@ impl Contrast {
 fn contrasts(dataset: &Dataset<'_>, weakness: impl Fn(usize) -> Option<Weakness>) -> Contrasts {
     let mut systems = Vec::new();
     for subject in 0..dataset.systems.len() {
-        let mut reference = None;
-        let mut ratios = Vec::new();
+        let mut compared = Vec::new();
         for observation in dataset.observations.iter().filter(|found| found.system == subject) {
             let Some(found) = Reference::find(dataset, observation) else { continue };
             if let Some(point) = ComparedPoint::new(dataset, observation, found.system())
                 && point.ratio.value().is_finite()
             {
-                reference.get_or_insert(found);
-                ratios.push(ratio(dataset, &point));
+                compared.push((found, ratio(dataset, &point)));
             }
         }
-        if let Some(reference) = reference {
+        // Where the first system is missing, another takes its place. A contrast names only one.
+        let first = compared.iter().filter_map(|(found, _)| found.system()).min();
+        compared.retain(|(found, _)| found.system().is_none() || found.system() == first);
+        if let Some(&(reference, _)) = compared.first() {
             systems.push(Contrast {
                 subject: dataset.system_name(subject),
                 reference: dataset.reference_name(reference.system()),
-                ratios,
+                ratios: compared.into_iter().map(|(_, ratio)| ratio).collect(),
                 weakness: weakness(subject),
             });
         }
     }
-    Contrasts { quantity: Quantity::Plotted, systems }
+    Contrasts { systems, ..Contrasts::default() }
 }
 
 fn ratio(dataset: &Dataset<'_>, point: &ComparedPoint<'_>) -> Ratio {

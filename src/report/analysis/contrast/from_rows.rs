@@ -1,20 +1,30 @@
 //! The contrasts of a table of configurations, from paired trials.
 
-use super::{Contrast, Contrasts, Load, Quantity, Ratio};
+use super::{Contrast, Contrasts, Load, OfferedLoad, Quantity, Ratio};
 use crate::analysis::caveat::Weakness;
 use crate::analysis::configurations::{Configurations, Row};
+use crate::analysis::dataset::Condition;
 use crate::analysis::point::PointSummary;
-use crate::trials::peak_metric;
+use crate::trials::{Note, peak_metric};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::quantity::{ALL_KINDS, GET, OPERATION_KINDS, PUT};
 
+const OFFERED_LOAD: &str = "offered_ops_per_s";
+
 impl Contrasts {
     pub fn from_rows(configurations: &Configurations<'_>) -> Self {
+        let rows = &configurations.rows;
+        let has_one_system = rows.iter().all(|row| row.identity == rows[0].identity);
+        let common = Self {
+            only_system: has_one_system.then(|| rows[0].short_name.clone()),
+            offered_loads: offered_loads(configurations),
+            ..Self::default()
+        };
         // Systems that serve a fixed offered load all have the same throughput.
         if configurations.points().all(|point| point.parameters().offered_ops_per_s > 0.0) {
             let systems = contrasts(configurations, &Metric::Quantity(format!("{ALL_KINDS}_p50")));
             if !systems.is_empty() {
-                return Self { quantity: Quantity::MedianLatency, systems };
+                return Self { quantity: Quantity::MedianLatency, systems, ..common };
             }
         }
         let load = load(configurations);
@@ -23,7 +33,7 @@ impl Contrasts {
         } else {
             (Quantity::Throughput(load), Metric::Throughput)
         };
-        Self { quantity, systems: contrasts(configurations, &metric) }
+        Self { quantity, systems: contrasts(configurations, &metric), ..common }
     }
 }
 
@@ -58,6 +68,33 @@ fn contrasts(configurations: &Configurations<'_>, metric: &Metric) -> Vec<Contra
         contrast.weakness = contrast.weakness.or(weakness);
     }
     contrasts
+}
+
+fn offered_loads(configurations: &Configurations<'_>) -> Vec<OfferedLoad> {
+    let mut loads: Vec<OfferedLoad> = Vec::new();
+    for index in configurations.order_by_scenario() {
+        let row = &configurations.rows[index];
+        let offered = row.point.parameters().offered_ops_per_s;
+        // A system whose operations fail neither sustains the load nor is known to be overloaded.
+        if offered <= 0.0 || row.point.has_note(Note::ERRORS) {
+            continue;
+        }
+        let mut conditions = configurations.scenario(row);
+        if !conditions.iter().any(|condition| condition.is_of(OFFERED_LOAD)) {
+            conditions.push(Condition::from_parameter(OFFERED_LOAD, &offered.into()));
+        }
+        let known = loads.iter().position(|load| load.conditions == conditions);
+        let position = known.unwrap_or(loads.len());
+        if known.is_none() {
+            loads.push(OfferedLoad { conditions, sustaining: Vec::new(), overloaded: Vec::new() });
+        }
+        if row.point.has_unserved_operations || row.point.has_note(Note::BEHIND) {
+            loads[position].overloaded.push(row.short_name.clone());
+        } else {
+            loads[position].sustaining.push(row.short_name.clone());
+        }
+    }
+    loads
 }
 
 fn load(configurations: &Configurations<'_>) -> Load {

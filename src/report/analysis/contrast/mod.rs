@@ -21,6 +21,19 @@ pub struct Contrasts {
     pub quantity: Quantity,
     /// One for each system that has a baseline.
     pub systems: Vec<Contrast>,
+    /// The name of the system, if a table of configurations has no other.
+    pub only_system: Option<String>,
+    /// One for each scenario of such a table that has an offered load, in the table's order.
+    pub offered_loads: Vec<OfferedLoad>,
+}
+
+/// Which systems keep up with an open loop in one scenario.
+#[derive(Clone, Debug)]
+pub struct OfferedLoad {
+    /// They include the load, even if it does not vary.
+    pub conditions: Vec<Condition>,
+    pub sustaining: Vec<String>,
+    pub overloaded: Vec<String>,
 }
 
 /// What the ratios compare.
@@ -69,8 +82,8 @@ pub enum Summary<'a> {
     Noise,
     /// The `clear` ratios are alike, so that their range describes them.
     Range { clear: Vec<&'a Ratio>, noisy: Vec<&'a Ratio> },
-    /// The ratios differ in their direction, their bound or their route.
-    Extremes { highest: &'a Ratio, lowest: &'a Ratio },
+    /// The clear ratios differ in their direction, their bound or their route.
+    Extremes { highest: &'a Ratio, lowest: &'a Ratio, noisy: Vec<&'a Ratio> },
 }
 
 impl Contrasts {
@@ -89,7 +102,7 @@ impl Contrasts {
         self.ratios().any(|ratio| !ratio.is_noise() && ratio.margin() > MARGIN_MAX)
     }
 
-    fn ratios(&self) -> impl Iterator<Item = &Ratio> {
+    pub fn ratios(&self) -> impl Iterator<Item = &Ratio> {
         self.systems.iter().flat_map(|contrast| &contrast.ratios)
     }
 }
@@ -111,7 +124,7 @@ impl Contrast {
         if clear.iter().all(|ratio| ratio.is_like(first)) {
             Summary::Range { clear, noisy }
         } else {
-            Summary::Extremes { highest, lowest }
+            Summary::Extremes { highest, lowest, noisy }
         }
     }
 
@@ -133,7 +146,7 @@ impl Ratio {
         }
     }
 
-    fn is_noise(&self) -> bool {
+    pub fn is_noise(&self) -> bool {
         let interval = self.estimate.low.zip(self.estimate.high);
         interval.is_some_and(|(low, high)| (low..=high).contains(&1.0))
             && self.standing() != Standing::Tied

@@ -32,7 +32,7 @@ fn ratios_are_a_range_only_if_they_have_one_direction() {
     assert!(matches!(ahead.systems[0].summary(), Summary::Range { clear, .. } if clear.len() == 2));
 
     let mixed = of_sweep(&LossSweep::new(&[("craft", &[1.3, 1.8, 0.99])]));
-    let Summary::Extremes { highest, lowest } = mixed.systems[0].summary() else {
+    let Summary::Extremes { highest, lowest, .. } = mixed.systems[0].summary() else {
         panic!("{mixed:?}")
     };
     assert!((highest.value() - 1.8).abs() < 0.01 && (lowest.value() - 0.99).abs() < 0.01);
@@ -84,4 +84,54 @@ fn erasure_coding_is_not_credited_with_the_speedup_of_a_route() {
             assert_eq!(ratios, [2.0, 2.0], "{axes}: {contrasts:?}");
         }
     }
+}
+
+#[test]
+fn without_a_baseline_all_ratios_of_a_system_have_the_reference_that_it_names() {
+    let throughput = |name: &str| match name {
+        "Replication (5x)" => 1.0,
+        "EC 3+2" => 2.0,
+        "EC 3+2 (Hybrid)" => 6.0,
+        other => panic!("{other}"),
+    };
+    // The order of the systems depends on the data, so each of them is missing in turn.
+    for missing_policy in ["replicate", "craft", "hybrid"] {
+        for missing_loss in [0.0, 1.0] {
+            let mut sweep = LossSweep::new(&[("craft", &[2.0, 2.0]), ("hybrid", &[6.0, 6.0])]);
+            sweep.experiment.baseline = None;
+            sweep.results.retain(|result| {
+                let parameters = result.trial.parameters();
+                parameters.policy != missing_policy || parameters.loss_percent != missing_loss
+            });
+            let figures = sweep.figures();
+            let contrasts = Contrasts::from_dataset(&FigureAnalysis::new(&figures[0]).datasets[0]);
+            assert_eq!(contrasts.systems.len(), 2, "{contrasts:?}");
+            for contrast in &contrasts.systems {
+                let expected: f64 = throughput(&contrast.subject) / throughput(&contrast.reference);
+                for ratio in &contrast.ratios {
+                    assert!((ratio.value() / expected - 1.0).abs() < 0.01, "{contrast:?}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn an_open_loop_knows_which_systems_are_overloaded() {
+    let sweep = LossSweep::with_fixed("offered_ops_per_s = 100", &[("craft", &[1.0])]);
+    let trials = Trial::from_results(&sweep.results);
+    let trials: Vec<&Trial> = trials.iter().collect();
+    let mut points = PointSummary::for_experiment(&sweep.experiment, None, &trials);
+    for point in &mut points {
+        point.notes.clear();
+        point.has_unserved_operations = point.parameters().policy == "replicate";
+    }
+    let prices = Prices::built_in().unwrap();
+    let rows = Configurations::new(&sweep.experiment, &points, DiskFailures::default(), &prices);
+    let loads = Contrasts::from_rows(&rows.unwrap()).offered_loads;
+    let [load] = &loads[..] else { panic!("{loads:?}") };
+    assert_eq!(load.overloaded, ["Replication (5x)"]);
+    assert_eq!(load.sustaining, ["EC 3+2"]);
+    assert!(load.conditions[0].is_of("offered_ops_per_s"));
+    assert!(of_sweep(&LossSweep::new(&[("craft", &[1.0])])).offered_loads.is_empty());
 }

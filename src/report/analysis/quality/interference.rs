@@ -2,10 +2,10 @@
 
 use crate::trials::{Note, Trial, peak_metric};
 use distkv_experiment::metric::Metric;
-use distkv_experiment::quantity::LINK_USE_SHARE;
+use distkv_experiment::quantity::{ALL_KINDS, LINK_USE_SHARE};
 use std::collections::BTreeMap;
 
-/// Interference affects a point if it lowers the point's throughput by more than this factor.
+/// Interference affects a point if it slows the point down by more than this factor.
 const TOLERATED_SLOWDOWN: f64 = 1.05;
 /// A trial that uses this share of a link is network-bound, and would be no faster with more CPU time.
 const SATURATED_LINK_SHARE: f64 = 0.9;
@@ -34,16 +34,28 @@ impl Interference {
     }
 }
 
-/// True if the trials of a point give a higher throughput without those that have `remark`.
+/// True if the trials of a point are faster without those that have `remark`. An open loop has a
+/// fixed throughput, so its median latency counts too.
 fn is_affected(point: &[&Trial], remark: Note) -> bool {
     let (disturbed, quiet): (Vec<&Trial>, Vec<&Trial>) =
         point.iter().partition(|trial| trial.has_remark(remark));
     if disturbed.is_empty() {
         return false;
     }
+    // A geometric mean cannot include a throughput of zero.
+    if quiet.iter().any(|trial| has_throughput(trial))
+        && !disturbed.iter().all(|trial| has_throughput(trial))
+    {
+        return true;
+    }
     let slowdown = |metric: Metric| Some(mean_log(&quiet, &metric)? - mean_log(point, &metric)?);
     let metrics = [Metric::Throughput, peak_metric()];
-    match metrics.into_iter().filter_map(slowdown).reduce(f64::max) {
+    let mut slowdowns: Vec<f64> = metrics.into_iter().filter_map(slowdown).collect();
+    if disturbed[0].parameters().offered_ops_per_s > 0.0 {
+        let latency = Metric::Quantity(format!("{ALL_KINDS}_p50"));
+        slowdowns.extend(slowdown(latency).map(|decrease| -decrease));
+    }
+    match slowdowns.into_iter().reduce(f64::max) {
         Some(greatest) => greatest > TOLERATED_SLOWDOWN.ln(),
         // There is nothing to compare them with.
         None => !disturbed.into_iter().all(is_network_bound),
@@ -55,6 +67,10 @@ fn mean_log(trials: &[&Trial], metric: &Metric) -> Option<f64> {
     let values = trials.iter().filter_map(|trial| trial.measure(metric));
     let logs: Vec<f64> = values.filter(|value| *value > 0.0).map(f64::ln).collect();
     if logs.is_empty() { None } else { Some(logs.iter().sum::<f64>() / logs.len() as f64) }
+}
+
+fn has_throughput(trial: &Trial) -> bool {
+    trial.measure(&Metric::Throughput).is_some_and(|throughput| throughput > 0.0)
 }
 
 fn is_network_bound(trial: &Trial) -> bool {
@@ -73,6 +89,33 @@ mod tests {
         let mut result = sample("X", 0, TrialConfig::default(), latency_us);
         result.phases[1].numbers.insert(FOREIGN_SHARE.to_owned(), foreign_share);
         Trial::new(result)
+    }
+
+    fn with_throughput(offered: f64, throughput: f64, latency_us: u64, foreign: f64) -> Trial {
+        let mut parameters = trial(latency_us, foreign).parameters().clone();
+        parameters.offered_ops_per_s = offered;
+        let mut result = sample("X", 0, parameters.into(), latency_us);
+        result.phases[1].throughput_ops_per_s = throughput;
+        result.phases[1].numbers.insert(FOREIGN_SHARE.to_owned(), foreign);
+        Trial::new(result)
+    }
+
+    #[test]
+    fn an_open_loop_is_affected_if_its_median_latency_rises() {
+        let affected = |offered, latency_us| {
+            let quiet = with_throughput(offered, 100.0, 1000, 0.0);
+            let disturbed = with_throughput(offered, 100.0, latency_us, 0.3);
+            is_affected(&[&quiet, &disturbed], Note::OTHER_PROCESSES)
+        };
+        assert!(affected(100.0, 2000));
+        assert!(!affected(100.0, 1020) && !affected(100.0, 500) && !affected(0.0, 2000));
+    }
+
+    #[test]
+    fn a_disturbed_trial_that_completed_nothing_is_a_slowdown() {
+        let quiet = with_throughput(0.0, 100.0, 1000, 0.0);
+        let stalled = with_throughput(0.0, 0.0, 1000, 0.3);
+        assert!(is_affected(&[&quiet, &quiet, &stalled], Note::OTHER_PROCESSES));
     }
 
     #[test]

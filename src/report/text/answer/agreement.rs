@@ -10,6 +10,7 @@ use crate::figures::Figure;
 use crate::format::table::{Field, Table};
 use crate::format::{factor_text, number_text};
 use crate::names::metric_label;
+use distkv_core::types::Code;
 
 /// The answer from figures of ratios, or from one of stores and codes; None for other figures.
 pub(super) fn answer(figures: &[&Figure]) -> Option<Draft> {
@@ -69,25 +70,48 @@ fn ratio_table(figures: &[&Figure], tolerance: f64) -> Table {
 fn about_stores(figure: &Figure, tolerance: f64) -> Option<Draft> {
     let stores = store_values(figure);
     let difference = greatest_difference(&stores)?;
+    let differing = stores.iter().find(|store| std::ptr::eq(store.series, difference.store))?;
     let clause = format!(
-        "erasure coding gives a speedup of {}x in {}, and of {}x in DistKV",
+        "with {}, erasure coding gives a speedup of {}x in {}, and of {}x in DistKV",
+        differing.panel.name(),
         factor_text(difference.theirs),
         difference.store.legend,
         factor_text(difference.ours)
     );
     let mut sentences = vec![reply(difference.share() <= tolerance, &clause)];
-    let over_spread = stores.iter().filter_map(|store| store.speedup_over_spread);
-    if let Some(greatest) = over_spread.reduce(f64::max) {
+    let counts = replica_counts(figure);
+    let (fewest, most) = (counts.iter().min()?, counts.iter().max()?);
+    let mut notes = Vec::new();
+    let over_spread = stores.iter().filter_map(|store| Some((store, store.speedup_over_spread?)));
+    if let Some((store, greatest)) = over_spread.max_by(|left, right| left.1.total_cmp(&right.1)) {
         sentences.push(Sentence::new(format!(
-            "Relative to fewer replicas spread across the same nodes, the speedup is at most {}x",
-            factor_text(greatest)
+            "Over {fewest} replicas on the same nodes, the speedup is at most {}x ({})",
+            factor_text(greatest),
+            store.panel.name()
         )));
+        notes.push(format!(
+            "The speedups are those of EC over {most} and over {fewest} replicas. The latter uses \
+             DistKV's EC for a store that has none."
+        ));
     }
-    let metric = metric_label(figure.metric());
-    let headings =
-        [&metric, "replication", "EC", "speedup", "fewer replicas", "speedup over these"];
+    let headings = [
+        metric_label(figure.metric()),
+        format!("{most} replicas"),
+        "EC".to_owned(),
+        format!("speedup over {most}"),
+        format!("{fewest} replicas"),
+        format!("speedup over {fewest}"),
+    ];
+    let headings = headings.each_ref().map(String::as_str);
     let table = Table::for_people(headings, stores.iter().map(store_row)).without_empty_columns();
-    Some(Draft { sentences, table: Some(table), ..Draft::default() })
+    Some(Draft { sentences, table: Some(table), notes, ..Draft::default() })
+}
+
+/// The numbers of replicas among the codes on the x axes of `figure`.
+fn replica_counts(figure: &Figure) -> Vec<u32> {
+    let positions = figure.panels.iter().flat_map(|panel| &panel.x_axis.values);
+    let codes = positions.filter_map(|position| position.value.as_str()?.parse::<Code>().ok());
+    codes.filter(|code| code.k() == 1).map(|code| code.n().into()).collect()
 }
 
 fn store_row(store: &StoreValues<'_>) -> Vec<Field> {

@@ -2,45 +2,107 @@
 
 use super::phrases;
 use super::sentence::Sentence;
-use crate::analysis::contrast::{Contrast, Contrasts, Load, Quantity, Ratio, Summary};
+use crate::analysis::contrast::{Contrast, Contrasts, Load, OfferedLoad, Quantity, Ratio, Summary};
 use crate::analysis::dataset::{Condition, Dataset, Observation};
-use crate::format::Bounded;
+use crate::format::{Bounded, listed};
+use std::collections::BTreeSet;
 
-/// With more systems than these, the table speaks alone.
-const SENTENCES_MAX: usize = 3;
+/// More systems than these share one sentence.
+pub const SENTENCES_MAX: usize = 3;
+/// A budget adds no trials if the user has fixed their number, so the advice names both.
+const MORE_TRIALS: &str = "A larger --budget or more repeats would narrow";
 
-/// A sentence for each of the `contrasts`; empty if they are too many. `dataset` is that of the
-/// main figure.
+/// A sentence for each of the `contrasts`, or one for all if they are many. `dataset` is that of
+/// the main figure.
 pub fn sentences(contrasts: &Contrasts, dataset: &Dataset<'_>) -> Vec<Sentence> {
     if contrasts.systems.is_empty() {
-        return vec![value_range(dataset)];
-    }
-    if contrasts.are_noise() {
-        let margin = margin_text(contrasts.margin());
-        return vec![Sentence::new(format!(
-            "The differences are within the noise ({margin}). A larger --budget narrows it"
-        ))];
+        return vec![value_range(dataset, contrasts.only_system.as_deref())];
     }
     if contrasts.systems.len() > SENTENCES_MAX {
-        return Vec::new();
+        return vec![
+            common_range(contrasts, dataset).unwrap_or_else(|| value_range(dataset, None)),
+        ];
     }
     let systems = contrasts.systems.iter();
     systems.map(|contrast| sentence(contrast, contrasts.quantity, dataset)).collect()
 }
 
-/// What to do about wide intervals; None if there are none, or if the only sentence says it.
+/// The range of the ratios of all systems; None if it has both lower and upper bounds.
+fn common_range(contrasts: &Contrasts, dataset: &Dataset<'_>) -> Option<Sentence> {
+    let systems = &contrasts.systems;
+    let what = quantity_text(contrasts.quantity, dataset);
+    let names: BTreeSet<&str> = systems.iter().map(|contrast| &*contrast.subject).collect();
+    let (subjects, have) = match names.len() {
+        1 => (systems[0].subject.clone(), "has"),
+        count => (format!("{count} systems"), "have"),
+    };
+    let is_shared = systems.iter().all(|contrast| contrast.reference == systems[0].reference);
+    let reference = if is_shared { systems[0].reference.as_str() } else { "the baselines" };
+    if contrasts.are_noise() {
+        return Some(noise(&what, &subjects, reference, contrasts.margin()));
+    }
+    let (noisy, clear): (Vec<&Ratio>, Vec<&Ratio>) =
+        contrasts.ratios().partition(|ratio| ratio.is_noise());
+    let has_bound = |bounded| clear.iter().any(|ratio| ratio.bounded == bounded);
+    let bounded = match (has_bound(Bounded::AtLeast), has_bound(Bounded::AtMost)) {
+        (true, true) => return None,
+        (is_lower, is_upper) => Bounded::new(is_lower, is_upper),
+    };
+    let range = phrases::factors(clear.iter().map(|ratio| ratio.value()), bounded, "x");
+    let exceptions = match noisy.len() {
+        0 => String::new(),
+        1 => ", apart from one point within the noise".to_owned(),
+        count => format!(", apart from {count} points within the noise"),
+    };
+    Some(Sentence::new(format!("{subjects} {have} {range} the {what} of {reference}{exceptions}")))
+}
+
+fn noise(what: &str, subject: &str, reference: &str, margin: f64) -> Sentence {
+    Sentence::new(format!(
+        "The difference in {what} between {subject} and {reference} is within the noise ({})",
+        margin_text(margin)
+    ))
+}
+
+/// What to do about wide intervals; None if there are none.
 pub fn advice(contrasts: &Contrasts) -> Option<Sentence> {
     let is_noise = |contrast: &Contrast| matches!(contrast.summary(), Summary::Noise);
     if contrasts.has_wide_interval() {
-        Some(Sentence::new(format!(
-            "Some intervals are wide ({}). A larger --budget narrows them",
-            margin_text(contrasts.margin())
-        )))
-    } else if !contrasts.are_noise() && contrasts.systems.iter().any(is_noise) {
-        Some(Sentence::new("A larger --budget narrows the intervals"))
+        let margin = margin_text(contrasts.margin());
+        Some(Sentence::new(format!("Some intervals are wide ({margin}). {MORE_TRIALS} them")))
+    } else if contrasts.systems.iter().any(is_noise) {
+        Some(Sentence::new(format!("{MORE_TRIALS} the intervals")))
     } else {
         None
     }
+}
+
+/// The first of the `loads` that overloads some systems, and the first that overloads all; None if
+/// every system sustains them.
+pub fn overload(loads: &[OfferedLoad], dataset: &Dataset<'_>) -> Option<Sentence> {
+    let subject = |names: &[String]| match names.len() {
+        1 => format!("{} is", names[0]),
+        2..=SENTENCES_MAX => format!("{} are", listed(names)),
+        count => format!("{count} systems are"),
+    };
+    let place = |load: &OfferedLoad| phrases::circumstances(dataset, &load.conditions);
+    let exceeded = || loads.iter().filter(|load| !load.overloaded.is_empty());
+    let mut parts = Vec::new();
+    if let Some(load) = exceeded().find(|load| !load.sustaining.is_empty()) {
+        let (overloaded, sustaining) = (subject(&load.overloaded), subject(&load.sustaining));
+        parts.push(format!("{overloaded} overloaded{}, but {sustaining} not", place(load)));
+    }
+    if let Some(load) = exceeded().find(|load| load.sustaining.is_empty()) {
+        let is_everywhere = loads.len() > 1 && loads.iter().all(|load| load.sustaining.is_empty());
+        let place = if is_everywhere { " at every offered load".to_owned() } else { place(load) };
+        let all = match load.overloaded.len() {
+            1 => subject(&load.overloaded),
+            2 => "Both systems are".to_owned(),
+            _ => "All systems are".to_owned(),
+        };
+        parts.push(format!("{all} overloaded{place}"));
+    }
+    if parts.is_empty() { None } else { Some(Sentence::new(parts.join(". "))) }
 }
 
 pub fn sentence(contrast: &Contrast, quantity: Quantity, dataset: &Dataset<'_>) -> Sentence {
@@ -49,31 +111,30 @@ pub fn sentence(contrast: &Contrast, quantity: Quantity, dataset: &Dataset<'_>) 
     let has =
         |ratios: &[&Ratio]| format!("{subject} has {} the {what} of {reference}", factors(ratios));
     let place = |ratio: &Ratio| scenario(contrast, ratio, dataset);
-    Sentence::new(match contrast.summary() {
-        Summary::Noise => format!(
-            "The {what} of {subject} is within the noise of that of {reference} ({})",
-            margin_text(contrast.margin())
-        ),
+    let (text, noisy) = match contrast.summary() {
+        Summary::Noise => return noise(&what, subject, reference, contrast.margin()),
         Summary::Range { clear, noisy } => {
             let mut text = has(&clear);
             if let [only] = clear[..] {
                 text.push_str(&place(only));
             }
-            match noisy[..] {
-                [] => text,
-                [only] => format!("{text}, but is within the noise{}", place(only)),
-                _ => format!("{text}, but is within the noise at {} other points", noisy.len()),
-            }
+            (text, noisy)
         }
-        Summary::Extremes { highest, lowest } => {
+        Summary::Extremes { highest, lowest, noisy } => {
             let least = if lowest.value() > 0.0 { factors(&[lowest]) } else { "none".to_owned() };
-            format!("{}{}, and {least}{}", has(&[highest]), place(highest), place(lowest))
+            (format!("{}{}, and {least}{}", has(&[highest]), place(highest), place(lowest)), noisy)
         }
+    };
+    Sentence::new(match noisy[..] {
+        [] => text,
+        [only] => format!("{text}, but is within the noise{}", place(only)),
+        _ => format!("{text}, but is within the noise at {} other points", noisy.len()),
     })
 }
 
-/// The range of the values of a dataset. It names no system, since their intervals may overlap.
-pub fn value_range(dataset: &Dataset<'_>) -> Sentence {
+/// The range of the values of a dataset. It ranks no systems, since their intervals may overlap.
+/// `only_system` is given if all series are that system, such as under several routes.
+pub fn value_range(dataset: &Dataset<'_>, only_system: Option<&str>) -> Sentence {
     let mut sorted: Vec<&Observation<'_>> = dataset.observations.iter().collect();
     sorted.sort_by(|left, right| left.value.value().total_cmp(&right.value.value()));
     let what = phrases::measure(dataset);
@@ -81,6 +142,10 @@ pub fn value_range(dataset: &Dataset<'_>) -> Sentence {
         return Sentence::new(format!("No {what} was measured"));
     };
     let what = if dataset.is_ratio() { format!("relative {what}") } else { what };
+    let what = match only_system {
+        Some(system) => format!("{what} of {system}"),
+        None => what,
+    };
     let mut from = phrases::observed_value(dataset, least);
     let mut to = phrases::observed_value(dataset, greatest);
     if dataset.is_ratio() {
@@ -90,11 +155,26 @@ pub fn value_range(dataset: &Dataset<'_>) -> Sentence {
     if from == to {
         return Sentence::new(format!("The {what} is {from}"));
     }
-    if dataset.systems.len() == 1 {
-        from.push_str(&phrases::circumstances(dataset, dataset.conditions(least)));
-        to.push_str(&phrases::circumstances(dataset, dataset.conditions(greatest)));
+    if dataset.systems.len() == 1 || only_system.is_some() {
+        from.push_str(&setting(dataset, least, greatest));
+        to.push_str(&setting(dataset, greatest, least));
     }
     Sentence::new(format!("The {what} ranges from {from} to {to}"))
+}
+
+/// The conditions of `observation`, and the parameters in which its series is unlike that of `other`.
+fn setting(
+    dataset: &Dataset<'_>,
+    observation: &Observation<'_>,
+    other: &Observation<'_>,
+) -> String {
+    let mut conditions = dataset.conditions(observation).to_vec();
+    for (key, value) in dataset.systems[observation.system].parameters.iter() {
+        if dataset.systems[other.system].parameters.get(key) != Some(value) {
+            conditions.push(Condition::from_parameter(key, value));
+        }
+    }
+    phrases::circumstances(dataset, &conditions)
 }
 
 fn quantity_text(quantity: Quantity, dataset: &Dataset<'_>) -> String {

@@ -47,7 +47,7 @@ pub struct Evidence<'a> {
 /// An answer in words and numbers.
 #[derive(Clone, Debug, Default)]
 pub struct AnswerText {
-    /// The sentences that answer the question, and then the caveat. Empty if the table speaks alone.
+    /// The sentences that answer the question, and then the caveat.
     pub sentences: Vec<String>,
     pub table: Option<Table>,
     /// The form of that table for a terminal, if it is a sweep's.
@@ -98,10 +98,11 @@ pub fn about_figure(analysis: &FigureAnalysis<'_>) -> String {
         return "Each line is one system, whose clients double from point to point.".to_owned();
     };
     let contrasts = Contrasts::from_dataset(dataset);
-    let mut sentences = generic::sentences(&contrasts, dataset);
-    if sentences.is_empty() {
-        sentences.push(generic::value_range(dataset));
-    }
+    let mut sentences = if contrasts.systems.len() > generic::SENTENCES_MAX {
+        vec![generic::value_range(dataset, None)]
+    } else {
+        generic::sentences(&contrasts, dataset)
+    };
     if !contrasts.are_noise() {
         sentences[0] = reliability::marked(analysis.figure, &sentences[0]);
     }
@@ -135,13 +136,19 @@ fn written_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Option<Draft> 
 fn generic_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Draft {
     let Evidence { contrasts, figures, .. } = evidence;
     let main = figures[0];
-    let sentences = generic::sentences(contrasts, &main.datasets[0]);
+    let mut sentences = generic::sentences(contrasts, &main.datasets[0]);
     // A written caveat speaks of the systems of the written answer.
     let written = blocks.caveat().filter(|_| blocks.answers.is_empty()).map(Written::sentence);
     let weakness = contrasts.systems.iter().find_map(|contrast| {
         Some(caveats::weakness(contrast.weakness?, &contrast.subject, &contrast.reference))
     });
-    let caveat = written.or(weakness).or_else(|| generic::advice(contrasts));
+    let overload = generic::overload(&contrasts.offered_loads, &main.datasets[0]);
+    let mut caveat = written.or(weakness);
+    if caveat.is_some() {
+        sentences.extend(overload);
+    } else {
+        caveat = overload.or_else(|| generic::advice(contrasts));
+    }
     let mut draft = Draft { sentences, caveat, ..Draft::default() };
     match evidence.sweep_table {
         Some(sweep_table) => {

@@ -1,6 +1,8 @@
 //! Snapshots of the wording. `INSTA_UPDATE=always cargo test` writes them again.
 
 use super::*;
+use crate::analysis::contrast::OfferedLoad;
+use crate::analysis::dataset::Condition;
 use crate::analysis::samples::{LossSweep, THREE_SITES};
 use crate::figures::build_all;
 use distkv_experiment::quantity::{
@@ -58,6 +60,7 @@ fn fixed_forms() {
         LossSweep::new(&[("craft", &[1.01, 0.72, 0.98])]),
         LossSweep::new(&[("craft", &[1.04, 0.98])]),
         LossSweep::noisy(&[("craft", &[1.4])]),
+        LossSweep::noisy(&[("craft", &[9.0, 1.2, 0.1])]),
         LossSweep::new(&[("craft", &[2.0, 2.0]), ("hybrid", &[2.0, 2.02])]),
         LossSweep::new(&[("rs-paxos", &[2.0, 0.5])]),
         LossSweep::with_fixed(THREE_SITES, &[("rs-paxos", &[2.0])]),
@@ -68,11 +71,12 @@ fn fixed_forms() {
 }
 
 #[test]
-fn with_more_than_three_systems_the_table_speaks_alone() {
+fn with_more_than_three_systems_one_sentence_has_the_range_of_all() {
     let policies = ["craft", "hybrid", "crossword", "flexraft"].map(|name| (name, &[2.0][..]));
     assert_eq!(sweep_answer(&LossSweep::new(&policies[..3]), None).sentences.len(), 3);
     let answer = sweep_answer(&LossSweep::new(&policies), None);
-    assert!(answer.sentences.is_empty() && answer.table.is_some(), "{answer:?}");
+    assert_eq!(answer.sentences, ["4 systems have 2.0x the throughput of Replication (5x)."]);
+    assert!(answer.table.is_some(), "{answer:?}");
 }
 
 #[test]
@@ -173,4 +177,33 @@ fn the_peak_answers_and_says_if_the_shared_cores_have_ended_its_search() {
 
     let entry = entry_with("otherwise = '{ratio}'", "below_peak = true\notherwise = '{ratio}'");
     assert_eq!(sweep_answer(&sweep, Some(&entry)).sentences[..2], ["2.2", "1.10"]);
+}
+
+#[test]
+fn overloads_and_the_routes_of_a_single_system() {
+    let text = "id = 'X'\nrepeats = 1\naxes = { write_to = ['leader', 'any'] }\n[[figures]]\n\
+                id = 'f'\ntitle = 'T'\nx = 'value_bytes'\ny = 'throughput'\nseries = ['write_to']";
+    let experiment = Experiment::parse("x.toml", text).unwrap();
+    let mut results = Vec::new();
+    for trial in experiment.trials(1).unwrap() {
+        let latency_us =
+            if trial.parameters().by_name()["write_to"] == "any" { 1000 } else { 4000 };
+        results.push(distkv_experiment::sample::sample("X", 0, trial.config, latency_us));
+    }
+    let figure = crate::figures::samples::figure(&experiment, &results);
+    let analysis = FigureAnalysis::new(&figure);
+    let dataset = &analysis.datasets[0];
+    let load = |offered: f64, overloaded_count: usize| {
+        let mut overloaded = vec!["Replication (5x)".to_owned(), "EC 3+2".to_owned()];
+        let sustaining = overloaded.split_off(overloaded_count);
+        let conditions = vec![Condition::from_parameter("offered_ops_per_s", &offered.into())];
+        OfferedLoad { conditions, sustaining, overloaded }
+    };
+    assert!(generic::overload(&[load(20.0, 0)], dataset).is_none());
+    let sentences = [
+        generic::overload(&[load(20.0, 0), load(50.0, 1), load(200.0, 2)], dataset).unwrap(),
+        generic::overload(&[load(30.0, 2), load(60.0, 2)], dataset).unwrap(),
+        generic::value_range(dataset, Some("Replication (5x)")),
+    ];
+    insta::assert_snapshot!(sentences.map(|sentence| sentence.to_string()).join("\n"));
 }

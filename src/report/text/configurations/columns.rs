@@ -29,6 +29,8 @@ pub struct Columns<'a> {
     has_sites: bool,
     /// True if some load has several kinds of operation.
     is_mixed: bool,
+    /// True if the released speedups span routes of writes, and those of a terminal do not.
+    compares_routes: bool,
 }
 
 impl<'a> Columns<'a> {
@@ -47,6 +49,7 @@ impl<'a> Columns<'a> {
             compares_peaks: configurations.compares_peaks(),
             has_sites: configurations.points().any(|point| !point.parameters().sites.is_empty()),
             is_mixed: configurations.points().any(|point| kind_count(point) > 1),
+            compares_routes: compares_routes(configurations),
         }
     }
 
@@ -63,6 +66,7 @@ impl<'a> Columns<'a> {
             self.other_operations(),
             self.reported_resources(),
             self.peak(),
+            self.same_route(),
         ]
         .concat()
     }
@@ -188,17 +192,21 @@ impl<'a> Columns<'a> {
             let Some(row) = index.map(|index| &rows[index]) else { return Field::Empty };
             Field::Named(row.released_name.as_str().into(), row.name.clone())
         };
+        // Under an offered load, throughputs differ only by chance until a system is overloaded.
+        let has_closed_loop = self.any(|point| point.parameters().offered_ops_per_s <= 0.0);
         vec![
             self.number("trials", "", |row| Some(row.point.trials.len() as f64)),
             self.column("beaten_by", "dominated by", |row| name(row.dominated_by)).meaning(
                 "A dominated row has no better mean than another under the same conditions, which \
                  may be due to chance.",
             ),
-            self.column("gain", "speedup", |row| fields::speedup(row.speedup))
-                .meaning("The speedup is the throughput relative to that of the baseline.")
-                .terminal_if(!self.compares_peaks, Section::Speedup, "speedup")
-                .terminal_fields(self.speedups(&Metric::Throughput))
-                .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
+            self.column("gain", &self.released_heading("speedup"), |row| {
+                fields::speedup(row.speedup)
+            })
+            .meaning("The speedup is the throughput relative to that of the baseline.")
+            .terminal_if(!self.compares_peaks && has_closed_loop, Section::Speedup, "speedup")
+            .terminal_fields(self.speedups(&Metric::Throughput))
+            .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
             self.column("baseline", "baseline", |row| {
                 name(row.speedup.map(|speedup| speedup.baseline))
             }),
@@ -223,7 +231,7 @@ impl<'a> Columns<'a> {
         let are_shown = self.is_mixed || self.has_sites;
         let mut columns = vec![self.p50(GET, are_shown).priority(150).requested_if(self.has_sites)];
         if self.has_sites {
-            columns.push(self.site_column("least_get_ms", "read min", |sites| {
+            columns.push(self.site_column("least_get_ms", "read min ms", |sites| {
                 fields::exact(sites.least_get_ms)
             }));
         }
@@ -237,11 +245,11 @@ impl<'a> Columns<'a> {
         if self.has_sites {
             let meaning = "'min' is the lowest latency that the round-trip times allow.";
             columns.push(
-                self.site_column("least_put_ms", "write min", |sites| {
+                self.site_column("least_put_ms", "write min ms", |sites| {
                     fields::exact(sites.least_put_ms)
                 })
                 .note(Topic::Sites, meaning)
-                .terminal(Section::Latency, "write min")
+                .terminal(Section::Latency, "write min ms")
                 .terminal_notes(Topic::Meaning, [meaning.to_owned()])
                 .priority(120)
                 .requested_if(true),
@@ -339,10 +347,12 @@ impl<'a> Columns<'a> {
             self.number("peak_within_percent", "peak \u{b1} %", |row| {
                 fields::margin_percent(row.point.peak.as_ref()?.throughput)
             }),
-            self.column("peak_gain", "peak speedup", |row| fields::speedup(row.peak_speedup))
-                .terminal_if(self.compares_peaks, Section::Speedup, "speedup")
-                .terminal_fields(self.speedups(&peak_metric()))
-                .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
+            self.column("peak_gain", &self.released_heading("peak speedup"), |row| {
+                fields::speedup(row.peak_speedup)
+            })
+            .terminal_if(self.compares_peaks, Section::Speedup, "speedup")
+            .terminal_fields(self.speedups(&peak_metric()))
+            .terminal_notes(Topic::Meaning, notes::references(self.configurations)),
             self.number("peak_clients", "peak clients", |row| row.point.peak.as_ref()?.clients),
             self.column("peak_limited_by", "peak bottleneck", |row| {
                 row.point.peak.as_ref().map_or(Field::Empty, fields::peak_limit)
@@ -360,6 +370,22 @@ impl<'a> Columns<'a> {
             self.flag("peak_gain_is_upper_bound", |row| {
                 Some(row.peak_speedup?.bounded == Bounded::AtMost)
             }),
+        ]
+    }
+
+    /// The speedups of the terminal. Unless routes are compared, even the files lack these columns.
+    fn same_route(&self) -> Vec<ColumnDefinition> {
+        if !self.compares_routes {
+            return Vec::new();
+        }
+        let column = |name, heading, metric: Metric| {
+            self.column(name, heading, |row| {
+                fields::speedup(self.configurations.ratio_to_reference(row, &metric))
+            })
+        };
+        vec![
+            column("speedup_same_route", "speedup on same route", Metric::Throughput),
+            column("peak_speedup_same_route", "peak speedup on same route", peak_metric()),
         ]
     }
 }
@@ -438,8 +464,19 @@ impl<'a> Columns<'a> {
         .terminal_if(is_of_scenario, Section::Scenario, &heading)
     }
 
+    /// With sites, a terminal has no other column that gives the unit.
+    fn latency_heading(&self, kind: &str, statistic: &str) -> String {
+        let heading = fields::operation_heading(kind, statistic);
+        if self.has_sites { format!("{heading} ms") } else { heading }
+    }
+
+    fn released_heading(&self, speedup: &str) -> String {
+        let baseline = if self.compares_routes { " over baseline with leader writes" } else { "" };
+        format!("{speedup}{baseline}")
+    }
+
     fn p50(&self, kind: &str, is_shown: bool) -> ColumnDefinition {
-        let heading = fields::operation_heading(kind, "p50");
+        let heading = self.latency_heading(kind, "p50");
         self.number(&format!("{kind}_p50_ms"), &heading, |row| row.point.percentiles(kind).p50_ms)
             .shown_if(is_shown)
             .terminal_if(is_shown, Section::Latency, &heading)
@@ -447,7 +484,7 @@ impl<'a> Columns<'a> {
     }
 
     fn p99(&self, kind: &str) -> ColumnDefinition {
-        self.number(&format!("{kind}_p99_ms"), &fields::operation_heading(kind, "p99"), |row| {
+        self.number(&format!("{kind}_p99_ms"), &self.latency_heading(kind, "p99"), |row| {
             row.point.percentiles(kind).p99_ms
         })
     }
@@ -464,6 +501,17 @@ impl<'a> Columns<'a> {
     fn any(&self, holds: impl Fn(&PointSummary<'_>) -> bool) -> bool {
         self.configurations.points().any(holds)
     }
+}
+
+/// True if the rows differ in their route of writes, and are paired with baselines on their own.
+fn compares_routes(configurations: &Configurations<'_>) -> bool {
+    let rows = &configurations.rows;
+    let differ = |left: &Row<'_>, right: &Row<'_>| {
+        left.point.values().get("write_to") != right.point.values().get("write_to")
+    };
+    rows.iter().any(|row| differ(row, &rows[0]))
+        && rows.iter().any(|row| row.reference.is_some())
+        && rows.iter().all(|row| row.reference.is_none_or(|index| !differ(row, &rows[index])))
 }
 
 /// The heading of a condition, which omits the unit if the cells have it.

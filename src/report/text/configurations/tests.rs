@@ -147,3 +147,46 @@ fn a_figure_with_several_metrics_has_a_row_for_each_system_and_a_column_for_each
     let plain = samples::figure(&experiment, &results());
     assert!(ConfigurationTable::from_panels(&plain, &[]).is_none());
 }
+
+#[test]
+fn an_open_loop_has_its_speedup_only_in_the_files() {
+    let mut open = results();
+    for result in &mut open {
+        let mut parameters = result.trial.parameters();
+        parameters.offered_ops_per_s = 50.0;
+        *result = sample("X", result.trial.repeat, parameters.into(), 1000);
+    }
+    let open = table(&open, DiskFailures::default());
+    assert!(shows(&open.table, "gain") && !shows(&open.narrow().table, "gain"));
+}
+
+#[test]
+fn only_a_sweep_over_routes_ends_with_the_speedups_on_the_same_route() {
+    assert!(!shows(&table(&results(), DiskFailures::default()).table, "speedup_same_route"));
+
+    let mut all = Vec::new();
+    for (route, of_route) in [("leader", 1.0), ("any", 4.0)] {
+        for result in samples::results(&[(1024, 200.0)]) {
+            let mut parameters = result.trial.parameters();
+            parameters.write_to = serde_json::from_value(route.into()).unwrap();
+            let of_code = if parameters.policy == "craft" { 2.0 } else { 1.0 };
+            let mut result = sample("X", result.trial.repeat, parameters.into(), 1000);
+            result.phases[1].throughput_ops_per_s = 10.0 * of_code * of_route;
+            all.push(result);
+        }
+    }
+    let table = table_of(&["write_to"], &all, DiskFailures::default());
+    let [.., same_route, last] = &table.columns[..] else { panic!("{table:?}") };
+    assert_eq!(same_route.column.name, "speedup_same_route");
+    assert_eq!(last.column.name, "peak_speedup_same_route");
+    let factors = |column: &ColumnDefinition| {
+        let filled = column.fields.iter().filter(|field| **field != Field::Empty);
+        let mut texts: Vec<String> = filled.map(|field| field.text()).collect();
+        texts.sort();
+        texts
+    };
+    assert_eq!(factors(same_route), ["2.00x", "2.00x"]);
+    let released = table.columns.iter().find(|column| column.column.name == "gain").unwrap();
+    assert_eq!(factors(released), ["2.00x", "4.00x", "8.00x"]);
+    assert!(released.column.heading.ends_with("leader writes"));
+}
