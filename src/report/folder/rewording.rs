@@ -284,8 +284,7 @@ mod tests {
     const KEPT_CLAIM: &str = r#"
         [[claims]]
         id = "T4"
-        claim = """Coding 3+2 at least halves the median put latency of 256 KiB \
-            at 200 Mbit/s per node"""
+    claim = "Coding 3+2 at least halves the median put latency of 256 KiB at 200 Mbit/s per node"
         source = "thesis question"
         experiment = "E1"
         metric = "put_p50"

@@ -105,7 +105,7 @@ impl<'a> ExperimentReport<'a> {
         }
     }
 
-    /// With many contrasts, the answer is a table without sentences.
+    /// True if there is a sentence or a table to show.
     pub const fn has_answer(&self) -> bool {
         !self.answer.sentences.is_empty() || !self.contrasts.systems.is_empty()
     }
