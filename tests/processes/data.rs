@@ -25,7 +25,8 @@ fn number(result: &TrialResult, name: &str) -> f64 {
 fn every_cluster_replays_the_same_part_of_a_trace_whose_keys_stay_private() {
     let folder = Folder::with("t.csv", TRACE);
     let said = folder.run(&format!("{SWEEP} --workload t.csv --set trace_operations=100"), 0);
-    for part in ["5 operations on 2 keys", "left out: 1 touch", "20 times", "\n  EC 2+1 (Hybrid) "] {
+    for part in ["5 operations on 2 keys", "left out: 1 touch", "20 times", "\n  EC 2+1 (Hybrid) "]
+    {
         assert!(said.contains(part), "{part}: {said}");
     }
     for result in results(&folder) {

@@ -76,7 +76,11 @@ impl Parameter<'_> {
             Value::Array(values) => values.iter().map(plain_text).collect::<Vec<_>>().join("/"),
             // Fractions that stand side by side are all numbers.
             Value::Number(_) if self.zero.is_none() => self.for_readers().value_text(value),
-            _ => match self.value_name(value) {
+            Value::Null
+            | Value::Bool(_)
+            | Value::Number(_)
+            | Value::String(_)
+            | Value::Object(_) => match self.value_name(value) {
                 Some(name) => name.to_owned(),
                 None => self.for_readers().value_text(value),
             },

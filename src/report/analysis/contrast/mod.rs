@@ -160,7 +160,7 @@ impl Ratio {
     fn is_like(&self, other: &Self) -> bool {
         let direction = |ratio: &Self| match ratio.standing() {
             Standing::Uncertain => Standing::Tied,
-            standing => standing,
+            standing @ (Standing::Ahead | Standing::Behind | Standing::Tied) => standing,
         };
         direction(self) == direction(other)
             && self.bounded == other.bounded

@@ -28,7 +28,7 @@ pub enum Problem {
     UnmeasuredValues { key: String, wanted: Vec<Value>, measured: Vec<Value> },
     #[error("no trial has this combination of {}", .keys.join(" and "))]
     UnknownCombination { keys: Vec<String> },
-    #[error("{option}: no series is named '{name}'; available: {}", .known.join(", "))]
+    #[error("{option}: no series is named '{name}'; available: {}", .known.join("; "))]
     UnknownSeries { option: &'static str, name: String, known: Vec<String> },
     #[error("none of its trials records {0}")]
     MetricNotPlanned(Metric),
