@@ -241,7 +241,8 @@ fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
     let svg = folder.read("r/figures/sweep-get-p50-by-m.svg");
     assert!(svg.starts_with("<svg width=\"480\" height=\"288\""), "{}", &svg[..80]);
     assert!(svg.split("=\"#").skip(1).all(|ink| ink[..2].repeat(3) == ink[..6]));
-    assert!(folder.run("plot --results r --width 4 --height 3", 1).contains("give --height"));
+    assert!(folder.run("plot --results r --width 4 --height 3", 1).contains("give --width 5"));
+    assert!(folder.run("plot --results r --width 5 --height 3", 1).contains("give --height"));
 
     let own = "[[figures]]\nid = 'cut'\ntitle = '\u{7b26}'\nkind = 'bars'\nx = 'code'\n\
         y = 'throughput'\ny_range = [0, 1]";

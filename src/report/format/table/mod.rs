@@ -67,6 +67,15 @@ impl Table {
         table
     }
 
+    /// The same table without the columns that only programs read.
+    pub(crate) fn visible(&self) -> Self {
+        let (_, rows) = self.read_by_people();
+        Self {
+            columns: self.columns.iter().filter(|column| column.is_visible()).cloned().collect(),
+            rows: rows.into_iter().map(|row| row.into_iter().cloned().collect()).collect(),
+        }
+    }
+
     /// The headings and rows that people read.
     pub fn read_by_people(&self) -> (Vec<&str>, Vec<Vec<&Field>>) {
         let visible = self.columns.iter().filter(|column| column.is_visible());

@@ -17,9 +17,9 @@ pub use terminal::{GroupedTable, NarrowTable};
 use crate::analysis::configurations::Configurations;
 use crate::analysis::costs::Prices;
 use crate::figures::Figure;
-use crate::format::table::{Field, PageLayout, Table};
+use crate::format::table::{PageLayout, Table};
 use columns::Columns;
-use definition::{Audience, ColumnDefinition, Section, sorted_notes, to_table};
+use definition::{Audience, ColumnDefinition, sorted_notes, to_table};
 use distkv_experiment::spec::catalogue::DiskFailures;
 use distkv_experiment::spec::panel::Panel as PanelSpec;
 use terminal::TerminalRow;
@@ -47,19 +47,16 @@ impl ConfigurationTable {
         Some(Self { table: to_table(&columns), columns, terminal_rows: Vec::new() })
     }
 
-    /// The columns that have a heading and a value, with a group of rows for each scenario.
+    /// The main columns, with a group of rows for each scenario. All columns would take several pages.
     pub fn for_print(&self) -> PageLayout {
-        let is_filled =
-            |column: &ColumnDefinition| column.fields.iter().any(|field| *field != Field::Empty);
-        let mut columns = self.columns.clone();
-        columns.retain(|column| column.column.is_visible() && is_filled(column));
-        let labels = columns.iter().take_while(|column| column.section <= Section::System);
-        let label_columns = labels.count().max(1).min(columns.len());
-        PageLayout {
-            table: to_table(&columns),
-            heading: "Configurations".to_owned(),
-            label_columns,
+        let mut table = self.table.without_empty_columns();
+        let mut label_columns = 1;
+        if !self.terminal_rows.is_empty() {
+            let narrow = self.narrow();
+            table = narrow.table;
+            label_columns = narrow.label_columns;
         }
+        PageLayout { table: table.visible(), heading: "Configurations".to_owned(), label_columns }
     }
 
     /// What the columns mean and assume.

@@ -16,6 +16,8 @@ use distkv_store::system::quoting::one_line;
 pub struct NarrowTable {
     /// It has the scenarios in columns, even if `grouped` has them in subheadings.
     pub table: Table,
+    /// The number of leading columns that name a row of `table`.
+    pub label_columns: usize,
     pub grouped: GroupedTable,
     pub notes: Vec<String>,
 }
@@ -70,7 +72,9 @@ impl NarrowTable {
             columns = [scenarios, others].concat();
         }
         let notes = sorted_notes(&columns, Audience::Terminal);
-        Self { table: to_table(&columns), grouped, notes: paragraph(&notes) }
+        let label_columns =
+            columns.iter().filter(|column| column.section <= Section::System).count();
+        Self { table: to_table(&columns), label_columns, grouped, notes: paragraph(&notes) }
     }
 }
 

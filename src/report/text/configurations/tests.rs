@@ -3,6 +3,7 @@
 use super::*;
 use crate::analysis::point::{Peak, PointSummary};
 use crate::figures::samples;
+use crate::format::table::Field;
 use crate::format::table::TERMINAL_WIDTH;
 use crate::trials::{Note, Trial};
 use distkv_experiment::result::TrialResult;
