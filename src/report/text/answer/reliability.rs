@@ -19,7 +19,7 @@ const PEAK_LIMITS: [PeakLimit; 4] = [
     },
     PeakLimit {
         note: Note::PEAK_OF_LOAD_LINK,
-        remedy: "add a host with the role 'load' to the hosts file",
+        remedy: "add a host with the role 'load', since the load generator's link is saturated",
     },
     PeakLimit {
         note: Note::MOST_CLIENTS,

@@ -123,11 +123,8 @@ impl<'a> Columns<'a> {
                 row.scores.storage_overhead
             })
             .note(Topic::Meaning, notes::storage_bases(self.configurations))
-            .note_if(
-                self.any(|point| point.storage.is_before_failures),
-                Topic::Failures,
-                "Storage is measured before the nodes fail; later writes may need more.",
-            )
+            .notes(Topic::Failures, notes::storage_before_failures(self.configurations))
+            .terminal_notes(Topic::Failures, notes::storage_before_failures(self.configurations))
             .terminal(Section::Redundancy, "storage")
             .priority(300),
         ]

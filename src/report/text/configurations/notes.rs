@@ -41,6 +41,14 @@ const fn storage_basis(basis: StorageBasis) -> &'static str {
     }
 }
 
+/// Warns that the storage overhead is not that of the failures in the table.
+pub fn storage_before_failures(configurations: &Configurations<'_>) -> Option<String> {
+    let applies = configurations.points().any(|point| point.storage.is_before_failures);
+    applies.then(|| {
+        "Storage is measured before the nodes fail; later writes may need more.".to_owned()
+    })
+}
+
 pub fn simulated_rows(configurations: &Configurations<'_>) -> Option<String> {
     let total = configurations.rows.len();
     match configurations.points().filter(|point| point.is_simulated()).count() {

@@ -120,6 +120,21 @@ fn a_row_is_marked_by_its_peak_as_the_figure_of_peaks_is() {
 }
 
 #[test]
+fn a_terminal_says_that_storage_was_measured_before_the_failures() {
+    let with_failures = |result: TrialResult| {
+        let mut parameters = result.trial.parameters();
+        parameters.failed_nodes = 2;
+        sample("X", result.trial.repeat, parameters.into(), 40_000)
+    };
+    let has_note = |results: &[TrialResult]| {
+        let notes = table(results, DiskFailures::default()).narrow().notes;
+        notes.concat().contains("before the nodes fail")
+    };
+    assert!(has_note(&results().into_iter().map(with_failures).collect::<Vec<_>>()));
+    assert!(!has_note(&results()));
+}
+
+#[test]
 fn wording() {
     let mut lines = Vec::new();
     for results in [results(), results_at_sites()] {
