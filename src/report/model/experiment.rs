@@ -66,7 +66,7 @@ impl<'a> ExperimentReport<'a> {
         let Tabulated { configurations, sweep_contrasts } = entry
             .map(|entry| Tabulated::new(run, experiment, entry, &points, &trials))
             .unwrap_or_default();
-        let sweep_table = configurations.as_ref().filter(|_| sweep_contrasts.is_some());
+        let sweep_table = if sweep_contrasts.is_some() { configurations.as_ref() } else { None };
         let analyses: Vec<&FigureAnalysis<'_>> =
             figures.iter().map(|report| &report.analysis).collect();
         let mut contrasts = Contrasts::default();

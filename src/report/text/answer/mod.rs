@@ -138,7 +138,8 @@ fn generic_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Draft {
     let main = figures[0];
     let mut sentences = generic::sentences(contrasts, &main.datasets[0]);
     // A written caveat speaks of the systems of the written answer.
-    let written = blocks.caveat().filter(|_| blocks.answers.is_empty()).map(Written::sentence);
+    let written =
+        if blocks.answers.is_empty() { blocks.caveat().map(Written::sentence) } else { None };
     let weakness = contrasts.systems.iter().find_map(|contrast| {
         Some(caveats::weakness(contrast.weakness?, &contrast.subject, &contrast.reference))
     });

@@ -146,7 +146,8 @@ impl Content for Bars<'_> {
                 // A bar without height would be invisible without its value.
                 let is_flat = bar.rect.height() == 0;
                 let own_layout = ValueLayout::new(width, text_width(&text, NOTE_SIZE), 0);
-                if let Some(layout) = layout.or(own_layout.filter(|_| is_flat)) {
+                let layout = if is_flat { layout.or(own_layout) } else { layout };
+                if let Some(layout) = layout {
                     let bounds = self.plot.points.bounds.iter();
                     let bounds = bounds.filter_map(|bound| bound.y_at(bar.point.position));
                     let bounds = bounds.filter(|y| frame.y.contains(*y)).map(|y| frame.y_at(y));
