@@ -19,6 +19,8 @@ pub struct Entry {
     pub question: Option<String>,
     /// Experiments run and are shown by rising order; those without one come last.
     pub order: Option<i64>,
+    /// Its number as a section of the evaluation chapter. Sections precede all other experiments.
+    pub section: Option<u32>,
     /// True if it is in the subfolder `engineering`, and so runs only when it is named.
     #[serde(skip)]
     pub is_aside: bool,
@@ -159,7 +161,10 @@ impl Catalogue {
         for (experiment, entry) in &mut listed {
             entry.is_aside = Path::new(&experiment.file).starts_with(given.join(ENGINEERING));
         }
-        listed.sort_by_key(|(_, entry)| (entry.is_aside, entry.order.is_none(), entry.order));
+        listed.sort_by_key(|(_, entry)| {
+            let Entry { is_aside, section, order, .. } = *entry;
+            (is_aside, section.is_none(), section, order.is_none(), order)
+        });
         let (experiments, entries) = listed.into_iter().unzip();
         (experiments, Self { entries })
     }
@@ -187,9 +192,10 @@ mod tests {
     #[test]
     fn the_files_at_the_top_are_the_questions_and_each_name_selects_one() {
         let (experiments, catalogue) = Catalogue::built_in().unwrap();
-        assert_eq!(experiments[0].name(), "value-size");
+        assert_eq!(experiments[0].name(), "chapter-break-even");
         for (experiment, entry) in experiments.iter().zip(&catalogue.entries) {
-            let is_asked = entry.question.is_some() && entry.order.is_some();
+            let is_asked =
+                entry.question.is_some() && (entry.order.is_some() || entry.section.is_some());
             assert_eq!(is_asked, !entry.is_aside, "{}", experiment.file);
             let selected = experiments
                 .iter()
