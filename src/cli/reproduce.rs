@@ -31,7 +31,7 @@ use std::time::Duration;
     distkv reproduce --only value-size,storage --out results/two\n  \
     distkv reproduce --only packet-loss --set value_bytes=65536 --set repeats=5\n  \
     distkv reproduce --only small-puts --budget 5m --precision 3%\n  \
-    distkv reproduce --profile paper --dry-run\n  \
+    distkv reproduce --profile paper --only chapter --dry-run\n  \
     distkv reproduce --hosts hosts.toml\n\n\
     If --set gives a value that the experiment files do not have, the results go to\n\
     results/PROFILE-KEY=VALUE, and the titles of the figures name the change.")]
@@ -50,7 +50,8 @@ pub struct ReproduceArgs {
     #[arg(long)]
     pub list: bool,
     /// Run only these experiments, such as value-size,storage, those of these figures, or the
-    /// trials of these predictions; an id such as E1 includes E1-storage and the like
+    /// trials of these predictions; 'chapter' selects the sections of the chapter, and an id such as
+    /// E1 includes E1-storage and the like
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub only: Vec<String>,
     /// Override a parameter of every experiment, such as value=64KiB, delay=5ms or repeats=3, or
@@ -58,7 +59,7 @@ pub struct ReproduceArgs {
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
     /// Time budget for all trials, such as 30m; the same command with a larger budget continues the
-    /// run [default: 12m with quick, 2h with paper]
+    /// run [default: 12m with quick; with paper, 2h and 90m more for the supplement]
     #[arg(long, value_name = "TIME", value_parser = quantity::budget, conflicts_with = "share")]
     pub budget: Option<Duration>,
     /// Add repeats until every confidence interval is within this distance of its estimate, such as
@@ -94,9 +95,9 @@ pub struct ReproduceArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ProfileName {
-    /// Nine questions in thirteen minutes
+    /// A coarse evaluation chapter in twelve minutes
     Quick,
-    /// All questions in two hours, for results to publish
+    /// The evaluation chapter in two hours and its supplement in 90 minutes, for results to publish
     Paper,
     /// The parameter grid of the thesis on a shared link, next to its published figures, in twenty
     /// minutes

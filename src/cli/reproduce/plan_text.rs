@@ -174,7 +174,11 @@ fn print_foreign(plan: &Plan) {
 /// The precision and the budget at which the run stops adding repeats.
 fn goal_text(plan: &Plan) -> String {
     let percent = (plan.request.wanted_precision() * 1e3).round() / 10.0;
-    format!("±{percent} % or {}", budget_text(plan.request.allowed_time()))
+    let goal = format!("±{percent} % or {}", budget_text(plan.allowed_time()));
+    match plan.allowed_time_of_chapter() {
+        Some(time) => format!("{goal}, of which the chapter gets the first {}", budget_text(time)),
+        None => goal,
+    }
 }
 
 fn disk_text(plan: &Plan) -> Option<String> {

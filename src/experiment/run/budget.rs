@@ -2,12 +2,12 @@
 //! until all are certain enough or the time budget is spent.
 //!
 //! The runner knows neither claims nor figures. A [`Guide`] tells it which points need more
-//! repeats. Among claims, the one that is nearest to a verdict comes first. Among the points of
-//! figures, the one whose interval narrows most per second of measuring comes first. The tests of
-//! the claims are valid however the time is divided.
+//! repeats, and [`Priorities`] which of these come first.
 
 use super::comparison::{Runner, Way};
+use super::parts::Part;
 use super::plan::Plan;
+use super::priority::{Offer, Priorities, Purpose};
 use super::{Reuse, RunError, RunTally, shared};
 use crate::measure::TrialLauncher;
 use crate::model::result::TrialResult;
@@ -40,7 +40,7 @@ pub enum Wish {
         points: Vec<TrialConfig>,
         /// The number of further pairs that it is expected to need.
         pairs: usize,
-        /// True for a check of the harness, which shares its time with the figures.
+        /// True for a sanity check of the harness, which yields to all predictions.
         is_check: bool,
     },
     /// The interval of a figure's point is too wide.
@@ -62,9 +62,6 @@ pub struct RunEnd {
     pub is_cut_short: bool,
 }
 
-/// While claims are open, they get so many times the time of checks and figures together. In `quick`,
-/// which has no time to spare, they get all of it.
-const CLAIMS_TIMES: u32 = 4;
 /// Points are given up after so many added repeats in a row without a valid result.
 const FAILURES_MAX: u32 = 2;
 
@@ -74,12 +71,7 @@ struct Candidate {
     points: Vec<Parameters>,
     /// The points for whose sake it is run, without seeds.
     wished: Vec<String>,
-    time: Duration,
-    is_for_claim: bool,
-    /// True for a wish for an answer. These rank above all points of figures.
-    is_for_answer: bool,
-    /// The candidate with the highest rank among those for claims, or among the others, is next.
-    rank: f64,
+    offer: Offer,
 }
 
 struct PlanRun<'a> {
@@ -101,7 +93,7 @@ impl Plan {
     ) -> Result<RunEnd, RunError> {
         let reuse = if self.request.fresh { Reuse::Own } else { Reuse::All };
         let mut runner = Runner::new(reuse, &self.trials, launcher, &self.out, cancel)?;
-        let left = self.request.allowed_time().saturating_sub(self.spent(&self.efforts));
+        let left = self.allowed_time().saturating_sub(self.spent(&self.efforts));
         for experiment in &self.experiments {
             let fixed = experiment.points_with_fixed_records().into_iter();
             runner.curves.with_fixed_records.extend(fixed.map(|key| (experiment.id.clone(), key)));
@@ -113,22 +105,37 @@ impl Plan {
         }
         let mut run = PlanRun { plan: self, runner, guide, efforts, counted };
         run.write_efforts()?;
-        let is_cut_short = !run.first_round()?;
-        if !is_cut_short && !self.open.is_empty() {
-            run.add_repeats()?;
-        }
+        let is_cut_short = !run.all_parts()?;
         Ok(RunEnd { tally: run.runner.tally, is_cut_short })
     }
 }
 
 impl PlanRun<'_> {
-    /// Runs the planned trials. Returns false if a budget that the user gave does not suffice.
-    fn first_round(&mut self) -> Result<bool, RunError> {
+    /// Returns false if a budget that the user gave does not suffice for a first round.
+    fn all_parts(&mut self) -> Result<bool, RunError> {
+        let mut begun = BTreeSet::new();
+        for part in self.plan.parts() {
+            if !self.first_round(&(&part.experiments - &begun))? {
+                return Ok(false);
+            }
+            if !self.plan.open.is_disjoint(&part.experiments) {
+                self.add_repeats(&part)?;
+            }
+            begun.extend(part.experiments);
+        }
+        Ok(true)
+    }
+
+    /// Runs the planned trials of these experiments. Returns false if the budget does not suffice.
+    fn first_round(&mut self, experiments: &BTreeSet<String>) -> Result<bool, RunError> {
         let Plan { trials, request, .. } = self.plan;
         let is_shared = shared(trials);
         let singly = || (0..trials.len()).map(|index| vec![index]).collect();
         let groups = if self.plan.is_list { singly() } else { comparisons(trials) };
         for members in groups {
+            if !experiments.contains(&trials[members[0]].experiment) {
+                continue;
+            }
             let own: Vec<Trial> = members.iter().map(|index| trials[*index].clone()).collect();
             if self.runner.is_cancelled() {
                 break;
@@ -179,32 +186,22 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    /// Adds repeats while something is open and there is time for them.
-    fn add_repeats(&mut self) -> Result<(), RunError> {
-        let mut results = self.open_results()?;
+    /// Adds repeats to the experiments of `part` while something is open and there is time.
+    fn add_repeats(&mut self, part: &Part) -> Result<(), RunError> {
+        let mut results = self.open_results(part)?;
         let candidates = results.iter().flat_map(|(id, own)| self.candidates(id, own));
         let mut candidates: Vec<Candidate> = candidates.collect();
         let mut failures: BTreeMap<Vec<String>, u32> = BTreeMap::new();
-        let (mut of_claims, mut of_others) = (Duration::ZERO, Duration::ZERO);
-        let is_quick = self.plan.request.profile == "quick";
+        let mut priorities = Priorities::default();
         while !self.runner.is_cancelled() {
-            let spent = self.plan.spent(&self.efforts)
-                + (self.runner.progress.clock.elapsed() - self.counted);
-            let left = self.plan.request.allowed_time().saturating_sub(spent);
-            candidates.retain(|one| {
-                one.time <= left
-                    && failures.get(&one.wished).is_none_or(|count| *count < FAILURES_MAX)
+            let uncounted = self.runner.progress.clock.elapsed() - self.counted;
+            let left = part.time_left(&self.efforts).saturating_sub(uncounted);
+            candidates.retain(|candidate| {
+                failures.get(&candidate.wished).is_none_or(|count| *count < FAILURES_MAX)
             });
-            let is_for_claim = is_quick || of_claims <= of_others * CLAIMS_TIMES;
-            let best = candidates.iter().max_by(|one, other| {
-                let [first, second] =
-                    [one, other].map(|candidate| candidate.is_for_claim == is_for_claim);
-                (first, one.is_for_answer)
-                    .cmp(&(second, other.is_for_answer))
-                    .then(one.rank.total_cmp(&other.rank))
-            });
-            let Some(best) = best else { break };
-            *(if best.is_for_claim { &mut of_claims } else { &mut of_others }) += best.time;
+            let offers: Vec<Offer> = candidates.iter().map(|candidate| candidate.offer).collect();
+            let Some(index) = priorities.choose(&offers, left) else { break };
+            let best = &candidates[index];
             let (id, own) =
                 (best.experiment.clone(), results.entry(best.experiment.clone()).or_default());
             let new = self.repeat(best, own)?;
@@ -222,11 +219,13 @@ impl PlanRun<'_> {
 
     /// The results of the experiments that get more repeats, by experiment. Added repeats of another
     /// build are set aside if the first round was measured anew.
-    fn open_results(&self) -> Result<BTreeMap<String, Vec<TrialResult>>, RunError> {
+    fn open_results(&self, part: &Part) -> Result<BTreeMap<String, Vec<TrialResult>>, RunError> {
         let (all, _) = TrialResult::read_usable(&self.plan.out.join("trials"))?;
         let (is_drawn, mut open) = (self.plan.drawn(), BTreeMap::<_, Vec<_>>::new());
         for result in all {
-            if !self.plan.open.contains(&result.trial.experiment) || !is_drawn(&result) {
+            let id = &result.trial.experiment;
+            if !self.plan.open.contains(id) || !part.experiments.contains(id) || !is_drawn(&result)
+            {
                 continue;
             }
             match self.runner.refuses(&result) {
@@ -245,6 +244,10 @@ impl PlanRun<'_> {
         let planned: Vec<_> =
             planned.map(|point| (point.point_key(), point.conditions(), point)).collect();
         let effort = self.efforts.0.get(experiment).cloned().unwrap_or_default();
+        let mut valid_counts: BTreeMap<String, usize> = BTreeMap::new();
+        for result in results.iter().filter(|result| result.is_valid()) {
+            *valid_counts.entry(result.trial.point_key()).or_default() += 1;
+        }
         let candidate = |wish: Wish| {
             let (wished, conditions): (Vec<String>, _) = match &wish {
                 Wish::Answer { points, .. } => {
@@ -261,22 +264,19 @@ impl PlanRun<'_> {
                 .filter(|known| wished.contains(&known.0) || conditions.as_ref() == Some(&known.1));
             let points: Vec<Parameters> = own.map(|(.., point)| point.clone()).collect();
             let time = effort.forecast(self.plan.time_of(experiment, &points));
-            let seconds = time.as_secs_f64().max(1e-3);
-            let (is_for_claim, is_for_answer, rank) = match wish {
-                Wish::Answer { pairs, is_check, .. } => (!is_check, true, -seconds * pairs as f64),
-                Wish::Narrower { gain, .. } => (false, false, gain / seconds),
+            let purpose = match wish {
+                Wish::Answer { pairs: further_pairs, is_check, .. } => {
+                    let counts = wished.iter().map(|point| valid_counts.get(point).copied());
+                    let pairs = counts.min().flatten().unwrap_or(0);
+                    Purpose::Verdict { is_check, pairs, further_pairs }
+                }
+                Wish::Narrower { gain, .. } => Purpose::Interval { gain },
             };
-            let (experiment, points) = (experiment.to_owned(), points);
-            let is_possible = wished.iter().all(is_planned);
-            is_possible.then_some(Candidate {
-                experiment,
-                points,
-                wished,
-                time,
-                is_for_claim,
-                is_for_answer,
-                rank,
-            })
+            if !wished.iter().all(is_planned) {
+                return None;
+            }
+            let offer = Offer { purpose, time };
+            Some(Candidate { experiment: experiment.to_owned(), points, wished, offer })
         };
         self.guide.wishes(experiment, results).into_iter().filter_map(candidate).collect()
     }

@@ -59,6 +59,8 @@ pub struct Plan {
     pub open: BTreeSet<String>,
     /// The ids of the experiments whose trials must run whole.
     whole: BTreeSet<String>,
+    /// The ids of the experiments that are sections of the chapter.
+    pub(super) sections: BTreeSet<String>,
     /// True for a bare list of trials. Each is measured by itself, and no efforts are stored.
     pub(super) is_list: bool,
 }
@@ -106,9 +108,18 @@ impl Plan {
             !overrides.is_of(id) && !open.contains(id) && decides_claim(trial)
         };
         let mut trials = plan(&experiments, request.seed, request.repeats_for_claims(), needs)?;
-        for file in files.iter().filter(|file| request.is_for_claims(file)) {
-            trials.retain(|trial| trial.experiment != file.id || request.wants(file, trial));
+        for file in &files {
+            if request.is_for_claims(file) {
+                trials.retain(|trial| trial.experiment != file.id || request.wants(file, trial));
+            } else if request.is_for_predictions_only(file, catalogue) {
+                // Sanity checks need only the first repeats, and predictions all.
+                let is_predicted =
+                    |trial: &Trial| decides_claim(&Trial { repeat: u32::MAX, ..trial.clone() });
+                trials.retain(|trial| trial.experiment != file.id || is_predicted(trial));
+            }
         }
+        let sections = catalogue.section_ids();
+        trials.sort_by_key(|trial| !sections.contains(&trial.experiment));
         open.retain(|id| trials.iter().any(|trial| trial.experiment == *id));
         if let Some(reason) = problem(&request, &experiments, &overrides, &trials) {
             return Err(PlanError::Refused(reason));
@@ -155,6 +166,7 @@ impl Plan {
             efforts,
             open,
             whole,
+            sections,
             is_list: false,
         };
         plan.note_wanted(catalogue);
@@ -175,6 +187,7 @@ impl Plan {
             efforts: Efforts::default(),
             open: BTreeSet::new(),
             whole: BTreeSet::new(),
+            sections: BTreeSet::new(),
             is_list: true,
         }
     }
@@ -218,8 +231,7 @@ impl Plan {
     /// Refuses a budget that is too small for what is left of the first round.
     fn check_budget(&self) -> Result<(), PlanError> {
         let Some(budget) = self.request.budget else { return Ok(()) };
-        let kept: BTreeSet<&str> = self.kept().map(|one| one.id.as_str()).collect();
-        let left = self.expected_time(|trial| !kept.contains(trial.id().as_str()));
+        let left = self.expected_time_left(|_| true);
         let least = self.spent(&self.efforts) + left;
         if left.is_zero() || least <= budget {
             return Ok(());
@@ -251,6 +263,12 @@ impl Plan {
             )
         };
         measured.map(time).sum()
+    }
+
+    /// Like [`Self::expected_time`], without the trials whose results are kept.
+    pub(super) fn expected_time_left(&self, is_counted: impl Fn(&Trial) -> bool) -> Duration {
+        let kept: BTreeSet<&str> = self.kept().map(|result| result.id.as_str()).collect();
+        self.expected_time(|trial| is_counted(trial) && !kept.contains(trial.id().as_str()))
     }
 
     /// The disk space of the largest comparison, with the reserve that nodes keep free.
@@ -433,9 +451,12 @@ fn problem(
         return Some(format!("{set}: {why}: omit it"));
     }
     let has_any = |id: &&str| trials.iter().any(|trial| trial.experiment == *id);
-    let ids = experiments.iter().map(|experiment| experiment.id.as_str());
+    let wanted = experiments
+        .iter()
+        .filter(|experiment| trials.is_empty() || !request.follows_profile(experiment));
+    let ids = wanted.map(|experiment| experiment.id.as_str());
     let idle: Vec<&str> = ids.filter(|id| !has_any(id)).collect();
-    if !idle.is_empty() && (trials.is_empty() || !request.is_for_all()) {
+    if !idle.is_empty() {
         let why = "its axes and repeats yield none in this profile";
         return Some(format!("no trial to run: {}: {why}", idle.join(", ")));
     }
@@ -460,7 +481,7 @@ mod tests {
     #[test]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
         let repeats = Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1));
-        assert_eq!(repeats, [[3; 21].as_slice(), &[1]].concat());
+        assert_eq!(repeats, [[3; 36].as_slice(), &[1]].concat());
         let usual = chosen("quick", &[], &[]);
         let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);
@@ -474,10 +495,26 @@ mod tests {
             let (only, out) = (only.iter().map(ToString::to_string).collect(), Some("none".into()));
             let plan =
                 Plan::new(Request { only, out, ..Request::new(profile) }, |_| false, &|_| ());
-            plan.unwrap().efforts.0["E1"].claims.clone()
+            plan.unwrap().efforts.0["chapter-rivals"].claims.clone()
         };
-        assert_eq!(asked("quick", &[]), Some(vec!["large-puts".to_owned()]));
-        assert_eq!([asked("quick", &["value-size"]), asked("paper", &[])], [None, None]);
+        assert_eq!(asked("quick", &[]), Some(vec!["any-node-speedup".to_owned()]));
+        assert_eq!(asked("quick", &["chapter"]), asked("quick", &[]));
+        assert_eq!([asked("quick", &["chapter-rivals"]), asked("paper", &[])], [None, None]);
+    }
+
+    #[test]
+    fn a_superseded_experiment_has_only_the_trials_of_its_predictions_unless_it_is_named() {
+        let sizes = |only: &[&str]| {
+            let (only, out) = (only.iter().map(ToString::to_string).collect(), Some("none".into()));
+            let decides = |trial: &Trial| trial.config.value_bytes == 1024 || trial.repeat < 5;
+            let plan = Plan::new(Request { only, out, ..Request::new("paper") }, decides, &|_| ());
+            let plan = plan.unwrap();
+            let own = plan.trials.iter().filter(|trial| trial.experiment == "E1");
+            let sizes: BTreeSet<_> = own.map(|trial| trial.config.value_bytes).collect();
+            (sizes.len(), plan.efforts.0["E1"].figures.clone())
+        };
+        assert_eq!(sizes(&[]), (1, Some(Vec::new())));
+        assert_eq!(sizes(&["e1-gain"]), (5, None));
     }
 
     #[test]

@@ -12,6 +12,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+/// The name by which `--only` selects the sections of the chapter. Their ids begin with it.
+const CHAPTER: &str = "chapter";
+
 /// A claim that `--only` names.
 #[derive(Clone, Debug)]
 pub struct ClaimPoints {
@@ -85,7 +88,8 @@ impl Request {
         options
     }
 
-    /// The time that the run may take, with what earlier runs have spent on its experiments.
+    /// The time that the run may take, with what earlier runs have spent on its experiments. A
+    /// supplement after the chapter has more, which [`super::plan::Plan::allowed_time`] includes.
     pub fn allowed_time(&self) -> Duration {
         self.budget.unwrap_or(Duration::from_secs(match self.profile.as_str() {
             "paper" => 7200,
@@ -126,12 +130,37 @@ impl Request {
         let is_for_claim = self.claims.iter().any(|claim| claim.experiment == experiment.id);
         let is_it =
             |name: &String| experiment.is_selected(std::slice::from_ref(experiment), name.trim());
-        !self.only.is_empty() && (!is_for_claim || self.only.iter().any(is_it))
+        !self.only.is_empty()
+            && !self.follows_profile(experiment)
+            && (!is_for_claim || self.only.iter().any(is_it))
+    }
+
+    /// True if the profile decides what this chosen experiment measures: without `--only`, or if
+    /// that selects it merely as a part of the chapter.
+    pub(super) fn follows_profile(&self, experiment: &Experiment) -> bool {
+        let names = self.only.iter().map(|name| name.trim());
+        let selecting: Vec<&str> = names
+            .filter(|name| experiment.is_selected(std::slice::from_ref(experiment), name))
+            .collect();
+        let is_part_of_chapter = matches!(selecting[..], [name] if name.eq_ignore_ascii_case(CHAPTER))
+            && !experiment.id.eq_ignore_ascii_case(CHAPTER);
+        self.is_for_all() || is_part_of_chapter
+    }
+
+    /// True if the profile wants only the trials of this chosen experiment's predictions.
+    pub(super) fn is_for_predictions_only(
+        &self,
+        experiment: &Experiment,
+        catalogue: &Catalogue,
+    ) -> bool {
+        let entry = catalogue.get(&experiment.id);
+        self.follows_profile(experiment)
+            && entry.is_some_and(|entry| entry.is_for_predictions_only(&self.profile))
     }
 
     /// True if only some claims are asked of this chosen experiment.
     pub fn is_for_claims(&self, experiment: &Experiment) -> bool {
-        !self.claims.is_empty() && !self.names(experiment)
+        !self.claims.is_empty() && !self.names(experiment) && !self.follows_profile(experiment)
     }
 
     /// True if the trial, which is of this chosen experiment, is wanted.
@@ -166,7 +195,7 @@ impl Request {
     }
 
     /// True without `--only`.
-    pub(super) fn is_for_all(&self) -> bool {
+    fn is_for_all(&self) -> bool {
         self.only.is_empty() && self.claims.is_empty()
     }
 
@@ -180,7 +209,8 @@ impl Request {
         let mut experiment = file.clone().under_profile(&self.profile)?;
         // An experiment that the profile leaves out runs if `--only` names it, and not because of
         // `--set repeats`.
-        let is_left_out = experiment.repeats == 0 && self.is_for_all();
+        let is_claimed = self.claims.iter().any(|claim| claim.experiment == file.id);
+        let is_left_out = experiment.repeats == 0 && self.follows_profile(file) && !is_claimed;
         experiment.repeats = experiment.repeats.max(if is_open { first_round() } else { 1 });
         overrides.apply(&mut experiment, &self.set)?;
         if is_left_out {

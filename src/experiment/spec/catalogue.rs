@@ -6,7 +6,7 @@ use super::recorded::WorkloadSource;
 use super::wording::Wording;
 use super::{BUILT_IN, Experiment, SpecError};
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// What an experiment file says of its place among the others, and of how it is run.
@@ -89,6 +89,8 @@ pub(super) struct ProfileEntry {
     pub(super) repeats: Option<u32>,
     pub(super) figures: Option<Vec<String>>,
     pub(super) claims: Option<Vec<String>>,
+    #[serde(default)]
+    pub(super) predictions_only: bool,
 }
 
 impl Entry {
@@ -100,7 +102,15 @@ impl Entry {
 
     /// The ids of the figures that `profile` draws, if these are not all.
     pub fn figures(&self, profile: &str) -> Option<&[String]> {
+        if self.is_for_predictions_only(profile) {
+            return Some(&[]);
+        }
         self.profile.get(profile)?.figures.as_deref()
+    }
+
+    /// True if `profile` runs only the trials of its predictions, and draws no figure.
+    pub(crate) fn is_for_predictions_only(&self, profile: &str) -> bool {
+        self.profile.get(profile).is_some_and(|profile| profile.predictions_only)
     }
 
     /// The names of the claims that `profile` asks, if these are not all.
@@ -172,6 +182,12 @@ impl Catalogue {
     /// The entry of the experiment `id`.
     pub fn get(&self, id: &str) -> Option<&Entry> {
         self.entries.iter().find(|entry| entry.id == id)
+    }
+
+    /// The ids of the experiments that are sections of the chapter.
+    pub(crate) fn section_ids(&self) -> BTreeSet<String> {
+        let sections = self.entries.iter().filter(|entry| entry.section.is_some());
+        sections.map(|entry| entry.id.clone()).collect()
     }
 
     /// The question of the experiment `id`, if it has one.

@@ -43,6 +43,7 @@ struct ProfileBlock {
     cases: Vec<Values>,
     figures: Option<Vec<String>>,
     claims: Option<Vec<String>>,
+    predictions_only: bool,
 }
 
 /// The ids of built-in files that can complete a copy, and the titles that released copies have.
@@ -108,9 +109,9 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         .collect();
     let (mut profiles, mut listed) = (BTreeMap::new(), BTreeMap::new());
     for (name, block) in file.profile.unwrap_or_default() {
-        let ProfileBlock { repeats, fixed, axes, cases, figures, claims } = block;
+        let ProfileBlock { repeats, fixed, axes, cases, figures, claims, predictions_only } = block;
         profiles.insert(name.clone(), Profile { repeats, fixed, axes, cases });
-        listed.insert(name, ProfileEntry { repeats, figures, claims });
+        listed.insert(name, ProfileEntry { repeats, figures, claims, predictions_only });
     }
     let entry = Entry {
         id: file.id.clone(),
