@@ -4,7 +4,7 @@
 //! all are run again, and their earlier results are set aside.
 
 use super::curves::Curves;
-use super::progress::{Outcome, Progress};
+use super::progress::{Outcome, Progress, throughput_text};
 use super::{Reuse, RunError, RunTally, is_of_same_build};
 use crate::machine::restrictions::{OtherPrograms, withheld};
 use crate::machine::suspension::{SUSPENDED, watched};
@@ -371,9 +371,7 @@ fn headline(result: &TrialResult) -> String {
         return "done".to_owned();
     }
     let (prefix, phase) = result.phase(PEAK_PHASE).map_or(("", run), |peak| ("peak ", peak));
-    let throughput = phase.throughput_ops_per_s;
-    let decimals = if phase.operations > 0 && throughput < 10.0 { 3 } else { 0 };
-    format!("{prefix}{throughput:.decimals$} ops/s")
+    format!("{prefix}{}", throughput_text(phase.throughput_ops_per_s))
 }
 
 /// Creates the folders of a run and checks that its files can be written, before hours of trials.

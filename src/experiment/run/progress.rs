@@ -124,9 +124,7 @@ impl Progress {
 
     fn time_left(&self) -> TimeLeft {
         let elapsed = self.clock.elapsed();
-        let pace = elapsed.as_secs_f64() / self.expected_of_ended.as_secs_f64();
-        let pace = if pace.is_finite() { pace.clamp(0.2, 5.0) } else { 1.0 };
-        let planned = self.expected_of_rest.mul_f64(pace);
+        let planned = estimated_rest(elapsed, self.expected_of_ended, self.expected_of_rest);
         match self.allowed.map(|allowed| allowed.saturating_sub(elapsed)) {
             Some(allowed) if allowed >= planned => TimeLeft { time: allowed, is_upper_bound: true },
             Some(_) | None => TimeLeft { time: planned, is_upper_bound: false },
@@ -150,6 +148,22 @@ impl Outcome<'_> {
             Self::Invalid(_) => "invalid".to_owned(),
         }
     }
+}
+
+/// The time that the trials which are expected to take `rest` will need, given that those expected to
+/// take `ended` have needed `elapsed`. The first trials say little about the pace of all, so the
+/// estimate starts from the plan, and follows the pace more as the run proceeds.
+fn estimated_rest(elapsed: Duration, ended: Duration, rest: Duration) -> Duration {
+    let on_schedule = rest / 3;
+    let pace = (elapsed + on_schedule).as_secs_f64() / (ended + on_schedule).as_secs_f64();
+    rest.mul_f64(if pace.is_finite() { pace.clamp(0.2, 5.0) } else { 1.0 })
+}
+
+/// A throughput with three significant digits, or as a whole number if it has more.
+pub(super) fn throughput_text(ops_per_s: f64) -> String {
+    let decimals = [99.95, 9.995, 0.9995].into_iter().filter(|limit| ops_per_s < *limit).count();
+    let decimals = if ops_per_s > 0.0 { decimals } else { 0 };
+    format!("{ops_per_s:.decimals$} ops/s")
 }
 
 /// The number of a trial and the time left, such as `[12/36] 0:41 left`. The second trial beyond
@@ -197,6 +211,24 @@ mod tests {
         };
         assert_eq!(status(12, 36, left(41, false)), "[12/36] 0:41 left");
         assert_eq!(status(38, 36, left(3725, true)), "[36+2] ≤1:02:05 left");
+    }
+
+    #[test]
+    fn a_slow_start_hardly_changes_the_estimate_and_a_slow_run_does() {
+        let seconds = |elapsed, ended, rest| {
+            let [elapsed, ended, rest] = [elapsed, ended, rest].map(Duration::from_secs);
+            estimated_rest(elapsed, ended, rest).as_secs()
+        };
+        assert!((600..630).contains(&seconds(7, 2, 600)));
+        assert!((190..=200).contains(&seconds(1000, 500, 100)));
+        assert_eq!(seconds(0, 0, 0), 0);
+    }
+
+    #[test]
+    fn throughputs_have_three_significant_digits() {
+        let texts = [0.0, 0.1234, 4.567, 89.34, 99.97, 12345.6].map(throughput_text);
+        let expected = ["0", "0.123", "4.57", "89.3", "100", "12346"];
+        assert_eq!(texts, expected.map(|number| format!("{number} ops/s")));
     }
 
     #[test]

@@ -35,21 +35,21 @@ pub fn clauses(figure: &Figure) -> Vec<String> {
     parts
 }
 
+/// The numbered events of a timeline. They stand in its legend, which a bare figure has too.
+pub fn events(figure: &Figure) -> Option<String> {
+    let Plot::Timelines(timelines) = &figure.first_panel().plot else { return None };
+    let events: Vec<String> = (1..)
+        .zip(Timeline::most_events(timelines))
+        .map(|(number, event)| {
+            format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
+        })
+        .collect();
+    (!events.is_empty()).then(|| events.join(", "))
+}
+
 /// A clause for each kind of mark in the drawing.
 pub fn marks(figure: &Figure) -> Vec<String> {
-    let panel = figure.first_panel();
     let mut clauses = Vec::new();
-    if let Plot::Timelines(timelines) = &panel.plot {
-        let numbered = (1..).zip(Timeline::most_events(timelines));
-        let events: Vec<String> = numbered
-            .map(|(number, event)| {
-                format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
-            })
-            .collect();
-        if !events.is_empty() {
-            clauses.push(format!("events: {}", events.join(", ")));
-        }
-    }
     clauses.extend(hollow_clause(figure));
     if figure.all_points().any(|point| point.has(Note::UNAVAILABLE)) {
         clauses

@@ -18,7 +18,11 @@ pub const SHARE_OF_TOTAL: &str = "share of the total";
 pub const THROUGHPUT: &str = "throughput";
 pub const TIME: &str = "time (s)";
 
-const FIXED: [&str; 13] = [
+/// The key of `names` for the text of a caption that follows its title.
+pub const CAPTION: &str = "caption";
+
+const FIXED: [&str; 14] = [
+    CAPTION,
     HIGHER_IS_BETTER,
     LOWER_IS_BETTER,
     LOWER_RIGHT_IS_BETTER,
@@ -37,6 +41,8 @@ const FIXED: [&str; 13] = [
 /// The entries of the legend of a map of ratios.
 pub struct MapLegend {
     /// What the numbers in the cells are.
+    pub ratio: String,
+    /// The same as an entry of the legend.
     pub numbers: String,
     pub series_wins: String,
     pub baseline_wins: String,
@@ -47,8 +53,10 @@ impl MapLegend {
         let series = &panel.series[surface.series].legend;
         let baseline = surface.baseline_name(&panel.series);
         let comparative = if panel.metric.more_is_better().is_some() { "better" } else { "higher" };
+        let ratio = format!("{} of {series} relative to {baseline}", panel.metric.what());
         Self {
-            numbers: format!("Cells: {} of {series} relative to {baseline}", panel.metric.what()),
+            numbers: format!("Cells: {ratio}"),
+            ratio,
             series_wins: format!("{series} is {comparative}"),
             baseline_wins: format!("{} is {comparative}", capitalised(baseline)),
         }
@@ -61,6 +69,7 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
     let mut texts = published::drawn_names();
     texts.extend(FIXED.map(str::to_owned));
     texts.extend(footnote::clauses(figure));
+    texts.extend(footnote::events(figure));
     for panel in &figure.panels {
         texts.extend(
             (0..panel.x_axis.values.len()).filter_map(|position| panel.bare_code(position)),
@@ -72,8 +81,9 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
             texts.extend(axis_labels(&bars.quantity));
         }
         if let Plot::Surface(surface) = &panel.plot {
-            let MapLegend { numbers, series_wins, baseline_wins } = MapLegend::new(panel, surface);
-            texts.extend([numbers, series_wins, baseline_wins]);
+            let MapLegend { ratio, numbers, series_wins, baseline_wins } =
+                MapLegend::new(panel, surface);
+            texts.extend([ratio, numbers, series_wins, baseline_wins]);
         }
         for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
             texts.extend([bound.name.clone(), bound.key.clone()]);

@@ -1,4 +1,5 @@
-//! Gives the built-in experiments and predictions of an earlier release their present wording.
+//! Gives the built-in experiments and predictions of an earlier release their present wording, and
+//! their figures the present axes.
 //!
 //! A text is replaced only if a release shipped it in the same place, so a user's edits stay.
 //! `shipped_texts.txt` has a digest of each such place and text. It omits texts that stated something
@@ -8,7 +9,7 @@ use super::{Definitions, FolderError};
 use crate::analysis::predictions::{
     Claim, Claims, Prediction, StatedThreshold, Threshold, Wordings,
 };
-use distkv_experiment::figure_spec::FigureSpec;
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec, ScaleKind};
 use distkv_experiment::spec::catalogue::{Catalogue, Entry};
 use distkv_experiment::spec::panel::Panel;
 use distkv_experiment::spec::wording::Wording;
@@ -150,10 +151,35 @@ fn placeholders(sentence: &str) -> BTreeSet<&str> {
 fn reword_figure(figure: &mut FigureSpec, present: &FigureSpec) {
     let place = Place(&present.id);
     place.reword("title", &mut figure.title, &present.title);
+    if place.was_shipped("layout", &layout_text(figure)) {
+        figure.kind = present.kind.clone();
+        let axes = [
+            (&mut figure.adjusted.x, &present.adjusted.x),
+            (&mut figure.adjusted.y, &present.adjusted.y),
+        ];
+        for (axis, present) in axes {
+            axis.range = present.range;
+            axis.scale = present.scale;
+        }
+    }
     let style = &mut figure.adjusted;
     place.reword_label("x_label", &mut style.x.label, present.adjusted.x.label.as_deref());
     place.reword_label("y_label", &mut style.y.label, present.adjusted.y.label.as_deref());
     style.names.retain(|key, name| !place.was_shipped(&format!("names.{key}"), name));
+}
+
+/// The scales of a plot of lines without ranges, such as `linear log`; empty for any other figure.
+fn layout_text(figure: &FigureSpec) -> String {
+    let axes = [&figure.adjusted.x, &figure.adjusted.y];
+    if figure.kind != FigureKind::Lines || axes.iter().any(|axis| axis.range.is_some()) {
+        return String::new();
+    }
+    let scales = axes.map(|axis| match axis.scale {
+        Some(ScaleKind::Linear) => "linear",
+        Some(ScaleKind::Log) => "log",
+        None => "automatic",
+    });
+    scales.join(" ")
 }
 
 /// Adds the `present` entries of `names`, except those for cases that `experiment` does not have.

@@ -2,6 +2,7 @@
 
 use crate::analysis::predictions::{Outcome, Prediction};
 use crate::format::escape::markdown as escaped;
+use crate::names::legend_name;
 use crate::text::predictions::{pair_remarks, reason};
 use crate::trials::Note;
 use std::fmt::Write as _;
@@ -11,12 +12,20 @@ pub const TOO_FEW: &str = "too few pairs";
 
 /// The text of `claims.md`. The file of claims defines `defined_count` predictions beside its checks.
 pub fn claims_md(predictions: &[Prediction], defined_count: usize) -> String {
-    document(predictions.iter().filter(|prediction| !prediction.is_check), defined_count)
+    document(
+        predictions.iter().filter(|prediction| !prediction.is_check),
+        defined_count,
+        "prediction",
+    )
 }
 
 /// The text of `checks.md`. The file of claims defines `defined_count` checks.
 pub fn checks_md(predictions: &[Prediction], defined_count: usize) -> String {
-    document(predictions.iter().filter(|prediction| prediction.is_check), defined_count)
+    document(
+        predictions.iter().filter(|prediction| prediction.is_check),
+        defined_count,
+        "sanity check",
+    )
 }
 
 /// A Markdown table with a row for each prediction.
@@ -38,7 +47,11 @@ pub fn table<'a>(predictions: impl IntoIterator<Item = &'a Prediction>) -> Strin
 }
 
 /// The table of the predictions that the run was asked, and lines that account for the others.
-fn document<'a>(predictions: impl Iterator<Item = &'a Prediction>, defined_count: usize) -> String {
+fn document<'a>(
+    predictions: impl Iterator<Item = &'a Prediction>,
+    defined_count: usize,
+    noun: &str,
+) -> String {
     let (aside, asked): (Vec<&Prediction>, Vec<&Prediction>) =
         predictions.partition(|prediction| prediction.is_aside);
     let missing_count = defined_count - aside.len() - asked.len();
@@ -47,7 +60,8 @@ fn document<'a>(predictions: impl Iterator<Item = &'a Prediction>, defined_count
         paragraphs.push(table(asked));
     }
     if missing_count > 0 {
-        paragraphs.push(format!("Not measured in this run: {missing_count}.\n"));
+        let plural = if missing_count == 1 { "" } else { "s" };
+        paragraphs.push(format!("Not measured in this run: {missing_count} {noun}{plural}.\n"));
     }
     let mut text = paragraphs.join("\n");
     if !aside.is_empty() {
@@ -69,8 +83,8 @@ fn claim_cell(prediction: &Prediction) -> String {
     if let Some(name) = &prediction.given_name {
         let _ = write!(claim, " ({name})");
     }
-    let simulated = if prediction.is_simulated { " (simulated)" } else { "" };
-    format!("{}: {}{simulated}", escaped(&prediction.id), escaped(&claim))
+    let claim = legend_name(&claim, prediction.is_simulated);
+    format!("{}: {}", escaped(&prediction.id), escaped(&claim))
 }
 
 fn ratio_cell(prediction: &Prediction) -> String {

@@ -7,7 +7,7 @@
 
 use super::ParameterValues;
 use distkv_core::types::Code;
-use distkv_experiment::{Parameter, Parameters};
+use distkv_experiment::{Parameter, Parameters, terms};
 use serde_json::Value;
 use std::fmt;
 
@@ -24,9 +24,12 @@ pub enum Search<T> {
 /// Why a point has no baseline.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MissingBaseline {
-    #[error("no valid trial of {name} has {} and is otherwise the same", joined(.requirements))]
+    #[error(
+        "no valid trial of the baseline ({}) has {} and is otherwise the same",
+        terms::policy_name(.name), joined(.requirements)
+    )]
     Unmatched { name: String, requirements: Vec<Requirement> },
-    #[error("several series of {name} fit equally well")]
+    #[error("several series of the baseline ({}) fit equally well", terms::policy_name(.name))]
     Ambiguous { name: String },
 }
 
@@ -168,7 +171,14 @@ impl Mismatch {
 impl fmt::Display for Requirement {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Value { key, value } => write!(formatter, "{key} = {value}"),
+            Self::Value { key, value } => {
+                let parameter = Parameter::named(key);
+                if value.is_string() {
+                    write!(formatter, "the {} {value}", parameter.name_text())
+                } else {
+                    formatter.write_str(&parameter.term(value))
+                }
+            }
             Self::SameTolerance => formatter.write_str("the same tolerance of failures"),
         }
     }
@@ -238,8 +248,8 @@ mod tests {
         assert_eq!(find(point("craft", "5+4", 9, 0)), Search::Found(1));
         assert_eq!(find(copies[1].clone()), Search::NotNeeded);
         for (values, named) in [
-            (point("craft", "3+2", 5, 0), "nodes = 5"),
-            (point("craft", "5+4", 9, 1), "loss_percent = 1"),
+            (point("craft", "3+2", 5, 0), "5 nodes"),
+            (point("craft", "5+4", 9, 1), "1 % packet loss"),
         ] {
             assert_eq!(unmet(find(values)), [named]);
         }
@@ -251,7 +261,7 @@ mod tests {
         let shown = ["read_mode", "code"];
         let strong = [point("linearizable", "2+3")];
         let found = found("linearizable", &shown, point("eventual", "3+2"), &strong);
-        assert_eq!(unmet(found), [r#"code = "3+2""#]);
+        assert_eq!(unmet(found), [r#"the code "3+2""#]);
     }
 
     #[test]

@@ -452,7 +452,7 @@ fn nodes_return_only_where_the_others_can_write_without_them() {
     };
     assert_eq!([checked("craft", 2), checked("rs-paxos", 1)], [None, None]);
     let why = checked("rs-paxos", 2).unwrap();
-    assert!(why.contains("rs-paxos 3+2 tolerates at most 1"), "{why}");
+    assert!(why.contains("RS-Paxos 3+2 tolerates at most 1"), "{why}");
 }
 
 #[test]

@@ -143,7 +143,7 @@ parameters! {
     /// Closed-loop clients that load the cluster during a failover or a repair.
     busy_clients: u32 = 0,
         of(scope::KILLS).most(1024).text("{} clients").caption("{} during the fault")
-            .column_group(18).axis("clients during the fault");
+            .column_group(18).axis("clients during the fault").names(&[("0", "idle cluster")]);
     /// Operations per second of an open loop with Poisson arrivals; 0 means a closed loop. In a
     /// trial of kind `capacity`, the load from which the search begins.
     offered_ops_per_s: f64 = 0.0,

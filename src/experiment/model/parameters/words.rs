@@ -24,6 +24,14 @@ impl Parameter<'_> {
         self.axis.map_or_else(|| self.name.replace('_', " "), str::to_owned)
     }
 
+    /// The name for a message that asks for a change, with the key if that differs:
+    /// `packet loss (loss_percent)`.
+    #[doc(hidden)]
+    pub fn name_and_key(&self) -> String {
+        let name = self.name_text();
+        if name == self.name { name } else { format!("{name} ({})", self.name) }
+    }
+
     /// The label of an axis, with the unit.
     pub fn axis_text(&self) -> String {
         match self.unit {

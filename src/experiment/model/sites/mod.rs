@@ -68,6 +68,13 @@ impl SiteLayout {
         self.round_trips.between(one, other).unwrap_or(0.0)
     }
 
+    /// The longest round trip between two sites of its nodes.
+    #[doc(hidden)]
+    pub fn longest_round_trip_ms(&self) -> f64 {
+        let pairs = self.sites.iter().flat_map(|from| self.sites.iter().map(move |to| (from, to)));
+        pairs.map(|(from, to)| self.round_trip_ms(from, to)).fold(0.0, f64::max)
+    }
+
     /// The layout as the emulated network of these `members` takes it.
     pub fn emulated(&self, members: &[Member]) -> Sites {
         let node = |member: &Member| NodeSite {

@@ -3,6 +3,7 @@
 use super::store::MeasuredStore;
 use super::{BaselineBy, Parameters, Trial, TrialKind, TrialTarget};
 use crate::model::parameters::Parameter;
+use crate::model::terms;
 use distkv_core::config::{NamedPolicy, Quorums};
 use distkv_core::types::{Durability, ReadMode};
 use serde_json::{Map, Value};
@@ -83,8 +84,10 @@ impl Parameters {
             || self.faults.is_empty()
                 && (self.read_mode != ReadMode::Eventual || self.put_share() > 0.0);
         if u32::from(*failed_nodes) > most && needs_quorum {
+            let system = terms::coded_system_name(policy, code);
+            let failed = Parameter::named("failed_nodes").term(&(*failed_nodes).into());
             return Some(format!(
-                "failed_nodes {failed_nodes}: skipped, {policy} {code} tolerates at most {most}"
+                "{failed} (failed_nodes): skipped, {system} tolerates at most {most}"
             ));
         }
         let is_cut =

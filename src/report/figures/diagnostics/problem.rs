@@ -3,10 +3,11 @@
 use crate::figures::build::axes::{measured_values, position, values_in_file};
 use crate::figures::build::baselines::{Baselines, Unpaired};
 use crate::figures::build::grid::Grid;
+use crate::names::policy_text;
 use crate::trials::{Trial, same};
-use distkv_experiment::Experiment;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
+use distkv_experiment::{Experiment, Parameter};
 use serde_json::Value;
 
 /// A reason for which a figure is missing, incomplete, or not as its block asks.
@@ -15,37 +16,46 @@ pub enum Problem {
     #[error(
         "trials that differ in {} would be merged into one point: add that to series, \
          facet or only",
-        .keys.join(" and ")
+        parameter_names(.keys)
     )]
     MixedTrials { keys: Vec<String> },
-    #[error("no trial has {key} = {}; available: {}", list(.wanted), list(.measured))]
+    #[error(
+        "no trial has {} = {}; available: {}",
+        parameter_name(.key), list(.wanted), list(.measured)
+    )]
     UnknownValues { key: String, wanted: Vec<Value>, measured: Vec<Value> },
     /// The experiment's file has the values, and this run does not.
     #[error(
-        "no trial has {key} = {}; available: {}; the run covers only part of its experiment file",
-        list(.wanted), list(.measured)
+        "no trial has {} = {}; available: {}; the run covers only part of its experiment file",
+        parameter_name(.key), list(.wanted), list(.measured)
     )]
     UnmeasuredValues { key: String, wanted: Vec<Value>, measured: Vec<Value> },
-    #[error("no trial has this combination of {}", .keys.join(" and "))]
+    #[error("no trial has this combination of {}", parameter_names(.keys))]
     UnknownCombination { keys: Vec<String> },
     #[error("{option}: no series is named '{name}'; available: {}", .known.join("; "))]
     UnknownSeries { option: &'static str, name: String, known: Vec<String> },
-    #[error("none of its trials records {0}")]
+    #[error("none of its trials records the {}", name_and_key(.0))]
     MetricNotPlanned(Metric),
-    #[error("none of its trials records samples of {0}")]
+    #[error("none of its trials records samples of the {}", name_and_key(.0))]
     SamplesNotPlanned(Metric),
-    #[error("no valid trial has recorded {0}")]
+    #[error("no valid trial has recorded the {}", name_and_key(.0))]
     MetricNotRecorded(Metric),
-    #[error("too few operations for {metric}; increase {parameter}")]
+    #[error(
+        "too few operations for the {}; increase the {}",
+        .metric.what(), parameter_name(.parameter)
+    )]
     TooFewOperations { metric: Metric, parameter: &'static str },
     #[error("a ratio needs a baseline, and {experiment} has none")]
     NoBaseline { experiment: String },
     #[error(
-        "a ratio needs the baseline {baseline} and another system in the same panel, as series or \
-         on x"
+        "a ratio needs the baseline ({}) and another system in the same panel, as series or on x",
+        policy_text(.baseline)
     )]
     NothingToCompare { baseline: String },
-    #[error("a surface needs positive numbers on both axes, but {key} has other values")]
+    #[error(
+        "a surface needs positive numbers on both axes, but the {} has others",
+        parameter_name(.key)
+    )]
     NoPositiveAxis { key: String },
     #[error("no ratio for {}{}: {}", .first.point, and_more(*.others), .first.reason)]
     MissingRatios { first: Unpaired, others: usize },
@@ -149,6 +159,20 @@ pub(super) fn missing_ratios(
     }
     let (first, others) = unpaired.split_first()?;
     Some(Problem::MissingRatios { first: first.clone(), others: others.len() })
+}
+
+fn parameter_name(key: &str) -> String {
+    Parameter::named(key).name_and_key()
+}
+
+fn parameter_names(keys: &[String]) -> String {
+    let texts: Vec<String> = keys.iter().map(|key| parameter_name(key)).collect();
+    texts.join(" and ")
+}
+
+fn name_and_key(metric: &Metric) -> String {
+    let (name, key) = (metric.what(), metric.to_string());
+    if name == key { name } else { format!("{name} ({key})") }
 }
 
 /// Values as an experiment file has them: 50, not 50.0.

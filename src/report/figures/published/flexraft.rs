@@ -51,7 +51,8 @@ pub fn counterparts(panel: &Panel, system: usize) -> Vec<Counterpart<'_>> {
     };
     let mut counterparts = Vec::new();
     for ours in &line.points {
-        let size = SIZES_KIB.iter().position(|kib| (f64::from(kib << 10) - ours.x).abs() < 1.0);
+        let bytes = &panel.x_value(ours).value;
+        let size = SIZES_KIB.iter().position(|kib| *bytes == kib << 10);
         if let Some(size) = size {
             counterparts.push(Counterpart { ours, published_ms: latencies_ms[system][size] });
         }

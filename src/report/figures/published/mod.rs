@@ -33,6 +33,14 @@ impl Publication {
         }
     }
 
+    /// The source, as short as a caption needs it.
+    pub const fn citation(self) -> &'static str {
+        match self {
+            Self::Thesis => self.credit(),
+            Self::FlexRaft => "Zhang, Kang and Lee, ICPP 2023",
+        }
+    }
+
     pub const fn credit(self) -> &'static str {
         match self {
             Self::Thesis => "data of MuhamadAjiW/DistKV-Erasure-Coding, commit bd22625",

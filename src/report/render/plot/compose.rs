@@ -4,7 +4,7 @@ use super::canvas::{Canvas, font};
 use super::context::PanelContext;
 use super::sheet::{LegendEntry, Sample, Sheet, SheetSize, Subplot};
 use super::{PlotError, Theme, kinds};
-use crate::figures::{Figure, Panel, wording};
+use crate::figures::{Figure, Panel, footnote, wording};
 use crate::text::caption;
 
 /// From this number of lines on, a panel is drawn higher.
@@ -38,7 +38,7 @@ pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canv
     sheet.draw()
 }
 
-/// The entries of all panels, each once, and that of the line at 1 in a plot of ratios.
+/// The entries of all panels, each once, the line at 1 in a plot of ratios, and a timeline's events.
 fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
     let mut legend: Vec<LegendEntry> = Vec::new();
     for entry in subplots.iter().flat_map(|subplot| &subplot.legend) {
@@ -51,6 +51,9 @@ fn legend(figure: &Figure, subplots: &[Subplot<'_>]) -> Vec<LegendEntry> {
     if figure.style.ratio && shows_one && !figure.has_several_baselines() {
         let label = figure.baseline_name().to_owned();
         legend.push(LegendEntry { sample: Sample::Contour, label });
+    }
+    if let Some(events) = footnote::events(figure) {
+        legend.push(LegendEntry { sample: Sample::None, label: figure.style.shown(&events) });
     }
     legend
 }

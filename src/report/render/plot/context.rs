@@ -1,12 +1,11 @@
 //! What a panel takes from the rest of its figure: the styles and indices of its series, and the
 //! values that decide the range and the unit of its axes.
 
-use super::kinds::LegendItem;
 use super::sheet::{Axis, LegendEntry, Sample, Scale, ScaleStart};
 use super::style::SeriesStyle;
 use super::system::System;
 use super::{Theme, kinds};
-use crate::figures::{Figure, Panel, Point, Series};
+use crate::figures::{Figure, Panel, Point};
 use distkv_experiment::Parameter;
 use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::metric::Unit;
@@ -125,25 +124,25 @@ impl<'a> PanelContext<'a> {
         let key = panel.x_axis.key.as_str();
         let value = &panel.x_value(point).value;
         if key == "label" && series.parameters.is_empty() {
-            return Some(SeriesStyle::new(
-                self.theme.style_of_label(value)?,
-                series.is_simulated(),
-            ));
+            let style = self.theme.style_of_label(self.figure, panel, value)?;
+            return Some(SeriesStyle::new(style, series.is_simulated()));
         }
-        let has_condition = series.parameters.iter().any(|(key, _)| !System::KEYS.contains(&key));
-        if !System::KEYS.contains(&key) || has_condition && lines.len() > 1 {
+        // Along an axis of systems, only the styles of the series can tell routes apart.
+        let is_of_system = |own: &str| System::KEYS.contains(&own);
+        let has_condition = series.parameters.iter().any(|(own, _)| !is_of_system(own));
+        if !is_of_system(key) || has_condition && lines.len() > 1 {
             return None;
         }
         let mut parameters = series.parameters.clone();
         parameters.push(key, value.clone());
         let system = System::in_panel(&parameters, panel);
-        let style = SeriesStyle::new(system.style()?, series.is_simulated());
-        if system.is_foreign() && key == "code" {
-            // Other stores share the colours of each family, so their patterns must stay distinct.
-            return Some(SeriesStyle { colour: style.colour, ..of_series });
+        if lines.len() > 1 && series.parameters.contains("code") {
+            return None;
         }
-        let is_told_apart_by_code = lines.len() > 1 && series.parameters.contains("code");
-        (!is_told_apart_by_code).then_some(style)
+        match system.style() {
+            Some(style) => Some(SeriesStyle::new(style, series.is_simulated())),
+            None => Some(SeriesStyle { colour: self.theme.colour_of_store(&system)?, ..of_series }),
+        }
     }
 
     /// The y axis of the panel's metric, or of its ratio to the baseline.
@@ -206,38 +205,11 @@ fn styled_series<'a>(figure: &'a Figure, panel: &'a Panel, theme: &Theme) -> Vec
     for item in kinds::for_panel(panel).legend_items(panel) {
         // The page refers to a series by its own name, even if it shares an entry of the legend.
         let index = figure.legend().iter().position(|name| *name == item.label()).unwrap_or(0);
-        let item = match item {
-            LegendItem::Series(series) => LegendItem::Series(most_general(figure, series)),
-            LegendItem::Part(_) => item,
-        };
-        let mut style = theme.style(item.name(), item.is_simulated());
-        if let LegendItem::Series(series) = item
-            && series.parameters.is_empty()
-            && let Some(of_system) = System::in_panel(&series.parameters, panel).style()
-        {
-            style = SeriesStyle::new(of_system, series.is_simulated());
-        }
+        let (item, _) = item.most_general(figure, panel);
+        let style = theme.style(figure, item);
         panel_series.push(StyledSeries { index, label: item.label(), style });
     }
     panel_series
-}
-
-/// The same series in a panel that shows it with several codes, or else `series` itself. A panel
-/// with a single code adds that to the name, which would put the system into the legend twice.
-fn most_general<'a>(figure: &'a Figure, series: &'a Series) -> &'a Series {
-    for panel in &figure.panels {
-        if !["code", "nodes", "k", "m"].contains(&panel.x_axis.key.as_str()) {
-            continue;
-        }
-        for line in panel.points().into_iter().flat_map(|points| &points.lines) {
-            let other = &panel.series[line.series];
-            let is_same = other.parameters == series.parameters && other.source == series.source;
-            if is_same && line.points.len() > 1 {
-                return other;
-            }
-        }
-    }
-    series
 }
 
 /// Adds the new bounds of `panel` to `figure_bounds`, and returns the indices of all its bounds.

@@ -1,7 +1,7 @@
 //! Lines, markers and filled bars in the style of a series.
 
 use super::canvas::{Canvas, Dash, Position, Rect};
-use super::style::{Marker, Pattern, SeriesStyle};
+use super::style::{Half, Marker, Pattern, SeriesStyle};
 use plotters::style::{BLACK, Color as _, RGBColor, WHITE};
 
 /// The fill of a marker or a bar.
@@ -10,14 +10,22 @@ pub(super) enum Fill {
     Solid,
     /// Errors above the bound, or a load that was not served in full.
     Hollow,
-    /// Simulated: open, with a dot.
+    /// Simulated: a marker with a white dot, or a light bar.
     Dotted,
+    /// Published by others.
+    Pale,
 }
 
 impl Fill {
     /// The fill of a series, as opposed to that of a single point.
     pub fn for_series(style: SeriesStyle) -> Self {
-        if style.is_simulated { Self::Dotted } else { Self::Solid }
+        if style.is_published {
+            Self::Pale
+        } else if style.is_simulated {
+            Self::Dotted
+        } else {
+            Self::Solid
+        }
     }
 }
 
@@ -32,23 +40,60 @@ pub(super) fn draw_bound(canvas: &mut Canvas, path: &[Position], index: usize) {
 }
 
 pub(super) fn draw_marker(canvas: &mut Canvas, centre: Position, style: SeriesStyle, fill: Fill) {
+    draw_scaled_marker(canvas, centre, style, fill, 100);
+}
+
+/// Draws a marker at `percent` of its usual size.
+pub(super) fn draw_scaled_marker(
+    canvas: &mut Canvas,
+    centre: Position,
+    style: SeriesStyle,
+    fill: Fill,
+    percent: i32,
+) {
     let inside = match fill {
-        Fill::Solid => style.colour,
-        Fill::Hollow | Fill::Dotted => WHITE,
+        Fill::Solid | Fill::Dotted => style.colour,
+        Fill::Hollow => WHITE,
+        Fill::Pale => tint(style.colour),
     };
-    let edge = style.colour.stroke_width(12);
-    if let Some(offsets) = marker_corners(style.marker) {
-        let mut outline: Vec<_> = offsets.iter().map(|&(dx, dy)| centre.offset(dx, dy)).collect();
+    let place = |(dx, dy): (i32, i32)| centre.offset(dx * percent / 100, dy * percent / 100);
+    let corners = marker_corners(style.marker);
+    let mut outline: Vec<Position> = corners.unwrap_or(&[]).iter().copied().map(place).collect();
+    let radius = RADIUS * percent.unsigned_abs() / 100;
+    if corners.is_some() {
         canvas.fill_polygon(&outline, inside.to_rgba());
+    } else {
+        canvas.circle(centre, radius, inside.filled());
+    }
+    if let Some(half) = style.open_half {
+        let corners = corners.unwrap_or(&AROUND_CIRCLE).iter();
+        let open: Vec<Position> = corners.map(|corner| place(within(half, *corner))).collect();
+        canvas.fill_polygon(&open, WHITE.to_rgba());
+    }
+    let edge = if style.is_light() && fill != Fill::Pale {
+        style.edge_colour().stroke_width(8)
+    } else {
+        style.colour.stroke_width(12)
+    };
+    if corners.is_some() {
         // The edge repeats its first side, so that the first corner is joined like the others.
         outline.extend_from_within(..2);
         canvas.polyline(&outline, edge);
     } else {
-        canvas.circle(centre, 34, inside.filled());
-        canvas.circle(centre, 34, edge);
+        canvas.circle(centre, radius, edge);
     }
     if fill == Fill::Dotted {
-        canvas.circle(centre, 11, style.colour.filled());
+        canvas.circle(centre, 11, WHITE.filled());
+    }
+}
+
+/// The point of this `half` of a marker that is nearest to one of its corners.
+fn within(half: Half, (dx, dy): (i32, i32)) -> (i32, i32) {
+    match half {
+        Half::Right => (dx.max(0), dy),
+        Half::Left => (dx.min(0), dy),
+        Half::Top => (dx, dy.min(0)),
+        Half::Bottom => (dx, dy.max(0)),
     }
 }
 
@@ -95,12 +140,12 @@ pub(super) fn draw_bar(canvas: &mut Canvas, bar: Rect, style: SeriesStyle, fill:
     let background = match fill {
         Fill::Solid => style.colour,
         Fill::Hollow => WHITE,
-        Fill::Dotted => tint(style.colour),
+        Fill::Dotted | Fill::Pale => tint(style.colour),
     };
     canvas.rectangle(bar, background.filled());
 
     let is_solid = fill == Fill::Solid;
-    let foreground = if is_solid { WHITE } else { style.colour };
+    let foreground = if is_solid && !style.is_light() { WHITE } else { style.edge_colour() };
     // A plain pattern would be invisible on a light bar, so the bar has dots.
     if style.pattern == Pattern::Plain && !is_solid {
         for centre in dots(bar) {
@@ -111,8 +156,15 @@ pub(super) fn draw_bar(canvas: &mut Canvas, bar: Rect, style: SeriesStyle, fill:
         canvas.polyline(&line, foreground.stroke_width(9));
     }
 
-    let edge = if is_solid { BLACK.stroke_width(4) } else { style.colour.stroke_width(9) };
+    let edge = if is_solid { BLACK.stroke_width(4) } else { foreground.stroke_width(9) };
     canvas.rectangle(bar, edge);
+}
+
+/// Draws thin diagonals over an area, which leave a text on it legible.
+pub(super) fn hatch_area(canvas: &mut Canvas, area: Rect, colour: RGBColor) {
+    for line in hatching(Pattern::Rising, area) {
+        canvas.polyline(&line, colour.mix(0.45).stroke_width(5));
+    }
 }
 
 /// A quarter of the colour and three quarters of white.
@@ -186,6 +238,10 @@ fn multiples_between(from: i32, to: i32, step: i32) -> impl Iterator<Item = i32>
     (from / step + 1..).map(move |index| index * step).take_while(move |multiple| *multiple < to)
 }
 
+const RADIUS: u32 = 34;
+/// Points on the edge of the round marker.
+const AROUND_CIRCLE: [(i32, i32); 8] =
+    [(0, -34), (24, -24), (34, 0), (24, 24), (0, 34), (-24, 24), (-34, 0), (-24, -24)];
 const HATCH_STEP: i32 = 52;
 const CROSS_STEP: i32 = 78;
 const DOT_STEP: i32 = 34;

@@ -80,8 +80,9 @@ fn row_label(panel: &Panel, position: usize) -> String {
 fn stacked_panels(figure: &Figure, split: &Split) -> PanelCells {
     let panels: Vec<PanelCells> = figure.panels.iter().map(panel_cells).collect();
     let first = &panels[0];
-    let has_common_heading =
-        *split != Split::Metric && panels.iter().all(|panel| panel.heading == first.heading);
+    // A publication's panel shows the same ratio as ours, under its own names.
+    let has_common_heading = *split == Split::Source
+        || *split != Split::Metric && panels.iter().all(|panel| panel.heading == first.heading);
     // Series that only a later panel has still come before the bounds.
     let series = if figure.first_panel().points().is_some() { figure.legend() } else { Vec::new() };
     let mut cells = Pivot::with_columns(series);
@@ -225,13 +226,7 @@ fn surface(panel: &Panel, surface: &Surface) -> PanelCells {
         let row = vec![y_axis.values[cell.y].text.clone()];
         cells.insert(row, &columns[cell.x], value(estimate_text(&cell.ratio)));
     }
-    let series = &panel.series[surface.series].legend;
-    let baseline = surface.baseline_name(&panel.series);
-    let heading = format!(
-        "{} of {series} relative to {baseline}, by {}",
-        panel.metric.what(),
-        panel.x_axis.label
-    );
+    let heading = panel.style.shown(&wording::MapLegend::new(panel, surface).ratio);
     PanelCells { heading, label_headings: vec![y_axis.label.clone()], cells }
 }
 

@@ -5,6 +5,9 @@ use super::sentence::Sentence;
 use crate::analysis::contrast::{Contrast, Contrasts, Load, OfferedLoad, Quantity, Ratio, Summary};
 use crate::analysis::dataset::{Condition, Dataset, Observation};
 use crate::format::{Bounded, listed};
+use crate::names::condition_text;
+use crate::trials::Trial;
+use distkv_experiment::Parameters;
 use std::collections::BTreeSet;
 
 /// More systems than these share one sentence.
@@ -146,6 +149,12 @@ pub fn value_range(dataset: &Dataset<'_>, only_system: Option<&str>) -> Sentence
         Some(system) => format!("{what} of {system}"),
         None => what,
     };
+    if only_system.is_none()
+        && (2..=SENTENCES_MAX).contains(&dataset.systems.len())
+        && sorted.iter().all(|observation| observation.is_lower_bound)
+    {
+        return lower_bounds(dataset, &what, &sorted);
+    }
     let mut from = phrases::observed_value(dataset, least);
     let mut to = phrases::observed_value(dataset, greatest);
     if dataset.is_ratio() {
@@ -160,6 +169,42 @@ pub fn value_range(dataset: &Dataset<'_>, only_system: Option<&str>) -> Sentence
         to.push_str(&setting(dataset, greatest, least));
     }
     Sentence::new(format!("The {what} ranges from {from} to {to}"))
+}
+
+/// The values of each system, if the `sorted` observations are all lower bounds.
+fn lower_bounds(dataset: &Dataset<'_>, what: &str, sorted: &[&Observation<'_>]) -> Sentence {
+    let mut parts = Vec::new();
+    for system in 0..dataset.systems.len() {
+        let own = sorted.iter().filter(|observation| observation.system == system);
+        let mut ends: Vec<String> = [own.clone().next(), own.clone().next_back()]
+            .into_iter()
+            .flatten()
+            .map(|observation| phrases::value(dataset, observation.value.value()))
+            .collect();
+        ends.dedup();
+        if !ends.is_empty() {
+            let name = dataset.system_name(system);
+            parts.push(format!("at least {} with {name}", ends.join(" to ")));
+        }
+    }
+    Sentence::new(format!(
+        "The {what} is {}. These lower bounds do not rank the systems",
+        listed(&parts)
+    ))
+}
+
+/// Names the routes that all `trials` share, unless they are the default ones.
+pub fn common_routes(trials: &[&Trial]) -> Option<String> {
+    let defaults = Parameters::default().by_name();
+    let mut routes = Vec::new();
+    for key in ["write_to", "read_from"] {
+        let route = trials.first()?.value(key);
+        if defaults.get(key) != Some(route) && trials.iter().all(|trial| trial.value(key) == route)
+        {
+            routes.push(condition_text(key, route));
+        }
+    }
+    (!routes.is_empty()).then(|| format!("All results are with {}.", listed(&routes)))
 }
 
 /// The conditions of `observation`, and the parameters in which its series is unlike that of `other`.

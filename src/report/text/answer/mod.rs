@@ -160,6 +160,7 @@ fn generic_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Draft {
         }
         None => (draft.table, draft.notes) = table::build(&main.datasets, None),
     }
+    draft.notes.extend(generic::common_routes(evidence.trials));
     draft.notes.extend(reliability::provenance(main.figure));
     draft
 }

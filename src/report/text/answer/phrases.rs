@@ -113,7 +113,15 @@ fn parameter(dataset: &Dataset<'_>, key: &str, value: &Value, text: &str) -> Str
         PERCENTILE => format!("p{}", value.as_f64().unwrap_or_default()),
         "value_bytes" => text.to_owned(),
         "label" => match &dataset.style().x.label {
-            Some(axis_label) if dataset.x_axis().key == key => format!("{text} ({axis_label})"),
+            Some(axis_label) if dataset.x_axis().key == key => {
+                // An amount such as `10 MB` is a value of the axis, and anything else a name.
+                let (number, unit) = text.split_once(' ').unwrap_or_default();
+                if number.parse::<f64>().is_ok() && !unit.contains(' ') {
+                    format!("a {axis_label} of {text}")
+                } else {
+                    format!("{text} ({axis_label})")
+                }
+            }
             Some(_) | None => format!("the case '{text}'"),
         },
         _ => condition_text(key, value),

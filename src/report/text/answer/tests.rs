@@ -207,3 +207,19 @@ fn overloads_and_the_routes_of_a_single_system() {
     ];
     insta::assert_snapshot!(sentences.map(|sentence| sentence.to_string()).join("\n"));
 }
+
+#[test]
+fn a_route_that_all_trials_share_is_named() {
+    let mut results = crate::figures::samples::results(&[(1024, 0.0)]);
+    let note = |results: &[distkv_experiment::result::TrialResult]| {
+        let trials = Trial::from_results(results);
+        generic::common_routes(&trials.iter().collect::<Vec<_>>())
+    };
+    assert_eq!(note(&results), None);
+    for result in &mut results {
+        let mut parameters = result.trial.parameters().clone();
+        parameters.write_to = serde_json::from_value("any".into()).unwrap();
+        result.trial.config = parameters.into();
+    }
+    assert_eq!(note(&results).unwrap(), "All results are with any-node writes.");
+}

@@ -2,14 +2,14 @@
 
 use super::{conditions, trial_counts};
 use crate::figures::footnote::{self, is_in_footnote, note_in_trials};
-use crate::figures::{Figure, Origin, Plot, Point};
+use crate::figures::{Figure, Origin, Plot, Point, wording};
 use crate::trials::Note;
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::{RANGE_BELOW, TRIALS_MIN};
 
 /// The [`method`] followed by the [`footnote`].
 pub fn full_method(figure: &Figure) -> String {
-    clauses(vec![method(figure), clauses(footnote::clauses(figure))])
+    clauses(vec![method(figure), events(figure), clauses(footnote::clauses(figure))])
 }
 
 /// The setup, the statistics, and the notes on the trials that the footnote lacks.
@@ -38,12 +38,16 @@ fn method(figure: &Figure) -> String {
     clauses(parts)
 }
 
-/// The setup in one sentence, for a table that stands without its figure.
+/// The setup in one sentence, for a table that stands without its figure. A given caption replaces it.
 pub fn setup_sentence(figure: &Figure) -> String {
+    if let Some(given) = figure.style.names.get(wording::CAPTION) {
+        return given.clone();
+    }
     let origin = figure.origin();
     let parts = vec![
         conditions(figure, &origin).join(", "),
         statistics(figure, &origin),
+        events(figure),
         clauses(footnote::clauses(figure)),
     ];
     format!("Setup: {}.", clauses(parts))
@@ -79,6 +83,10 @@ fn statistics(figure: &Figure, origin: &Origin) -> String {
     } else {
         format!("geometric mean of {trials}, 95 % CI")
     }
+}
+
+fn events(figure: &Figure) -> String {
+    footnote::events(figure).map(|events| format!("events: {events}")).unwrap_or_default()
 }
 
 fn durability(origin: &Origin) -> String {

@@ -5,6 +5,7 @@
 
 mod method;
 mod setup;
+mod sites;
 #[cfg(test)]
 mod tests;
 
@@ -12,14 +13,14 @@ pub use crate::figures::footnote::note_in_trials;
 pub use method::{footnote, full_method, interval_name, setup_sentence};
 pub use setup::shared_setup;
 
-use crate::figures::footnote::{credit, marks};
+use crate::figures::footnote::marks;
 use crate::figures::published::Publication;
-use crate::figures::{Figure, Origin, Panel, Plot, Series};
-use crate::format::{capitalised, listed, trials_text};
+use crate::figures::{Figure, Origin, Panel, Plot, Series, wording};
+use crate::format::{amount_text, capitalised, listed, trials_text};
 use crate::names::policy_text;
 use crate::trials::{Note, peak_metric};
 use distkv_experiment::Parameter;
-use distkv_experiment::metric::Metric;
+use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::quantity::GET;
 use distkv_experiment::stats::{Estimate, TRIALS_MIN};
 use serde_json::Value;
@@ -53,6 +54,8 @@ const STORAGE_AFTER_RUN: [Metric; 3] =
     [Metric::PayloadAfterRun, Metric::RecordsAfterRun, Metric::AllocatedAfterRun];
 /// A caption names up to this many missing points, and only counts more.
 const NAMED_MISSING_POINTS: usize = 2;
+/// A caption repeats what the drawing says only if it then has at most this many words.
+const WORDS_MAX: usize = 40;
 const ERROR_BARS: &str = "Error bars are 95 % confidence intervals";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,16 +68,36 @@ pub struct Caption {
 
 impl Caption {
     pub fn new(figure: &Figure) -> Self {
+        let lead = figure.title.trim_end_matches('.').to_owned();
+        if let Some(given) = figure.style.names.get(wording::CAPTION) {
+            return Self { lead, body: given.clone() };
+        }
         let origin = figure.origin();
         let mut parts = vec![conditions(figure, &origin).join(", ")];
-        parts.extend(reading(figure));
+        parts.extend(sites::round_trips(figure));
+        let reading_index = parts.len();
         parts.push(statistics(figure, &origin));
         parts.extend(marks(figure));
         parts.extend(omissions(figure, &origin));
-        parts.extend(credit(figure));
+        parts.extend(
+            figure.publication().map(|source| format!("{}: {}", source.name(), source.citation())),
+        );
         parts.extend(thesis_caveat(figure));
-        Self { lead: figure.title.trim_end_matches('.').to_owned(), body: sentences(&parts) }
+        if let Some(reading) = reading(figure) {
+            let words: usize =
+                parts.iter().chain([&lead, &reading]).map(|text| word_count(text)).sum();
+            // The drawing names the baseline of its ratios too.
+            if words <= WORDS_MAX || figure.is_load_curve() {
+                parts.insert(reading_index, reading);
+            }
+        }
+        Self { lead, body: sentences(&parts) }
     }
+}
+
+/// The number of words and numbers in `text`.
+fn word_count(text: &str) -> usize {
+    text.split(' ').filter(|word| word.contains(char::is_alphanumeric)).count()
 }
 
 impl fmt::Display for Caption {
@@ -103,6 +126,8 @@ fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
             conditions.push(in_words(key, &setting.value).unwrap_or_else(|| setting.text.clone()));
         }
     }
+    sites::merge_common_site(figure, &mut conditions);
+    conditions.extend(repaired_volume(figure));
     if is_after_load {
         conditions.push("measured after loading".to_owned());
     } else if plots_only(&STORAGE_AFTER_RUN) {
@@ -124,6 +149,16 @@ fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
     }
     conditions.retain(|condition| !condition.is_empty());
     conditions
+}
+
+/// The user data in the cluster, if the figure shows a repair, whose time and traffic grow with it.
+fn repaired_volume(figure: &Figure) -> Option<String> {
+    if !figure.metric().to_string().starts_with("repair_") {
+        return None;
+    }
+    let number = |key| figure.common_value(key)?.as_f64();
+    let bytes = number("records")? * number("value_bytes")?;
+    Some(format!("{} of data", amount_text(bytes, Unit::Bytes)))
 }
 
 /// A small number of nodes as a word, because it begins the sentence.

@@ -80,11 +80,11 @@ fn a_caption_does_not_depend_on_which_system_is_ahead() {
 
 #[test]
 fn built_in_captions_are_short_and_have_no_raw_parameters() {
-    let (_, figures) = built_in(&["E1", "E2", "E3", "E4", "E18", "E23", "E24"]);
+    let (_, figures) = built_in(&["E1", "E2", "E3", "E4", "E18", "E13", "E23", "E24"]);
     assert!(!figures.is_empty());
     for figure in &figures {
-        let Caption { body, .. } = Caption::new(figure);
-        assert!(body.split(' ').count() <= 45, "{}: {body}", figure.id);
+        let Caption { lead, body } = Caption::new(figure);
+        assert!(word_count(&lead) + word_count(&body) <= 46, "{}: {body}", figure.id);
         assert!(!body.contains(['=', '_']), "{}: {body}", figure.id);
     }
 }
@@ -99,6 +99,32 @@ fn captions_say_when_storage_was_measured_and_which_baseline_a_code_has() {
     assert!(gain.contains("to replication that tolerates as many failures"), "{gain}");
     let panel = find("e3-disk").first_panel();
     assert_eq!([panel.x_tick(0), panel.x_tick(1)], ["3 replicas", "2+1"]);
+}
+
+#[test]
+fn captions_state_the_repaired_volume_and_the_round_trips() {
+    let (_, figures) = built_in(&["E24"]);
+    let body = |id: &str| Caption::new(figures.iter().find(|figure| figure.id == id).unwrap()).body;
+    let placed = body("e24-put");
+    assert!(placed.contains("leader in East US. Round-trip times are up to 0, 73 and 238 ms."));
+    let (experiments, _) = built_in(&["E10-repair"]);
+    let mut results = Vec::new();
+    for trial in experiments[0].trials(1).unwrap() {
+        let mut result = sample(&trial.experiment, trial.repeat, trial.config, 900);
+        result.phases[1].samples.insert("repair_seconds".to_owned(), vec![2.0]);
+        results.push(result);
+    }
+    let repair = figure(&experiments[0], &results);
+    assert!(Caption::new(&repair).body.contains("52.4 MB of data"), "{}", Caption::new(&repair));
+    assert_eq!(repair.first_panel().name(), "idle cluster");
+}
+
+#[test]
+fn names_replace_a_whole_caption() {
+    let block = format!("{THROUGHPUT}\nnames = {{ x = 'Laju', caption = 'Lima simpul.' }}");
+    let figure = figure(&experiment(&block), &results(&[(1024, 0.0)]));
+    assert_eq!(Caption::new(&figure).to_string(), "Laju. Lima simpul.");
+    assert_eq!(setup_sentence(&figure), "Lima simpul.");
 }
 
 #[test]

@@ -158,7 +158,10 @@ fn page_colour(colour: RGBAColor) -> String {
         (215, 215, 215) => "line",
         (90, 90, 90) | (110, 110, 110) => "grey",
         (86, 180, 233) => "sky",
-        (230, 159, 0) => "amber",
+        (250, 190, 45) => "amber",
+        (125, 10, 30) => "wine",
+        (105, 20, 95) => "plum",
+        (15, 35, 95) => "navy",
         _ => return hex_colour(colour),
     };
     format!("var(--{variable})")

@@ -14,7 +14,7 @@ pub(super) use geometry::{Position, Rect, to_units};
 pub(crate) use inline_svg::InlineSvg;
 
 use plotters::style::text_anchor::{HPos, VPos};
-use plotters::style::{Color as _, RGBAColor, ShapeStyle, WHITE};
+use plotters::style::{Color as _, RGBAColor, RGBColor, ShapeStyle, WHITE};
 
 /// A drawing as a list of elements, from the back to the front.
 pub(super) struct Canvas {
@@ -174,12 +174,10 @@ impl TextStyle {
     }
 }
 
-/// Weights the channels as ITU-R BT.601 does, in whole percent.
 fn to_grey(colour: RGBAColor) -> RGBAColor {
     let RGBAColor(red, green, blue, alpha) = colour;
-    let luma = (30 * u32::from(red) + 59 * u32::from(green) + 11 * u32::from(blue)) / 100;
-    let luma = u8::try_from(luma).expect("the weights add up to 100");
-    RGBAColor(luma, luma, luma, alpha)
+    let grey = super::style::brightness(RGBColor(red, green, blue));
+    RGBAColor(grey, grey, grey, alpha)
 }
 
 #[cfg(test)]

@@ -12,8 +12,7 @@ mod timelines;
 
 use super::context::PanelContext;
 use super::sheet::Subplot;
-use crate::figures::{Panel, Plot, Series};
-use crate::trials::ParameterList;
+use crate::figures::{Figure, Panel, Plot, Series};
 use distkv_experiment::stats::Estimate;
 
 /// The kind that draws the plot of `panel`.
@@ -71,11 +70,25 @@ impl<'a> LegendItem<'a> {
         }
     }
 
-    pub fn parameters(self) -> ParameterList {
-        match self {
-            Self::Series(series) => series.parameters.clone(),
-            Self::Part(_) => ParameterList::default(),
+    /// The same series in a panel that shows it with several codes, or else itself in its own
+    /// `panel`. A panel with a single code adds that to the name, which would put the system into the
+    /// legend twice.
+    pub fn most_general(self, figure: &'a Figure, panel: &'a Panel) -> (Self, &'a Panel) {
+        let Self::Series(series) = self else { return (self, panel) };
+        for other_panel in &figure.panels {
+            if !["code", "nodes", "k", "m"].contains(&other_panel.x_axis.key.as_str()) {
+                continue;
+            }
+            for line in other_panel.points().into_iter().flat_map(|points| &points.lines) {
+                let other = &other_panel.series[line.series];
+                let is_same =
+                    other.parameters == series.parameters && other.source == series.source;
+                if is_same && line.points.len() > 1 {
+                    return (Self::Series(other), other_panel);
+                }
+            }
         }
+        (self, panel)
     }
 
     pub fn is_simulated(self) -> bool {

@@ -9,6 +9,7 @@ use crate::names::legend_name;
 use crate::render::plot::canvas::font::{NOTE_SIZE, TEXT_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Rect, TextStyle};
 use crate::render::plot::context::PanelContext;
+use crate::render::plot::marks;
 use crate::render::plot::sheet::{Axis, Content, Frame, LegendEntry, Sample, Subplot};
 use crate::render::plot::style::{BLUE, PALETTE, VERMILION};
 use plotters::style::text_anchor::{HPos, VPos};
@@ -85,6 +86,9 @@ impl Cells<'_> {
             Rect::from_corners(frame.position(x - 0.5, y - 0.5), frame.position(x + 0.5, y + 0.5));
         if !is_within_noise(cell) {
             canvas.rectangle(rect, colour.mix(0.6 * strength.abs()).filled());
+            if strength < 0.0 {
+                marks::hatch_area(canvas, rect, colour);
+            }
         }
         canvas.rectangle(rect, WHITE.stroke_width(8));
     }
@@ -145,8 +149,8 @@ impl Cells<'_> {
         if !panel.is_published() {
             let texts = MapLegend::new(panel, self.surface);
             legend.push(entry(Sample::None, &texts.numbers));
-            legend.push(entry(Sample::Area(SERIES_COLOUR.mix(0.5)), &texts.series_wins));
-            legend.push(entry(Sample::Area(BASELINE_COLOUR.mix(0.5)), &texts.baseline_wins));
+            legend.push(entry(Sample::Area(SERIES_COLOUR.mix(0.3)), &texts.series_wins));
+            legend.push(entry(Sample::HatchedArea(BASELINE_COLOUR.mix(0.3)), &texts.baseline_wins));
         }
         if self.surface.cells.iter().any(is_within_noise) {
             legend.push(entry(Sample::None, wording::WITHIN_NOISE));
@@ -187,7 +191,7 @@ fn cell_axis(axis: &figures::Axis, coordinates: &[Coordinate], label: String) ->
 
 /// The colour of the cells in which the series is better.
 const SERIES_COLOUR: RGBColor = PALETTE[VERMILION];
-/// The colour of the cells in which its baseline is better.
+/// The colour of the cells in which its baseline is better. These are also hatched.
 const BASELINE_COLOUR: RGBColor = PALETTE[BLUE];
 /// From this ratio on, and from its inverse down, the colour has its full strength.
 const SATURATION_RATIO: f64 = 4.0;

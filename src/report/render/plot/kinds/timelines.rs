@@ -51,7 +51,7 @@ struct Curves<'a> {
     as_steps: bool,
 }
 
-/// An event as a number above the frame, which the footnote explains.
+/// An event as a number above the frame, which the legend explains.
 #[derive(Debug, PartialEq)]
 struct EventMark {
     seconds: f64,

@@ -5,7 +5,7 @@ use crate::render::plot::canvas::{Canvas, Position, Rect, to_units};
 use crate::render::plot::marks;
 use crate::render::plot::style::SeriesStyle;
 use distkv_experiment::stats::Estimate;
-use plotters::style::{Color as _, RGBColor};
+use plotters::style::{Color as _, RGBColor, ShapeStyle};
 
 pub(in crate::render::plot) struct Frame<'a> {
     pub rect: Rect,
@@ -67,8 +67,29 @@ impl Frame<'_> {
         cap: i32,
         colour: RGBColor,
     ) {
+        self.draw_interval(canvas, estimate, x, cap, colour.stroke_width(9));
+    }
+
+    /// Draws an interval thin and pale, for a panel whose intervals would otherwise hide its values.
+    pub fn draw_faint_error_bar(
+        &self,
+        canvas: &mut Canvas,
+        estimate: &Estimate,
+        x: i32,
+        colour: RGBColor,
+    ) {
+        self.draw_interval(canvas, estimate, x, 18, colour.mix(0.65).stroke_width(6));
+    }
+
+    fn draw_interval(
+        &self,
+        canvas: &mut Canvas,
+        estimate: &Estimate,
+        x: i32,
+        cap: i32,
+        style: ShapeStyle,
+    ) {
         let (Some(low), Some(high)) = (estimate.low, estimate.high) else { return };
-        let style = colour.stroke_width(9);
         let at = |value: f64| Position::new(x, self.y_at(value));
         canvas.polyline(&[at(low), at(high)], style);
         for (end, arrow_length) in [(low, -45), (high, 45)] {

@@ -6,7 +6,7 @@ use crate::render::plot::canvas::{Canvas, Position, Rect, TextStyle};
 use crate::render::plot::marks::{self, Fill};
 use crate::render::plot::style::SeriesStyle;
 use plotters::style::text_anchor::{HPos, VPos};
-use plotters::style::{BLACK, Color as _, RGBAColor};
+use plotters::style::{BLACK, Color as _, RGBAColor, RGBColor};
 
 #[derive(Clone, Debug)]
 pub(in crate::render::plot) struct LegendEntry {
@@ -28,6 +28,8 @@ pub(in crate::render::plot) enum Sample {
     /// A solid black line.
     Contour,
     Area(RGBAColor),
+    /// An area with thin diagonals in its full colour.
+    HatchedArea(RGBAColor),
     /// No sample, for an entry that explains the numbers.
     None,
 }
@@ -122,7 +124,7 @@ impl Sample {
         match self {
             Self::None => 0,
             Self::Marker(_) => 80,
-            Self::Bar(_) | Self::Area(_) => 190,
+            Self::Bar(_) | Self::Area(_) | Self::HatchedArea(_) => 190,
             Self::Line(_) | Self::SplitBar(..) | Self::Bound(_) | Self::Contour => 270,
         }
     }
@@ -155,6 +157,10 @@ impl Sample {
             Self::Bound(index) => marks::draw_bound(canvas, &[start, end], index),
             Self::Contour => canvas.polyline(&[start, end], BLACK.stroke_width(16)),
             Self::Area(colour) => canvas.rectangle(rect, colour.filled()),
+            Self::HatchedArea(colour) => {
+                canvas.rectangle(rect, colour.filled());
+                marks::hatch_area(canvas, rect, RGBColor(colour.0, colour.1, colour.2));
+            }
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::render::plot::canvas::font::{NOTE_SIZE, TEXT_SIZE, text_width, wrap, 
 use crate::render::plot::canvas::{Canvas, Position, TextStyle};
 use plotters::style::text_anchor::{HPos, VPos};
 use plotters::style::{BLACK, Color as _};
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 pub(super) struct XLabels {
@@ -28,8 +29,8 @@ struct Label {
 }
 
 impl XLabels {
-    /// The first layout that fits within `span`. Names of categories are wrapped, staggered or
-    /// rotated. If numbers do not fit in one row, some are left out.
+    /// The first layout that fits within `span`. Labels are wrapped first. Names of categories are
+    /// then staggered or rotated, and some numbers are left out.
     pub fn new(frame: &Frame<'_>, span: &RangeInclusive<i32>) -> Self {
         let layout = |size, arrangement, lines: &dyn Fn(&str) -> Vec<String>| {
             let ticks = frame.x.ticks.iter();
@@ -40,13 +41,15 @@ impl XLabels {
         };
         let whole = |text: &str| vec![text.to_owned()];
         let slot = frame.rect.width() / count(frame.x.ticks.len().max(1));
+        // A number and its unit are parted at all ticks, or at none.
+        let line_width = if frame.x.is_categorical { slot - LABEL_GAP } else { 0 };
+        let wrapped = |text: &str| wrap_words(text, NOTE_SIZE, line_width);
         let mut candidates = vec![
             layout(TEXT_SIZE, Arrangement::Level, &whole),
             layout(NOTE_SIZE, Arrangement::Level, &whole),
+            layout(NOTE_SIZE, Arrangement::Level, &wrapped),
         ];
         if frame.x.is_categorical {
-            let wrapped = |text: &str| wrap_words(text, NOTE_SIZE, slot - LABEL_GAP);
-            candidates.push(layout(NOTE_SIZE, Arrangement::Level, &wrapped));
             candidates.push(layout(NOTE_SIZE, Arrangement::Staggered, &whole));
         }
         if let Some(fitting) = candidates.into_iter().find(|labels| labels.fit(span)) {
@@ -61,26 +64,49 @@ impl XLabels {
         })
     }
 
+    /// Keeps every second or third label if the ticks are evenly spaced. Otherwise it keeps as many as
+    /// fit, from the right, since values clump at the low end. All ticks stay.
     fn with_omissions(mut self, span: &RangeInclusive<i32>) -> Self {
-        for label in std::mem::take(&mut self.labels) {
-            self.labels.push(label);
+        let all = self.labels.clone();
+        let gaps: Vec<i32> = all.windows(2).map(|pair| pair[1].x - pair[0].x).collect();
+        let is_even = gaps.iter().all(|gap| (gap - gaps[0]).abs() <= gaps[0] / 10);
+        if is_even {
+            for stride in 2..all.len() {
+                self.labels.clone_from(&all);
+                for (index, label) in self.labels.iter_mut().enumerate() {
+                    if index % stride != 0 {
+                        label.lines.clear();
+                    }
+                }
+                if self.fit(span) {
+                    return self;
+                }
+            }
+        }
+        for label in &mut self.labels {
+            label.lines.clear();
+        }
+        for (index, label) in all.into_iter().enumerate().rev() {
+            self.labels[index] = label;
             if !self.fit(span) {
-                self.labels.pop();
+                self.labels[index].lines.clear();
             }
         }
         self
     }
 
-    /// True if no label touches the next one in its row, and all labels lie within `span`.
+    /// True if no line of a label touches the next one in its row, and all lie within `span`.
     fn fit(&self, span: &RangeInclusive<i32>) -> bool {
-        let mut free_from = [*span.start(); 2];
+        let mut free_from: BTreeMap<usize, i32> = BTreeMap::new();
         for (index, label) in self.labels.iter().enumerate() {
-            let half_width = label.width(self.size) / 2;
-            let row = self.row(index);
-            if label.x - half_width < free_from[row] || label.x + half_width > *span.end() {
-                return false;
+            for (row, line) in (self.row(index)..).zip(&label.lines) {
+                let half_width = text_width(line, self.size) / 2;
+                let free = free_from.entry(row).or_insert(*span.start());
+                if label.x - half_width < *free || label.x + half_width > *span.end() {
+                    return false;
+                }
+                *free = label.x + half_width + LABEL_GAP;
             }
-            free_from[row] = label.x + half_width + LABEL_GAP;
         }
         true
     }
@@ -138,6 +164,29 @@ mod tests {
     use super::*;
     use crate::render::plot::canvas::{Rect, font};
     use crate::render::plot::sheet::Axis;
+
+    fn level_lines(axis: &Axis, right: i32) -> Vec<String> {
+        font::load().unwrap();
+        let rect = Rect { left: 0, top: 0, right, bottom: 1500 };
+        let frame = Frame { rect, x: axis, y: axis, header_rows: 0 };
+        let labels = XLabels::new(&frame, &(-300..=right + 300));
+        assert_eq!(labels.arrangement, Arrangement::Level);
+        labels.labels.iter().map(|label| label.lines.join("/")).collect()
+    }
+
+    #[test]
+    fn evenly_spaced_numbers_are_thinned_evenly() {
+        let names = ["1", "10", "100", "1000", "10000", "100000"].map(str::to_owned);
+        let axis = Axis { is_categorical: false, ..Axis::categorical(names, String::new()) };
+        assert_eq!(level_lines(&axis, 1200), ["1", "", "100", "", "10000", ""]);
+    }
+
+    #[test]
+    fn a_second_line_may_reach_below_its_neighbours() {
+        let names = ["3 replicas", "10+4", "5 replicas", "3+2"].map(str::to_owned);
+        let lines = level_lines(&Axis::categorical(names, String::new()), 1200);
+        assert_eq!(lines, ["3/replicas", "10+4", "5/replicas", "3+2"]);
+    }
 
     #[test]
     fn long_names_are_wrapped_and_then_rotated() {

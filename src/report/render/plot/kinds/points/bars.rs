@@ -12,6 +12,7 @@ use crate::render::plot::sheet::{
     Axis, Content, Frame, HEADER_ROW_HEIGHT, LegendEntry, Sample, Subplot,
 };
 use crate::render::plot::style::SeriesStyle;
+use plotters::style::BLACK;
 use std::ops::Range;
 
 pub(super) fn subplot(plot: PointPlot<'_>, y: Axis) -> Subplot<'_> {
@@ -137,6 +138,7 @@ impl Content for Bars<'_> {
         self.plot.draw_baseline(canvas, frame);
         self.plot.draw_bounds(canvas, frame, GROUP_WIDTH / 2.0);
 
+        let are_intervals_wide = self.plot.has_wide_intervals(frame);
         // Values and error bars come last, so that no line runs through them.
         for series in by_series() {
             canvas.start_series(series[0].series);
@@ -154,8 +156,12 @@ impl Content for Bars<'_> {
                     let foot = layout.foot(&text, bar.whisker_top, bounds.collect());
                     layout.draw(canvas, &text, Position::new(x, foot), bar.free_columns(&bars));
                 }
-                let columns = bar.rect.left..bar.rect.right;
-                bar_marks::draw_error_bar(canvas, frame, &columns, x, &bar.point.y);
+                if are_intervals_wide {
+                    frame.draw_faint_error_bar(canvas, &bar.point.y, x, BLACK);
+                } else {
+                    let columns = bar.rect.left..bar.rect.right;
+                    bar_marks::draw_error_bar(canvas, frame, &columns, x, &bar.point.y);
+                }
             }
         }
         canvas.end_series();

@@ -1,7 +1,7 @@
 //! Points as markers, which lines join if x is a number.
 
 use super::{PointPlot, point_fill};
-use crate::figures::{Point, XKind};
+use crate::figures::Point;
 use crate::render::plot::canvas::{Canvas, Position};
 use crate::render::plot::marks;
 use crate::render::plot::sheet::{Axis, Content, Frame, Sample, Subplot};
@@ -33,6 +33,7 @@ impl Content for Lines<'_> {
         self.plot.draw_baseline(canvas, frame);
         self.plot.draw_bounds(canvas, frame, 0.35);
         let markers = self.markers(frame);
+        self.draw_error_bars(canvas, frame, &markers);
         for line_index in 0..self.plot.points.lines.len() {
             self.draw_series(canvas, frame, line_index, &markers);
         }
@@ -45,9 +46,33 @@ struct Marker<'a> {
     line_index: usize,
     point: &'a Point,
     position: Position,
+    /// Its size as a percentage of the usual one.
+    percent: i32,
 }
 
 impl<'a> Lines<'a> {
+    /// The intervals lie behind all lines and markers.
+    fn draw_error_bars(&self, canvas: &mut Canvas, frame: &Frame<'_>, markers: &[Marker<'_>]) {
+        let are_wide = self.plot.has_wide_intervals(frame);
+        for Marker { line_index, point, position, .. } in markers {
+            if !frame.contains(point.x, point.y.value()) {
+                continue;
+            }
+            let series = self.plot.context.series[*line_index];
+            canvas.start_series(series.index);
+            if are_wide {
+                frame.draw_faint_error_bar(
+                    canvas,
+                    &point.y,
+                    position.x,
+                    series.style.edge_colour(),
+                );
+            } else {
+                frame.draw_error_bar(canvas, &point.y, position.x, 28, series.style.colour);
+            }
+        }
+    }
+
     fn draw_series(
         &self,
         canvas: &mut Canvas,
@@ -57,65 +82,94 @@ impl<'a> Lines<'a> {
     ) {
         let series = self.plot.context.series[line_index];
         canvas.start_series(series.index);
-        // A line keeps its exact course, because a shift would make it cross bounds and other lines.
         if self.is_joined {
             let points = self.plot.points.lines[line_index].points.iter();
             let path: Vec<_> =
                 points.map(|point| frame.position(point.x, point.y.value())).collect();
             frame.draw_line(canvas, &path, series.style);
         }
-        for &Marker { point, position, .. } in
+        for &Marker { point, position, percent, .. } in
             markers.iter().filter(|marker| marker.line_index == line_index)
         {
             canvas.annotate_point(frame.rect.clamp(position));
             if frame.contains(point.x, point.y.value()) {
-                frame.draw_error_bar(canvas, &point.y, position.x, 28, series.style.colour);
-                marks::draw_marker(canvas, position, series.style, point_fill(point, series.style));
+                let fill = point_fill(point, series.style);
+                marks::draw_scaled_marker(canvas, position, series.style, fill, percent);
             }
         }
     }
 
-    /// The markers of all points, in their order. Those of one category stand side by side, and so
-    /// do those that would hide each other at one value of a parameter.
+    /// The markers of all points, in their order. On a numeric axis each stands at its exact x.
     fn markers(&self, frame: &Frame<'_>) -> Vec<Marker<'a>> {
-        let points = self.plot.points;
         let mut markers = Vec::new();
-        for (line_index, line) in points.lines.iter().enumerate() {
+        for (line_index, line) in self.plot.points.lines.iter().enumerate() {
             for point in &line.points {
-                let position = frame.position(point.x, point.y.value());
-                markers.push(Marker { line_index, point, position });
+                let mut position = frame.position(point.x, point.y.value());
+                if !self.is_joined {
+                    position.x += self.offset_in_category(frame, line_index, point);
+                }
+                markers.push(Marker { line_index, point, position, percent: 100 });
             }
         }
-        if self.is_joined && points.x_kind != XKind::Number {
-            return markers;
-        }
-        let mut sorted: Vec<&mut Marker<'_>> = markers.iter_mut().collect();
-        sorted.sort_by_key(|marker| (marker.position.x, marker.position.y));
-        let gaps = sorted.windows(2).map(|pair| pair[1].position.x - pair[0].position.x);
-        let least_gap = gaps.filter(|gap| *gap > 0).min().unwrap_or(frame.rect.width());
-        let is_piled = |upper: Position, lower: Position| {
-            upper.x == lower.x && (!self.is_joined || lower.y - upper.y < MIN_DISTANCE)
-        };
-        for pile in sorted.chunk_by_mut(|upper, lower| is_piled(upper.position, lower.position)) {
-            pile.sort_by_key(|marker| marker.line_index);
-            let count = i32::try_from(pile.len()).unwrap_or(i32::MAX);
-            let step = if self.is_joined {
-                let x = pile[0].position.x;
-                let margin = i32::min(x - frame.rect.left, frame.rect.right - x) - 20;
-                let room = i32::min(least_gap * 6 / 10, 2 * margin);
-                (room / (count - 1).max(1)).clamp(0, MAX_STEP)
-            } else {
-                frame.category_width() * 7 / 10 / count
-            };
-            for (index, marker) in (0..).zip(pile) {
-                marker.position.x += (2 * index + 1 - count) * step / 2;
-            }
-        }
+        enlarge_hidden(&mut markers);
         markers
+    }
+
+    /// The systems of a category stand side by side. A published number stands in line with ours.
+    fn offset_in_category(&self, frame: &Frame<'_>, line_index: usize, point: &Point) -> i32 {
+        let place = |index: usize| {
+            let style = self.plot.context.series[index].style;
+            (style.colour, style.marker, style.open_half)
+        };
+        let mut places = Vec::new();
+        for (index, line) in self.plot.points.lines.iter().enumerate() {
+            if line.point_at(point.position).is_some() && !places.contains(&place(index)) {
+                places.push(place(index));
+            }
+        }
+        let count = i32::try_from(places.len()).unwrap_or(i32::MAX);
+        let own = (0..).zip(&places).find(|(_, other)| **other == place(line_index));
+        let index = own.map_or(0, |(index, _)| index);
+        (2 * index + 1 - count) * (frame.category_width() * 7 / 10 / count) / 2
+    }
+}
+
+/// Enlarges each marker that later ones would hide, so that it shows around them.
+fn enlarge_hidden(markers: &mut [Marker<'_>]) {
+    for index in 0..markers.len() {
+        let Marker { line_index, position, .. } = markers[index];
+        let hides = |later: &&Marker<'_>| {
+            let distance =
+                (later.position.x - position.x).abs().max((later.position.y - position.y).abs());
+            later.line_index != line_index && distance < MIN_DISTANCE
+        };
+        markers[index].percent = match markers[index + 1..].iter().filter(hides).count() {
+            0 => 100,
+            1 => 135,
+            _ => 165,
+        };
     }
 }
 
 /// Markers that are closer than this hide each other.
-const MIN_DISTANCE: i32 = 40;
-/// About the width of a marker.
-const MAX_STEP: i32 = 65;
+const MIN_DISTANCE: i32 = 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::published::exactly;
+
+    #[test]
+    fn a_hidden_marker_grows_and_keeps_its_place() {
+        let point = Point::new(0, 1.0, exactly(1.0), Vec::new());
+        let mut markers = [(0, 500), (1, 505), (2, 800)].map(|(line_index, y)| Marker {
+            line_index,
+            point: &point,
+            position: Position::new(300, y),
+            percent: 100,
+        });
+        enlarge_hidden(&mut markers);
+        assert_eq!(markers.each_ref().map(|marker| marker.percent), [135, 100, 100]);
+        assert!(markers.iter().all(|marker| marker.position.x == 300));
+    }
+}

@@ -7,6 +7,7 @@ mod values;
 
 use super::{LegendItem, PlotKind, value_and_interval};
 use crate::figures::{Panel, Point, Points, XKind, wording};
+use crate::names::plain_value;
 use crate::render::plot::canvas::font::NOTE_SIZE;
 use crate::render::plot::canvas::{Canvas, Position, TextStyle};
 use crate::render::plot::context::{PanelContext, StyledSeries};
@@ -34,19 +35,26 @@ impl PlotKind for Points {
     }
 
     fn y_values(&self, panel: &Panel) -> Vec<f64> {
-        let mut values: Vec<f64> = self.all().map(|point| point.y.value()).collect();
+        // What lies beyond a given range of x takes no room on y.
+        let is_shown =
+            |x: f64| self.x_kind != XKind::Number || overlaps_range(&[x], &panel.style.x);
+        let shown = self.all().filter(|point| is_shown(point.x));
+        let mut values: Vec<f64> = shown.clone().map(|point| point.y.value()).collect();
         let min = values.iter().copied().fold(f64::INFINITY, f64::min);
         let max = values.iter().copied().fold(0.0, f64::max);
         let reach = self.interval_reach();
-        let interval_ends = self.all().flat_map(|point| value_and_interval(&point.y));
+        let interval_ends = shown.flat_map(|point| value_and_interval(&point.y));
         values.extend(interval_ends.filter(|end| reach.contains(end)));
         // A line that runs far away from all points would flatten them, so it is clipped.
         let reach = min / BOUND_REACH_BELOW..=max * BOUND_REACH_ABOVE;
         let is_clipped = |y: &f64| self.x_kind == XKind::Number && !reach.contains(y);
         for bound in &self.bounds {
-            let ys = bound.points.iter().map(|point| point.y);
+            let ys = bound.points.iter().filter(|point| is_shown(point.x)).map(|point| point.y);
             let is_out_of_reach = ys.clone().all(|y| is_clipped(&y));
             values.extend(ys.filter(|y| is_out_of_reach || !is_clipped(y)));
+        }
+        if values.is_empty() {
+            values.extend(self.all().map(|point| point.y.value()));
         }
         // A ratio is compared with 1, so the axis includes 1.
         if panel.style.ratio {
@@ -110,10 +118,14 @@ impl<'a> PointPlot<'a> {
         };
 
         let x_axis = &self.context.panel.x_axis;
+        let tick_label = |point: &Point| match self.points.x_kind {
+            XKind::Percentile => plain_value(&x_axis.values[point.position].value),
+            XKind::Number | XKind::Category(_) | XKind::Throughput => x_axis.tick(point.position),
+        };
         let ticks = points
             .iter()
             .filter(|point| has_tick(point.x) && (0.0..=1.0).contains(&scale.fraction(point.x)))
-            .map(|point| Tick { value: point.x, label: x_axis.tick(point.position) })
+            .map(|point| Tick { value: point.x, label: tick_label(point) })
             .collect();
         let mut label = self.context.parameter_label();
         let remark = self.context.text(wording::NOT_TO_SCALE);
@@ -158,6 +170,15 @@ impl<'a> PointPlot<'a> {
     fn is_visible(&self, xs: &[f64], ys: &[f64]) -> bool {
         let style = &self.context.figure.style;
         overlaps_range(xs, &style.x) && overlaps_range(ys, &style.y)
+    }
+
+    /// True if several intervals, and at least a quarter of all, span more than a quarter of the
+    /// frame's height.
+    fn has_wide_intervals(&self, frame: &Frame<'_>) -> bool {
+        let intervals = self.points.all().filter_map(|point| point.y.low.zip(point.y.high));
+        let heights = intervals.map(|(low, high)| frame.y_at(low) - frame.y_at(high));
+        let wide_count = heights.clone().filter(|height| 4 * height > frame.rect.height()).count();
+        wide_count >= 3 && 4 * wide_count >= heights.count()
     }
 
     /// Says which side is better, and that the numbers are not measured if so.
