@@ -339,16 +339,20 @@ mod tests {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published")
     }
 
+    fn value_size(present: &PresentWording) -> &Experiment {
+        present.experiments.iter().find(|experiment| experiment.id == "E1").unwrap()
+    }
+
     #[test]
     fn shipped_texts_get_the_present_wording() {
         let present = PresentWording::new().unwrap();
         let kept = reworded(KEPT, KEPT_CLAIM);
         let figure = &kept.experiments[0].figures[0];
-        let expected = &present.experiments[0].figures[0];
+        let expected = &value_size(&present).figures[0];
         assert_eq!(figure.title, expected.title);
         assert_eq!(figure.adjusted.y.label, expected.adjusted.y.label);
         assert_eq!(figure.adjusted.names, expected.adjusted.names);
-        let [entry, expected] = [&kept.catalogue.entries[0], &present.catalogue.entries[0]];
+        let [entry, expected] = [&kept.catalogue.entries[0], present.catalogue.get("E1").unwrap()];
         assert_eq!(entry.question, expected.question);
         assert_eq!(entry.catches[0].from, expected.catches[0].from);
         assert_eq!(entry.catches[0].behind, None);
@@ -379,7 +383,7 @@ mod tests {
     #[test]
     fn a_name_that_was_removed_from_a_present_file_is_not_restored() {
         let present = PresentWording::new().unwrap();
-        let mut experiment = present.experiments[0].clone();
+        let mut experiment = value_size(&present).clone();
         experiment.figures[0].adjusted.names.clear();
         present.apply_to_experiment(&mut experiment);
         assert!(experiment.figures[0].adjusted.names.is_empty());
