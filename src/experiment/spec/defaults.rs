@@ -1,6 +1,7 @@
 //! What an experiment file may leave out: its title, profiles, figures, and most of a claim.
 
 use super::assignment::convert_units;
+use super::break_even;
 use super::catalogue::Entry;
 use super::figure::FigureSpec;
 use super::layout::{Layout, varied};
@@ -88,6 +89,13 @@ impl Experiment {
             }
             let layout = Layout::of(&tables, &points, self.baseline.as_deref(), None);
             self.figures = self.default_figures(&layout, &points, &FIGURES);
+            if self.baseline.is_some()
+                && let Some(figure) =
+                    break_even::default_figure(&self.figure_id("break-even"), &layout, &points)
+            {
+                entry.break_even_figures.push(figure.id.clone());
+                self.figures.push(figure);
+            }
             entry.disks.get_or_insert_default();
         }
         for (claim, number) in entry.claims.iter_mut().zip(1..) {
@@ -185,6 +193,12 @@ impl Experiment {
         figures
     }
 
+    /// The id of the default figure with this `name`.
+    fn figure_id(&self, name: &str) -> String {
+        let stem = self.id.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        format!("{stem}-{name}").replace(['_', '.'], "-")
+    }
+
     fn default_figure(
         &self,
         template: Template<'_>,
@@ -199,8 +213,7 @@ impl Experiment {
             title = "Steady-state storage overhead";
             metric = "allocated_after_run";
         }
-        let stem = self.id.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-        let id = format!("{stem}-{name}").replace(['_', '.'], "-");
+        let id = self.figure_id(name);
         let is_distribution = metric
             .parse::<Metric>()
             .is_ok_and(|metric| matches!(metric.latency(), Some((_, Statistic::Whole))));

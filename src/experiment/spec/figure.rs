@@ -3,6 +3,7 @@
 //! A block is parsed once, into a form that has everything its kind needs. This module draws
 //! nothing.
 
+use super::break_even;
 use super::panel::{Content, Panel};
 use crate::model::metric::{Metric, Statistic};
 use distkv_store::system::quoting::one_line;
@@ -187,6 +188,8 @@ struct Block {
 pub(super) struct PanelledFigure {
     pub spec: FigureSpec,
     pub panels: Option<Vec<Panel>>,
+    /// True if it is a break-even figure, which [`FigureKind`] knows only as a surface.
+    pub is_break_even: bool,
 }
 
 impl TryFrom<Block> for PanelledFigure {
@@ -203,7 +206,7 @@ impl TryFrom<Block> for PanelledFigure {
             Content::Calculated(_) => Ok(()),
         });
         checked.map_err(|why| format!("figure {}: {why}", spec.id))?;
-        Ok(Self { spec, panels })
+        Ok(Self { spec, panels, is_break_even: kind == KindName::BreakEven })
     }
 }
 
@@ -218,6 +221,26 @@ enum KindName {
     Cdf,
     Percentiles,
     Surface,
+    BreakEven,
+}
+
+impl Block {
+    /// The same block, or the surface that has the data of a break-even figure.
+    fn with_break_even_as_surface(mut self) -> Result<Self, String> {
+        if self.kind != KindName::BreakEven {
+            return Ok(self);
+        }
+        if self.x.is_some() || self.y_axis.is_some() {
+            return Err(format!("figure {}: a break_even has its own x and y_axis", self.id));
+        }
+        if self.y.as_ref().is_some_and(|y| y.latency().is_none()) {
+            return Err(format!("figure {}: y must be a latency, such as put_mean", self.id));
+        }
+        self.kind = KindName::Surface;
+        self.x = Some(break_even::X.to_owned());
+        self.y_axis = Some(break_even::Y.to_owned());
+        Ok(self)
+    }
 }
 
 impl FigureSpec {
@@ -275,6 +298,7 @@ impl TryFrom<Block> for FigureSpec {
     type Error = String;
 
     fn try_from(block: Block) -> Result<Self, String> {
+        let block = block.with_break_even_as_surface()?;
         let problem = |what: &str| format!("figure {}: {what}", block.id);
         if !is_file_name(&block.id) {
             return Err(problem("id must be letters, digits and '-', as it names files"));
@@ -312,7 +336,7 @@ impl TryFrom<Block> for FigureSpec {
                 }
                 FigureKind::Stacked { parts }
             }
-            KindName::Surface => {
+            KindName::Surface | KindName::BreakEven => {
                 let y_axis = block.y_axis.clone();
                 let y_axis = y_axis.ok_or_else(|| problem("y_axis is missing: a parameter"))?;
                 FigureKind::Surface { y_axis, of: block.of.clone() }
@@ -361,7 +385,8 @@ fn check_y(kind: KindName, y: &Metric) -> Result<(), String> {
         | KindName::Timeline
         | KindName::Cdf
         | KindName::Percentiles
-        | KindName::Surface => Ok(()),
+        | KindName::Surface
+        | KindName::BreakEven => Ok(()),
     }
 }
 
@@ -490,6 +515,8 @@ mod tests {
                 "two units",
             ),
             ("kind = \"surface\"\nx = \"nodes\"\ny = \"throughput\"", "y_axis is missing"),
+            ("kind = \"break_even\"\nx = \"nodes\"\ny = \"put_mean\"", "its own x"),
+            ("kind = \"break_even\"\ny = \"throughput\"", "must be a latency"),
             ("kind = \"timeline\"\nx = \"nodes\"\ny = \"throughput\"", "omit it"),
             ("kind = \"timeline\"\ny = \"encode_speed\"", "timeline has no"),
             ("kind = \"cdf\"\ny = \"throughput\"", "no sample"),

@@ -5,6 +5,7 @@
 //! which are tables that set several keys at once.
 
 pub(super) mod assignment;
+mod break_even;
 pub mod catalogue;
 mod costs;
 mod defaults;

@@ -1,6 +1,7 @@
 //! What follows from the trials and figures of a run, as typed values.
 
 pub mod agreement;
+pub mod break_even;
 pub mod caveat;
 pub mod comparison;
 pub mod configurations;

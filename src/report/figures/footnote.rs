@@ -1,6 +1,6 @@
 //! The clauses of the footnote below a drawing. The `names` of a figure can replace each.
 
-use super::{Figure, Origin, Plot, Timeline, XKind};
+use super::{Figure, Origin, Plot, Timeline, XKind, break_even};
 use crate::format::trials_text;
 use crate::names::event_name;
 use crate::trials::Note;
@@ -79,7 +79,11 @@ fn has_bars(figure: &Figure) -> bool {
 /// What a reader of ratios must know about their baseline and their intervals.
 fn about_ratios(figure: &Figure, origin: &Origin) -> Vec<String> {
     let mut parts = Vec::new();
-    if matches!(figure.first_panel().plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
+    if break_even::is_shown_by(figure) {
+        parts.push("no clear difference: the 95 % CI includes equal latencies".to_owned());
+    } else if matches!(figure.first_panel().plot, Plot::Surface(_))
+        && origin.trials_max >= TRIALS_MIN
+    {
         parts.push("in parentheses: the 95 % CI includes 1".to_owned());
     }
     if figure.style.ratio && !figure.baseline_sizes().is_empty() {

@@ -6,6 +6,7 @@
 //! out and counted. Simulated trials form series of their own.
 
 pub mod bounds;
+pub mod break_even;
 mod build;
 pub mod diagnostics;
 mod error;

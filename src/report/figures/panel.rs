@@ -229,6 +229,17 @@ impl Panel {
     }
 }
 
+impl Source {
+    /// Its name in CSV and JSON.
+    pub const fn key(self) -> &'static str {
+        match self {
+            Self::Measured => "measured",
+            Self::Simulated => "simulated",
+            Self::Published(_) => "published",
+        }
+    }
+}
+
 impl Series {
     pub fn new(name: &str, source: Source, parameters: ParameterList) -> Self {
         let legend = legend_name(name, source == Source::Simulated);

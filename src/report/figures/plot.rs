@@ -4,6 +4,7 @@
 //! axis.
 
 use super::bounds::Bound;
+use super::break_even::BreakEven;
 use crate::format::Bounded;
 use crate::names::Quantity;
 use crate::trials::Note;
@@ -142,6 +143,8 @@ pub struct Surface {
     /// By position on the y axis, ascending.
     pub ys: Vec<Coordinate>,
     pub cells: Vec<Cell>,
+    /// If given, it is drawn in place of the cells.
+    pub break_even: Option<Box<BreakEven>>,
 }
 
 /// A column or a row of a surface.

@@ -1,8 +1,9 @@
 //! The fixed texts of drawings. The `names` of a figure can replace each, keyed by the whole text.
 
-use super::{Figure, Panel, Plot, Surface, footnote, published};
+use super::{Figure, Panel, Plot, Split, Surface, footnote, published};
 use crate::format::{LargerUnit, capitalised, with_unit};
 use crate::names::{Quantity, metric_label};
+use crate::statistics::latency_model::Outcome;
 
 pub const HIGHER_IS_BETTER: &str = "higher is better";
 pub const LOWER_IS_BETTER: &str = "lower is better";
@@ -55,6 +56,40 @@ impl MapLegend {
     }
 }
 
+/// The entries of the legend of a break-even figure.
+pub struct BreakEvenLegend {
+    subject: String,
+    baseline: String,
+}
+
+impl BreakEvenLegend {
+    pub fn new(figure: &Figure) -> Self {
+        let panel = figure.first_panel();
+        let has_one_system = !matches!(figure.split, Some(Split::Parameter(_)));
+        if has_one_system && let Plot::Surface(surface) = &panel.plot {
+            let baseline = surface.baseline_name(&panel.series).to_owned();
+            return Self { subject: panel.series[surface.series].name.clone(), baseline };
+        }
+        Self { subject: "system".to_owned(), baseline: "baseline".to_owned() }
+    }
+
+    pub fn measured(&self, outcome: Outcome) -> String {
+        capitalised(&self.outcome(outcome))
+    }
+
+    pub fn modelled(&self, outcome: Outcome) -> String {
+        format!("Model: {}", self.outcome(outcome))
+    }
+
+    fn outcome(&self, outcome: Outcome) -> String {
+        match outcome {
+            Outcome::SubjectFaster => format!("{} faster", self.subject),
+            Outcome::BaselineFaster => format!("{} faster", self.baseline),
+            Outcome::Indistinguishable => "no clear difference".to_owned(),
+        }
+    }
+}
+
 /// The keys of `names` for the fixed texts, bounds and published numbers of `figure`, and for the
 /// labels of its axes with their units.
 pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
@@ -74,6 +109,10 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
         if let Plot::Surface(surface) = &panel.plot {
             let MapLegend { numbers, series_wins, baseline_wins } = MapLegend::new(panel, surface);
             texts.extend([numbers, series_wins, baseline_wins]);
+            let legend = BreakEvenLegend::new(figure);
+            for outcome in Outcome::ALL {
+                texts.extend([legend.measured(outcome), legend.modelled(outcome)]);
+            }
         }
         for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
             texts.extend([bound.name.clone(), bound.key.clone()]);

@@ -17,8 +17,8 @@ use distkv_experiment::{Experiment, trials_csv};
 use std::path::{Path, PathBuf};
 
 /// Of the many figures of a sweep, those that its reader opens after the first.
-const MAIN_SWEEP_FIGURES: [&str; 3] =
-    ["sweep-load-curve", "sweep-latency-distribution", "sweep-storage"];
+const MAIN_SWEEP_FIGURES: [&str; 4] =
+    ["sweep-break-even", "sweep-load-curve", "sweep-latency-distribution", "sweep-storage"];
 
 /// What [`RunFolder::draw`] writes. By default these are all figures, the summary and the report.
 #[derive(Clone, Debug, Default)]

@@ -4,6 +4,7 @@
 //! "Replication (5x)", where experiment files say `craft` and `replicate`. The words come from the
 //! tables of `distkv_experiment`.
 
+mod amounts;
 mod built_in;
 mod conditions;
 mod events;
@@ -11,6 +12,7 @@ mod metrics;
 pub mod released;
 mod systems;
 
+pub use amounts::{number_value, rate_text, size_text};
 pub use built_in::name_in_files;
 pub use conditions::{
     Setting, axis_label, common_setup, condition_text, given_text, parameter_text, plain_value,

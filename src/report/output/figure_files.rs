@@ -1,5 +1,7 @@
 //! The files of each figure: SVG, PNG and PDF, with the plotted points as CSV and as a LaTeX table.
+//! A break-even figure also has its fits as JSON.
 
+use super::break_even_json;
 use crate::figures::{Figure, FigureError};
 use crate::format::escape;
 use crate::render::plot::{Drawing, Theme};
@@ -19,6 +21,9 @@ pub fn write(dir: &Path, figures: &[Figure], theme: &Theme) -> Result<(), Figure
         write_atomically(&path("pdf"), &drawing.pdf)?;
         write_atomically(&path("csv"), data_table(figure).csv().as_bytes())?;
         write_atomically(&path("tex"), latex_table(figure).as_bytes())?;
+        if let Some(json) = break_even_json::text(figure) {
+            write_atomically(&path("json"), json.as_bytes())?;
+        }
     }
     Ok(())
 }

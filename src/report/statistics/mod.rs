@@ -1,4 +1,7 @@
-//! Tests and intervals for ratios of paired measurements. Nothing here knows trials or claims.
+//! Tests and intervals for ratios of paired measurements, and the fit of a latency model. Nothing
+//! here knows trials or claims.
 
+pub mod latency_model;
+pub mod least_squares;
 pub mod paired;
 pub mod sequential;

@@ -1,6 +1,7 @@
 //! The words for what the analysis has found: captions, answers, predictions and warnings.
 
 pub mod answer;
+pub mod break_even;
 pub mod caption;
 pub mod configurations;
 pub mod costs;

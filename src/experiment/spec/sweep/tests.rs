@@ -153,3 +153,19 @@ fn only_the_shaper_asks_for_kernel_links() {
     assert!(sweep(&[" shaper = emulator,kernel"]).asks_for_kernel_links());
     assert!(!sweep(&["shaper=emulator", "label=kernel"]).asks_for_kernel_links());
 }
+
+#[test]
+fn only_one_client_over_sizes_and_limited_bandwidths_gets_a_break_even_figure() {
+    let metric = |set: &[&str]| {
+        let (experiment, _) = planned(&sweep(set));
+        let figure = experiment.figures.iter().find(|figure| figure.id == "sweep-break-even");
+        figure.map(|figure| figure.y.to_string())
+    };
+    let [sizes, rates] = ["value_bytes=256,4096", "rate_mbit=10,100"];
+    assert_eq!(metric(&[sizes, rates, "clients=1"]).unwrap(), "put_mean");
+    assert_eq!(metric(&[sizes, rates, "clients=1", "read_share=1"]).unwrap(), "get_mean");
+    assert_eq!(metric(&[sizes, rates]), None);
+    assert_eq!(metric(&[sizes, rates, "clients=1,8"]), None);
+    assert_eq!(metric(&[sizes, "rate_mbit=0,10", "clients=1"]), None);
+    assert_eq!(metric(&[rates, "clients=1"]), None);
+}

@@ -1,15 +1,12 @@
 //! Tells from a run's figures which findings of the thesis it reproduces.
 
 use super::has_series_of;
-use crate::figures::published::thesis::{self, CODED, Latencies, REPLICATED};
+use crate::figures::published::thesis::{self, CODED, LARGE_BYTES, Latencies, REPLICATED};
 use crate::figures::published::{Publication, PublishedSystem};
 use crate::figures::{Figure, Panel};
 use distkv_experiment::metric::Statistic;
 use distkv_experiment::quantity::{GET, PUT};
 use std::ops::RangeInclusive;
-
-/// From this size upwards, a value counts as large.
-const LARGE_BYTES: f64 = 200e3;
 
 /// Our results for the experiment of the thesis.
 #[derive(Debug)]

@@ -2,6 +2,7 @@
 
 pub(super) mod axes;
 pub(super) mod baselines;
+mod break_even;
 mod distributions;
 pub(super) mod grid;
 mod load_curve;
@@ -60,6 +61,11 @@ fn build_family(
     spec: &FigureSpec,
     trials: &[&Trial],
 ) -> Result<Vec<Figure>, Mixed> {
+    if let Some(entry) = entry
+        && entry.break_even_figures.contains(&spec.id)
+    {
+        return Ok(break_even::build(experiment, entry, spec, trials)?.into_iter().collect());
+    }
     let plain = build_one(experiment, spec, trials)?;
     let panel_specs = entry.and_then(|entry| entry.panels.get(&spec.id));
     let by_metric =
@@ -86,7 +92,7 @@ fn annotate(figure: &mut Figure, experiment: &Experiment, entry: &Entry) {
     if !experiment.overridden.is_empty() {
         return;
     }
-    if entry.is_beside_thesis {
+    if entry.is_beside_thesis && !entry.break_even_figures.contains(&figure.id) {
         thesis::add_to(figure);
     }
     if entry.is_beside_flexraft {

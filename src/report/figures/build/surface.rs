@@ -43,7 +43,7 @@ pub fn build(
     if cells.is_empty() {
         return None;
     }
-    Some(Plot::Surface(Surface { series, baseline, xs, ys, cells }))
+    Some(Plot::Surface(Surface { series, baseline, xs, ys, cells, break_even: None }))
 }
 
 /// None unless all values are numbers above 0.

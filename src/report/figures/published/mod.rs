@@ -2,6 +2,7 @@
 
 pub mod flexraft;
 pub mod thesis;
+pub mod thesis_break_even;
 
 use super::{Line, Panel, Plot, Point, Series, Source};
 use distkv_experiment::stats::Estimate;

@@ -2,6 +2,7 @@
 
 use super::{Publication, PublishedSystem, exactly, point_beside};
 use crate::figures::{Figure, Origin, Panel, PanelLabel, Plot, Point, Split};
+use crate::statistics::latency_model::{Conditions, Sample};
 use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::quantity::PUT;
 use std::sync::LazyLock;
@@ -11,6 +12,8 @@ pub const CODED: PublishedSystem =
 pub const REPLICATED: PublishedSystem =
     PublishedSystem { name: "Replication (5x)", parameters: &[("policy", "replicate")] };
 pub const PANEL_NAMES: [&str; 2] = ["this run", "the thesis"];
+/// From this size upwards, a value counts as large.
+pub const LARGE_BYTES: f64 = 200e3;
 
 /// The latencies of both systems under the same conditions, in milliseconds.
 #[derive(Clone, Copy, Debug)]
@@ -71,6 +74,17 @@ pub fn latencies(metric: &Metric, rate_mbit: f64, value_bytes: f64) -> Option<La
     } else {
         None
     }
+}
+
+/// All that the thesis has for `metric`.
+pub fn samples(metric: &Metric) -> Vec<Sample> {
+    let is_write = metric.latency().is_some_and(|(operation, _)| operation == PUT);
+    let sample = |&Measurement { rate_mbit, value_bytes, .. }| {
+        let Latencies { coded, replicated } = latencies(metric, rate_mbit, value_bytes)?;
+        let conditions = Conditions { value_bytes, rate_mbit };
+        Some(Sample { conditions, subject_ms: coded, baseline_ms: replicated })
+    };
+    MEASUREMENTS.iter().filter(|row| row.is_write == is_write).filter_map(sample).collect()
 }
 
 /// Adds the published points to a figure of ours: as further series, or as a second surface.

@@ -303,7 +303,7 @@ impl<'a> PanelReader<'a> {
             "its baseline" => None,
             name => Some(self.series_named(name, surface.simulated)),
         };
-        Surface { series, baseline, xs, ys, cells: surface.cells.clone() }
+        Surface { series, baseline, xs, ys, cells: surface.cells.clone(), break_even: None }
     }
 
     fn series_named(&mut self, legend: &str, is_simulated: bool) -> usize {

@@ -4,7 +4,7 @@ use super::canvas::{Canvas, font};
 use super::context::PanelContext;
 use super::sheet::{LegendEntry, Sample, Sheet, SheetSize, Subplot};
 use super::{PlotError, Theme, kinds};
-use crate::figures::{Figure, Panel, wording};
+use crate::figures::{Figure, Panel, break_even, wording};
 use crate::text::caption;
 
 /// From this number of lines on, a panel is drawn higher.
@@ -15,6 +15,7 @@ pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canv
     let mut size = SheetSize::new(figure.style.width, theme.width_cm, theme.height_cm);
     let mut plots = figure.panels.iter().filter_map(Panel::points);
     size.is_crowded = plots.any(|points| !points.as_bars && points.lines.len() >= CROWDED_LINES);
+    size.is_crowded |= break_even::is_shown_by(figure);
     let panel_width = size.estimated_panel_width(figure.panels.len());
     let contexts = PanelContext::for_all_panels(figure, theme, panel_width);
     let mut subplots: Vec<Subplot<'_>> =

@@ -52,6 +52,17 @@ pub(super) fn draw_marker(canvas: &mut Canvas, centre: Position, style: SeriesSt
     }
 }
 
+/// Draws a solid marker of about half the size, for points that lie close together.
+pub(super) fn draw_small_marker(canvas: &mut Canvas, centre: Position, style: SeriesStyle) {
+    if let Some(offsets) = marker_corners(style.marker) {
+        let corner = |&(dx, dy): &(i32, i32)| centre.offset(dx * 2 / 3, dy * 2 / 3);
+        let outline: Vec<Position> = offsets.iter().map(corner).collect();
+        canvas.fill_polygon(&outline, style.colour.to_rgba());
+    } else {
+        canvas.circle(centre, 22, style.colour.filled());
+    }
+}
+
 /// The corners of a marker relative to its centre; None for a circle.
 fn marker_corners(marker: Marker) -> Option<&'static [(i32, i32)]> {
     match marker {

@@ -5,6 +5,7 @@
 //! bounds come last: the page finds the row of a drawn point by its position.
 
 use crate::figures::bounds::Bound;
+use crate::figures::break_even::{BreakEven, BreakEvenPanel};
 use crate::figures::{
     Axis, Distribution, Figure, Line, Panel, Plot, Points, Series, Source, StackedBars, Surface,
     Timeline, XKind, ids,
@@ -67,6 +68,9 @@ fn panel_table(figure_id: &str, panel: &Panel) -> PanelTable {
         Plot::Distributions(distributions) => distributions_table(panel, distributions),
         Plot::Surface(surface) => surface_table(panel, surface),
     };
+    if let Some(break_even) = BreakEvenPanel::new(panel) {
+        add_latencies(&mut table, break_even.plot);
+    }
     // These rows have no notes of their own, so each has those of the panel.
     let notes = panel.origin.notes.iter();
     let notes: Vec<String> =
@@ -232,6 +236,28 @@ fn surface_table(panel: &Panel, surface: &Surface) -> Table {
     Table { columns, rows }
 }
 
+/// Adds the measured and the modelled latencies to the rows of a surface.
+fn add_latencies(table: &mut Table, plot: &BreakEven) {
+    table.columns.extend([
+        Column::new("series_ms", "latency (ms)"),
+        Column::new("baseline_ms", "baseline latency (ms)"),
+        Column::for_programs("faster"),
+        Column::for_programs("model_series_ms"),
+        Column::for_programs("model_baseline_ms"),
+    ]);
+    for (row, point) in table.rows.iter_mut().zip(&plot.points) {
+        row.extend([point.sample.subject_ms, point.sample.baseline_ms].map(Field::Number));
+        row.push(Field::plain(point.outcome.key()));
+        row.extend(match &plot.model {
+            Ok(model) => {
+                let modelled = model.predict(point.sample.conditions);
+                [modelled.subject_ms, modelled.baseline_ms].map(Field::Number)
+            }
+            Err(_) => [Field::Empty, Field::Empty],
+        });
+    }
+}
+
 /// Programs know a series by its parameters, unless the figure has renamed it.
 fn name_for_programs(series: &Series) -> String {
     if series.is_renamed {
@@ -316,9 +342,5 @@ fn estimate_fields(panel: &Panel, estimate: &Estimate) -> [Field; 5] {
 }
 
 fn source_field(source: Source) -> Field {
-    Field::plain(match source {
-        Source::Measured => "measured",
-        Source::Simulated => "simulated",
-        Source::Published(_) => "published",
-    })
+    Field::plain(source.key())
 }

@@ -4,6 +4,7 @@
 //! and numbers. The data chooses it and fills them. It says what was measured, and never why.
 
 mod agreement;
+mod break_even;
 mod caveats;
 mod decision;
 mod generic;
@@ -86,6 +87,9 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     notes.extend(reliability::lower_bounds(main));
     notes.extend(unknown_system(figures, &blocks));
     notes.extend(entry.and_then(|entry| entry.remark.clone()));
+    // The answer itself covers the main figure.
+    let others = figures[1..].iter().flat_map(|analysis| break_even::locations(analysis.figure));
+    notes.extend(others.map(|sentence| sentence.to_string()));
     let caveat = reliability::implausibility(main).or(caveat);
     let sentences = sentences.iter().chain(&caveat).map(Sentence::to_string).collect();
     AnswerText { sentences, table, terminal_table, notes }
@@ -115,7 +119,8 @@ pub fn about_figure(analysis: &FigureAnalysis<'_>) -> String {
 /// other.
 fn special_answer(figures: &[&FigureAnalysis<'_>], blocks: &Blocks<'_>) -> Option<Draft> {
     let figures: Vec<&Figure> = figures.iter().map(|analysis| analysis.figure).collect();
-    let draft = published::thesis(&figures)
+    let draft = break_even::answer(figures[0])
+        .or_else(|| published::thesis(&figures))
         .or_else(|| published::flexraft(&figures))
         .or_else(|| agreement::answer(&figures))?;
     Some(Draft { caveat: blocks.caveat().map(Written::sentence), ..draft })

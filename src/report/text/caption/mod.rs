@@ -12,6 +12,7 @@ pub use crate::figures::footnote::note_in_trials;
 pub use method::{footnote, full_method, interval_name, setup_sentence};
 pub use setup::shared_setup;
 
+use super::break_even;
 use crate::figures::footnote::{credit, marks};
 use crate::figures::published::Publication;
 use crate::figures::{Figure, Origin, Panel, Plot, Series};
@@ -67,7 +68,7 @@ impl Caption {
     pub fn new(figure: &Figure) -> Self {
         let origin = figure.origin();
         let mut parts = vec![conditions(figure, &origin).join(", ")];
-        parts.extend(reading(figure));
+        parts.extend(break_even::reading(figure).or_else(|| reading(figure)));
         parts.push(statistics(figure, &origin));
         parts.extend(marks(figure));
         parts.extend(omissions(figure, &origin));
@@ -182,6 +183,7 @@ fn statistics(figure: &Figure, origin: &Origin) -> String {
     let has_interval = |estimate: &Estimate| estimate.low.is_some() && !estimate.is_exact();
     match &figure.first_panel().plot {
         Plot::Distributions(_) => format!("Each curve pools the samples of {trials}"),
+        Plot::Surface(surface) if surface.break_even.is_some() => break_even::criterion(figure),
         _ if origin.trials_max <= 1 => "Each result is from a single trial".to_owned(),
         Plot::Timelines(_) if origin.has_only_ranges() => {
             format!("Lines are medians of {trials}, and bands their range")

@@ -4,6 +4,7 @@
 //! [`for_panel`].
 
 mod bar_marks;
+mod break_even;
 mod distributions;
 mod points;
 mod stacked_bars;
@@ -23,7 +24,10 @@ pub(super) fn for_panel(panel: &Panel) -> &dyn PlotKind {
         Plot::Stacked(bars) => bars,
         Plot::Timelines(timelines) => timelines,
         Plot::Distributions(distributions) => distributions,
-        Plot::Surface(surface) => surface,
+        Plot::Surface(surface) => match surface.break_even.as_deref() {
+            Some(break_even) => break_even,
+            None => surface,
+        },
     }
 }
 

@@ -1,0 +1,41 @@
+//! Break-even figures of made-up sweeps, for the tests of this layer and those above it.
+
+use crate::figures::{Figure, build_all};
+use crate::trials::Trial;
+use distkv_experiment::Parameters;
+use distkv_experiment::sample::sample;
+use distkv_experiment::spec::catalogue::Catalogue;
+
+pub const GRID: &str =
+    "axes.value_bytes = [256, 4096, 65536, 1048576]\naxes.rate_mbit = [10, 100, 1000]";
+
+/// The break-even figure of three repeats of one client's writes with both policies. `keys` has the
+/// rest of the experiment file, and `fixed_ms` gives each trial its fixed latency. Erasure coding
+/// transfers a value three times, and replication five times.
+pub fn figure(keys: &str, fixed_ms: impl Fn(&Parameters) -> f64) -> Figure {
+    let text = format!(
+        "id = 'X'\nrepeats = 3\nfixed.clients = 1\naxes.policy = ['replicate', 'craft']\n{keys}"
+    );
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("x.toml");
+    std::fs::write(&file, text).unwrap();
+    let (experiments, catalogue) = Catalogue::read(&file).unwrap();
+    let mut trials = Vec::new();
+    for trial in experiments[0].trials(1).unwrap() {
+        let parameters = trial.parameters();
+        let is_coded = parameters.policy == "craft";
+        let transfer_ms = parameters.value_bytes as f64 * 8e-3 / parameters.rate_mbit;
+        let ms = fixed_ms(&parameters) + transfer_ms * if is_coded { 3.0 } else { 5.0 };
+        let noise = if is_coded { 0.01 * (f64::from(trial.repeat) - 1.0) } else { 0.0 };
+        let mut result = sample("X", trial.repeat, trial.config, 1000);
+        result.phases[1].latency.get_mut("put").unwrap().mean_us = 1e3 * ms * noise.exp();
+        trials.push(Trial::new(result));
+    }
+    let figures = build_all(&experiments, &catalogue, &trials).unwrap();
+    figures.into_iter().find(|figure| figure.id == "x-break-even").unwrap()
+}
+
+/// A fixed latency of 1 ms for replication, and of `coded_ms` for erasure coding.
+pub fn coded_takes(coded_ms: f64) -> impl Fn(&Parameters) -> f64 {
+    move |parameters| if parameters.policy == "craft" { coded_ms } else { 1.0 }
+}

@@ -1,0 +1,76 @@
+//! The answers that come from a break-even figure.
+
+use super::Draft;
+use super::generic::SENTENCES_MAX;
+use super::sentence::Sentence;
+use crate::figures::Figure;
+use crate::figures::break_even::BreakEvenPanel;
+use crate::text::break_even::{comparison_of_fits, fit_table, location, notes, thesis_location};
+
+/// Where the systems break even, here and in the thesis; None unless `figure` shows that.
+pub fn answer(figure: &Figure) -> Option<Draft> {
+    let (published, ours): (Vec<_>, Vec<_>) =
+        BreakEvenPanel::all(figure).into_iter().partition(|panel| panel.panel.is_published());
+    let first = *ours.first()?;
+    let mut sentences = locations(figure);
+    if let Some(thesis) = published.first() {
+        let texts = [thesis_location(thesis.plot), comparison_of_fits(first, thesis.plot)];
+        sentences.extend(texts.into_iter().flatten().map(Sentence::new));
+    }
+    let table = fit_table(figure).map(|layout| layout.table);
+    Some(Draft { sentences, table, notes: notes(figure), ..Draft::default() })
+}
+
+/// A sentence for each system of this run; empty unless `figure` is a break-even figure.
+pub fn locations(figure: &Figure) -> Vec<Sentence> {
+    let mut panels = BreakEvenPanel::all(figure);
+    panels.retain(|panel| !panel.panel.is_published());
+    if panels.len() > SENTENCES_MAX {
+        return vec![Sentence::new(format!(
+            "The figure {} shows where each of the {} systems breaks even with its baseline",
+            figure.id,
+            panels.len()
+        ))];
+    }
+    panels.into_iter().map(|panel| Sentence::new(location(panel))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::break_even::samples::{GRID, coded_takes, figure};
+    use crate::text::break_even::named_numbers;
+
+    #[test]
+    fn wording() {
+        let with = |keys: &str, coded_ms| figure(keys, coded_takes(coded_ms));
+        let thesis = with(&format!("{GRID}\nfixed.code = '2+3'\nfixed.links = 'shared'"), 3.0);
+        let draft = answer(&thesis).unwrap();
+        let mut lines: Vec<String> = draft.sentences.iter().map(Sentence::to_string).collect();
+        lines.extend(draft.table.map(|table| table.plain()));
+        lines.extend(draft.notes);
+        for other in [
+            with(GRID, 0.5),
+            with(GRID, 1e4),
+            with("axes.value_bytes = [256, 65536]\naxes.rate_mbit = [10, 100]", 3.0),
+            with("axes.value_bytes = [40000, 50000, 60000]\naxes.rate_mbit = [10, 10000]", 3.0),
+            figure(GRID, |parameters| {
+                let is_slower = (parameters.policy == "craft") == (parameters.rate_mbit == 100.0);
+                if is_slower { 1.1 } else { 1.0 }
+            }),
+        ] {
+            lines.extend(locations(&other).iter().map(Sentence::to_string));
+        }
+        insta::assert_snapshot!(lines.join("\n"));
+
+        let numbers = named_numbers(&thesis);
+        for (name, text) in [
+            ("thesis/agreeing-points", "38"),
+            ("system/a", "3.0 ms"),
+            ("thesis/system/b", "390 ms/MB"),
+            ("thesis/bandwidth/200kb", "39 Mbit/s"),
+        ] {
+            assert!(numbers.contains(&(name.to_owned(), text.to_owned())), "{name}: {numbers:?}");
+        }
+    }
+}

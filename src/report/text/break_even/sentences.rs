@@ -1,0 +1,137 @@
+//! The sentences that say where two systems break even. They have no full stop.
+
+use super::table::coefficient_text;
+use crate::analysis::break_even::{self, Crossings, Discrepancy};
+use crate::figures::break_even::{BreakEven, BreakEvenPanel};
+use crate::figures::published::thesis::{CODED, LARGE_BYTES};
+use crate::format::listed;
+use crate::names::{rate_text, size_text};
+use crate::statistics::latency_model::{Conditions, Outcome, Term};
+use distkv_experiment::quantity::{GET, PUT};
+
+/// Where the systems of `panel` break even, or why no such point can be named.
+pub fn location(panel: BreakEvenPanel<'_>) -> String {
+    let plot = panel.plot;
+    let [subject, baseline] = panel.names();
+    let verb = verb(panel);
+    for (outcome, faster, slower) in
+        [(Outcome::SubjectFaster, subject, baseline), (Outcome::BaselineFaster, baseline, subject)]
+    {
+        if break_even::holds_throughout(plot, outcome) {
+            return format!(
+                "There is no break-even point in the measured range: {faster} {verb} faster than \
+                 {slower} throughout"
+            );
+        }
+    }
+    let unlocated = format!("No break-even point of {subject} and {baseline} can be located");
+    if let Err(error) = &plot.model {
+        return format!("{unlocated}, because {error}");
+    }
+    if let Some(crossings) = Crossings::new(plot) {
+        let clause = clause(plot, subject, verb, &crossings);
+        return format!("{subject} and {baseline} break even {clause}");
+    }
+    let thresholds = break_even::thresholds(plot);
+    let losses = plot.count(Outcome::BaselineFaster);
+    if thresholds.is_empty() {
+        return format!(
+            "{unlocated}: {subject} is clearly faster at {} of the {} measured points, and \
+             {baseline} at {losses}",
+            plot.count(Outcome::SubjectFaster),
+            plot.points.len()
+        );
+    }
+    let from = outermost(&thresholds, |point| format!("from {}", size_at_rate(plot, point)));
+    let can_lose = losses > 0 || plot.slices.iter().any(|slice| slice.has(Outcome::BaselineFaster));
+    let rest = if can_lose {
+        "the measurements are too close or too few to locate a break-even curve".to_owned()
+    } else {
+        format!("{baseline} is nowhere clearly faster, so no break-even curve is drawn")
+    };
+    format!("{subject} {verb} faster than {baseline} {from}; {rest}")
+}
+
+/// Where the systems of the thesis break even, for the sizes of its own curve.
+pub fn thesis_location(plot: &BreakEven) -> Option<String> {
+    let Crossings::Rates { mut points, is_subject_faster_above } = Crossings::new(plot)? else {
+        return None;
+    };
+    points.retain(|point| point.value_bytes >= LARGE_BYTES);
+    let clause =
+        clause(plot, CODED.name, "writes", &Crossings::Rates { points, is_subject_faster_above });
+    Some(format!("In the thesis's measurements, the systems break even {clause}"))
+}
+
+/// The coefficients in which our fits differ most from those of the `thesis`.
+pub fn comparison_of_fits(ours: BreakEvenPanel<'_>, thesis: &BreakEven) -> Option<String> {
+    let mut found =
+        break_even::discrepancies(ours.plot.model.as_ref().ok()?, thesis.model.as_ref().ok()?);
+    let Some(&Discrepancy { system, .. }) = found.first() else {
+        return Some("The coefficients of both studies agree within their intervals".to_owned());
+    };
+    found.retain(|found| found.system == system);
+    found.truncate(2);
+    let clauses: Vec<String> = found.iter().map(discrepancy_clause).collect();
+    Some(format!(
+        "The fits differ most for {}, whose {}",
+        ours.names()[system],
+        clauses.join(", and whose ")
+    ))
+}
+
+fn discrepancy_clause(found: &Discrepancy) -> String {
+    let name = match found.term {
+        Term::Fixed => "fixed latency",
+        Term::PerByte => "time per byte",
+        Term::Transfers => "number of transfers",
+        Term::Headers => "header size",
+    };
+    let unit = found.term.unit().map(|unit| format!(" {unit}")).unwrap_or_default();
+    format!(
+        "{name} is {}{unit} in the thesis and {}{unit} here",
+        coefficient_text(found.theirs),
+        coefficient_text(found.ours)
+    )
+}
+
+/// The outermost `crossings`, and the side on which the `subject` is faster.
+fn clause(plot: &BreakEven, subject: &str, verb: &str, crossings: &Crossings) -> String {
+    match crossings {
+        Crossings::Sizes { points, is_subject_faster_above } => {
+            let side = if *is_subject_faster_above { "larger" } else { "smaller" };
+            let places = outermost(points, |point| format!("at {}", size_at_rate(plot, point)));
+            format!("{places}, and {subject} {verb} {side} values faster")
+        }
+        Crossings::Rates { points, is_subject_faster_above } => {
+            let side = if *is_subject_faster_above { "higher" } else { "lower" };
+            let places = outermost(points, |point| {
+                let rate = rate_text(point.rate_mbit, &[]);
+                format!("at {rate} for {}", size_text(point.value_bytes, &plot.sizes()))
+            });
+            format!("{places}, and {subject} {verb} faster at {side} bandwidths")
+        }
+    }
+}
+
+/// `1.2 kB with 10 Mbit/s`.
+fn size_at_rate(plot: &BreakEven, point: Conditions) -> String {
+    let size = size_text(point.value_bytes, &plot.sizes());
+    format!("{size} with {}", rate_text(point.rate_mbit, &plot.rates()))
+}
+
+/// The first and the last of `points` as a list.
+fn outermost(points: &[Conditions], text: impl Fn(Conditions) -> String) -> String {
+    let mut texts: Vec<String> =
+        points.first().into_iter().chain(points.last()).map(|point| text(*point)).collect();
+    texts.dedup();
+    listed(&texts)
+}
+
+fn verb(panel: BreakEvenPanel<'_>) -> &'static str {
+    match panel.panel.metric.latency() {
+        Some((PUT, _)) => "writes",
+        Some((GET, _)) => "reads",
+        Some(_) | None => "responds",
+    }
+}

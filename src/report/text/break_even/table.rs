@@ -1,0 +1,118 @@
+//! The table of the fits of a break-even figure, with a column for each fit.
+
+use crate::figures::break_even::BreakEvenPanel;
+use crate::figures::{Figure, Split};
+use crate::format::listed;
+use crate::format::table::{Field, PageLayout, Pivot};
+use crate::statistics::latency_model::Term;
+use crate::statistics::least_squares::{Coefficient, Fit};
+
+/// None unless `figure` is a break-even figure with a fit.
+pub fn fit_table(figure: &Figure) -> Option<PageLayout> {
+    let panels = BreakEvenPanel::all(figure);
+    let term_count = term_count(&panels)?;
+    // Systems may share the name of their baseline, so each gets a group of rows.
+    let has_groups = matches!(figure.split, Some(Split::Parameter(_)));
+    let mut cells = Pivot::default();
+    for panel in panels {
+        let Ok(model) = &panel.plot.model else { continue };
+        let columns = if has_groups { ["system", "baseline"] } else { panel.names() };
+        for (column, fit) in columns.into_iter().zip(model.fits()) {
+            for (label, field) in fields(fit, term_count) {
+                let group = has_groups.then(|| panel.names().join(" and "));
+                cells.insert(group.into_iter().chain([label]).collect(), column, field);
+            }
+        }
+    }
+    let label_headings: &[&str] = if has_groups { &["systems", ""] } else { &[""] };
+    Some(PageLayout {
+        table: cells.table(label_headings),
+        heading: formula(term_count).to_owned(),
+        label_columns: label_headings.len(),
+    })
+}
+
+/// What a reader of the [`fit_table`] must know.
+pub fn notes(figure: &Figure) -> Vec<String> {
+    let panels = BreakEvenPanel::all(figure);
+    let Some(term_count) = term_count(&panels) else { return Vec::new() };
+    let mut notes = vec![format!(
+        "The model is {}, fitted by least squares on relative errors; \u{b1} gives 95 % confidence \
+         intervals. Errors are mean relative errors, and the left-out error predicts each point \
+         from all others.",
+        formula(term_count)
+    )];
+    let tallies: Vec<String> = panels.iter().filter_map(|panel| tally(figure, *panel)).collect();
+    if !tallies.is_empty() {
+        notes.push(format!(
+            "Where one system is measurably faster, the model names it at {}.",
+            listed(&tallies)
+        ));
+    }
+    notes
+}
+
+/// A coefficient for a sentence: with two significant digits, or as a whole number.
+pub fn coefficient_text(value: f64) -> String {
+    format!("{value:.*}", decimals(value))
+}
+
+/// A relative error in percent.
+pub fn percent_text(share: f64) -> String {
+    format!("{:.1}", 100.0 * share)
+}
+
+fn tally(figure: &Figure, panel: BreakEvenPanel<'_>) -> Option<String> {
+    let decided = panel.plot.decided_count();
+    if decided == 0 {
+        return None;
+    }
+    let whose =
+        if figure.split.is_some() { format!(" of {}", panel.panel.name()) } else { String::new() };
+    Some(format!("{} of {decided} points{whose}", panel.plot.agreeing_count()?))
+}
+
+/// The most terms that a model of the `panels` has.
+fn term_count(panels: &[BreakEvenPanel<'_>]) -> Option<usize> {
+    let models = panels.iter().filter_map(|panel| panel.plot.model.as_ref().ok());
+    models.map(|model| model.subject.coefficients.len()).max()
+}
+
+const fn formula(term_count: usize) -> &'static str {
+    if term_count == Term::ALL.len() {
+        "latency = a + b\u{b7}size + (c\u{b7}size + d)/bandwidth"
+    } else {
+        "latency = a + b\u{b7}size + c\u{b7}size/bandwidth"
+    }
+}
+
+/// The fields of a fit's column, each with the label of its row.
+fn fields(fit: &Fit, term_count: usize) -> Vec<(String, Field)> {
+    let mut fields = Vec::new();
+    for (index, term) in Term::ALL.into_iter().enumerate().take(term_count) {
+        let label = match term.unit() {
+            Some(unit) => format!("{} ({unit})", term.symbol()),
+            None => term.symbol().to_owned(),
+        };
+        fields.push((label, fit.coefficients.get(index).map_or(Field::Empty, coefficient_field)));
+    }
+    let r_squared = Field::Named(fit.r_squared.into(), format!("{:.3}", fit.r_squared));
+    let percent = |share: f64| Field::Named(share.into(), percent_text(share));
+    fields.extend([
+        ("R\u{b2}".to_owned(), r_squared),
+        ("error (%)".to_owned(), percent(fit.error)),
+        ("left-out error (%)".to_owned(), percent(fit.left_out_error)),
+        ("points".to_owned(), Field::count(fit.left_out.len())),
+    ]);
+    fields
+}
+
+fn coefficient_field(&Coefficient { value, margin }: &Coefficient) -> Field {
+    let decimals = decimals(value.abs().max(margin)).max(decimals(10.0 * margin));
+    Field::Named(value.into(), format!("{value:.decimals$} \u{b1}{margin:.decimals$}"))
+}
+
+/// The decimals that give `value` two significant digits, up to three.
+fn decimals(value: f64) -> usize {
+    [9.95, 0.995, 0.0995].into_iter().filter(|least| value.abs() < *least).count()
+}
