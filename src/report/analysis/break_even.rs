@@ -4,7 +4,7 @@
 use crate::figures::break_even::{BreakEven, Slice};
 use crate::statistics::latency_model::{Conditions, LatencyModel, Outcome, Term};
 
-/// The points at which the break-even curve passes measured conditions, by ascending bandwidth.
+/// The points at which the break-even curve passes measured conditions, in the order of these.
 pub enum Crossings {
     /// At measured bandwidths.
     Sizes { points: Vec<Conditions>, is_subject_faster_above: bool },
@@ -23,21 +23,28 @@ pub struct Discrepancy {
 }
 
 impl Crossings {
-    /// Those at measured bandwidths, unless the curve passes more measured sizes. None if it passes
-    /// neither.
+    /// Those at measured bandwidths, unless the curve is too steep to pass two of them. None if it
+    /// passes no measured condition.
     pub fn new(plot: &BreakEven) -> Option<Self> {
         let model = plot.model.as_ref().ok()?;
         let at_rates = at_rates(plot);
-        let mut at_sizes = at_sizes(plot);
-        at_sizes.sort_by(|left, right| left.rate_mbit.total_cmp(&right.rate_mbit));
-        if at_rates.len() >= at_sizes.len() {
+        let at_sizes = at_sizes(plot);
+        if at_rates.len() >= at_sizes.len().min(2) {
             let is_subject_faster_above =
                 model.difference(at_rates.first()?.rate_mbit).is_falling();
             return Some(Self::Sizes { points: at_rates, is_subject_faster_above });
         }
-        let above = Conditions { rate_mbit: f64::INFINITY, ..*at_sizes.last()? };
-        let is_subject_faster_above = model.predict(above).difference_ms() < 0.0;
-        Some(Self::Rates { points: at_sizes, is_subject_faster_above })
+        Self::at_sizes_from(plot, 0.0)
+    }
+
+    /// Those at the measured sizes from `least_bytes` upwards; None if there are none.
+    pub fn at_sizes_from(plot: &BreakEven, least_bytes: f64) -> Option<Self> {
+        let mut points = at_sizes(plot);
+        points.retain(|point| point.value_bytes >= least_bytes);
+        let above = Conditions { rate_mbit: f64::INFINITY, ..*points.last()? };
+        let is_subject_faster_above =
+            plot.model.as_ref().ok()?.predict(above).difference_ms() < 0.0;
+        Some(Self::Rates { points, is_subject_faster_above })
     }
 }
 

@@ -11,7 +11,7 @@ pub const GRID: &str =
 
 /// The break-even figure of three repeats of one client's writes with both policies. `keys` has the
 /// rest of the experiment file, and `fixed_ms` gives each trial its fixed latency. Erasure coding
-/// transfers a value three times, and replication five times.
+/// transfers a value three times, and replication five times. Both take 10 ms per MB.
 pub fn figure(keys: &str, fixed_ms: impl Fn(&Parameters) -> f64) -> Figure {
     let text = format!(
         "id = 'X'\nrepeats = 3\nfixed.clients = 1\naxes.policy = ['replicate', 'craft']\n{keys}"
@@ -25,7 +25,9 @@ pub fn figure(keys: &str, fixed_ms: impl Fn(&Parameters) -> f64) -> Figure {
         let parameters = trial.parameters();
         let is_coded = parameters.policy == "craft";
         let transfer_ms = parameters.value_bytes as f64 * 8e-3 / parameters.rate_mbit;
-        let ms = fixed_ms(&parameters) + transfer_ms * if is_coded { 3.0 } else { 5.0 };
+        let processing_ms = parameters.value_bytes as f64 / 1e5;
+        let ms =
+            fixed_ms(&parameters) + processing_ms + transfer_ms * if is_coded { 3.0 } else { 5.0 };
         let noise = if is_coded { 0.01 * (f64::from(trial.repeat) - 1.0) } else { 0.0 };
         let mut result = sample("X", trial.repeat, trial.config, 1000);
         result.phases[1].latency.get_mut("put").unwrap().mean_us = 1e3 * ms * noise.exp();
@@ -38,4 +40,10 @@ pub fn figure(keys: &str, fixed_ms: impl Fn(&Parameters) -> f64) -> Figure {
 /// A fixed latency of 1 ms for replication, and of `coded_ms` for erasure coding.
 pub fn coded_takes(coded_ms: f64) -> impl Fn(&Parameters) -> f64 {
     move |parameters| if parameters.policy == "craft" { coded_ms } else { 1.0 }
+}
+
+/// A fixed latency of about 1 ms, with which now one system and now the other is slower.
+pub fn scattered(parameters: &Parameters) -> f64 {
+    let is_slower = (parameters.policy == "craft") == (parameters.rate_mbit == 100.0);
+    if is_slower { 1.1 } else { 1.0 }
 }

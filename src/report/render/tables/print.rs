@@ -8,7 +8,7 @@ use crate::figures::{
 use crate::format::table::{Field, PageLayout, Pivot};
 use crate::format::{number_text, with_unit};
 use crate::names::legend_name;
-use crate::text::break_even::fit_table;
+use crate::text::break_even;
 use crate::trials::Note;
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::Estimate;
@@ -27,7 +27,7 @@ struct PanelCells {
 }
 
 pub fn print_table(figure: &Figure) -> PageLayout {
-    if let Some(layout) = fit_table(figure) {
+    if let Some(layout) = break_even::narrow_table(figure) {
         return layout;
     }
     let PanelCells { heading, label_headings, cells } = match &figure.split {

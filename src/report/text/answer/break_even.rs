@@ -5,7 +5,7 @@ use super::generic::SENTENCES_MAX;
 use super::sentence::Sentence;
 use crate::figures::Figure;
 use crate::figures::break_even::BreakEvenPanel;
-use crate::text::break_even::{comparison_of_fits, fit_table, location, notes, thesis_location};
+use crate::text::break_even::{comparison_of_fits, location, notes, thesis_location, wide_table};
 
 /// Where the systems break even, here and in the thesis; None unless `figure` shows that.
 pub fn answer(figure: &Figure) -> Option<Draft> {
@@ -17,8 +17,7 @@ pub fn answer(figure: &Figure) -> Option<Draft> {
         let texts = [thesis_location(thesis.plot), comparison_of_fits(first, thesis.plot)];
         sentences.extend(texts.into_iter().flatten().map(Sentence::new));
     }
-    let table = fit_table(figure).map(|layout| layout.table);
-    Some(Draft { sentences, table, notes: notes(figure), ..Draft::default() })
+    Some(Draft { sentences, table: wide_table(figure), notes: notes(figure), ..Draft::default() })
 }
 
 /// A sentence for each system of this run; empty unless `figure` is a break-even figure.
@@ -38,7 +37,7 @@ pub fn locations(figure: &Figure) -> Vec<Sentence> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figures::break_even::samples::{GRID, coded_takes, figure};
+    use crate::figures::break_even::samples::{GRID, coded_takes, figure, scattered};
     use crate::text::break_even::named_numbers;
 
     #[test]
@@ -54,10 +53,7 @@ mod tests {
             with(GRID, 1e4),
             with("axes.value_bytes = [256, 65536]\naxes.rate_mbit = [10, 100]", 3.0),
             with("axes.value_bytes = [40000, 50000, 60000]\naxes.rate_mbit = [10, 10000]", 3.0),
-            figure(GRID, |parameters| {
-                let is_slower = (parameters.policy == "craft") == (parameters.rate_mbit == 100.0);
-                if is_slower { 1.1 } else { 1.0 }
-            }),
+            figure(GRID, scattered),
         ] {
             lines.extend(locations(&other).iter().map(Sentence::to_string));
         }

@@ -8,4 +8,4 @@ mod table;
 pub use caption::{criterion, reading};
 pub use numbers::named_numbers;
 pub use sentences::{comparison_of_fits, location, thesis_location};
-pub use table::{fit_table, notes};
+pub use table::{narrow_table, notes, wide_table};

@@ -46,7 +46,7 @@ fn of_plot(plot: &BreakEven) -> Vec<(String, String)> {
         [("faster-from", break_even::thresholds(plot)), ("size", break_even::at_rates(plot))]
     {
         for point in points {
-            let name = format!("{name}/{}", slug(&rate(point.rate_mbit)));
+            let name = format!("{name}/{}mbit", point.rate_mbit);
             numbers.push((name, size(point.value_bytes)));
         }
     }
@@ -73,9 +73,9 @@ fn of_fit(system: &str, fit: &Fit) -> Vec<(String, String)> {
     numbers
 }
 
-/// `10mbit` for `10 Mbit/s`.
+/// `200kb` for `200 kB`.
 fn slug(text: &str) -> String {
-    let mut slug = text.trim_end_matches("/s").to_lowercase();
+    let mut slug = text.to_lowercase();
     slug.retain(|character| character.is_ascii_alphanumeric() || ".+".contains(character));
     slug
 }

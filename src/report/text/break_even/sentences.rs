@@ -30,7 +30,17 @@ pub fn location(panel: BreakEvenPanel<'_>) -> String {
     }
     if let Some(crossings) = Crossings::new(plot) {
         let clause = clause(plot, subject, verb, &crossings);
-        return format!("{subject} and {baseline} break even {clause}");
+        let caveat = match [Outcome::SubjectFaster, Outcome::BaselineFaster]
+            .map(|outcome| plot.count(outcome))
+        {
+            [0, 0] => "; no single point has a clear difference".to_owned(),
+            [0, _] => format!("; no single point shows {subject} as clearly faster"),
+            [_, 0] => format!("; no single point shows {baseline} as clearly faster"),
+            [_, _] => String::new(),
+        };
+        return format!(
+            "By the fitted model, {subject} and {baseline} break even {clause}{caveat}"
+        );
     }
     let thresholds = break_even::thresholds(plot);
     let losses = plot.count(Outcome::BaselineFaster);
@@ -45,22 +55,17 @@ pub fn location(panel: BreakEvenPanel<'_>) -> String {
     let from = outermost(&thresholds, |point| format!("from {}", size_at_rate(plot, point)));
     let can_lose = losses > 0 || plot.slices.iter().any(|slice| slice.has(Outcome::BaselineFaster));
     let rest = if can_lose {
-        "the measurements are too close or too few to locate a break-even curve".to_owned()
+        "the measurements do not locate a break-even curve".to_owned()
     } else {
-        format!("{baseline} is nowhere clearly faster, so no break-even curve is drawn")
+        format!("{baseline} is nowhere clearly faster, so there is no break-even curve")
     };
-    format!("{subject} {verb} faster than {baseline} {from}; {rest}")
+    format!("By the fitted model, {subject} {verb} faster than {baseline} {from}; {rest}")
 }
 
 /// Where the systems of the thesis break even, for the sizes of its own curve.
 pub fn thesis_location(plot: &BreakEven) -> Option<String> {
-    let Crossings::Rates { mut points, is_subject_faster_above } = Crossings::new(plot)? else {
-        return None;
-    };
-    points.retain(|point| point.value_bytes >= LARGE_BYTES);
-    let clause =
-        clause(plot, CODED.name, "writes", &Crossings::Rates { points, is_subject_faster_above });
-    Some(format!("In the thesis's measurements, the systems break even {clause}"))
+    let clause = clause(plot, CODED.name, "writes", &Crossings::at_sizes_from(plot, LARGE_BYTES)?);
+    Some(format!("Fitted to the thesis's measurements, the model breaks even {clause}"))
 }
 
 /// The coefficients in which our fits differ most from those of the `thesis`.

@@ -1,38 +1,56 @@
-//! The table of the fits of a break-even figure, with a column for each fit.
+//! The table of the fits of a break-even figure.
 
 use crate::figures::break_even::BreakEvenPanel;
 use crate::figures::{Figure, Split};
 use crate::format::listed;
-use crate::format::table::{Field, PageLayout, Pivot};
+use crate::format::table::{Field, PageLayout, Pivot, Table};
 use crate::statistics::latency_model::Term;
 use crate::statistics::least_squares::{Coefficient, Fit};
 
-/// None unless `figure` is a break-even figure with a fit.
-pub fn fit_table(figure: &Figure) -> Option<PageLayout> {
+/// The fits for a terminal and the page: those of two studies side by side, and otherwise as
+/// [`narrow_table`] has them. None unless `figure` is a break-even figure with a fit.
+pub fn wide_table(figure: &Figure) -> Option<Table> {
+    Some(layout(figure, has_several_systems(figure))?.table)
+}
+
+/// The same for one column of a paper, with a group of rows for each panel.
+pub fn narrow_table(figure: &Figure) -> Option<PageLayout> {
+    layout(figure, figure.split.is_some())
+}
+
+fn layout(figure: &Figure, has_groups: bool) -> Option<PageLayout> {
     let panels = BreakEvenPanel::all(figure);
-    let term_count = term_count(&panels)?;
-    // Systems may share the name of their baseline, so each gets a group of rows.
-    let has_groups = matches!(figure.split, Some(Split::Parameter(_)));
+    let most_terms = term_count(&panels)?;
     let mut cells = Pivot::default();
-    for panel in panels {
+    for panel in &panels {
         let Ok(model) = &panel.plot.model else { continue };
-        let columns = if has_groups { ["system", "baseline"] } else { panel.names() };
+        let (group, columns) = if has_several_systems(figure) {
+            (Some(panel.names().join(" and ")), ["system", "baseline"])
+        } else if has_groups {
+            (Some(panel.panel.name().to_owned()), panels[0].names())
+        } else {
+            (None, panel.names())
+        };
         for (column, fit) in columns.into_iter().zip(model.fits()) {
+            let term_count = if has_groups { fit.coefficients.len() } else { most_terms };
             for (label, field) in fields(fit, term_count) {
-                let group = has_groups.then(|| panel.names().join(" and "));
-                cells.insert(group.into_iter().chain([label]).collect(), column, field);
+                cells.insert(group.iter().cloned().chain([label]).collect(), column, field);
             }
         }
     }
-    let label_headings: &[&str] = if has_groups { &["systems", ""] } else { &[""] };
+    let label_headings = vec![""; 1 + usize::from(has_groups)];
     Some(PageLayout {
-        table: cells.table(label_headings),
-        heading: formula(term_count).to_owned(),
+        table: cells.table(&label_headings),
+        heading: formula(most_terms).to_owned(),
         label_columns: label_headings.len(),
     })
 }
 
-/// What a reader of the [`fit_table`] must know.
+const fn has_several_systems(figure: &Figure) -> bool {
+    matches!(figure.split, Some(Split::Parameter(_)))
+}
+
+/// What a reader of these tables must know.
 pub fn notes(figure: &Figure) -> Vec<String> {
     let panels = BreakEvenPanel::all(figure);
     let Some(term_count) = term_count(&panels) else { return Vec::new() };
@@ -45,7 +63,7 @@ pub fn notes(figure: &Figure) -> Vec<String> {
     let tallies: Vec<String> = panels.iter().filter_map(|panel| tally(figure, *panel)).collect();
     if !tallies.is_empty() {
         notes.push(format!(
-            "Where one system is measurably faster, the model names it at {}.",
+            "Where one system is clearly faster, the model names it at {}.",
             listed(&tallies)
         ));
     }

@@ -138,7 +138,7 @@ const fn marker(outcome: Outcome) -> SeriesStyle {
     let (colour, marker) = match outcome {
         Outcome::SubjectFaster => (VERMILION, Marker::TriangleUp),
         Outcome::BaselineFaster => (BLUE, Marker::Square),
-        Outcome::Indistinguishable => (GREY, Marker::Circle),
+        Outcome::Indistinguishable => (GREY, Marker::Star),
     };
     SeriesStyle {
         colour: PALETTE[colour],
