@@ -75,6 +75,9 @@ fn slice(slice: &Slice) -> Value {
 fn curve(plot: &BreakEven) -> Vec<Value> {
     let mut points = [break_even::at_rates(plot), break_even::at_sizes(plot)].concat();
     points.sort_by(|left, right| left.rate_mbit.total_cmp(&right.rate_mbit));
-    let point = |Conditions { value_bytes, rate_mbit }| json!({ "rate_mbit": rate_mbit, "value_bytes": value_bytes });
     points.into_iter().map(point).collect()
+}
+
+fn point(Conditions { value_bytes, rate_mbit }: Conditions) -> Value {
+    json!({ "rate_mbit": rate_mbit, "value_bytes": value_bytes })
 }
