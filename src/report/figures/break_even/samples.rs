@@ -3,8 +3,11 @@
 use crate::figures::{Figure, build_all};
 use crate::trials::Trial;
 use distkv_experiment::Parameters;
+use distkv_experiment::result::StoredLatency;
 use distkv_experiment::sample::sample;
 use distkv_experiment::spec::catalogue::Catalogue;
+use hdrhistogram::Histogram;
+use std::time::Duration;
 
 pub const GRID: &str =
     "axes.value_bytes = [256, 4096, 65536, 1048576]\naxes.rate_mbit = [10, 100, 1000]";
@@ -30,7 +33,10 @@ pub fn figure(keys: &str, fixed_ms: impl Fn(&Parameters) -> f64) -> Figure {
             fixed_ms(&parameters) + processing_ms + transfer_ms * if is_coded { 3.0 } else { 5.0 };
         let noise = if is_coded { 0.01 * (f64::from(trial.repeat) - 1.0) } else { 0.0 };
         let mut result = sample("X", trial.repeat, trial.config, 1000);
-        result.phases[1].latency.get_mut("put").unwrap().mean_us = 1e3 * ms * noise.exp();
+        let latency = Duration::from_secs_f64(ms * noise.exp() / 1e3);
+        let mut histogram = Histogram::<u64>::new(3).unwrap();
+        histogram.record_n(latency.as_micros().try_into().unwrap(), 1000).unwrap();
+        result.phases[1].latency.insert("put".to_owned(), StoredLatency::of(&histogram).unwrap());
         trials.push(Trial::new(result));
     }
     let figures = build_all(&experiments, &catalogue, &trials).unwrap();

@@ -44,6 +44,9 @@ pub fn location(panel: BreakEvenPanel<'_>) -> String {
     }
     let thresholds = break_even::thresholds(plot);
     let losses = plot.count(Outcome::BaselineFaster);
+    if thresholds.is_empty() && plot.decided_count() == 0 {
+        return format!("{unlocated}: neither is clearly faster at any measured point");
+    }
     if thresholds.is_empty() {
         return format!(
             "{unlocated}: {subject} is clearly faster at {} of the {} measured points, and \
