@@ -23,6 +23,8 @@ pub fn latex(text: &str) -> String {
             '|' => escaped.push_str("\\textbar{}"),
             '<' => escaped.push_str("$<$"),
             '>' => escaped.push_str("$>$"),
+            '\u{b2}' => escaped.push_str("$^2$"),
+            '\u{b7}' => escaped.push_str("${}\\cdot{}$"),
             '\u{b5}' => escaped.push_str("$\\mu$"),
             '\u{2264}' => escaped.push_str("$\\leq$"),
             '\u{2265}' => escaped.push_str("$\\geq$"),
