@@ -13,6 +13,7 @@ pub use crate::figures::footnote::note_in_trials;
 pub use method::{footnote, full_method, interval_name, setup_sentence};
 pub use setup::shared_setup;
 
+use super::break_even;
 use crate::figures::footnote::marks;
 use crate::figures::published::Publication;
 use crate::figures::{Figure, Origin, Panel, Plot, Series, wording};
@@ -76,6 +77,8 @@ impl Caption {
         let mut parts = vec![conditions(figure, &origin).join(", ")];
         parts.extend(sites::round_trips(figure));
         let reading_index = parts.len();
+        let break_even = break_even::reading(figure);
+        let is_reading_needed = break_even.is_some() || figure.is_load_curve();
         parts.push(statistics(figure, &origin));
         parts.extend(marks(figure));
         parts.extend(omissions(figure, &origin));
@@ -83,11 +86,11 @@ impl Caption {
             figure.publication().map(|source| format!("{}: {}", source.name(), source.citation())),
         );
         parts.extend(thesis_caveat(figure));
-        if let Some(reading) = reading(figure) {
+        if let Some(reading) = break_even.or_else(|| reading(figure)) {
             let words: usize =
                 parts.iter().chain([&lead, &reading]).map(|text| word_count(text)).sum();
             // The drawing names the baseline of its ratios too.
-            if words <= WORDS_MAX || figure.is_load_curve() {
+            if words <= WORDS_MAX || is_reading_needed {
                 parts.insert(reading_index, reading);
             }
         }
@@ -217,6 +220,7 @@ fn statistics(figure: &Figure, origin: &Origin) -> String {
     let has_interval = |estimate: &Estimate| estimate.low.is_some() && !estimate.is_exact();
     match &figure.first_panel().plot {
         Plot::Distributions(_) => format!("Each curve pools the samples of {trials}"),
+        Plot::Surface(surface) if surface.break_even.is_some() => break_even::criterion(figure),
         _ if origin.trials_max <= 1 => "Each result is from a single trial".to_owned(),
         Plot::Timelines(_) if origin.has_only_ranges() => {
             format!("Lines are medians of {trials}, and bands their range")
