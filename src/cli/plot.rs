@@ -37,8 +37,8 @@ pub struct PlotArgs {
     /// Draw only these figures, or those of these experiments, and leave summary and report unchanged
     #[arg(long, value_name = "ID", value_delimiter = ',')]
     pub only: Vec<String>,
-    /// Also write DIR/paper: an artifact appendix, and a main.tex with PDFs of the figures with
-    /// 'paper = true', or of all if none has it
+    /// Also write DIR/paper: the evaluation chapter for LaTeX, with its numbers, a supplement and
+    /// an artifact appendix
     #[arg(long)]
     pub paper: bool,
     /// Also write DIR/histograms: the latencies of every trial as HdrHistogram logs (.hlog)

@@ -239,7 +239,9 @@ pub(super) fn run_plan(
     if request.share.is_none() {
         let folder = RunFolder::read(out, None, plan.drawn(), &notice)?;
         folder.decide()?;
-        super::plot::print_drawn(&folder.draw(&Wanted::default())?);
+        let mut wanted = Wanted::default();
+        wanted.paper = true;
+        super::plot::print_drawn(&folder.draw(&wanted)?);
     }
     if let Some(violation) = plan.violation() {
         bail!(

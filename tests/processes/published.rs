@@ -72,6 +72,7 @@ fn the_captions_of_a_question_of_agreement_name_no_winner() {
         assert_eq!(code, Some(0), "{said}");
         let text = fs::read_to_string(dir.path().join("paper/main.tex")).unwrap();
         assert!(text.contains("\\caption[") && text.contains(statistics), "{text}");
+        let text: String = text.lines().filter(|line| line.starts_with("\\caption[")).collect();
         for judgement in [" won ", "best", "agree", "gains"] {
             assert!(!text.contains(judgement), "{judgement} is in:\n{text}");
         }

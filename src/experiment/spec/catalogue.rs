@@ -21,6 +21,9 @@ pub struct Entry {
     pub order: Option<i64>,
     /// Its number as a section of the evaluation chapter. Sections precede all other experiments.
     pub section: Option<u32>,
+    /// The place of its answer in the summary of the chapter. The first also supplies the figure.
+    #[doc(hidden)]
+    pub headline: Option<u32>,
     /// True if it is in the subfolder `engineering`, and so runs only when it is named.
     #[serde(skip)]
     pub is_aside: bool,
@@ -57,6 +60,10 @@ pub struct Entry {
     #[doc(hidden)]
     #[serde(skip)]
     pub catches: Vec<Wording>,
+    /// Further sentences, of which all that fit follow the answer.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub findings: Vec<Wording>,
     /// False if it gets the figures of a sweep.
     #[doc(hidden)]
     #[serde(skip)]
@@ -117,7 +124,9 @@ impl Entry {
                 "disks: failure_rate is 0 to 1, and replacement_days above 0 up to 365".to_owned();
             return Err(SpecError::Value { file: experiment.file.clone(), reason });
         }
-        for (name, blocks) in [("answer", &self.answers), ("catch", &self.catches)] {
+        for (name, blocks) in
+            [("answer", &self.answers), ("finding", &self.findings), ("catch", &self.catches)]
+        {
             if let Some(why) = blocks.iter().find_map(|block| block.check(experiment).err()) {
                 let reason = format!("[[{name}]]: {why}");
                 return Err(SpecError::Value { file: experiment.file.clone(), reason });

@@ -1,14 +1,18 @@
-//! The sentences that an experiment file offers for its answer and its catch.
+//! The sentences that an experiment file offers for its answer, its further findings and its catch.
 
 use super::figure::PERCENTILE;
 use super::{Experiment, Values, parameter_names};
 use serde::Deserialize;
 
-/// An `[[answer]]` or `[[catch]]` block: one comparison, and a sentence for each of its outcomes.
+/// An `[[answer]]`, `[[finding]]` or `[[catch]]` block: one comparison, and a sentence for each of its
+/// outcomes.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Wording {
+    /// The name under which `numbers.tex` has the numbers of the comparison.
+    #[doc(hidden)]
+    pub name: Option<String>,
     /// The id of the figure that has the numbers; by default the main one.
     pub figure: Option<String>,
     /// The `column` of a panel, if that figure has one for each of several metrics.
@@ -63,6 +67,13 @@ impl Wording {
         if let Some(id) = self.figure.as_ref().filter(|id| !experiment.has_figure(id)) {
             return Err(format!("no [[figures]] block has the id '{id}'"));
         }
+        if let Some(name) = &self.name
+            && !is_result_name(name)
+        {
+            return Err(format!(
+                "name '{name}': use lower-case letters, digits and '-', and not the word 'answer'"
+            ));
+        }
         let known = parameter_names();
         if let Some(key) = self.at.keys().find(|key| !known.contains(*key) && *key != PERCENTILE) {
             return Err(format!("at: '{key}' is not a parameter"));
@@ -83,4 +94,10 @@ impl Wording {
         }
         Ok(())
     }
+}
+
+/// `answer` is taken: it names the sentences of the whole answer.
+fn is_result_name(name: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    !name.is_empty() && name != "answer" && name.bytes().all(is_allowed)
 }

@@ -57,10 +57,11 @@ pub enum Property {
 }
 
 impl Environment {
-    pub fn new(trials: &[Trial]) -> Self {
+    pub fn new<'a>(trials: impl IntoIterator<Item = &'a Trial>) -> Self {
+        let trials: Vec<&Trial> = trials.into_iter().collect();
         let mut environment = Self { trial_count: trials.len(), ..Self::default() };
         let mut builds = BTreeSet::new();
-        for trial in trials {
+        for &trial in &trials {
             let provenance = &trial.result().provenance;
             builds.insert(provenance.source.as_ref().unwrap_or(&provenance.commit));
             environment.add(provenance);

@@ -9,6 +9,7 @@ pub mod costs;
 pub mod dataset;
 pub mod environment;
 pub mod figure;
+pub mod plotted;
 pub mod point;
 pub mod predictions;
 pub mod published;
@@ -17,3 +18,4 @@ pub mod regression;
 pub mod reproduction;
 #[cfg(test)]
 pub mod samples;
+pub mod scope;

@@ -5,7 +5,7 @@ use super::{FolderError, RunFolder, read_predictions, reword_predictions, select
 use crate::figures::diagnostics::{self, FigureProblem};
 use crate::figures::{Figure, build_all, ids};
 use crate::model::{FigureReport, Report, Run, RunState};
-use crate::output::latex::{appendix, paper};
+use crate::output::latex::{appendix, chapter, paper};
 use crate::output::summary::{self, Costs};
 use crate::output::{configurations, figure_files, hlog, html, results_json, terminal};
 use crate::render::plot::Theme;
@@ -104,6 +104,7 @@ impl RunFolder<'_> {
             let narrowed = run.narrowed_to(&experiments).map(Report::new);
             let asked = narrowed.as_ref().unwrap_or(report);
             if wanted.paper {
+                chapter::write(&out.join("paper"), asked, &theme)?;
                 places.push(("appendix", appendix::write(out, report)?));
             }
             for answered in asked.answered() {
@@ -264,9 +265,11 @@ impl RunFolder<'_> {
             places.push(("histograms", folder));
         }
         if wanted.paper {
-            paper::write_figures(out, figures, theme)?;
+            let all = figures.iter().map(|report| report.figure);
+            paper::write_figures(out, all, theme, Some(&out.join("figures")))?;
             let main = paper::main_path(out);
-            if wanted.is_whole_report() || !main.exists() {
+            // A whole report writes its chapter there instead.
+            if !wanted.is_whole_report() && !main.exists() {
                 paper::write_main(out, figures, theme)?;
             }
             places.push(("paper", main));

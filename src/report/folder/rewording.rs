@@ -181,6 +181,7 @@ fn reword_entry(entry: &mut Entry, present: &Entry) {
     place.reword_sentence("question", &mut entry.question, present.question.as_deref());
     place.reword_sentence("remark", &mut entry.remark, present.remark.as_deref());
     reword_blocks(place, &mut entry.answers, &present.answers);
+    reword_blocks(place, &mut entry.findings, &present.findings);
     reword_blocks(place, &mut entry.catches, &present.catches);
     for (id, panels) in &mut entry.panels {
         if let Some(present) = present.panels.get(id) {

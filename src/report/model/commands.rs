@@ -142,7 +142,6 @@ pub(super) fn to_repeat(run: &Run<'_>, experiments: &[ExperimentReport<'_>]) -> 
     let has_predictions = run.predictions.iter().any(|prediction| !prediction.is_check);
     let claims = if has_predictions { " --claims" } else { "" };
     commands.push(format!("distkv compare {} {}{claims}", shell_word(first), shell_word(&second)));
-    commands.push(format!("distkv plot --results {} --paper", shell_word(&second)));
     commands
 }
 

@@ -22,6 +22,10 @@ use std::collections::BTreeSet;
 pub struct ExperimentReport<'a> {
     pub experiment: &'a Experiment,
     pub question: Option<&'a str>,
+    /// Its number as a section of the evaluation chapter.
+    pub section: Option<u32>,
+    /// The place of its answer in the summary of the chapter.
+    pub headline: Option<u32>,
     /// Its position in the catalogue.
     pub rank: usize,
     pub trial_count: usize,
@@ -86,6 +90,8 @@ impl<'a> ExperimentReport<'a> {
         Self {
             experiment,
             question: run.catalogue.question(id),
+            section: entry.and_then(|entry| entry.section),
+            headline: entry.and_then(|entry| entry.headline),
             rank: run.catalogue.rank(id),
             trial_count: trials.len(),
             invalid_count: trials.iter().filter(|trial| !trial.is_valid()).count(),
@@ -118,6 +124,10 @@ impl<'a> ExperimentReport<'a> {
             None if title == id => id.clone(),
             None => format!("{id}: {title}"),
         }
+    }
+
+    pub fn valid_trials(&self) -> impl Iterator<Item = &'a Trial> {
+        self.points.iter().flat_map(|point| point.trials.iter().copied())
     }
 
     /// Its numbers of trials in words.

@@ -1,11 +1,13 @@
 //! The model of a run's results. Every output reads nothing else. It is computed once, and once
 //! more for the outputs that leave out the figures for which a run was not asked.
 
+mod chapter;
 mod commands;
 mod evidence;
 mod experiment;
 mod state;
 
+pub use chapter::{Chapter, Section, Summary};
 pub use evidence::{SupportingFigure, View};
 pub use experiment::ExperimentReport;
 pub use state::{CLAIM_REPEATS, Given, RunState, Unfinished, option_value, option_values};
@@ -116,13 +118,27 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// The experiments that have an answer: first those with a question, each kind in the order of the
-    /// catalogue.
+    /// The experiments that have an answer: first the sections of the chapter, then those with a
+    /// question, each kind in the order of the catalogue.
     pub fn answered(&self) -> Vec<&ExperimentReport<'a>> {
         let mut answered: Vec<_> =
             self.experiments.iter().filter(|report| report.has_answer()).collect();
-        answered.sort_by_key(|report| (report.question.is_none(), report.rank));
+        answered.sort_by_key(|report| {
+            (report.section.is_none(), report.section, report.question.is_none(), report.rank)
+        });
         answered
+    }
+
+    /// True if some section of the evaluation chapter has a figure.
+    pub fn has_sections(&self) -> bool {
+        self.experiments.iter().any(|report| report.section.is_some() && !report.figures.is_empty())
+    }
+
+    /// The index among the [`Self::answered`] of the first that follows the sections; None if the run
+    /// has only sections, or none.
+    pub fn first_after_chapter(&self) -> Option<usize> {
+        let index = self.answered().iter().position(|report| report.section.is_none())?;
+        if index > 0 { Some(index) } else { None }
     }
 
     /// The experiments that have trials, in the order of the catalogue.

@@ -33,7 +33,9 @@ pub fn write_figures(
     figures: &[FigureData],
 ) -> Result<(PathBuf, Vec<FigureData>), PaperError> {
     let converted = to_figures(figures);
-    paper::write_figures(run, &FigureReport::for_all(&converted), &Theme::new(&converted, &[]))?;
+    let reports = FigureReport::for_all(&converted);
+    let selected = paper::chosen(&reports).into_iter().map(|report| report.figure);
+    paper::write_figures(run, selected, &Theme::new(&converted, &[]), None)?;
     Ok((paper::main_path(run), chosen(figures.iter()).into_iter().cloned().collect()))
 }
 

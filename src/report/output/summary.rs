@@ -1,10 +1,13 @@
 //! `summary.md`, which has the answers of a run with their methods, and the warnings about its trials.
 //! Figures are linked relative to its folder.
 
+use crate::analysis::plotted::Precision;
 use crate::figures::diagnostics;
 use crate::format::escape::markdown;
-use crate::format::table::Table;
-use crate::model::{ExperimentReport, Report};
+use crate::format::table::{Field, Table};
+use crate::model::{ExperimentReport, Report, Summary};
+use crate::text::caption::trial_counts;
+use crate::text::chapter::{PRECISION_NOTE, precision_cells};
 use crate::text::{predictions, quality, ratios};
 use std::fmt::Write as _;
 
@@ -17,10 +20,17 @@ pub enum Costs {
 
 pub fn text(report: &Report<'_>, costs: Costs) -> String {
     let mut text = "# Results\n".to_owned();
+    if let Some(summary) = Summary::new(report) {
+        push_paragraph(&mut text, &markdown(&summary.sentences.join(" ")));
+    }
     for warning in quality::warnings(&report.quality) {
         push_paragraph(&mut text, &markdown(&warning));
     }
-    for experiment in report.answered() {
+    let first_further = report.first_after_chapter();
+    for (index, experiment) in report.answered().into_iter().enumerate() {
+        if Some(index) == first_further {
+            push_paragraph(&mut text, "# Further questions");
+        }
         let answer = &experiment.answer;
         push_paragraph(&mut text, &format!("## {}", markdown(&experiment.heading())));
         push_paragraph(&mut text, &markdown(&answer.sentences.join(" ")));
@@ -34,6 +44,7 @@ pub fn text(report: &Report<'_>, costs: Costs) -> String {
         push_paragraph(&mut text, &method(experiment, costs));
         text.push_str("</details>\n");
     }
+    text.push_str(&precision(report));
     text.push_str(&setup_and_statistics(report));
     if costs == Costs::Shown {
         push_paragraph(&mut text, &format!("Prices: {}.", markdown(&report.prices.source)));
@@ -83,6 +94,26 @@ fn method(experiment: &ExperimentReport<'_>, costs: Costs) -> String {
 fn ratios_table(experiment: &ExperimentReport<'_>) -> Table {
     let rows = experiment.figures.iter().flat_map(|report| report.ratio_rows.iter().cloned());
     Table::for_people(ratios::HEADINGS, rows)
+}
+
+/// The intervals of each figure; empty if no figure has any.
+fn precision(report: &Report<'_>) -> String {
+    let mut rows = Vec::new();
+    let mut has_intervals = false;
+    for shown in report.answered().into_iter().flat_map(|experiment| &experiment.figures) {
+        let precision = Precision::new(shown.figure);
+        has_intervals |= precision != Precision::Unknown;
+        let [median, widest] = precision_cells(precision);
+        let trials = trial_counts(&shown.figure.origin());
+        rows.push([shown.figure.id.clone(), trials, median, widest].map(Field::Text).to_vec());
+    }
+    if !has_intervals {
+        return String::new();
+    }
+    let mut text = format!("\n## Precision of the figures\n\n{PRECISION_NOTE}\n");
+    let headings = ["figure", "per point", "median interval", "widest interval"];
+    push_table(&mut text, &Table::for_people(headings, rows));
+    text
 }
 
 fn setup_and_statistics(report: &Report<'_>) -> String {

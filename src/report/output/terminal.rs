@@ -13,7 +13,11 @@ use std::io::IsTerminal as _;
 /// one question.
 pub fn report(report: &Report<'_>) -> String {
     let answered = report.answered();
-    let mut text: String = answered.iter().map(|experiment| answer(experiment)).collect();
+    let mut answers: Vec<String> = answered.iter().map(|experiment| answer(experiment)).collect();
+    if let Some(index) = report.first_after_chapter() {
+        answers.insert(index, "Further questions, which the supplement answers:\n\n".to_owned());
+    }
+    let mut text = answers.concat();
     let listed: Vec<&Prediction> = answered
         .iter()
         .flat_map(|experiment| experiment.predictions.iter().copied())

@@ -2,6 +2,7 @@
 
 pub mod answer;
 pub mod caption;
+pub mod chapter;
 pub mod configurations;
 pub mod costs;
 pub mod environment;
@@ -9,3 +10,4 @@ pub mod predictions;
 pub mod quality;
 pub mod ratios;
 pub mod reproduction;
+pub mod results;

@@ -8,7 +8,7 @@ mod baseline;
 mod reader;
 
 use crate::figures::{Axis, Figure, Panel, Series, Split};
-use crate::names::{legend_name, parameter_text};
+use crate::names::{legend_name, parameter_text, plain_value};
 use crate::trials::{Note, ParameterList, matches};
 use distkv_experiment::figure_spec::Adjusted;
 use distkv_experiment::metric::Metric;
@@ -225,7 +225,25 @@ impl<'a> Dataset<'a> {
 
     /// The index of the system that an experiment file calls `name`.
     pub fn system_named(&self, name: &str) -> Option<usize> {
-        self.systems.iter().position(|system| system.is_named(name))
+        let by_name = self.systems.iter().position(|system| system.is_named(name));
+        by_name.or_else(|| self.system_with(name))
+    }
+
+    /// The index of the only system that has all `pairs`, such as `policy=craft write_to=any`, in
+    /// its own parameters or else in the setup.
+    fn system_with(&self, pairs: &str) -> Option<usize> {
+        let pairs: Vec<(&str, &str)> =
+            pairs.split_whitespace().map(|pair| pair.split_once('=')).collect::<Option<_>>()?;
+        let has_all = |system: &System| {
+            pairs.iter().all(|(key, wanted)| {
+                let value = system.parameters.get(key).or_else(|| self.common_value(key));
+                value.is_some_and(|value| plain_value(value) == *wanted)
+            })
+        };
+        let index = self.systems.iter().position(has_all)?;
+        let mut found = self.systems.iter().filter(|system| has_all(system));
+        // A simulated twin has the same parameters.
+        found.all(|system| system.parameters == self.systems[index].parameters).then_some(index)
     }
 
     /// True if the scenario has the `wanted` values, in its conditions or else in the setup.

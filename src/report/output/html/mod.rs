@@ -1,6 +1,6 @@
 //! The page `report.html`: one screen with all answers, a section for each with its figures, table and
 //! method, the environment, and the sanity checks. Each figure is there once, with its data and
-//! command.
+//! command. A run with an evaluation chapter begins with its summary and its sections instead.
 //!
 //! The page is one file that fetches nothing: styles, script and figures are inline, and its
 //! content security policy forbids all else. The same files of a run give the same bytes.
@@ -9,7 +9,7 @@ use crate::analysis::predictions::{ClaimsError, ClaimsFileError, Prediction};
 use crate::figures::{Figure, FigureError};
 use crate::format::table::Table;
 use crate::format::{escape, trials_text};
-use crate::model::{ExperimentReport, Report};
+use crate::model::{ExperimentReport, Report, Summary};
 use crate::render::plot::{InlineSvg, Theme};
 use crate::render::tables::data_table;
 use crate::text::caption::Caption;
@@ -51,7 +51,17 @@ struct Page<'a> {
     tallies: String,
     /// The sanity checks, and the predictions of experiments without a section.
     checks: Table,
+    /// None for a run without a chapter.
+    overview: Option<Overview<'a>>,
+    chapter: Vec<Section<'a>>,
+    /// The experiments outside the chapter.
     sections: Vec<Section<'a>>,
+}
+
+/// The first screen of a run with a chapter.
+struct Overview<'a> {
+    text: String,
+    figure: Option<FigureElement<'a>>,
 }
 
 struct Section<'a> {
@@ -97,11 +107,21 @@ pub fn text(report: &Report<'_>, drawings: &Drawings<'_>) -> String {
         .iter()
         .filter(|prediction| prediction.is_check || !has_section(&prediction.experiment))
         .collect();
+    let overview = Summary::new(report).map(|summary| Overview {
+        text: summary.sentences.join(" "),
+        figure: Section::new(report, summary.first, drawings).first,
+    });
+    let (chapter, sections) = answered
+        .iter()
+        .map(|results| Section::new(report, results, drawings))
+        .partition(|section| overview.is_some() && section.results.section.is_some());
     let page = Page {
         report,
         tallies: predictions::tallies(report.predictions).join(" "),
         checks: predictions::table(&checks),
-        sections: answered.iter().map(|results| Section::new(report, results, drawings)).collect(),
+        overview,
+        chapter,
+        sections,
     };
     page.to_string() + "\n"
 }
@@ -130,6 +150,13 @@ impl<'a> Section<'a> {
             first: figures.next(),
             further: figures.collect(),
         }
+    }
+
+    /// The id of its element. That is the id of its experiment, unless a figure has the same.
+    fn anchor(&self) -> String {
+        let id = &self.results.experiment.id;
+        let is_taken = self.results.figures.iter().any(|shown| shown.figure.id == *id);
+        if is_taken { format!("{id}.answer") } else { id.clone() }
     }
 }
 

@@ -63,7 +63,7 @@ document.addEventListener("focusout", hide);
 // The pointer shows the nearest point.
 const NEAR = 250;
 document.addEventListener("pointermove", (event) => {
-  const svg = event.target.closest?.("svg[data-at]");
+  const svg = event.target.closest?.("figure svg[data-at]");
   if (!svg) return document.activeElement.type === "range" || hide();
   const figure = svg.closest("figure");
   const at = new DOMPoint(event.clientX, event.clientY).matrixTransform(svg.getScreenCTM().inverse());

@@ -1,11 +1,12 @@
 //! The artifact appendix, `paper/appendix.tex`: what a reviewer needs to repeat a run. In two
 //! pages of LaTeX, it lists the machine, the commands, the run times and the predictions.
 
-use super::{glyph_fallbacks, paper};
+use super::glyph_fallbacks;
 use crate::analysis::environment::{Environment, Property};
 use crate::analysis::predictions::Prediction;
+use crate::figures::Figure;
 use crate::format::{capitalised, escape, listed};
-use crate::model::{ExperimentReport, Report, SupportingFigure, View};
+use crate::model::{Chapter, ExperimentReport, Report, SupportingFigure, View};
 use crate::text::{environment, predictions, quality};
 use askama::Template;
 use askama::filters::Escaper;
@@ -122,21 +123,21 @@ fn property_rows(environment: &Environment) -> Vec<PropertyRow> {
 }
 
 fn prediction_rows<'a>(report: &'a Report<'_>) -> Vec<PredictionRow<'a>> {
+    let included = Chapter::new(report).figures();
     let mut rows = Vec::new();
     for (prediction, figure) in report.predictions.iter().zip(&report.figures_of_predictions) {
         if !prediction.is_check {
-            rows.push(PredictionRow { prediction, figure: figure_reference(report, *figure) });
+            rows.push(PredictionRow { prediction, figure: figure_reference(&included, *figure) });
         }
     }
     rows.sort_by_key(|row| report.catalogue.rank(&row.prediction.experiment));
     rows
 }
 
-/// The id of a figure, with its number if `main.tex` has it.
-fn figure_reference(report: &Report<'_>, supporting: Option<SupportingFigure<'_>>) -> String {
+/// The id of a figure, with its number if it is among those `included` in `main.tex`.
+fn figure_reference(included: &[&Figure], supporting: Option<SupportingFigure<'_>>) -> String {
     let Some(SupportingFigure { figure, view }) = supporting else { return "none".to_owned() };
-    let included = paper::chosen(report.figures);
-    let number = match included.iter().position(|included| included.figure.id == figure.id) {
+    let number = match included.iter().position(|included| included.id == figure.id) {
         Some(index) => format!(" (Fig. {})", index + 1),
         None => String::new(),
     };

@@ -1,8 +1,13 @@
-//! The folder `paper`: figures and tables for LaTeX, a document that includes them, and the artifact
-//! appendix.
+//! The folder `paper`: figures and tables for LaTeX, the evaluation chapter with its numbers and its
+//! supplement, and the artifact appendix.
 
 pub mod appendix;
+pub mod chapter;
+mod floats;
+mod numbers;
 pub mod paper;
+mod prose;
+mod threats;
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

@@ -1,14 +1,15 @@
-//! The selected figures as PDF with their tables, and `main.tex`, which includes them all.
+//! The figures as PDF with their tables, and a `main.tex` that only lists them. That is for figures
+//! which are drawn without their report; a whole run gets the [`chapter`].
 //!
 //! Plain pdflatex compiles the file, with only geometry, graphicx and booktabs as packages. A caption
 //! has the title of its figure and its conditions.
 
-use super::glyph_fallbacks;
+use super::{chapter, glyph_fallbacks};
 use crate::figures::{Figure, FigureError};
 use crate::format::escape;
 use crate::format::table::PageLayout;
 use crate::model::FigureReport;
-use crate::output::figure_files::{create_dir, draw, latex_table};
+use crate::output::figure_files::{create_dir, latex_table};
 use crate::render::plot::Theme;
 use crate::render::tables::print_table;
 use crate::text::caption::{Caption, shared_setup};
@@ -23,6 +24,8 @@ const TEXT_WIDTH_CM: f64 = 17.85;
 const TEXT_HEIGHT_CM: f64 = 22.9;
 const COLUMN_GAP_CM: f64 = 0.85;
 const COLUMN_WIDTH_CM: f64 = (TEXT_WIDTH_CM - COLUMN_GAP_CM) / 2.0;
+/// The width of the text in a thesis of the class `report` at 11 points.
+const NARROW_WIDTH_CM: f64 = 12.6;
 const MARGIN_CM: f64 = 1.87;
 /// The room that a page has for a caption below the highest figure.
 const CAPTION_HEIGHT_CM: f64 = 5.0;
@@ -60,20 +63,68 @@ pub fn main_path(out: &Path) -> PathBuf {
     out.join("paper/main.tex")
 }
 
-/// Writes the drawings and tables of the [`chosen`] figures into `out/paper`.
-pub fn write_figures(
+/// Writes the drawings and tables of `figures` into `out/paper`. If they have just been `drawn` into a
+/// folder, those without a title are copied from there.
+pub fn write_figures<'a>(
     out: &Path,
-    figures: &[FigureReport<'_>],
+    figures: impl IntoIterator<Item = &'a Figure>,
     theme: &Theme,
+    drawn: Option<&Path>,
 ) -> Result<(), PaperError> {
     let dir = out.join("paper");
     create_dir(&dir)?;
-    for &FigureReport { figure, .. } in chosen(figures) {
-        let pdf = draw(theme, figure, true)?.pdf;
-        write_atomically(&dir.join(format!("{}.pdf", figure.id)), &pdf)?;
-        write_atomically(&dir.join(format!("{}.tex", figure.id)), latex_table(figure).as_bytes())?;
+    let mut narrow_theme = theme.clone();
+    narrow_theme.width_cm = Some(NARROW_WIDTH_CM);
+    for figure in figures {
+        let name = format!("{}.pdf", figure.id);
+        let pdf = match drawn {
+            Some(folder) if figure.style.bare => {
+                let path = folder.join(&name);
+                std::fs::read(&path).map_err(|source| ResultError::Io { path, source })?
+            }
+            Some(_) | None => {
+                theme.draw_bare_pdf(figure).map_err(|error| FigureError::draw(&figure.id, error))?
+            }
+        };
+        write_atomically(&dir.join(&name), &pdf)?;
+        if let Some(file) = table_path(figure) {
+            write_atomically(&dir.join(file), latex_table(figure).as_bytes())?;
+        }
+        let is_wide = theme.width_cm.is_none() && figure.style.width == Width::Text;
+        // If the narrow sheet has no room for the figure, LaTeX reduces the wide one.
+        let narrow = if is_wide { narrow_theme.draw_bare_pdf(figure).ok() } else { None };
+        write_narrow(&dir.join("narrow"), &name, narrow.as_deref())?;
     }
     Ok(())
+}
+
+/// Without a `pdf`, removes that of an earlier drawing, which LaTeX would prefer to the new one.
+fn write_narrow(dir: &Path, name: &str, pdf: Option<&[u8]>) -> Result<(), ResultError> {
+    let path = dir.join(name);
+    match pdf {
+        Some(pdf) => {
+            create_dir(dir)?;
+            write_atomically(&path, pdf)
+        }
+        None if path.exists() => {
+            std::fs::remove_file(&path).map_err(|source| ResultError::Io { path, source })
+        }
+        None => Ok(()),
+    }
+}
+
+/// The file with the table of `figure`; None if a document of the folder has that name.
+pub(super) fn table_path(figure: &Figure) -> Option<String> {
+    if chapter::FILES.contains(&figure.id.as_str()) {
+        return None;
+    }
+    Some(format!("{}.tex", figure.id))
+}
+
+/// The width at which `theme` draws `figure`, or that of the text if it is a slide.
+pub(super) fn drawn_width_cm(figure: &Figure, theme: &Theme) -> f64 {
+    let is_column = figure.style.width == Width::Column;
+    theme.width_cm.unwrap_or(if is_column { COLUMN_WIDTH_CM } else { TEXT_WIDTH_CM })
 }
 
 /// Writes `main.tex` beside the files of [`write_figures`].
@@ -98,6 +149,9 @@ pub fn main_tex(figures: &[&FigureReport<'_>], theme: &Theme) -> String {
         printed.push_str(&table.tex(&figure.title));
         printed.push_str(&report.caption.body);
         body.push_str(&figure_float(figure, &report.caption, theme));
+        if table_path(figure).is_none() {
+            continue;
+        }
         if table.is_long() {
             body.push_str(&long_table(&figure.id));
             continue;

@@ -21,7 +21,7 @@ pub(crate) use error::PlotError;
 pub(crate) use theme::Theme;
 
 use crate::figures::Figure;
-use canvas::font;
+use canvas::{Canvas, font};
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -29,11 +29,20 @@ impl Theme {
     /// Draws the figure in every format. A bare figure has no title and no footnote, because the
     /// caption beside it contains them.
     pub fn draw(&self, figure: &Figure, is_bare: bool) -> Result<Drawing, PlotError> {
+        Drawing::from_canvas(&self.canvas_for_files(figure, is_bare)?)
+    }
+
+    /// Draws the bare figure as PDF only.
+    pub fn draw_bare_pdf(&self, figure: &Figure) -> Result<Vec<u8>, PlotError> {
+        Drawing::pdf_from_canvas(&self.canvas_for_files(figure, true)?)
+    }
+
+    fn canvas_for_files(&self, figure: &Figure, is_bare: bool) -> Result<Canvas, PlotError> {
         let mut canvas = compose::draw(figure, self, is_bare)?;
         if self.is_greyscale {
             canvas.convert_to_greyscale();
         }
-        Drawing::from_canvas(&canvas)
+        Ok(canvas)
     }
 
     /// Draws the figure for `report.html`, in the colours of the page and without a fixed size.

@@ -9,6 +9,7 @@ use distkv_report::data::FigureData;
 use distkv_report::figure::draw_all;
 use distkv_report::paper;
 use std::fmt::Write as _;
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// Every table also fits on a page of its own. One of many series and rows has pieces that do.
@@ -43,17 +44,8 @@ fn pdflatex_sets_the_paper() {
     std::fs::write(dir.join("tables.tex"), document_of_tables(&drawn)).unwrap();
     // The second pass resolves the labels of the first.
     for (pass, file) in ["main.tex", "main.tex", "tables.tex"].into_iter().enumerate() {
-        let mut latex = Command::new("pdflatex");
-        latex.args(["-interaction=nonstopmode", "-halt-on-error", "-file-line-error", file]);
-        let latex = latex.current_dir(dir).stdin(Stdio::null()).output();
-        let Ok(output) = latex else {
-            let is_required = std::env::var_os("DISTKV_REQUIRE_LATEX").is_some();
-            assert!(!is_required, "no pdflatex on the PATH");
-            eprintln!("NOTE: the paper was not compiled: no pdflatex on the PATH");
-            return;
-        };
-        let stdout = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success(), "pass {pass} of pdflatex:\n{stdout}");
+        let Some((is_set, stdout)) = compile(dir, file) else { return };
+        assert!(is_set, "pass {pass} of pdflatex:\n{stdout}");
         assert!(!stdout.contains("Overfull") && !stdout.contains("too large"), "{file}:\n{stdout}");
     }
     let log = std::fs::read(dir.join("main.log")).unwrap();
@@ -65,4 +57,49 @@ fn pdflatex_sets_the_paper() {
         assert!(!log.contains(trouble), "pdflatex says '{trouble}':\n{log}");
     }
     assert!(dir.join("main.pdf").is_file());
+}
+
+/// Compiles `file` in `dir`, and returns whether that succeeded, and the messages. None without pdflatex.
+fn compile(dir: &Path, file: &str) -> Option<(bool, String)> {
+    let mut latex = Command::new("pdflatex");
+    latex.args(["-interaction=nonstopmode", "-halt-on-error", "-file-line-error", file]);
+    let Ok(output) = latex.current_dir(dir).stdin(Stdio::null()).output() else {
+        assert!(std::env::var_os("DISTKV_REQUIRE_LATEX").is_none(), "no pdflatex on the PATH");
+        eprintln!("NOTE: the paper was not compiled: no pdflatex on the PATH");
+        return None;
+    };
+    Some((output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned()))
+}
+
+#[test]
+#[ignore = "uses other programs"]
+fn the_chapter_fits_a_thesis_and_a_paper_and_an_unknown_result_stops_latex() {
+    let run = crate::chapter::with_sections();
+    let write = |file: &str, class: &str, name: &str| {
+        let text = format!(
+            "\\documentclass{class}\\usepackage{{graphicx,booktabs}}\\input{{paper/numbers}}\n\
+             \\begin{{document}}\\input{{paper/numbers}}\\input{{paper/evaluation}}\n\
+             \\section{{Is \\result{{{name}}} much?}}\\end{{document}}\n"
+        );
+        std::fs::write(run.path().join(file), text).unwrap();
+    };
+    write("thesis.tex", "[11pt,a4paper]{book}", "size/speedup");
+    write("columns.tex", "[twocolumn]{article}", "size/speedup");
+    write("unknown.tex", "{article}", "size/no_such");
+    for (folder, file, is_narrow) in [
+        ("", "thesis.tex", true),
+        ("", "columns.tex", false),
+        ("paper", "main.tex", false),
+        ("paper", "supplement.tex", false),
+    ] {
+        let dir = run.path().join(folder);
+        // The second pass resolves the labels of the first.
+        let Some((is_set, said)) = compile(&dir, file).and_then(|_| compile(&dir, file)) else {
+            return;
+        };
+        assert!(is_set && !said.contains("Overfull") && !said.contains("undefined"), "{said}");
+        assert_eq!(said.replace('\n', "").contains("narrow/"), is_narrow, "{said}");
+    }
+    let (is_set, said) = compile(run.path(), "unknown.tex").unwrap();
+    assert!(!is_set && said.replace('\n', "").contains("size/no_such'"), "{said}");
 }

@@ -5,6 +5,7 @@
 
 mod adjusted;
 mod browser;
+mod chapter;
 mod chromium;
 mod figures;
 mod hlog;

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 /// More systems than these share one sentence.
 pub const SENTENCES_MAX: usize = 3;
 /// A budget adds no trials if the user has fixed their number, so the advice names both.
-const MORE_TRIALS: &str = "A larger --budget or more repeats would narrow";
+pub const MORE_TRIALS: &str = "A larger --budget or more repeats would narrow";
 
 /// A sentence for each of the `contrasts`, or one for all if they are many. `dataset` is that of
 /// the main figure.

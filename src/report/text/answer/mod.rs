@@ -7,6 +7,7 @@ mod agreement;
 mod caveats;
 mod decision;
 mod generic;
+mod named;
 mod phrases;
 mod published;
 mod reliability;
@@ -18,6 +19,7 @@ mod tests;
 mod written;
 
 use super::configurations::{ConfigurationTable, GroupedTable};
+use super::results::NamedResult;
 use crate::analysis::contrast::Contrasts;
 use crate::analysis::dataset::Dataset;
 use crate::analysis::figure::FigureAnalysis;
@@ -49,11 +51,24 @@ pub struct Evidence<'a> {
 pub struct AnswerText {
     /// The sentences that answer the question, and then the caveat.
     pub sentences: Vec<String>,
+    /// True if the last sentence is a caveat.
+    pub has_caveat: bool,
+    /// The numbers that an author can quote by name, relative to the experiment.
+    pub results: Vec<NamedResult>,
     pub table: Option<Table>,
     /// The form of that table for a terminal, if it is a sweep's.
     pub terminal_table: Option<GroupedTable>,
     /// What a reader of the table must know. In a terminal, each note starts a line.
     pub notes: Vec<String>,
+}
+
+impl AnswerText {
+    /// The sentences without the advice on options, which is of no use to the reader of a paper.
+    pub fn for_print(&self) -> Vec<&str> {
+        let facts =
+            self.sentences.iter().filter_map(|text| text.split(generic::MORE_TRIALS).next());
+        facts.map(str::trim_end).filter(|text| !text.is_empty()).collect()
+    }
 }
 
 /// An answer that does not yet say how reliable its trials are.
@@ -68,27 +83,29 @@ struct Draft {
 
 pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     let Evidence { experiment, entry, figures, trials, .. } = evidence;
-    let blocks = match entry {
-        // The sentences of a file speak of its own setup.
-        Some(entry) if !experiment.has_overridden_parameters() => Blocks::resolve(entry, figures),
-        Some(_) | None => Blocks::default(),
-    };
+    let mut blocks = entry.map(|entry| Blocks::resolve(entry, figures)).unwrap_or_default();
+    let results = named::results(&blocks);
+    // The sentences of a file speak of its own setup.
+    if experiment.has_overridden_parameters() {
+        blocks = Blocks::default();
+    }
     let main = figures[0].figure;
     let own = special_answer(figures, &blocks).or_else(|| written_answer(evidence, &blocks));
-    let Draft { sentences, caveat, table, terminal_table, mut notes } = match own {
+    let Draft { mut sentences, caveat, table, terminal_table, mut notes } = match own {
         Some(mut draft) => {
             draft.sentences[0] = reliability::marked(main, &draft.sentences[0]);
             draft
         }
         None => generic_answer(evidence, &blocks),
     };
+    sentences.extend(blocks.findings());
     notes.extend(reliability::shared_cores(main, trials, evidence.sweep_table.is_some()));
     notes.extend(reliability::lower_bounds(main));
     notes.extend(unknown_system(figures, &blocks));
     notes.extend(entry.and_then(|entry| entry.remark.clone()));
     let caveat = reliability::implausibility(main).or(caveat);
     let sentences = sentences.iter().chain(&caveat).map(Sentence::to_string).collect();
-    AnswerText { sentences, table, terminal_table, notes }
+    AnswerText { sentences, has_caveat: caveat.is_some(), results, table, terminal_table, notes }
 }
 
 /// The contrasts of a figure that is drawn without its experiment, in words.

@@ -38,6 +38,7 @@ fn entry_with(answer: &str, caveat: &str) -> Entry {
     let (_, mut catalogue) = Catalogue::built_in().unwrap();
     let mut entry = catalogue.entries.remove(0);
     entry.answers = vec![toml::from_str(answer).unwrap()];
+    entry.findings.clear();
     entry.catches = vec![toml::from_str(caveat).unwrap()];
     entry
 }
@@ -98,6 +99,43 @@ fn the_sentences_of_a_file_are_chosen_by_the_trend_and_not_used_for_another_setu
     rising.experiment.overridden = vec!["clients=1".to_owned()];
     let generic = sweep_answer(&rising, None).sentences;
     assert_eq!(sweep_answer(&rising, Some(&entry)).sentences, generic);
+}
+
+#[test]
+fn every_finding_that_applies_stands_between_the_answer_and_the_caveat() {
+    let mut entry = entry_with("ahead = 'Answer.'", "ahead = 'Caveat.'");
+    entry.findings = [
+        "of = 'policy=hybrid'\nover = 'policy=craft'\nahead = '{of}: {ratio}x.'",
+        "behind = 'Behind.'",
+        "of = 'policy=chain'\nahead = 'Absent.'",
+        "of = 'policy=craft'\nahead = '{of}: {ratio}x.'",
+    ]
+    .map(|block| toml::from_str(block).unwrap())
+    .into();
+    let sweep = LossSweep::new(&[("craft", &[2.0]), ("hybrid", &[3.0])]);
+    let answer = sweep_answer(&sweep, Some(&entry));
+    assert_eq!(answer.sentences, ["Answer.", "EC 3+2 (Hybrid): 1.5x.", "EC 3+2: 2.0x.", "Caveat."]);
+    assert!(answer.has_caveat);
+}
+
+#[test]
+fn a_named_block_has_its_numbers_whether_or_not_its_sentence_applies() {
+    let entry = entry_with("name = 'gain'\nbehind = 'No.'", "name = 'lost'\nof = 'absent'");
+    let mut sweep = LossSweep::new(&[("craft", &[2.0, 3.0])]);
+    for overridden in [Vec::new(), vec!["clients=1".to_owned()]] {
+        sweep.experiment.overridden = overridden;
+        let results = sweep_answer(&sweep, Some(&entry)).results;
+        for (name, text) in [
+            ("gain", "2.0x to 3.0x"),
+            ("gain/best", "3.0x"),
+            ("gain/worst", "2.0x"),
+            ("gain/value", "300 ops/s"),
+            ("gain/over-value", "100 ops/s"),
+            ("lost/best", "[not measured]"),
+        ] {
+            assert!(results.contains(&NamedResult::new(name, text)), "{name}: {results:?}");
+        }
+    }
 }
 
 /// The published trials are real data for every built-in question.

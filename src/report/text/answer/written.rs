@@ -1,4 +1,5 @@
-//! The `[[answer]]` and `[[catch]]` blocks of an experiment file, resolved against a run's figures.
+//! The `[[answer]]`, `[[finding]]` and `[[catch]]` blocks of an experiment file, resolved against a
+//! run's figures.
 
 use super::sentence::Sentence;
 use super::template::Template;
@@ -13,6 +14,7 @@ use distkv_experiment::spec::wording::Wording;
 #[derive(Default)]
 pub struct Blocks<'a> {
     pub answers: Vec<Block<'a>>,
+    findings: Vec<Block<'a>>,
     caveats: Vec<Block<'a>>,
 }
 
@@ -36,8 +38,18 @@ impl<'a> Blocks<'a> {
         let resolve = |wording| Block::resolve(wording, figures);
         Self {
             answers: entry.answers.iter().map(resolve).collect(),
+            findings: entry.findings.iter().map(resolve).collect(),
             caveats: entry.catches.iter().map(resolve).collect(),
         }
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = &Block<'a>> {
+        self.answers.iter().chain(&self.findings).chain(&self.caveats)
+    }
+
+    /// The sentences of all findings that apply.
+    pub fn findings(&self) -> impl Iterator<Item = Sentence> {
+        self.findings.iter().filter_map(Block::written).map(Written::sentence)
     }
 
     /// The first caveat that applies.

@@ -4,7 +4,7 @@
 //! figure is there to show. What all figures share is in the [`shared_setup`].
 
 mod method;
-mod setup;
+pub mod setup;
 #[cfg(test)]
 mod tests;
 
@@ -214,7 +214,7 @@ fn statistics(figure: &Figure, origin: &Origin) -> String {
 }
 
 /// `3 trials`, or `3 to 7 trials`.
-fn trial_counts(origin: &Origin) -> String {
+pub fn trial_counts(origin: &Origin) -> String {
     if origin.trials_min == origin.trials_max {
         trials_text(origin.trials_min)
     } else {

@@ -9,11 +9,11 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// The defaults that [`is_default`] recognises.
-const DEFAULTS: &str = "Unless a figure or its caption says otherwise, clients only write, nodes \
+pub const DEFAULTS: &str = "Unless a figure or its caption says otherwise, clients only write, nodes \
                         call fsync before they acknowledge a write, and links are full-duplex";
 const NAMES: &str = "EC k+m is an erasure code with k data shards and m parity shards; DistKV \
                      uses a Reed-Solomon code with CRaft's protocol";
-const ARROWHEADS: &str = "An error bar that ends in an arrowhead extends beyond the axis";
+pub const ARROWHEADS: &str = "An error bar that ends in an arrowhead extends beyond the axis";
 
 /// A paragraph on what holds for all `figures`.
 pub fn shared_setup<'a>(figures: impl IntoIterator<Item = &'a Figure>) -> String {
@@ -52,7 +52,7 @@ pub(super) fn is_default(key: &str, value: &Value) -> bool {
     }
 }
 
-const fn definition(mechanism: Mechanism) -> &'static str {
+pub const fn definition(mechanism: Mechanism) -> &'static str {
     match mechanism {
         Mechanism::Hybrid => {
             "Hybrid replicates small values, and sends extra shards of large ones where that saves \
@@ -77,7 +77,7 @@ fn statistics(origins: &[Origin]) -> Option<String> {
 }
 
 /// True if the y axis need not include an end of some interval.
-fn has_outlying_interval(panel: &Panel) -> bool {
+pub fn has_outlying_interval(panel: &Panel) -> bool {
     let Some(points) = panel.points() else { return false };
     let reach = panel.style.y.range.map_or_else(|| points.interval_reach(), |[from, to]| from..=to);
     let mut ends = points.all().flat_map(|point| [point.y.low, point.y.high]).flatten();
@@ -86,7 +86,7 @@ fn has_outlying_interval(panel: &Panel) -> bool {
 }
 
 /// The machine that all nodes shared, with its cores if they are known.
-fn shared_machine(origins: &[Origin]) -> String {
+pub fn shared_machine(origins: &[Origin]) -> String {
     let cores: BTreeSet<u32> =
         origins.iter().flat_map(|origin| origin.shared_cores.iter().copied()).collect();
     let counts: Vec<String> = cores.iter().map(u32::to_string).collect();

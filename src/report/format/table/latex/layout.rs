@@ -28,6 +28,11 @@ impl PageLayout {
         text + &tabulars.join("\n\\medskip\n")
     }
 
+    /// A `tabular` for each page.
+    pub fn pages(&self) -> Vec<String> {
+        self.typeset().tabulars
+    }
+
     /// True if it is longer than a page.
     pub fn is_long(&self) -> bool {
         self.typeset().tabulars.len() > 1

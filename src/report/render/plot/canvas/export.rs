@@ -21,18 +21,28 @@ pub(crate) struct Drawing {
 
 impl Drawing {
     pub(in crate::render::plot) fn from_canvas(canvas: &Canvas) -> Result<Self, PlotError> {
-        let options = usvg::Options {
-            font_family: FAMILY.to_owned(),
-            fontdb: font_database(),
-            ..usvg::Options::default()
-        };
-        let tree = usvg::Tree::from_str(&svg::document(canvas)?, &options)?;
+        let tree = to_tree(canvas)?;
         Ok(Self {
             svg: to_outlined_svg(&tree),
-            png: to_png(&tree, PNG_DOTS_PER_INCH / options.dpi)?,
+            png: to_png(&tree, PNG_DOTS_PER_INCH / PIXELS_PER_INCH)?,
             pdf: to_pdf(&tree)?,
         })
     }
+
+    /// Only the PDF, which takes a fraction of the time.
+    pub(in crate::render::plot) fn pdf_from_canvas(canvas: &Canvas) -> Result<Vec<u8>, PlotError> {
+        to_pdf(&to_tree(canvas)?)
+    }
+}
+
+fn to_tree(canvas: &Canvas) -> Result<usvg::Tree, PlotError> {
+    let options = usvg::Options {
+        font_family: FAMILY.to_owned(),
+        fontdb: font_database(),
+        dpi: PIXELS_PER_INCH,
+        ..usvg::Options::default()
+    };
+    Ok(usvg::Tree::from_str(&svg::document(canvas)?, &options)?)
 }
 
 fn to_outlined_svg(tree: &usvg::Tree) -> String {
@@ -79,5 +89,6 @@ fn font_database() -> Arc<usvg::fontdb::Database> {
 }
 
 const PNG_DOTS_PER_INCH: f32 = 300.0;
+const PIXELS_PER_INCH: f32 = 96.0;
 /// An inch has 96 pixels of SVG, and 72 points.
 const POINTS_PER_PIXEL: f32 = 0.75;

@@ -1,0 +1,119 @@
+//! What some trials cover: their systems, their emulated conditions and their length.
+
+use crate::names::store_title;
+use crate::trials::{Note, Trial};
+use distkv_core::types::Code;
+use distkv_experiment::stats::median;
+use distkv_experiment::trial::DISTKV;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Default)]
+pub struct Scope {
+    pub trial_count: usize,
+    pub simulated_count: usize,
+    /// The number of trials with much CPU steal.
+    pub stolen_count: usize,
+    /// The policies of the clusters of DistKV.
+    pub policies: BTreeSet<String>,
+    /// The titles of all other stores.
+    pub other_stores: BTreeSet<String>,
+    /// For each erasure code, the ids of the experiments that use it.
+    codes: BTreeMap<String, BTreeSet<String>>,
+    pub has_replication: bool,
+    /// The limits of the bandwidth, in Mbit/s.
+    pub rates: Option<Span>,
+    /// True if the kernel enforces some of these limits.
+    pub has_kernel_links: bool,
+    /// True if some measured cluster on one machine has no such limit.
+    pub has_loopback: bool,
+    /// The added round-trip times, in milliseconds.
+    pub round_trips: Option<Span>,
+    /// True if some nodes have the round-trip times of distant sites.
+    pub has_sites: bool,
+    /// The packet loss, in percent.
+    pub losses: Option<Span>,
+    /// The measured time of each trial under load.
+    seconds: Vec<f64>,
+}
+
+/// The least and the greatest of some numbers above 0.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Span {
+    pub least: f64,
+    pub greatest: f64,
+}
+
+impl Scope {
+    pub fn new<'a>(trials: impl IntoIterator<Item = &'a Trial>) -> Self {
+        let mut scope = Self::default();
+        for trial in trials {
+            scope.trial_count += 1;
+            scope.simulated_count += usize::from(trial.is_simulated());
+            scope.stolen_count += usize::from(trial.has_remark(Note::STOLEN));
+            if trial.value("kind") != "codec" {
+                scope.add_system(trial);
+                scope.add_network(trial);
+                scope.seconds.extend(trial.run().map(|run| run.seconds));
+            }
+        }
+        scope
+    }
+
+    /// The erasure code that most experiments use.
+    pub fn usual_code(&self) -> Option<Code> {
+        let (code, _) = self.codes.iter().max_by_key(|(_, experiments)| experiments.len())?;
+        code.parse().ok()
+    }
+
+    pub fn code_count(&self) -> usize {
+        self.codes.len()
+    }
+
+    pub fn median_seconds(&self) -> Option<f64> {
+        median(&self.seconds)
+    }
+
+    pub const fn has_delay(&self) -> bool {
+        self.round_trips.is_some() || self.has_sites
+    }
+
+    fn add_system(&mut self, trial: &Trial) {
+        let parameters = trial.parameters();
+        if trial.value("store") != DISTKV {
+            self.other_stores.extend(store_title(trial));
+            return;
+        }
+        self.policies.insert(parameters.policy.clone());
+        if parameters.parsed_code().is_ok_and(|code| code.k() > 1) {
+            let experiments = self.codes.entry(parameters.code.clone()).or_default();
+            experiments.insert(trial.experiment().to_owned());
+        } else {
+            self.has_replication = true;
+        }
+    }
+
+    fn add_network(&mut self, trial: &Trial) {
+        let parameters = trial.parameters();
+        Span::include(&mut self.rates, parameters.rate_mbit);
+        Span::include(&mut self.round_trips, 2.0 * parameters.delay_ms);
+        Span::include(&mut self.round_trips, 2.0 * parameters.client_delay_ms);
+        Span::include(&mut self.losses, parameters.loss_percent);
+        Span::include(&mut self.losses, parameters.client_loss_percent);
+        self.has_sites |= !parameters.sites.is_empty();
+        if parameters.rate_mbit > 0.0 {
+            self.has_kernel_links |= trial.value("shaper") == "kernel";
+        } else {
+            self.has_loopback |= trial.result().provenance.shared_machine && !trial.is_simulated();
+        }
+    }
+}
+
+impl Span {
+    fn include(span: &mut Option<Self>, value: f64) {
+        if value > 0.0 {
+            let span = span.get_or_insert(Self { least: value, greatest: value });
+            span.least = span.least.min(value);
+            span.greatest = span.greatest.max(value);
+        }
+    }
+}

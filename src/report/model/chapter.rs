@@ -1,0 +1,100 @@
+//! Divides the results of a run into the evaluation chapter and its supplement.
+
+use super::{ExperimentReport, FigureReport, Report};
+use crate::analysis::environment::Environment;
+use crate::analysis::scope::Scope;
+use crate::figures::Figure;
+use crate::text::chapter::introduction;
+use crate::trials::Trial;
+
+pub struct Chapter<'a> {
+    /// The experiments that have the key `section`, each with one figure. If the run has none, these
+    /// are all experiments, each with its main figures.
+    pub sections: Vec<Section<'a>>,
+    /// The other experiments, followed by the further figures of the sections.
+    pub supplement: Vec<Section<'a>>,
+    /// What the valid trials of the sections cover.
+    pub scope: Scope,
+    /// Where these trials come from.
+    pub environment: Environment,
+}
+
+pub struct Section<'a> {
+    pub results: &'a ExperimentReport<'a>,
+    /// Never empty.
+    pub figures: Vec<&'a FigureReport<'a>>,
+    /// True if an earlier section has the answer and the main figures of this experiment.
+    pub is_continuation: bool,
+}
+
+/// The findings of a chapter in a few sentences.
+pub struct Summary<'a> {
+    pub sentences: Vec<String>,
+    /// The experiment whose figure stands beside them.
+    pub first: &'a ExperimentReport<'a>,
+}
+
+impl<'a> Chapter<'a> {
+    pub fn new(report: &'a Report<'a>) -> Self {
+        let has_sections = report.has_sections();
+        let has_marked = report.figures.iter().any(|shown| shown.figure.style.paper);
+        let mut sections = Vec::new();
+        let mut supplement = Vec::new();
+        let mut continuations = Vec::new();
+        for results in report.answered().into_iter().filter(|results| !results.figures.is_empty()) {
+            if has_sections && results.section.is_none() {
+                let figures = results.figures.clone();
+                supplement.push(Section { results, figures, is_continuation: false });
+                continue;
+            }
+            let (mut figures, mut further) = (vec![results.figures[0]], Vec::new());
+            for &shown in &results.figures[1..] {
+                let is_main = !has_sections && (shown.figure.style.paper || !has_marked);
+                if is_main { figures.push(shown) } else { further.push(shown) }
+            }
+            sections.push(Section { results, figures, is_continuation: false });
+            if !further.is_empty() {
+                continuations.push(Section { results, figures: further, is_continuation: true });
+            }
+        }
+        supplement.append(&mut continuations);
+        let trials: Vec<&Trial> =
+            sections.iter().flat_map(|section| section.results.valid_trials()).collect();
+        let scope = Scope::new(trials.iter().copied());
+        Self { sections, supplement, scope, environment: Environment::new(trials) }
+    }
+
+    /// The figures of the sections, in the order of their numbers.
+    pub fn figures(&self) -> Vec<&'a Figure> {
+        let reports = self.sections.iter().flat_map(|section| &section.figures);
+        reports.map(|report| report.figure).collect()
+    }
+}
+
+impl Section<'_> {
+    /// What the trials that `figure` plots cover.
+    pub fn scope_of(&self, figure: &Figure) -> Scope {
+        let ids = figure.origin().trial_ids;
+        Scope::new(self.results.valid_trials().filter(|trial| ids.contains(&trial.result().id)))
+    }
+}
+
+impl<'a> Summary<'a> {
+    /// What is compared, and the answers of the sections that have the key `headline`, or else that of
+    /// the first section. None for a run without sections.
+    pub fn new(report: &'a Report<'a>) -> Option<Self> {
+        let mut chosen = report.answered();
+        chosen.retain(|results| results.section.is_some() && !results.figures.is_empty());
+        if chosen.iter().any(|results| results.headline.is_some()) {
+            chosen.retain(|results| results.headline.is_some());
+            chosen.sort_by_key(|results| results.headline);
+        } else {
+            chosen.truncate(1);
+        }
+        let first = *chosen.first()?;
+        let mut sentences = vec![introduction::summary(&Scope::new(first.valid_trials()))];
+        let answers = chosen.iter().filter_map(|results| results.answer.sentences.first());
+        sentences.extend(answers.cloned());
+        Some(Self { sentences, first })
+    }
+}

@@ -1,0 +1,50 @@
+//! The numbers of the blocks that have a `name`. They do not depend on which sentence applies.
+
+use super::phrases;
+use super::template::Template;
+use super::written::Blocks;
+use crate::analysis::comparison::Comparison;
+use crate::text::results::NamedResult;
+use distkv_experiment::metric::Unit;
+use std::collections::BTreeMap;
+
+/// What follows the name of a block, and the template of that result.
+const RESULTS: [(&str, &str); 8] = [
+    ("", "{ratio}x"),
+    ("/best", "{best}x"),
+    ("/best-at", "{best_at}"),
+    ("/worst", "{worst}x"),
+    ("/worst-at", "{worst_at}"),
+    ("/from", "{from}"),
+    ("/value", "{value}"),
+    ("/over-value", "{over_value}"),
+];
+/// It stands for each result of a comparison that the run lacks.
+const UNMEASURED: &str = "[not measured]";
+
+/// Of several blocks with one name, the first that the run has measured counts.
+pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {
+    let mut comparisons: BTreeMap<&str, Option<&Comparison<'_>>> = BTreeMap::new();
+    for block in blocks.all() {
+        if let Some(name) = &block.wording.name {
+            let known = comparisons.entry(name).or_default();
+            *known = known.or(block.comparison.as_ref());
+        }
+    }
+    let mut results = Vec::new();
+    for (name, comparison) in comparisons {
+        for (suffix, template) in RESULTS {
+            let text =
+                comparison.map_or_else(|| UNMEASURED.to_owned(), |found| fill(template, found));
+            results.push(NamedResult::new(format!("{name}{suffix}"), text));
+        }
+    }
+    results
+}
+
+fn fill(template: &str, comparison: &Comparison<'_>) -> String {
+    let text = Template::parse(template).fill(comparison).to_string();
+    // In a sentence, the author of the file writes the sign of such a value.
+    let is_factor = matches!(phrases::unit(comparison.dataset), Unit::Times | Unit::PerByte);
+    if is_factor && template.ends_with("value}") { text + "x" } else { text }
+}
