@@ -26,6 +26,7 @@ use thiserror::Error;
 
 const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
+const PHONE_WIDTH_CM: f64 = 10.0;
 
 /// The page cannot be written.
 #[derive(Debug, Error)]
@@ -62,6 +63,8 @@ struct Page<'a> {
 struct Overview<'a> {
     text: String,
     figure: Option<FigureElement<'a>>,
+    /// The drawing that replaces that of the figure on a phone.
+    narrow: Option<&'a InlineSvg>,
 }
 
 struct Section<'a> {
@@ -94,12 +97,27 @@ pub fn write(out: &Path, report: &Report<'_>, theme: &Theme) -> Result<PathBuf, 
         drawings.insert(&figure.id, drawing.map_err(|error| FigureError::draw(&figure.id, error))?);
     }
     let path = out.join("report.html");
-    write_atomically(&path, text(report, &drawings).as_bytes())?;
+    write_atomically(
+        &path,
+        page(report, &drawings, phone_drawing(report, theme).as_ref()).as_bytes(),
+    )?;
     Ok(path)
+}
+
+/// The figure of the summary at the width of a phone; None if there is none, or it needs more room.
+fn phone_drawing(report: &Report<'_>, theme: &Theme) -> Option<InlineSvg> {
+    let figure = Summary::new(report)?.first.figures.first()?.figure;
+    let mut theme = theme.clone();
+    theme.width_cm = Some(PHONE_WIDTH_CM);
+    theme.draw_inline(figure, true).ok()
 }
 
 /// The whole page. It leaves out a figure without a drawing.
 pub fn text(report: &Report<'_>, drawings: &Drawings<'_>) -> String {
+    page(report, drawings, None)
+}
+
+fn page(report: &Report<'_>, drawings: &Drawings<'_>, narrow: Option<&InlineSvg>) -> String {
     let answered = report.answered();
     let has_section = |id: &str| answered.iter().any(|results| results.experiment.id == id);
     let checks: Vec<&Prediction> = report
@@ -110,6 +128,7 @@ pub fn text(report: &Report<'_>, drawings: &Drawings<'_>) -> String {
     let overview = Summary::new(report).map(|summary| Overview {
         text: summary.sentences.join(" "),
         figure: Section::new(report, summary.first, drawings).first,
+        narrow,
     });
     let (chapter, sections) = answered
         .iter()

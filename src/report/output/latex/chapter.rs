@@ -3,6 +3,7 @@
 use super::floats::{self, TableFloat};
 use super::prose::prose;
 use super::{glyph_fallbacks, numbers, threats};
+use crate::format::wrapped;
 use crate::model::{Chapter, ExperimentReport, Report, Section};
 use crate::output::figure_files::latex_table;
 use crate::render::plot::Theme;
@@ -18,8 +19,8 @@ use std::path::Path;
 /// The names of the files that are written here or by the appendix, without `.tex`.
 pub const FILES: [&str; 6] = ["evaluation", "numbers", "macros", "main", "supplement", "appendix"];
 
-const HEADER: &str = r"% The evaluation of this run. DistKV writes this file again whenever it draws the run.
-% Include it with \input{paper/evaluation}; it needs the packages graphicx and booktabs. Before that,
+const HEADER: &str = r"% The evaluation of this run. DistKV overwrites this file.
+% Include it with \input{paper/evaluation}; it needs the packages graphicx and booktabs. Before it,
 %   \newcommand{\distkvsection}{\subsection} moves its headings one level down, and
 %   \newcommand{\distkvpath}{results/paper/} names this folder, if LaTeX does not find it.
 ";
@@ -37,6 +38,8 @@ const THESIS: &str = "We also compare our results with those of Muhamad Aji Wibi
     \\emph{Erasure Coding Performance Analysis Against Replication on Distributed Key-Value Store \
     Database} (bachelor's thesis, Institut Teknologi Bandung, 2025), which measured the first \
     implementation of DistKV. We refer to that work as ``the thesis''.";
+/// The number of capitals that fit into the head of a page in the class `book`.
+const RUNNING_HEAD_CHARS: usize = 34;
 
 /// The size of the text on an A4 page in centimetres, unless the figures need more.
 const TEXT_WIDTH_CM: f64 = 16.0;
@@ -117,9 +120,10 @@ fn setup_table(chapter: &Chapter<'_>) -> String {
     };
     let mut content =
         "\\begin{tabular}{lp{\\dimexpr\\linewidth-8em\\relax}}\n\\toprule\n".to_owned();
-    for (heading, text) in setup.rows() {
-        let _ = writeln!(content, "{heading} & \\raggedright {}.\\tabularnewline", prose(&text));
-    }
+    let rows = setup.rows().into_iter().map(|(heading, text)| {
+        format!("{heading} & \\raggedright {}.\\tabularnewline\n", prose(&text))
+    });
+    content.push_str(&rows.collect::<Vec<_>>().join("\\addlinespace[0.3em]\n"));
     content.push_str("\\bottomrule\n\\end{tabular}");
     let label = Some("distkv-setup");
     TableFloat { lead: "Experimental setup", caption: "", label, width_em: 0.0, content: &content }
@@ -140,7 +144,8 @@ fn section(section: &Section<'_>, entry: Option<&Entry>, theme: &Theme) -> Strin
         sentences.extend(entry.into_iter().flat_map(|entry| remarks(section, entry)).map(prose));
     }
     let mut text = format!(
-        "\n\\distkvbarrier{{3}}\n\\distkvsection{{{}}}\n\\label{{sec:{}}}\n{}\n",
+        "\n\\distkvheading{{{}}}{{{}}}\n\\label{{sec:{}}}\n{}\n",
+        running_head(title(results)),
         prose(&heading),
         slug(&results.experiment.id),
         sentences.join("\n")
@@ -156,6 +161,13 @@ fn section(section: &Section<'_>, entry: Option<&Entry>, theme: &Theme) -> Strin
 fn title<'a>(results: &ExperimentReport<'a>) -> &'a str {
     let experiment = results.experiment;
     if experiment.title.is_empty() { &experiment.id } else { &experiment.title }
+}
+
+/// As many words of `title` as fit above a page.
+fn running_head(title: &str) -> String {
+    let lines = wrapped(title, RUNNING_HEAD_CHARS);
+    let first = prose(lines.first().map_or("", String::as_str));
+    if lines.len() > 1 { first + "\\dots" } else { first }
 }
 
 /// The sentence that refers to the figures and the tables of a section.
@@ -212,7 +224,8 @@ fn preamble(theme: &Theme, printed: &str) -> String {
     format!(
         "\\ifdefined\\pdfminorversion\\pdfminorversion=7 \\fi\n\
          \\documentclass[11pt]{{article}}\n\\usepackage[T1]{{fontenc}}\n\
-         \\usepackage[utf8]{{inputenc}}\n\\IfFileExists{{lmodern.sty}}{{\\usepackage{{lmodern}}}}{{}}\n\
+         \\usepackage[utf8]{{inputenc}}\n\
+         \\IfFileExists{{lmodern.sty}}{{\\usepackage{{lmodern}}}}{{}}\n\
          \\usepackage{{graphicx}}\n\\usepackage{{booktabs}}\n\
          \\usepackage[paperwidth={:.2}cm,paperheight={:.2}cm,margin={MARGIN_CM}cm]{{geometry}}\n{}",
         MARGIN_CM.mul_add(2.0, width),

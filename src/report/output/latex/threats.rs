@@ -23,6 +23,8 @@ const WIDE_MARGIN: f64 = 0.1;
 const SHORT_TRIAL_SECONDS: f64 = 60.0;
 /// The number of figures that one table of intervals has room for.
 const ROWS_PER_TABLE: usize = 20;
+/// A sentence counts the points of up to this many figures, and only names more.
+const COUNTED_FIGURES_MAX: usize = 3;
 /// From this length on, a run of consecutive figures is written as a range.
 const RANGE_MIN: usize = 3;
 
@@ -54,7 +56,7 @@ pub fn section(report: &Report<'_>, chapter: &Chapter<'_>) -> String {
     let origins = figures.iter().map(|evidence| evidence.origin.clone());
     let origin = origins.reduce(Origin::merged).unwrap_or_default();
     let threats = Threats { report, chapter, figures, origin };
-    let mut text = "\n\\distkvbarrier{3}\n\\distkvsection{Threats to validity}\n\
+    let mut text = "\n\\distkvheading{Threats to validity}{Threats to validity}\n\
                     \\label{sec:distkv-threats}\n"
         .to_owned();
     for (lead, sentences) in [
@@ -105,7 +107,8 @@ impl Threats<'_> {
             let place = if sentences.is_empty() { String::new() } else { format!(" in {figures}") };
             sentences.push(format!(
                 "All nodes and clients shared {}{place}, so they competed for its processor and \
-                 its disk. Results that the network does not limit may differ on separate machines.",
+                 its disk. Results that the network does not limit may differ on separate \
+                 machines.",
                 shared_machine(std::slice::from_ref(&self.origin))
             ));
         }
@@ -161,32 +164,48 @@ impl Threats<'_> {
         let mut sentences = Vec::new();
         if let Some(points) = self.points_with(is_cpu_bound) {
             sentences.push(format!(
-                "The CPU limits {points}. Such results depend on the processor, and do not show \
-                 what the network allows."
+                "The CPU is the bottleneck at {points}. These results depend on the processor, and \
+                 do not show what the network allows."
             ));
         }
         if let Some(points) = self.points_with(|point| point.has(Note::LOWER_BOUND)) {
             sentences.push(format!(
-                "The benchmark, and not the store, limits {points}. Such a peak is only a lower \
-                 bound."
+                "At {points}, the benchmark reached its limit before the store did. Such a peak is \
+                 only a lower bound."
             ));
         }
         sentences
     }
 
-    /// `3 of the 28 points in Figure 6`, for each figure that has such points.
+    /// `3 of the 28 points in Figure 6, and at every point in Figure 2`; None without such points.
     fn points_with(&self, chosen: impl Fn(&Point) -> bool) -> Option<String> {
+        let counts = |evidence: &Evidence<'_>| {
+            let points = || evidence.figure.all_points();
+            (points().filter(|point| chosen(point)).count(), points().count())
+        };
         let mut parts = Vec::new();
         for evidence in &self.figures {
-            let total = evidence.figure.all_points().count();
-            let share = match evidence.figure.all_points().filter(|point| chosen(point)).count() {
-                0 => continue,
-                count if count == total => "every point".to_owned(),
-                count => format!("{count} of the {total} points"),
-            };
-            parts.push(format!("{share} in Figure~{}", evidence.reference()));
+            let (count, total) = counts(evidence);
+            if 0 < count && count < total {
+                parts.push(format!(
+                    "{count} of the {total} points in Figure~{}",
+                    evidence.reference()
+                ));
+            }
         }
-        if parts.is_empty() { None } else { Some(listed(&parts)) }
+        if parts.len() > COUNTED_FIGURES_MAX {
+            let partly = self.figures_with(|evidence| {
+                let (count, total) = counts(evidence);
+                0 < count && count < total
+            });
+            parts = partly.into_iter().map(|figures| format!("some points in {figures}")).collect();
+        }
+        let wholly = self.figures_with(|evidence| {
+            let (count, total) = counts(evidence);
+            0 < count && count == total
+        });
+        parts.extend(wholly.map(|figures| format!("every point in {figures}")));
+        if parts.is_empty() { None } else { Some(parts.join(", and at ")) }
     }
 
     fn interference(&self) -> Vec<String> {
@@ -201,9 +220,14 @@ impl Threats<'_> {
             sentences.push("CPU steal did not exceed 5\\,\\% in any trial.".to_owned());
         }
         for &note in self.origin.notes.keys() {
-            let is_relevant = is_lasting_distortion(note) || note == Note::OTHER_PROCESSES;
             let figures = self.figures_with(|evidence| evidence.origin.notes.contains_key(&note));
-            if is_relevant && let Some(figures) = figures {
+            let Some(figures) = figures else { continue };
+            if note == Note::OTHER_PROCESSES {
+                sentences.push(format!(
+                    "Other processes used more than 10\\,\\% of the CPU time during trials \
+                     in {figures}."
+                ));
+            } else if is_lasting_distortion(note) {
                 let term = prose(note.term());
                 sentences.push(format!("A caveat applies to trials in {figures}: {term}."));
             }
@@ -228,8 +252,8 @@ impl Threats<'_> {
             && seconds < SHORT_TRIAL_SECONDS
         {
             sentences.push(format!(
-                "Trials are short: the median trial measures for {}. They therefore miss effects \
-                 that build up slowly, such as compaction in a full store.",
+                "Trials are short: the median trial measures for {}. The results therefore \
+                 miss effects that build up slowly, such as compaction in a full store.",
                 prose(&duration_text(seconds))
             ));
         }
@@ -326,7 +350,8 @@ impl Evidence<'_> {
     }
 }
 
+/// False for a point whose links were saturated too.
 fn is_cpu_bound(point: &Point) -> bool {
-    let names_cores = |note: &Note| note.bottleneck().is_some_and(|limit| limit.ends_with("cores"));
+    let names_cores = |note: &Note| note.bottleneck() == Some("the cores");
     point.has(Note::PEAK_OF_CORES) || point.notes.iter().any(names_cores)
 }

@@ -1,4 +1,4 @@
-//! The evaluation chapter of a made-up run: its sections, its numbers, its threats and its first screen.
+//! The evaluation chapter of a made-up run: its sections, numbers, threats and first screen.
 
 use distkv_experiment::sample::sample;
 use distkv_report::folder::{Definitions, RunFolder, Wanted};

@@ -59,7 +59,7 @@ fn pdflatex_sets_the_paper() {
     assert!(dir.join("main.pdf").is_file());
 }
 
-/// Compiles `file` in `dir`, and returns whether that succeeded, and the messages. None without pdflatex.
+/// Returns whether `file` in `dir` compiles, and the messages. None without pdflatex.
 fn compile(dir: &Path, file: &str) -> Option<(bool, String)> {
     let mut latex = Command::new("pdflatex");
     latex.args(["-interaction=nonstopmode", "-halt-on-error", "-file-line-error", file]);

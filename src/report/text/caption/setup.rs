@@ -9,8 +9,9 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// The defaults that [`is_default`] recognises.
-pub const DEFAULTS: &str = "Unless a figure or its caption says otherwise, clients only write, nodes \
-                        call fsync before they acknowledge a write, and links are full-duplex";
+pub const DEFAULTS: &str = "Unless a figure or its caption says otherwise, clients only write, \
+                            nodes call fsync before they acknowledge a write, and links are \
+                            full-duplex";
 const NAMES: &str = "EC k+m is an erasure code with k data shards and m parity shards; DistKV \
                      uses a Reed-Solomon code with CRaft's protocol";
 pub const ARROWHEADS: &str = "An error bar that ends in an arrowhead extends beyond the axis";

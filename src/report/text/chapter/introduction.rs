@@ -18,13 +18,13 @@ const POLICIES: [(&str, &str); 3] = [
     ),
     (
         "chain",
-        "Chain replication also stores full copies, but each node forwards the value to the next, \
-         so the leader sends it only once.",
+        "Chain replication (van Renesse and Schneider, OSDI 2004) also stores full copies, but \
+         each node forwards the value to the next, so the leader sends it only once.",
     ),
     (
         "craft",
-        "Erasure coding follows the protocol of CRaft: the leader sends each follower only its \
-         own shard, and adds further shards while nodes are down.",
+        "Erasure coding follows the protocol of CRaft (Wang et al., FAST 2020): the leader sends \
+         each follower only its own shard, and adds further shards while nodes are down.",
     ),
 ];
 /// The policies that others have published.

@@ -4,7 +4,6 @@ use crate::analysis::environment::{Environment, Property};
 use crate::analysis::scope::{Scope, Span};
 use crate::figures::{Figure, Origin};
 use crate::format::{capitalised, listed, trials_text};
-use crate::names::parameter_text;
 use crate::text::caption::setup::{ARROWHEADS, DEFAULTS, has_outlying_interval};
 use crate::text::caption::trial_counts;
 use distkv_experiment::stats::TRIALS_MIN;
@@ -85,26 +84,25 @@ impl Setup<'_> {
             Some(format!("commit {}", listed(&commits)))
         };
         let name = format!("DistKV {}", listed(&versions)).trim_end().to_owned();
-        joined([Some(name), build, self.phrase(Property::OtherStore, "{}")], ", ")
+        let mut programs = vec![joined([Some(name), build], ", ")];
+        programs.extend(self.values(Property::OtherStore).into_iter().map(str::to_owned));
+        programs.join("; ")
     }
 
     fn network(&self) -> String {
         let scope = self.scope;
         let mut conditions = Vec::new();
         if let Some(rates) = scope.rates {
-            let text = |rate: f64| parameter_text("rate_mbit", &rate.into());
-            conditions.push(format!("a bandwidth of {}", span_text(rates, text)));
+            conditions.push(format!("a bandwidth of {} Mbit/s", span_text(rates)));
         }
         if let Some(times) = scope.round_trips {
-            let times = span_text(times, |ms| format!("{ms} ms"));
-            conditions.push(format!("a round-trip time of {times}"));
+            conditions.push(format!("a round-trip time of {} ms", span_text(times)));
         }
         if scope.has_sites {
             conditions.push("the round-trip times between regions".to_owned());
         }
         if let Some(losses) = scope.losses {
-            let losses = span_text(losses, |percent| format!("{percent} %"));
-            conditions.push(format!("{losses} packet loss"));
+            conditions.push(format!("{} % packet loss", span_text(losses)));
         }
         if !conditions.is_empty() {
             format!("emulated where a figure says so, with {}", listed(&conditions))
@@ -170,8 +168,8 @@ fn short(commit: &str) -> String {
     hash.chars().take(COMMIT_DIGITS).chain(remark.chars()).collect()
 }
 
-fn span_text(span: Span, text: impl Fn(f64) -> String) -> String {
-    let [least, greatest] = [span.least, span.greatest].map(text);
+fn span_text(span: Span) -> String {
+    let [least, greatest] = [span.least, span.greatest].map(|value| value.to_string());
     if least == greatest { least } else { format!("{least} to {greatest}") }
 }
 
