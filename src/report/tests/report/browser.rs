@@ -166,24 +166,27 @@ fn trials_are_added_to_the_experiments_of_one_file_and_to_no_parts_of_them() {
 
 #[test]
 #[ignore = "uses other programs"]
-fn questions_come_in_their_order_and_a_whole_run_is_under_three_megabytes() {
+fn questions_come_in_their_order_and_a_whole_run_is_under_four_megabytes() {
     let (experiments, results) = built_in("paper");
     let run = tempfile::tempdir().unwrap();
     let figures = all_figures(&experiments, &results);
     page::write(run.path(), &experiments, &figures, &results).unwrap();
     let text = text_of(run.path());
-    assert!(text.len() < 3_000_000, "{} bytes", text.len());
+    assert!(text.len() < 4_000_000, "{} bytes", text.len());
     let (_, catalogue) = Catalogue::built_in().unwrap();
     let mut places = Vec::new();
-    for id in ["E1", "E3", "E12-reads"] {
-        let question = catalogue.question(id).unwrap();
+    for id in ["chapter-rivals.answer", "E1", "E3", "E12-reads"] {
+        let question = catalogue.question(id.trim_end_matches(".answer")).unwrap();
         places.push(text.find(&format!("id=\"{id}\"><h2>{question}</h2>")).unwrap());
     }
     assert!(places.is_sorted(), "{places:?}");
-    // The answers lead the page. Each has a section with its figure, and each figure is there once.
-    let parts: Vec<&str> = text.split("<section class=\"experiment\"").collect();
-    assert_eq!(parts[0].matches("<dd>").count(), parts.len() - 1);
-    assert!(!parts[0].contains("<figure ") && parts[1].contains("<figure id=\"e1-gain\""));
+    // The summary leads the page. Each answer has a section with its figure, and each figure is there
+    // once. The list of answers has only those outside the chapter.
+    let parts: Vec<&str> = text.split("<section class=\"experiment").collect();
+    let further_count = text.matches("<section class=\"experiment\"").count();
+    assert_eq!(text.matches("<dd>").count(), further_count);
+    assert!(parts[0].contains("class=\"headline\"") && !parts[0].contains("<figure "));
+    assert!(parts[1].contains("<figure id=\"chapter-break-even\""));
     assert!(parts[1..].iter().all(|part| part.contains("<figure ")));
     assert_eq!(text.matches("<figure ").count(), figures.len());
     // Only a table of costs has a heading that names its experiment.
