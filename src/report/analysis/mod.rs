@@ -10,6 +10,7 @@ pub mod costs;
 pub mod dataset;
 pub mod environment;
 pub mod figure;
+pub mod plotted;
 pub mod point;
 pub mod predictions;
 pub mod published;
@@ -18,3 +19,4 @@ pub mod regression;
 pub mod reproduction;
 #[cfg(test)]
 pub mod samples;
+pub mod scope;

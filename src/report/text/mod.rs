@@ -3,6 +3,7 @@
 pub mod answer;
 pub mod break_even;
 pub mod caption;
+pub mod chapter;
 pub mod configurations;
 pub mod costs;
 pub mod environment;
@@ -10,3 +11,4 @@ pub mod predictions;
 pub mod quality;
 pub mod ratios;
 pub mod reproduction;
+pub mod results;
