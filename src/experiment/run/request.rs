@@ -142,8 +142,9 @@ impl Request {
         let selecting: Vec<&str> = names
             .filter(|name| experiment.is_selected(std::slice::from_ref(experiment), name))
             .collect();
-        let is_part_of_chapter = matches!(selecting[..], [name] if name.eq_ignore_ascii_case(CHAPTER))
-            && !experiment.id.eq_ignore_ascii_case(CHAPTER);
+        let is_chapter = |name: &str| name.eq_ignore_ascii_case(CHAPTER);
+        let is_part_of_chapter =
+            matches!(selecting[..], [name] if is_chapter(name)) && !is_chapter(&experiment.id);
         self.is_for_all() || is_part_of_chapter
     }
 

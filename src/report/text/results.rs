@@ -3,6 +3,7 @@
 //! A name is made of the values of parameters, and not of labels. So it stays the same in a run with
 //! other points, and in a translated figure.
 
+use super::break_even;
 use crate::analysis::plotted::{self, Coordinate, PlottedNumber};
 use crate::figures::{Figure, Series, Split};
 use crate::format::{amount_text, factor_text, number_text};
@@ -41,6 +42,8 @@ pub fn of_figure(figure: &Figure) -> Vec<NamedResult> {
             }
         }
     }
+    let of_fits = break_even::named_numbers(figure).into_iter();
+    results.extend(of_fits.map(|(name, text)| NamedResult::new(name, text)));
     results
 }
 

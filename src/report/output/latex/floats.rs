@@ -7,6 +7,7 @@ use crate::figures::{Figure, Plot};
 use crate::model::FigureReport;
 use crate::render::plot::Theme;
 use crate::render::tables::{dagger_note, print_table};
+use crate::text::break_even;
 
 /// A drawing is reduced to this share of its width before it spans two columns.
 const SCALE_MIN: f64 = 0.88;
@@ -53,11 +54,7 @@ pub fn table(report: &FigureReport<'_>) -> String {
     let figure = report.figure;
     let layout = print_table(figure);
     let lead = prose(&report.caption.lead);
-    let mut caption = format!("The data of Figure~\\ref{{fig:{}}}", figure.id);
-    if has_intervals_in_parentheses(figure) {
-        caption.push_str(", with 95\\,\\% confidence intervals in parentheses");
-    }
-    caption.push('.');
+    let mut caption = table_caption(figure);
     let pages = match table_path(figure) {
         Some(file) if !layout.is_long() => vec![format!("\\input{{\\distkvfolder {file}}}")],
         Some(_) | None => {
@@ -77,6 +74,20 @@ pub fn table(report: &FigureReport<'_>) -> String {
         }
     }
     text
+}
+
+fn table_caption(figure: &Figure) -> String {
+    let reference = format!("Figure~\\ref{{fig:{}}}", figure.id);
+    let notes = break_even::notes(figure);
+    if !notes.is_empty() {
+        return format!("The fits of {reference}. {}", prose(&notes.join(" ")));
+    }
+    if has_intervals_in_parentheses(figure) {
+        return format!(
+            "The data of {reference}, with 95\\,\\% confidence intervals in parentheses."
+        );
+    }
+    format!("The data of {reference}.")
 }
 
 fn has_intervals_in_parentheses(figure: &Figure) -> bool {

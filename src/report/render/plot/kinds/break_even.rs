@@ -146,6 +146,8 @@ const fn marker(outcome: Outcome) -> SeriesStyle {
         marker,
         pattern: Pattern::Plain,
         is_simulated: false,
+        is_published: false,
+        open_half: None,
     }
 }
 
