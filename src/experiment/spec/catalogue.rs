@@ -1,5 +1,6 @@
 //! The catalogue of a folder of experiments: the question that each answers, and their order.
 
+use super::figure_options::FigureOptions;
 use super::folder::{DEFAULT_EXPERIMENTS_DIR, ENGINEERING};
 use super::panel::Panel;
 use super::recorded::WorkloadSource;
@@ -35,6 +36,10 @@ pub struct Entry {
     #[doc(hidden)]
     #[serde(skip)]
     pub panels: BTreeMap<String, Vec<Panel>>,
+    /// The further options of its figures, by their ids.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub figure_options: BTreeMap<String, FigureOptions>,
     /// True if its figures also show the latencies that the thesis has published.
     #[doc(hidden)]
     #[serde(default)]

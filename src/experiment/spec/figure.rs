@@ -3,12 +3,14 @@
 //! A block is parsed once, into a form that has everything its kind needs. This module draws
 //! nothing.
 
+use super::figure_options::FigureOptions;
 use super::panel::{Content, Panel};
 use crate::model::metric::{Metric, Statistic};
 use distkv_store::system::quoting::one_line;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::num::{NonZeroU64, NonZeroUsize};
 
 /// The `x` of a percentile plot, whose kind is [`FigureKind::Lines`]. It is no parameter of trials.
 pub const PERCENTILE: &str = "percentile";
@@ -179,31 +181,75 @@ struct Block {
     #[serde(default)]
     own_y: bool,
     panels: Option<Vec<Panel>>,
+    samples_beyond: Option<NonZeroU64>,
+    panels_per_row: Option<NonZeroUsize>,
+    #[serde(default)]
+    x_notes: Vec<String>,
+    caption: Option<String>,
 }
 
-/// A figure with its panels, for which [`FigureSpec`] has no field.
+/// A figure with its panels and options, for which [`FigureSpec`] has no field.
 #[derive(Deserialize)]
 #[serde(try_from = "Block")]
 pub(super) struct PanelledFigure {
     pub spec: FigureSpec,
     pub panels: Option<Vec<Panel>>,
+    pub options: FigureOptions,
 }
 
 impl TryFrom<Block> for PanelledFigure {
     type Error = String;
 
-    fn try_from(mut block: Block) -> Result<Self, String> {
-        let (panels, kind) = (block.panels.take(), block.kind);
-        let spec = FigureSpec::try_from(block)?;
-        let is_plain =
-            matches!(kind, KindName::Lines | KindName::Bars) && spec.adjusted.facet.is_none();
-        let checked = panels.iter().flatten().try_for_each(|panel| match &panel.content {
-            _ if !is_plain => Err("panels are only for lines and bars without a facet".to_owned()),
-            Content::Measured(metric) => check_y(kind, metric),
-            Content::Calculated(_) => Ok(()),
-        });
-        checked.map_err(|why| format!("figure {}: {why}", spec.id))?;
-        Ok(Self { spec, panels })
+    fn try_from(block: Block) -> Result<Self, String> {
+        let problem = |reason: String| format!("figure {}: {reason}", block.id);
+        let options = options(&block).map_err(problem)?;
+        for panel in block.panels.iter().flatten() {
+            check_panel(&block, panel).map_err(problem)?;
+        }
+        let panels = block.panels.clone();
+        Ok(Self { spec: FigureSpec::try_from(block)?, panels, options })
+    }
+}
+
+/// The options of a block, or the reason why one of them does not suit its kind.
+fn options(block: &Block) -> Result<FigureOptions, String> {
+    let is_load_curve = block.kind == KindName::LoadCurve;
+    if is_load_curve && (block.facet.is_some() || block.bound.is_some()) {
+        return Err("a load curve takes no facet and no bound".to_owned());
+    }
+    if block.samples_beyond.is_some() && block.kind != KindName::Percentiles {
+        return Err("samples_beyond is only for kind = \"percentiles\"".to_owned());
+    }
+    if !block.x_notes.is_empty() && !matches!(block.kind, KindName::Bars | KindName::Stacked) {
+        return Err("x_notes are only for kind = \"bars\" and \"stacked\"".to_owned());
+    }
+    Ok(FigureOptions {
+        is_load_curve,
+        samples_beyond: block.samples_beyond,
+        panels_per_row: block.panels_per_row,
+        x_notes: block.x_notes.iter().map(|note| one_line(note)).collect(),
+        caption: block.caption.clone(),
+    })
+}
+
+/// Refuses a panel that the figure of `block` cannot have.
+fn check_panel(block: &Block, panel: &Panel) -> Result<(), String> {
+    let is_plain = matches!(block.kind, KindName::Lines | KindName::Bars);
+    let has_panels = is_plain || matches!(block.kind, KindName::Percentiles | KindName::Surface);
+    if !has_panels || block.facet.is_some() {
+        return Err(
+            "panels are only for lines, bars, percentiles and surfaces without a facet".to_owned()
+        );
+    }
+    if !is_plain && (panel.kind.is_some() || panel.x.is_some()) {
+        return Err("only a panel of lines or bars can have its own kind or x".to_owned());
+    }
+    match &panel.content {
+        Content::Measured(metric) => check_y(block.kind, metric),
+        Content::Calculated(_) if is_plain => Ok(()),
+        Content::Calculated(quantity) => {
+            Err(format!("{} is only for lines and bars", quantity.name()))
+        }
     }
 }
 
@@ -218,6 +264,7 @@ enum KindName {
     Cdf,
     Percentiles,
     Surface,
+    LoadCurve,
 }
 
 impl FigureSpec {
@@ -286,17 +333,22 @@ impl TryFrom<Block> for FigureSpec {
         if (block.y_axis.is_some() || block.of.is_some()) && block.kind != KindName::Surface {
             return Err(problem("y_axis and of are only for kind = \"surface\""));
         }
-        let needs_x =
-            !matches!(block.kind, KindName::Timeline | KindName::Cdf | KindName::Percentiles);
+        let needs_x = matches!(
+            block.kind,
+            KindName::Lines | KindName::Bars | KindName::Stacked | KindName::Surface
+        );
         match (&block.x, needs_x) {
             (None, true) => return Err(problem("x is missing: the parameter on the x axis")),
+            (Some(_), false) if block.kind == KindName::LoadCurve => {
+                return Err(problem("a load curve has the throughput on x; omit x"));
+            }
             (Some(_), false) => {
                 return Err(problem("x is not a parameter in a timeline or distribution; omit it"));
             }
             (Some(_), true) | (None, false) => {}
         }
         let kind = match block.kind {
-            KindName::Lines | KindName::Percentiles => FigureKind::Lines,
+            KindName::Lines | KindName::Percentiles | KindName::LoadCurve => FigureKind::Lines,
             KindName::Bars => FigureKind::Bars,
             KindName::Timeline => FigureKind::Timeline,
             KindName::Cdf => FigureKind::Cdf,
@@ -323,11 +375,12 @@ impl TryFrom<Block> for FigureSpec {
         let y = y.ok_or_else(|| problem("y is missing: the metric"))?;
         check_y(block.kind, &y).map_err(|reason| problem(&reason))?;
         let percentile = (block.kind == KindName::Percentiles).then(|| PERCENTILE.to_owned());
+        let clients = (block.kind == KindName::LoadCurve).then(|| "clients".to_owned());
         let adjusted = adjusted(&block).map_err(|reason| problem(&reason))?;
         Ok(Self {
             id: block.id,
             title: one_line(&block.title),
-            x: block.x.or(percentile).unwrap_or_default(),
+            x: block.x.or(percentile).or(clients).unwrap_or_default(),
             y,
             series: block.series,
             only: block.only,
@@ -352,6 +405,9 @@ fn check_y(kind: KindName, y: &Metric) -> Result<(), String> {
         KindName::Percentiles if !is_whole => {
             Err(format!("{y} has no percentiles; y must name latencies, such as put_latency"))
         }
+        KindName::LoadCurve if is_whole || y.latency().is_none() => {
+            Err(format!("a load curve needs a latency as y, such as put_mean, and not {y}"))
+        }
         KindName::Lines | KindName::Bars | KindName::Stacked | KindName::Surface if is_whole => {
             Err(format!("{y} is a whole distribution, for kind = \"percentiles\" or \"cdf\""))
         }
@@ -361,7 +417,8 @@ fn check_y(kind: KindName, y: &Metric) -> Result<(), String> {
         | KindName::Timeline
         | KindName::Cdf
         | KindName::Percentiles
-        | KindName::Surface => Ok(()),
+        | KindName::Surface
+        | KindName::LoadCurve => Ok(()),
     }
 }
 
@@ -411,7 +468,7 @@ fn adjusted(block: &Block) -> Result<Adjusted, String> {
     {
         return Err("ratio is only for kind = \"lines\", \"bars\" and \"percentiles\"".to_owned());
     }
-    if block.own_y && block.facet.is_none() {
+    if block.own_y && block.facet.is_none() && block.panels.is_none() {
         return Err("own_y applies to panels; facet is missing".to_owned());
     }
     Ok(Adjusted {
@@ -473,6 +530,32 @@ mod tests {
         assert_eq!((adjusted.width, adjusted.y.range), (Width::Text, Some([1.0, 4.5])));
         assert_eq!((adjusted.x.label.as_deref(), adjusted.order[0].as_str()), (Some("N"), "craft"));
         assert_eq!((adjusted.shown("craft"), adjusted.shown("x")), ("coded".into(), "x".into()));
+    }
+
+    #[test]
+    fn options_and_panels_must_suit_the_kind() {
+        let panel = "[[panels]]\nname = 'a'\ncolumn = 'a'\ny = 'get_latency'";
+        let read = |rest: &str| {
+            toml::from_str::<PanelledFigure>(&format!("id = 'a'\ntitle = 'T'\n{rest}"))
+        };
+        let curve = read("kind = 'load_curve'\ny = 'put_mean'").unwrap();
+        assert!(curve.options.is_load_curve);
+        assert_eq!(curve.spec.x, "clients");
+        let percentiles = format!("kind = 'percentiles'\ny = 'put_latency'\n{panel}");
+        assert_eq!(read(&percentiles).unwrap().panels.unwrap().len(), 1);
+        for (rest, wanted) in [
+            ("kind = 'load_curve'\ny = 'throughput'", "needs a latency"),
+            ("kind = 'load_curve'\nx = 'nodes'\ny = 'put_mean'", "omit x"),
+            ("kind = 'load_curve'\ny = 'put_mean'\nfacet = 'nodes'", "no facet"),
+            ("x = 'nodes'\ny = 'put_mean'\nsamples_beyond = 10", "samples_beyond is only"),
+            ("x = 'nodes'\ny = 'put_mean'\nx_notes = ['{code}']", "x_notes are only"),
+            ("x = 'nodes'\ny = 'put_mean'\npanels_per_row = 0", "nonzero"),
+            (&format!("kind = 'cdf'\ny = 'put_latency'\n{panel}"), "panels are only"),
+            (&format!("{percentiles}\nkind = 'bars'"), "own kind or x"),
+        ] {
+            let error = read(rest).err().unwrap().to_string();
+            assert!(error.contains(wanted), "{rest}: {error}");
+        }
     }
 
     #[test]

@@ -106,6 +106,9 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
     let panels = panelled
         .filter_map(|figure| Some((figure.spec.id.clone(), figure.panels.clone()?)))
         .collect();
+    let figure_options = (file.figures.iter().flatten())
+        .map(|figure| (figure.spec.id.clone(), figure.options.clone()))
+        .collect();
     let (mut profiles, mut listed) = (BTreeMap::new(), BTreeMap::new());
     for (name, block) in file.profile.unwrap_or_default() {
         let ProfileBlock { repeats, fixed, axes, cases, figures, claims } = block;
@@ -122,6 +125,7 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         disks: file.disks,
         claims: file.claims.unwrap_or_default(),
         panels,
+        figure_options,
         is_beside_thesis: file.beside_thesis == Some(true),
         is_beside_flexraft: file.beside_flexraft == Some(true),
         tolerance: file.tolerance,

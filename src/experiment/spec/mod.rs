@@ -9,6 +9,8 @@ pub mod catalogue;
 mod costs;
 mod defaults;
 pub mod figure;
+#[doc(hidden)]
+pub mod figure_options;
 mod file;
 pub mod folder;
 mod ignored;
@@ -177,7 +179,7 @@ impl Experiment {
         let figure_keys = experiment.figures.iter().flat_map(FigureSpec::parameters);
         let keys = experiment.fixed.keys().chain(experiment.axes.keys());
         let cases = experiment.cases.iter().flat_map(BTreeMap::keys);
-        let panel_keys = entry.panels.values().flatten().flat_map(|panel| panel.only.keys());
+        let panel_keys = entry.panels.values().flatten().flat_map(panel::Panel::parameters);
         for key in keys.chain(cases).chain(profile_keys).chain(figure_keys).chain(panel_keys) {
             if !known.contains(key) {
                 return Err(unknown_key(file, key, &known));
@@ -187,8 +189,10 @@ impl Experiment {
         experiment.title = one_line(&experiment.title);
         experiment.claim = one_line(&experiment.claim);
         experiment.convert_units();
-        for (key, value) in entry.panels.values_mut().flatten().flat_map(|panel| &mut panel.only) {
-            assignment::convert_units(key, value);
+        for panel in entry.panels.values_mut().flatten() {
+            for (key, value) in panel.only.iter_mut().chain(&mut panel.except) {
+                assignment::convert_units(key, value);
+            }
         }
         experiment.fill_in(&mut entry, workloads)?;
         experiment.check_baseline()?;

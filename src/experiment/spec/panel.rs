@@ -1,4 +1,4 @@
-//! The panels of a figure that shows several metrics side by side.
+//! The panels of a figure, each with its own metric and its own trials.
 
 use crate::model::metric::Metric;
 use distkv_core::types::Code;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Panel {
-    /// The title above it, with the unit.
+    /// The title above it, with placeholders. It has the unit, unless the figure has a `y_label`.
     pub name: String,
     /// Its name in CSV files.
     pub column: String,
@@ -19,11 +19,37 @@ pub struct Panel {
     /// Values of parameters that select its trials, in place of those of the figure.
     #[serde(default)]
     pub only: BTreeMap<String, toml::Value>,
+    /// Values of parameters whose trials it leaves out, in place of the figure's selection by these.
+    #[serde(default)]
+    pub except: BTreeMap<String, toml::Value>,
+    /// Its kind, in place of the figure's.
+    pub kind: Option<PanelKind>,
+    /// The parameter on its x axis, in place of the figure's.
+    pub x: Option<String>,
+    /// Sentences on it for the caption, with placeholders.
+    pub caption: Option<String>,
     /// A sentence on it for the notes of the table.
     pub note: Option<String>,
     /// A code such as `1+2`. A line shows the puts that the links allow if it is spread over all nodes.
     #[serde(default, deserialize_with = "code")]
     pub spread: Option<Code>,
+}
+
+impl Panel {
+    /// Every parameter that it names.
+    pub(super) fn parameters(&self) -> impl Iterator<Item = &String> {
+        self.only.keys().chain(self.except.keys()).chain(&self.x)
+    }
+}
+
+/// The kinds that can stand side by side in one figure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PanelKind {
+    /// Points, joined by lines if x is a number.
+    Lines,
+    /// A bar for each series at each x.
+    Bars,
 }
 
 fn code<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Code>, D::Error> {

@@ -7,7 +7,7 @@ use crate::figures::Figure;
 pub struct FigureAnalysis<'a> {
     pub figure: &'a Figure,
     /// One for the whole figure, or one for each panel if each has a metric of its own. A load
-    /// curve compares nothing, and has none.
+    /// curve has one for its throughput and one for its latency, and that of a sweep has none.
     pub datasets: Vec<Dataset<'a>>,
     /// The highest offered load that each system serves, if the figure shows latencies up to
     /// overload. It is only as fine as the loads that were offered, so only written answers use it.
@@ -18,9 +18,11 @@ impl<'a> FigureAnalysis<'a> {
     pub fn new(figure: &'a Figure) -> Self {
         let mut served_load = None;
         let datasets = if figure.is_load_curve() {
-            Vec::new()
+            let panels = figure.extras.by_clients.iter();
+            panels.map(|panel| Dataset::from_panel(figure, panel)).collect()
         } else if figure.has_several_metrics() {
-            figure.panels.iter().map(|panel| Dataset::from_panel(figure, panel)).collect()
+            let ours = figure.panels.iter().filter(|panel| !panel.is_published());
+            ours.map(|panel| Dataset::from_panel(figure, panel)).collect()
         } else {
             served_load = Dataset::of_served_load(figure);
             vec![Dataset::from_figure(figure)]

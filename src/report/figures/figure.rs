@@ -1,14 +1,15 @@
 //! A figure, and what holds for all its panels together.
 
 use super::panel::{self, Axis, Baseline, BaselineSize, Origin, Panel, Series};
-use super::plot::{Point, XKind};
+use super::plot::{Plot, Point, XKind};
 use super::published::Publication;
 use crate::format::Bounded;
 use crate::names::{Quantity, Setting};
 use distkv_experiment::figure_spec::Adjusted;
-use distkv_experiment::metric::Metric;
+use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::stats::Estimate;
 use serde_json::Value;
+use std::num::NonZeroUsize;
 
 /// All data of one figure.
 #[derive(Clone, Debug)]
@@ -28,6 +29,19 @@ pub struct Figure {
     pub panels: Vec<Panel>,
     /// None unless the caller has supplied the figure, because all this follows from the panels.
     pub overall: Option<Overall>,
+    pub extras: Extras,
+}
+
+/// What the options of its block add to a figure.
+#[derive(Clone, Debug, Default)]
+pub struct Extras {
+    /// The most panels side by side.
+    pub panels_per_row: Option<NonZeroUsize>,
+    /// Further sentences of the caption, without their last full stop.
+    pub caption: Vec<String>,
+    /// For a load curve of an experiment file, its throughput and its latency over the number of
+    /// clients. These panels are compared and tabulated, but not drawn.
+    pub by_clients: Vec<Panel>,
 }
 
 /// What a caller states about all panels together. It takes precedence over what the panels imply.
@@ -58,7 +72,7 @@ pub struct ListedRatio {
 pub enum Split {
     /// Each panel has one value of this parameter.
     Parameter(String),
-    /// Each panel has a metric of its own.
+    /// Each panel has its own metric and trials.
     Metric,
     /// One panel has our measurements, and the other those of a publication.
     Source,
@@ -92,6 +106,34 @@ impl Figure {
 
     pub fn has_several_metrics(&self) -> bool {
         self.split == Some(Split::Metric)
+    }
+
+    /// True if the title of each panel takes the place of a label at its y axis.
+    pub fn has_metrics_in_titles(&self) -> bool {
+        let is_surface = matches!(self.first_panel().plot, Plot::Surface(_));
+        self.has_several_metrics() && self.style.y.label.is_none() && !is_surface
+    }
+
+    /// The metric of all panels in words. Mean latencies of different operations are one metric.
+    pub fn metric_text(&self) -> String {
+        let is_mean = |metric: &Metric| matches!(metric.latency(), Some((_, Statistic::Mean)));
+        let mut metrics = self.panels.iter().map(|panel| &panel.metric);
+        if metrics.clone().all(|metric| metric == self.metric()) {
+            self.metric().what()
+        } else if metrics.all(is_mean) {
+            "mean latency".to_owned()
+        } else {
+            "result".to_owned()
+        }
+    }
+
+    /// The throughput at a point of a load curve, with its interval, if the figure has that.
+    pub fn throughput_at(&self, series: &Series, point: &Point) -> Option<Estimate> {
+        let throughputs = self.extras.by_clients.first()?;
+        let clients = self.first_panel().x_value(point);
+        let mut lines = throughputs.points()?.lines.iter();
+        let line = lines.find(|line| throughputs.series[line.series].legend == series.legend)?;
+        Some(line.points.iter().find(|other| throughputs.x_value(other) == clients)?.y)
     }
 
     pub fn is_load_curve(&self) -> bool {

@@ -28,6 +28,8 @@ pub struct Panel {
     pub series: Vec<Series>,
     /// For a timeline and a distribution, it has an empty key and a single null value.
     pub x_axis: Axis,
+    /// By position on the x axis, the further lines of its label. It may be empty.
+    pub x_notes: Vec<Vec<String>>,
     /// The second parameter of a surface.
     pub y_axis: Option<Axis>,
     pub plot: Plot,
@@ -187,8 +189,19 @@ impl Panel {
 
     /// The label of a position of the x axis at its tick.
     pub fn x_tick(&self, position: usize) -> String {
-        self.bare_code(position)
-            .map_or_else(|| self.x_axis.tick(position), |code| self.style.shown(&code))
+        let text = self
+            .bare_code(position)
+            .map_or_else(|| self.x_axis.tick(position), |code| self.style.shown(&code));
+        self.with_x_notes(position, text, "\n")
+    }
+
+    /// `text`, followed by each note on this position of the x axis after a `separator`.
+    pub fn with_x_notes(&self, position: usize, mut text: String, separator: &str) -> String {
+        for note in self.x_notes.get(position).into_iter().flatten() {
+            text.push_str(separator);
+            text.push_str(note);
+        }
+        text
     }
 
     /// What the y axis shows.

@@ -43,12 +43,12 @@ pub struct MapLegend {
 }
 
 impl MapLegend {
-    pub fn new(panel: &Panel, surface: &Surface) -> Self {
+    pub fn new(figure: &Figure, panel: &Panel, surface: &Surface) -> Self {
         let series = &panel.series[surface.series].legend;
         let baseline = surface.baseline_name(&panel.series);
         let comparative = if panel.metric.more_is_better().is_some() { "better" } else { "higher" };
         Self {
-            numbers: format!("Cells: {} of {series} relative to {baseline}", panel.metric.what()),
+            numbers: format!("Cells: {} of {series} relative to {baseline}", figure.metric_text()),
             series_wins: format!("{series} is {comparative}"),
             baseline_wins: format!("{} is {comparative}", capitalised(baseline)),
         }
@@ -72,7 +72,8 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
             texts.extend(axis_labels(&bars.quantity));
         }
         if let Plot::Surface(surface) = &panel.plot {
-            let MapLegend { numbers, series_wins, baseline_wins } = MapLegend::new(panel, surface);
+            let MapLegend { numbers, series_wins, baseline_wins } =
+                MapLegend::new(figure, panel, surface);
             texts.extend([numbers, series_wins, baseline_wins]);
         }
         for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {

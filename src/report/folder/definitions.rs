@@ -4,7 +4,7 @@ use super::FolderError;
 use super::error::RunError;
 use crate::analysis::costs::Prices;
 use crate::analysis::predictions::{Claim, Claims, ClaimsFileError, Wordings};
-use crate::figures::diagnostics::check_plan;
+use crate::figures::diagnostics::check_plan_with_panels;
 use crate::model::RunState;
 use crate::trials::Trial;
 use distkv_experiment::folder::{DEFAULT_EXPERIMENTS_DIR, folder_of, resolved_with};
@@ -67,6 +67,7 @@ impl Definitions {
     /// Refuses a figure of `plan` that cannot be drawn. `notice` gets a line for each that this run
     /// will not draw whole.
     pub fn check_figures(plan: &Plan, notice: &dyn Fn(&str)) -> Result<(), FolderError> {
+        let (_, catalogue) = Catalogue::read(&plan.request.experiments)?;
         let mut experiments = plan.experiments.clone();
         plan.overrides.let_follow(&mut experiments);
         plan.efforts.keep_wanted_figures(&mut experiments);
@@ -74,7 +75,7 @@ impl Definitions {
             if planned.repeats == 0 {
                 continue;
             }
-            let lines = check_plan(planned, file)
+            let lines = check_plan_with_panels(planned, file, catalogue.get(&file.id))
                 .map_err(|source| RunError::UndrawablePlan { file: file.file.clone(), source })?;
             for line in lines {
                 notice(&line);
@@ -216,10 +217,14 @@ impl Definitions {
                 }
                 let new_id = format!("{}-{}", file_name_part(&experiment.id), figure.id);
                 for entry in &mut self.catalogue.entries {
-                    if entry.id == experiment.id
-                        && let Some(panels) = entry.panels.remove(&figure.id)
-                    {
+                    if entry.id != experiment.id {
+                        continue;
+                    }
+                    if let Some(panels) = entry.panels.remove(&figure.id) {
                         entry.panels.insert(new_id.clone(), panels);
+                    }
+                    if let Some(options) = entry.figure_options.remove(&figure.id) {
+                        entry.figure_options.insert(new_id.clone(), options);
                     }
                 }
                 figure.id = new_id;

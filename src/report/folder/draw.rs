@@ -92,7 +92,7 @@ impl RunFolder<'_> {
         let figures = self.figures(&experiments)?;
         let theme = wanted.theme(&figures, &self.definitions.experiments);
         self.write_figures(out, &figures, &theme)?;
-        let problems = diagnostics::find_problems(&experiments, &self.trials);
+        let problems = self.problems(&experiments);
         self.note_problems(problems.iter().filter(|problem| self.is_expected(problem, &figures)));
         let figure_reports = FigureReport::for_all(&figures);
         let mut places = self.write_extras(out, wanted, &figure_reports, &theme)?;
@@ -142,7 +142,7 @@ impl RunFolder<'_> {
         let mut theme = wanted.theme(whole.as_ref().unwrap_or(&figures), defined);
         theme.add_figures(&figures, defined);
         self.write_figures(out, &figures, &theme)?;
-        self.note_problems(&diagnostics::find_problems(&experiments, &self.trials));
+        self.note_problems(&self.problems(&experiments));
         if figures.is_empty() && wanted.has_new_figures() {
             return Err(RunError::UnmeasuredMetric.into());
         }
@@ -282,6 +282,11 @@ impl RunFolder<'_> {
         figures: &[Figure],
     ) -> Result<PathBuf, FolderError> {
         Ok(html::write(out, report, &Theme::new(figures, &self.definitions.experiments))?)
+    }
+
+    fn problems(&self, experiments: &[Experiment]) -> Vec<FigureProblem> {
+        let catalogue = &self.definitions.catalogue;
+        diagnostics::find_problems_with_panels(experiments, catalogue, &self.trials)
     }
 
     fn note_problems<'p>(&self, problems: impl IntoIterator<Item = &'p FigureProblem>) {

@@ -34,6 +34,20 @@ pub fn given_text(style: &Adjusted, key: &str, value: &Value, text: String) -> S
     spellings.iter().find_map(|spelling| style.names.get(spelling)).cloned().unwrap_or(text)
 }
 
+/// The `name` of a system with those of its parts replaced that the figure's `names` key by their
+/// leading comma, such as `, leader writes`.
+pub fn with_given_parts(style: &Adjusted, mut name: String) -> String {
+    for (part, given) in style.names.iter().filter(|(key, _)| is_name_part(key)) {
+        name = name.replace(part, given);
+    }
+    name
+}
+
+/// True if this key of `names` stands for a part of any name.
+pub fn is_name_part(key: &str) -> bool {
+    key.starts_with(", ")
+}
+
 /// The keys by which `names` may refer to the `value` of `key`, whose default is `text`.
 pub fn value_spellings(key: &str, value: &Value, text: &str) -> Vec<String> {
     let mut spellings = vec![text.to_owned(), released::axis_text(key, value)];

@@ -13,8 +13,8 @@ mod systems;
 
 pub use built_in::name_in_files;
 pub use conditions::{
-    Setting, axis_label, common_setup, condition_text, given_text, parameter_text, plain_value,
-    policy_text, shown_value, tick_text, value_spellings,
+    Setting, axis_label, common_setup, condition_text, given_text, is_name_part, parameter_text,
+    plain_value, policy_text, shown_value, tick_text, value_spellings, with_given_parts,
 };
 pub use events::{event_name, event_phrase};
 pub use metrics::{Quantity, column_name, metric_column, metric_label, metric_name, stacked_name};

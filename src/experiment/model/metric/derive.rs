@@ -85,6 +85,13 @@ pub(super) fn cpu_per_operation(result: &TrialResult) -> Option<f64> {
     (seconds > 0.0 && run.served() > 0).then(|| seconds * 1e6 / run.served() as f64)
 }
 
+/// None if no leader is known, or if the leadership changed.
+pub(super) fn leader_cpu_per_operation(result: &TrialResult) -> Option<f64> {
+    let run = result.phase(Phase::Run).filter(|run| run.has_one_leader())?;
+    let seconds = run.storing().find(|node| node.leader)?.cpu_seconds;
+    (seconds > 0.0 && run.served() > 0).then(|| seconds * 1e6 / run.served() as f64)
+}
+
 pub(super) fn peak_memory(result: &TrialResult) -> Option<f64> {
     let peaks = result.phase(Phase::Run)?.storing().map(|node| node.peak_rss_bytes);
     Some(peaks.max().filter(|bytes| *bytes > 0)? as f64)

@@ -307,6 +307,9 @@ metrics! {
     "passing_record_bytes" as PASSING_RECORD_BYTES, number(has_load);
     /// Number: values that still had surplus shards when that wait ended.
     "surplus_left_count" as SURPLUS_LEFT_COUNT, number(has_load);
+    /// Derived: CPU time of the leader per operation.
+    "leader_cpu_us_per_op", number(has_run).derived(derive::leader_cpu_per_operation)
+        .term("CPU time of the leader");
 }
 
 /// A row of the table. Each field is described at the function that sets it.

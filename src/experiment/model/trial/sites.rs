@@ -70,6 +70,20 @@ impl Parameters {
         too_far(longest).filter(|_| self.measures_distkv() && self.kind != TrialKind::Codec)
     }
 
+    /// The emulated round-trip time of each pair of nodes, in milliseconds. If the nodes are at
+    /// several sites, only pairs at different sites count.
+    #[doc(hidden)]
+    pub fn node_round_trips_ms(&self) -> Vec<f64> {
+        let distances = Distances { trial: self, layout: self.site_layout() };
+        let site = |node| distances.layout.as_ref().map(|layout| layout.site_of(node));
+        let has_one_site = (0..self.nodes).all(|node| site(node) == site(0));
+        (0..self.nodes)
+            .flat_map(|node| (0..node).map(move |other| (node, other)))
+            .filter(|&(node, other)| has_one_site || site(node) != site(other))
+            .map(|(node, other)| 2.0 * self.delay_ms + distances.between(node, other))
+            .collect()
+    }
+
     /// None if all links of the trial have the same delay.
     pub(super) fn distances(&self) -> Option<Distances<'_>> {
         let layout = self.site_layout();

@@ -1,10 +1,11 @@
-//! Tells from a run's figures which findings of the thesis it reproduces.
+//! Tells from the trials of a run's figures which findings of the thesis it reproduces.
 
 use super::has_series_of;
 use crate::figures::published::thesis::{self, CODED, Latencies, REPLICATED};
 use crate::figures::published::{Publication, PublishedSystem};
-use crate::figures::{Figure, Panel};
-use distkv_experiment::metric::Statistic;
+use crate::figures::{Figure, Panel, Plot};
+use crate::trials::{Trial, TrialGroup};
+use distkv_experiment::metric::{Metric, Statistic};
 use distkv_experiment::quantity::{GET, PUT};
 use std::ops::RangeInclusive;
 
@@ -58,9 +59,9 @@ struct Sample {
 
 impl Reproduction {
     /// None unless these are the figures of the thesis's experiment.
-    pub fn new(figures: &[&Figure]) -> Option<Self> {
-        let writes = operation_samples(figures, PUT)?;
-        let reads = operation_samples(figures, GET).unwrap_or_default();
+    pub fn new(figures: &[&Figure], trials: &[&Trial]) -> Option<Self> {
+        let writes = operation_samples(figures, trials, PUT)?;
+        let reads = operation_samples(figures, trials, GET).unwrap_or_default();
         let (large, small): (Vec<Sample>, Vec<Sample>) =
             writes.into_iter().partition(|sample| sample.is_large);
         let mut over_bound = Vec::new();
@@ -116,37 +117,47 @@ impl TestedFinding {
 }
 
 impl Sample {
-    /// None unless both we and the thesis have both systems there, and both have a bound.
-    fn new(panel: &Panel, position: usize) -> Option<Self> {
-        let value_bytes = panel.label.as_ref()?.value.as_f64()?;
-        let rate_mbit = panel.x_axis.values[position].value.as_f64()?;
+    /// The sample of `trials`, which all have one bandwidth and value size. None unless both we and
+    /// the thesis have both systems there, and both have a bound.
+    fn new(metric: &Metric, trials: &[&Trial]) -> Option<Self> {
+        let first = trials.first()?;
+        let rate_mbit = first.parameters().rate_mbit;
+        let value_bytes = first.value("value_bytes").as_f64()?;
+        let coded = trials_of(CODED, trials);
+        let replicated = trials_of(REPLICATED, trials);
+        let is_write = metric.latency()?.0 == PUT;
+        let bound =
+            |trials: &[&Trial]| trials.first()?.with_measured_links().least_latency_ms(is_write);
         Some(Self {
             rate_mbit,
             is_large: value_bytes >= LARGE_BYTES,
             ours: Latencies {
-                coded: our_latency(panel, CODED, position)?,
-                replicated: our_latency(panel, REPLICATED, position)?,
+                coded: coded.estimate(metric)?.value(),
+                replicated: replicated.estimate(metric)?.value(),
             },
-            theirs: thesis::latencies(&panel.metric, rate_mbit, value_bytes)?,
-            bounds: bounds_at(panel, position)?,
+            theirs: thesis::latencies(metric, rate_mbit, value_bytes)?,
+            bounds: Latencies { coded: bound(&coded)?, replicated: bound(&replicated)? },
         })
     }
 }
 
 /// The samples of the first figure that has any of the mean latency of `operation` over the
-/// bandwidth. Such a figure has a panel for each value size.
-fn operation_samples(figures: &[&Figure], operation: &str) -> Option<Vec<Sample>> {
-    for figure in figures {
-        if !has_series_of(figure, Publication::Thesis)
-            || figure.metric().latency() != Some((operation, Statistic::Mean))
-            || figure.x_axis().key != "rate_mbit"
-        {
-            continue;
-        }
+/// bandwidth, in a panel for each value size or in a map for each operation.
+fn operation_samples(
+    figures: &[&Figure],
+    trials: &[&Trial],
+    operation: &str,
+) -> Option<Vec<Sample>> {
+    for figure in figures.iter().filter(|figure| has_series_of(figure, Publication::Thesis)) {
         let mut samples = Vec::new();
         for panel in &figure.panels {
-            let positions = 0..panel.x_axis.values.len();
-            samples.extend(positions.filter_map(|position| Sample::new(panel, position)));
+            let is_map = figure.has_several_metrics() && matches!(panel.plot, Plot::Surface(_));
+            if (is_map || panel.points().is_some())
+                && panel.metric.latency() == Some((operation, Statistic::Mean))
+                && panel.x_axis.key == "rate_mbit"
+            {
+                samples.extend(panel_samples(panel, trials));
+            }
         }
         if !samples.is_empty() {
             return Some(samples);
@@ -155,22 +166,24 @@ fn operation_samples(figures: &[&Figure], operation: &str) -> Option<Vec<Sample>
     None
 }
 
+fn panel_samples(panel: &Panel, trials: &[&Trial]) -> Vec<Sample> {
+    let mut plotted = trials.to_vec();
+    plotted.retain(|trial| panel.origin.trial_ids.contains(&trial.result().id));
+    let conditions =
+        |trial: &&Trial| (trial.parameters().value_bytes, trial.parameters().rate_mbit.to_bits());
+    plotted.sort_by_key(conditions);
+    let points = plotted.chunk_by(|left, right| conditions(left) == conditions(right));
+    points.filter_map(|trials| Sample::new(&panel.metric, trials)).collect()
+}
+
+/// The measured trials of `system`, or else its simulated ones.
+fn trials_of<'a>(system: PublishedSystem, trials: &[&'a Trial]) -> TrialGroup<'a> {
+    let mut own = trials.to_vec();
+    own.retain(|trial| system.parameters.iter().all(|(key, value)| trial.value(key) == value));
+    let is_simulated = own.iter().all(|trial| trial.is_simulated());
+    own.into_iter().filter(|trial| trial.is_simulated() == is_simulated).collect()
+}
+
 fn at_rates(samples: &[Sample], rates_mbit: RangeInclusive<f64>) -> Vec<Sample> {
     samples.iter().filter(|sample| rates_mbit.contains(&sample.rate_mbit)).copied().collect()
-}
-
-fn our_latency(panel: &Panel, system: PublishedSystem, position: usize) -> Option<f64> {
-    let mut lines = panel.points()?.lines.iter().filter(|line| {
-        let series = &panel.series[line.series];
-        // A series with further parameters is only one variant of the system.
-        system.corresponds_to(series) && series.parameters.iter().count() == system.parameters.len()
-    });
-    Some(lines.find_map(|line| line.point_at(position))?.y.value())
-}
-
-fn bounds_at(panel: &Panel, position: usize) -> Option<Latencies> {
-    let bounds = &panel.points()?.bounds;
-    let coded = bounds.iter().find(|bound| !bound.is_of_replication)?;
-    let replicated = bounds.iter().find(|bound| bound.is_of_replication)?;
-    Some(Latencies { coded: coded.y_at(position)?, replicated: replicated.y_at(position)? })
 }

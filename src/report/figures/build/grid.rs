@@ -5,7 +5,7 @@ use super::select;
 use crate::figures::{Axis, AxisValue, Mechanism, Mixed, Origin, Series, Source};
 use crate::names::{
     axis_label, condition_text, given_text, legend_name, parameter_text, released, series_name,
-    shown_value, store_name,
+    shown_value, store_name, with_given_parts,
 };
 use crate::trials::{Note, ParameterList, Trial, TrialGroup};
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
@@ -230,6 +230,8 @@ impl<'a> Grid<'a> {
             if let Some((_, new)) = names.find(|(old, _)| group.is_named(old)) {
                 group.name.clone_from(new);
                 group.is_renamed = true;
+            } else {
+                group.name = with_given_parts(&spec.adjusted, group.name.clone());
             }
         }
         // Legends and tables would merge two series that were given one name.

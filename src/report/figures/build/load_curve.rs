@@ -1,7 +1,7 @@
 //! Load curves: latency over throughput, with a point for each number of clients.
 
 use super::build_one;
-use crate::figures::{Figure, Mixed, Panel, Plot, XKind, ids};
+use crate::figures::{Figure, Mixed, Panel, PanelLabel, Plot, XKind, ids};
 use crate::trials::Trial;
 use distkv_experiment::figure_spec::{
     Adjusted, AxisSpec, FigureKind, FigureSpec, ScaleKind, Width,
@@ -37,6 +37,31 @@ pub fn build(
         panel.origin.notes.clear();
         panel.setup.retain(|setting| !TIMES_OF_TRIALS.contains(&setting.key.as_str()));
     }
+    Ok(Some(figure))
+}
+
+/// The load curves of an experiment that has `clients` as an axis. `spec` plots the latency over it.
+pub fn over_clients(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    trials: &[&Trial],
+) -> Result<Option<Figure>, Mixed> {
+    let mut throughput_spec = FigureSpec { y: Metric::Throughput, ..spec.clone() };
+    throughput_spec.adjusted.y = AxisSpec::default();
+    let latencies = build_one(experiment, spec, trials)?;
+    let throughputs = build_one(experiment, &throughput_spec, trials)?;
+    let Some((mut figure, throughputs)) = latencies.zip(throughputs) else { return Ok(None) };
+    // Only `--set` gives it panels. These keep the clients on x, where answers can compare them.
+    if figure.split.is_some() {
+        return Ok(Some(figure));
+    }
+    let panels = [("throughput", throughputs.first_panel()), ("latency", figure.first_panel())];
+    let labelled = panels.map(|(column, panel)| {
+        let label = PanelLabel { value: column.into(), name: panel.y_quantity().label() };
+        Panel { label: Some(label), ..panel.clone() }
+    });
+    figure.extras.by_clients = labelled.into();
+    move_to_throughputs(&mut figure.panels[0], throughputs.first_panel());
     Ok(Some(figure))
 }
 

@@ -1,36 +1,58 @@
-//! A figure with a panel for each of several metrics. Each panel repeats the figure of the experiment's
-//! file with its own metric and trials.
+//! A figure with `[[figures.panels]]`. Each panel repeats the figure with its own metric and trials.
 
-use super::{assemble, panel, peak, select};
+use super::{assemble, panel, peak, placeholders, select};
 use crate::figures::bounds::{Bound, BoundPoint};
 use crate::figures::{Figure, Panel, PanelLabel, Plot, Split};
-use crate::trials::{Note, Trial, durability, peak_metric};
+use crate::trials::{Note, Trial, durability, matches, peak_metric};
 use distkv_core::types::Code;
-use distkv_experiment::figure_spec::FigureSpec;
+use distkv_experiment::figure_spec::{AxisSpec, FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
-use distkv_experiment::spec::catalogue::DiskFailures;
-use distkv_experiment::spec::panel::{Calculated, Content, Panel as PanelSpec};
+use distkv_experiment::spec::catalogue::{DiskFailures, Entry};
+use distkv_experiment::spec::panel::{Calculated, Content, Panel as PanelSpec, PanelKind};
 use distkv_experiment::stats::Estimate;
 use distkv_experiment::{Experiment, Parameters};
 
-/// The figure with these panels; None if none has data, or if `--set` has given it other panels.
+/// One panel, before it is built.
+pub struct Part<'s, 'a> {
+    /// The figure's block with the changes of the panel.
+    pub spec: FigureSpec,
+    pub panel: &'s PanelSpec,
+    /// The trials that it selects, valid or not; never empty.
+    pub trials: Vec<&'a Trial>,
+}
+
+/// The panels of the figure `spec`, which `entry` has.
+pub fn specs<'s>(entry: Option<&'s Entry>, spec: &FigureSpec) -> &'s [PanelSpec] {
+    entry.and_then(|entry| entry.panels.get(&spec.id)).map_or(&[], Vec::as_slice)
+}
+
+/// The panels that select some trial. There are none if `--set` has given the figure other panels.
+pub fn parts<'s, 'a>(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    panel_specs: &'s [PanelSpec],
+    trials: &[&'a Trial],
+) -> Vec<Part<'s, 'a>> {
+    if spec.adjusted.facet.is_some() {
+        return Vec::new();
+    }
+    let parts = panel_specs.iter().map(|panel| Part::new(experiment, spec.clone(), panel, trials));
+    parts.filter(|part| !part.trials.is_empty()).collect()
+}
+
+/// The figure with these panels; None if none of its [`parts`] has data.
 pub fn build(
     experiment: &Experiment,
     spec: &FigureSpec,
     panel_specs: &[PanelSpec],
     trials: &[&Trial],
 ) -> Option<Figure> {
-    if spec.adjusted.facet.is_some() {
-        return None;
-    }
     let mut panels = Vec::new();
     let mut selections = Vec::new();
-    for panel_spec in panel_specs {
-        let mut spec = spec.clone();
-        spec.only.extend(panel_spec.only.clone());
-        let selection = spec.only.clone();
-        let Some(mut panel) = build_panel(experiment, spec, panel_spec, trials) else { continue };
+    for part in parts(experiment, spec, panel_specs, trials) {
+        let Some(mut panel) = part.build(experiment) else { continue };
         // The notes on trials that several panels show count once.
+        let selection = (part.spec.only, &part.panel.except);
         if selections.contains(&selection) {
             panel.origin.notes.clear();
         }
@@ -38,37 +60,66 @@ pub fn build(
         panels.push(panel);
     }
     let mut figure = assemble(experiment, spec, Some(Split::Metric), panels)?;
-    // On a common axis, one panel with a wide range would flatten the others.
-    figure.style.own_y = true;
+    // Different quantities have no common axis.
+    figure.style.own_y |= figure.has_metrics_in_titles();
     Some(figure)
 }
 
-fn build_panel(
-    experiment: &Experiment,
-    mut spec: FigureSpec,
-    panel_spec: &PanelSpec,
-    trials: &[&Trial],
-) -> Option<Panel> {
-    let selected = select(experiment, &spec, trials);
-    let mut name = panel_spec.name.clone();
-    if let Content::Measured(metric) = &panel_spec.content {
-        spec.y = metric.clone();
-        if *metric == Metric::Throughput && peak::is_measured_in_all(&selected) {
-            spec.y = peak_metric();
-            name.insert_str(0, "peak ");
+impl<'s, 'a> Part<'s, 'a> {
+    fn new(
+        experiment: &Experiment,
+        mut spec: FigureSpec,
+        panel: &'s PanelSpec,
+        trials: &[&'a Trial],
+    ) -> Self {
+        spec.only.retain(|key, _| !panel.except.contains_key(key));
+        spec.only.extend(panel.only.clone());
+        let mut trials = select(experiment, &spec, trials);
+        for (key, unwanted) in &panel.except {
+            let unwanted = serde_json::to_value(unwanted).unwrap_or_default();
+            trials.retain(|trial| !matches(trial.value(key), &unwanted));
         }
+        if let Content::Measured(metric) = &panel.content {
+            let is_at_peak = *metric == Metric::Throughput && peak::is_measured_in_all(&trials);
+            spec.y = if is_at_peak { peak_metric() } else { metric.clone() };
+        }
+        match panel.kind {
+            Some(PanelKind::Lines) => spec.kind = FigureKind::Lines,
+            Some(PanelKind::Bars) => spec.kind = FigureKind::Bars,
+            None => {}
+        }
+        if let Some(x) = &panel.x {
+            spec.x.clone_from(x);
+            spec.adjusted.x = AxisSpec::default();
+        }
+        Self { spec, panel, trials }
     }
-    let name = spec.adjusted.shown(&name);
-    spec.adjusted.y.label = Some(name.clone());
-    let mut panel = panel::build(experiment, &spec, &selected).ok()??;
-    panel.label = Some(PanelLabel { value: panel_spec.column.as_str().into(), name });
-    if let Content::Calculated(quantity) = panel_spec.content {
-        panel = calculated(panel, quantity, &selected)?;
+
+    fn build(&self, experiment: &Experiment) -> Option<Panel> {
+        let mut spec = self.spec.clone();
+        let is_raised_to_peak =
+            self.panel.content == Content::Measured(Metric::Throughput) && spec.y == peak_metric();
+        let prefix = if is_raised_to_peak { "peak " } else { "" };
+        let mut name = placeholders::fill(&self.panel.name, &self.trials);
+        if matches!(spec.kind, FigureKind::Surface { .. }) {
+            name = spec.adjusted.shown(&format!("{prefix}{name}"));
+        } else if let Some(label) = &mut spec.adjusted.y.label {
+            label.insert_str(0, prefix);
+            name = spec.adjusted.shown(&name);
+        } else {
+            name = spec.adjusted.shown(&format!("{prefix}{name}"));
+            spec.adjusted.y.label = Some(name.clone());
+        }
+        let mut panel = panel::build(experiment, &spec, &self.trials).ok()??;
+        panel.label = Some(PanelLabel { value: self.panel.column.as_str().into(), name });
+        if let Content::Calculated(quantity) = self.panel.content {
+            panel = calculated(panel, quantity, &self.trials)?;
+        }
+        if let Some(code) = self.panel.spread {
+            add_spread_bound(&mut panel, code, &self.trials);
+        }
+        Some(panel)
     }
-    if let Some(code) = panel_spec.spread {
-        add_spread_bound(&mut panel, code, &selected);
-    }
-    Some(panel)
 }
 
 /// Adds the bandwidth bound of a store that spreads `code` over the most nodes of `trials`.

@@ -3,28 +3,31 @@
 pub(super) mod axes;
 pub(super) mod baselines;
 mod distributions;
+mod estimates;
 pub(super) mod grid;
 mod load_curve;
-mod metric_panels;
+pub(super) mod metric_panels;
+mod options;
 mod panel;
 pub(super) mod peak;
 mod percentiles;
+mod placeholders;
 mod points;
 mod stacks;
 mod surface;
+#[cfg(test)]
+mod tests;
 mod timelines;
 
 use super::published::{flexraft, thesis};
-use super::{Figure, FigureError, Mixed, Panel, PanelLabel, Split};
+use super::{Extras, Figure, FigureError, Mixed, Panel, PanelLabel, Split};
 use crate::names::{condition_text, given_text, shown_value};
 use crate::trials::{Trial, same};
-use baselines::Baselines;
+use distkv_experiment::Experiment;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
 use distkv_experiment::spec::catalogue::{Catalogue, Entry};
-use distkv_experiment::stats::Estimate;
-use distkv_experiment::{Experiment, Parameters};
-use grid::Grid;
 
+pub use estimates::plotted_estimates;
 pub use metric_panels::build as build_metric_panels;
 
 /// All figures of `experiments` for which `trials` have points.
@@ -60,10 +63,9 @@ fn build_family(
     spec: &FigureSpec,
     trials: &[&Trial],
 ) -> Result<Vec<Figure>, Mixed> {
-    let plain = build_one(experiment, spec, trials)?;
-    let panel_specs = entry.and_then(|entry| entry.panels.get(&spec.id));
-    let by_metric =
-        panel_specs.and_then(|panels| metric_panels::build(experiment, spec, panels, trials));
+    let panel_specs = metric_panels::specs(entry, spec);
+    let options = options::of(entry, spec);
+    let by_metric = metric_panels::build(experiment, spec, panel_specs, trials);
     let selected = select(experiment, spec, trials);
     let mut figures = Vec::new();
     if by_metric.is_none()
@@ -72,7 +74,14 @@ fn build_family(
     {
         figures.extend(build_one(experiment, &peak_spec, trials)?);
     }
-    figures.extend(by_metric.or(plain));
+    figures.extend(match by_metric {
+        Some(figure) => Some(figure),
+        None if options.is_load_curve => load_curve::over_clients(experiment, spec, trials)?,
+        None => build_one(experiment, spec, trials)?,
+    });
+    for figure in &mut figures {
+        options::apply(figure, &options, panel_specs, trials);
+    }
     if entry.is_some_and(|entry| !entry.has_figures) {
         figures.extend(load_curve::build(experiment, spec, &selected)?);
     }
@@ -144,6 +153,7 @@ fn assemble(
         split,
         panels,
         overall: None,
+        extras: Extras::default(),
     })
 }
 
@@ -159,33 +169,4 @@ pub(super) fn select<'a>(
 /// True if the figure plots ratios to the baseline.
 pub(super) const fn plots_ratios(spec: &FigureSpec) -> bool {
     spec.adjusted.ratio || matches!(spec.kind, FigureKind::Surface { .. })
-}
-
-/// The parameters of each point that the figure or its peak draws, with the estimate that is drawn
-/// there. The systematic error is left out, because repeats do not reduce it.
-pub fn plotted_estimates<'a>(
-    experiment: &Experiment,
-    spec: &FigureSpec,
-    trials: &[&'a Trial],
-) -> Vec<(&'a Parameters, Estimate)> {
-    let mut estimates = Vec::new();
-    for mut spec in peak::spec(spec).into_iter().chain([spec.clone()]) {
-        spec.series.extend(spec.adjusted.facet.clone());
-        let Ok(grid) = Grid::new(experiment, &spec, trials) else { continue };
-        if plots_ratios(&spec) {
-            for pair in Baselines::find(experiment, &spec, &grid).pairs {
-                let trials = pair.point.trials;
-                if let Some(ratio) = trials.paired_ratio(pair.baseline.trials, &spec.y) {
-                    estimates.push((trials[0].parameters(), ratio.estimate));
-                }
-            }
-        } else {
-            for trials in grid.cells() {
-                if let Some(mean) = Estimate::of_mean(&trials.measurements(&spec.y)) {
-                    estimates.push((trials[0].parameters(), mean));
-                }
-            }
-        }
-    }
-    estimates
 }

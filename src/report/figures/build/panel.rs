@@ -59,6 +59,7 @@ pub fn build(
         style: spec.adjusted.clone(),
         series: grid.groups.iter().map(|group| group.series()).collect(),
         x_axis,
+        x_notes: Vec::new(),
         y_axis,
         plot,
         baseline: baseline(experiment, spec, &grid, &baselines),

@@ -3,23 +3,49 @@
 use super::baselines::Baselines;
 use super::grid::Grid;
 use super::points::measured_point;
-use crate::figures::{Axis, AxisValue, Line, Point, Points, XKind};
+use crate::figures::{Axis, AxisValue, Line, Panel, Plot, Point, Points, XKind};
+use crate::trials::Trial;
 use distkv_experiment::figure_spec::{FigureSpec, PERCENTILE};
-use distkv_experiment::metric::{Metric, Statistic};
+use distkv_experiment::metric::Metric;
+use std::num::NonZeroU64;
 
 const PERCENTILES: [f64; 17] = [
     0.0, 25.0, 50.0, 75.0, 90.0, 95.0, 98.0, 99.0, 99.5, 99.8, 99.9, 99.95, 99.98, 99.99, 99.995,
     99.998, 99.999,
 ];
 
-/// The percentiles for which every trial has enough samples of `operation`.
-pub fn axis(operation: &str, grid: &Grid<'_>) -> Axis {
-    let trials = grid.trials();
+/// The percentiles for which every trial has enough samples of `operation`. With `samples_beyond`,
+/// they begin at the median, and every trial has that many slower operations.
+pub fn supported(
+    operation: &str,
+    trials: &[&Trial],
+    samples_beyond: Option<NonZeroU64>,
+) -> Vec<f64> {
     let counts = trials.iter().filter_map(|trial| Some(trial.result().latencies(operation)?.len()));
     let fewest = counts.min().unwrap_or(0);
-    let values = PERCENTILES
+    let (first, needed) = samples_beyond.map_or((0.0, 1), |count| (50.0, count.get()));
+    let is_supported = |percent: &f64| {
+        // A plot needs at least one point.
+        let is_first = samples_beyond.is_some() && *percent <= first;
+        is_first || fewest as f64 * (100.0 - percent) / 100.0 >= needed as f64 - 1e-8
+    };
+    PERCENTILES.into_iter().filter(|percent| *percent >= first).take_while(is_supported).collect()
+}
+
+/// Removes the points of a percentile plot that have too few samples beyond them. The median stays.
+pub fn trim(panel: &mut Panel, trials: &[&Trial], samples_beyond: NonZeroU64) {
+    let Some((operation, _)) = panel.metric.latency() else { return };
+    let Plot::Points(points) = &mut panel.plot else { return };
+    let kept = supported(operation, trials, Some(samples_beyond));
+    for line in &mut points.lines {
+        line.points.retain(|point| kept.contains(&PERCENTILES[point.position]));
+    }
+}
+
+/// The axis of all percentiles that the trials of `grid` support.
+pub fn axis(operation: &str, grid: &Grid<'_>) -> Axis {
+    let values = supported(operation, &grid.trials(), None)
         .into_iter()
-        .take_while(|percent| !Statistic::Percentile(*percent).has_too_few_samples(fewest))
         .map(|percent| AxisValue { value: percent.into(), text: format!("{percent} %") })
         .collect();
     Axis { key: PERCENTILE.to_owned(), label: "percentile (%)".to_owned(), values }

@@ -3,6 +3,7 @@
 use super::grid::Grid;
 use crate::figures::{Plot, Stack, StackedBars};
 use crate::names::{Quantity, released, stacked_name};
+use crate::trials::TrialGroup;
 use distkv_experiment::figure_spec::FigureSpec;
 use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::stats::Estimate;
@@ -12,11 +13,7 @@ pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
     for position in 0..grid.x_axis.values.len() {
         for (series, group) in grid.groups.iter().enumerate() {
             let Some(trials) = group.cell_at(position) else { continue };
-            let sums: Vec<f64> = trials
-                .iter()
-                .map(|trial| parts.iter().filter_map(|part| trial.measure(part)).sum())
-                .collect();
-            let Some(total) = Estimate::of_mean(&sums) else { continue };
+            let Some(total) = total(trials, parts) else { continue };
             let parts =
                 parts.iter().map(|part| Estimate::of_mean(&trials.measurements(part))).collect();
             stacks.push(Stack { position, series, parts, total });
@@ -39,4 +36,13 @@ pub fn build(spec: &FigureSpec, parts: &[Metric], grid: &Grid<'_>) -> Plot {
         written_parts: parts.iter().map(|part| style.shown(&part.written_words())).collect(),
         stacks,
     })
+}
+
+/// The estimate of the sum of `parts`.
+pub fn total(trials: &TrialGroup<'_>, parts: &[Metric]) -> Option<Estimate> {
+    let sums: Vec<f64> = trials
+        .iter()
+        .map(|trial| parts.iter().filter_map(|part| trial.measure(part)).sum())
+        .collect();
+    Estimate::of_mean(&sums)
 }

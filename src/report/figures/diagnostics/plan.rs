@@ -1,13 +1,14 @@
 //! Tries the figures of an experiment before its first trial, on stand-ins for its results.
 
 use super::problem::{Problem, Selection, missing_ratios, no_ratio};
-use crate::figures::build::{plots_ratios, select};
+use crate::figures::build::{metric_panels, plots_ratios, select};
 use crate::figures::{FigureError, Mixed, build_one};
 use crate::trials::Trial;
 use distkv_bench::Phase;
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
 use distkv_experiment::result::{PhaseResult, Provenance, SCHEMA_VERSION, TrialResult};
+use distkv_experiment::spec::catalogue::Entry;
 use distkv_experiment::trial::TrialTarget;
 use distkv_experiment::{Experiment, Parameters};
 
@@ -35,14 +36,36 @@ enum Outlook {
 /// # Errors
 /// [`FigureError::Draw`] for a figure that mixes trials, or that no profile of its file can draw.
 pub fn check_plan(planned: &Experiment, file: &Experiment) -> Result<Vec<String>, FigureError> {
+    check_plan_with_panels(planned, file, None)
+}
+
+/// Like [`check_plan`], with the panels of `entry`. The first panel that has trials stands for its
+/// figure, and a further one that would mix trials gets a notice.
+pub fn check_plan_with_panels(
+    planned: &Experiment,
+    file: &Experiment,
+    entry: Option<&Entry>,
+) -> Result<Vec<String>, FigureError> {
     let trials = stand_ins(planned);
+    let trials: Vec<&Trial> = trials.iter().collect();
     let mut notices = Vec::new();
     if trials.is_empty() {
         return Ok(notices);
     }
     for spec in &planned.figures {
         let id = &spec.id;
-        match outlook(planned, spec, &trials) {
+        let parts = metric_panels::parts(planned, spec, metric_panels::specs(entry, spec), &trials);
+        for part in parts.iter().skip(1) {
+            if let Outlook::Mixed(problem) = outlook(planned, &part.spec, &part.trials) {
+                let column = &part.panel.column;
+                notices.push(format!("figure {id}: panel {column} is not drawn: {problem}"));
+            }
+        }
+        let of_figure = match parts.first() {
+            Some(part) => outlook(planned, &part.spec, &part.trials),
+            None => outlook(planned, spec, &trials),
+        };
+        match of_figure {
             Outlook::Complete => {}
             Outlook::Partial(problem) => notices.push(format!("figure {id}: {problem}")),
             Outlook::Unselected(_) if is_drawn_by_some_profile(file, id) => {}
@@ -72,16 +95,16 @@ fn is_drawn_by_some_profile(file: &Experiment, id: &str) -> bool {
     let Some(spec) = file.figures.iter().find(|spec| spec.id == id) else { return false };
     let mut profiles = file.profile.keys().filter_map(|name| file.clone().under_profile(name).ok());
     profiles.any(|experiment| {
-        let outlook = outlook(&experiment, spec, &stand_ins(&experiment));
+        let trials = stand_ins(&experiment);
+        let outlook = outlook(&experiment, spec, &trials.iter().collect::<Vec<_>>());
         matches!(outlook, Outlook::Complete | Outlook::Partial(_))
     })
 }
 
-fn outlook(experiment: &Experiment, spec: &FigureSpec, trials: &[Trial]) -> Outlook {
-    let trials: Vec<&Trial> = trials.iter().collect();
-    let mut selected = select(experiment, spec, &trials);
+fn outlook(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) -> Outlook {
+    let mut selected = select(experiment, spec, trials);
     if selected.is_empty() {
-        return Outlook::Unselected(Selection::check(experiment, spec, &trials).problems);
+        return Outlook::Unselected(Selection::check(experiment, spec, trials).problems);
     }
     selected.retain(|trial| will_record(spec, trial.parameters()));
     if selected.is_empty() {

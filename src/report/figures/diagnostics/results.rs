@@ -3,13 +3,14 @@
 
 use super::problem::{Problem, Selection, missing_ratios, no_ratio};
 use crate::figures::build::axes::{measured_values, position, values_in_file};
-use crate::figures::build::{peak, plots_ratios, select};
+use crate::figures::build::{metric_panels, peak, plots_ratios, select};
 use crate::figures::{Figure, Panel, Plot, build_one, wording};
-use crate::names::{event_name, value_spellings};
+use crate::names::{event_name, is_name_part, value_spellings};
 use crate::trials::Trial;
 use distkv_experiment::Experiment;
 use distkv_experiment::figure_spec::{Adjusted, FigureKind, FigureSpec};
 use distkv_experiment::metric::Metric;
+use distkv_experiment::spec::catalogue::Catalogue;
 use std::collections::BTreeSet;
 
 /// A problem of the figure with this id.
@@ -22,11 +23,25 @@ pub struct FigureProblem {
 
 /// The problems of all figures of `experiments`.
 pub fn find_problems(experiments: &[Experiment], trials: &[Trial]) -> Vec<FigureProblem> {
+    find_problems_with_panels(experiments, &Catalogue::default(), trials)
+}
+
+/// The same, where the first of its panels in `catalogue` that has trials stands for a figure.
+pub fn find_problems_with_panels(
+    experiments: &[Experiment],
+    catalogue: &Catalogue,
+    trials: &[Trial],
+) -> Vec<FigureProblem> {
     let trials: Vec<&Trial> = trials.iter().collect();
     let mut found = Vec::new();
     for experiment in experiments {
         for spec in &experiment.figures {
-            for problem in problems(experiment, spec, &trials) {
+            let panels = metric_panels::specs(catalogue.get(&experiment.id), spec);
+            let of_figure = match metric_panels::parts(experiment, spec, panels, &trials).first() {
+                Some(part) => problems(experiment, &part.spec, &part.trials),
+                None => problems(experiment, spec, &trials),
+            };
+            for problem in of_figure {
                 let experiment = experiment.id.clone();
                 found.push(FigureProblem { experiment, figure: spec.id.clone(), problem });
             }
@@ -147,7 +162,7 @@ fn unknown_names(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) 
     {
         others.extend(labels(&peak, spec));
     }
-    let renamed = names.keys().map(|name| ("names", name));
+    let renamed = names.keys().filter(|key| !is_name_part(key)).map(|name| ("names", name));
     let ordered = order.iter().map(|name| ("order", name));
     let mut problems = Vec::new();
     for (option, name) in renamed.chain(ordered) {

@@ -73,9 +73,12 @@ pub fn latencies(metric: &Metric, rate_mbit: f64, value_bytes: f64) -> Option<La
     }
 }
 
-/// Adds the published points to a figure of ours: as further series, or as a second surface.
+/// Adds the published points to a figure of ours: as further series, or as further surfaces.
 pub fn add_to(figure: &mut Figure) {
-    if figure.split.is_some() {
+    if figure.has_several_metrics() {
+        figure.panels =
+            std::mem::take(&mut figure.panels).into_iter().flat_map(with_twin).collect();
+    } else if figure.split.is_some() {
         figure.panels.iter_mut().for_each(add_lines);
     } else if let Some(published) = published_surface(figure.first_panel()) {
         figure.split = Some(Split::Source);
@@ -84,6 +87,21 @@ pub fn add_to(figure: &mut Figure) {
             panel.label = Some(PanelLabel { value: name.into(), name: figure.style.shown(name) });
         }
     }
+}
+
+/// One of several panels, followed by the surface of the thesis if that has its cells.
+fn with_twin(mut ours: Panel) -> Vec<Panel> {
+    let Some(mut published) = published_surface(&ours) else { return vec![ours] };
+    for (panel, source) in [&mut ours, &mut published].into_iter().zip(PANEL_NAMES) {
+        if let Some(label) = &mut panel.label {
+            label.name = format!("{}, {}", label.name, panel.style.shown(source));
+        }
+    }
+    if let Some(label) = &mut published.label {
+        let column = label.value.as_str().unwrap_or_default();
+        label.value = format!("{column}_{}", Publication::Thesis.name()).into();
+    }
+    vec![ours, published]
 }
 
 /// One of bandwidth and value size is on the x axis, and the other is the panel's.

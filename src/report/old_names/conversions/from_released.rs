@@ -45,6 +45,7 @@ impl FigureData {
             split,
             panels,
             overall: None,
+            extras: crate::figures::Extras::default(),
         };
         if figure.split.is_some() {
             figure.overall = Some(self.overall(&figure));
@@ -120,6 +121,7 @@ impl<'a> PanelReader<'a> {
             setup: reader.setup(),
             series: reader.series,
             x_axis: reader.x_axis,
+            x_notes: Vec::new(),
             y_axis: reader.y_axis,
             plot,
             origin: origin(data.origin.clone()),

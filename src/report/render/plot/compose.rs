@@ -15,6 +15,7 @@ pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canv
     let mut size = SheetSize::new(figure.style.width, theme.width_cm, theme.height_cm);
     let mut plots = figure.panels.iter().filter_map(Panel::points);
     size.is_crowded = plots.any(|points| !points.as_bars && points.lines.len() >= CROWDED_LINES);
+    size.limit_columns(figure.extras.panels_per_row);
     let panel_width = size.estimated_panel_width(figure.panels.len());
     let contexts = PanelContext::for_all_panels(figure, theme, panel_width);
     let mut subplots: Vec<Subplot<'_>> =
@@ -28,6 +29,8 @@ pub(super) fn draw(figure: &Figure, theme: &Theme, is_bare: bool) -> Result<Canv
         subplot.x.label = figure.style.shown(&subplot.x.label);
         subplot.y.label = figure.style.shown(&subplot.y.label);
     }
+    size.has_x_label_per_panel = figure.has_several_metrics()
+        && subplots.iter().any(|subplot| subplot.x.label != subplots[0].x.label);
     let sheet = Sheet {
         title: if is_bare { String::new() } else { figure.title.clone() },
         legend: legend(figure, &subplots),
@@ -67,7 +70,7 @@ fn label_subplot(subplot: &mut Subplot<'_>, figure: &Figure, panel: &Panel, lett
         subplot.y.label = figure.y_quantity().name;
     }
     subplot.title = Some(title);
-    if figure.has_several_metrics() {
+    if figure.has_metrics_in_titles() {
         subplot.y.label.clear();
         // The only category, which all bars of the panel share, is part of the setup.
         if subplot.x.is_categorical && subplot.x.ticks.len() == 1 {

@@ -47,7 +47,7 @@ impl<'a> PanelContext<'a> {
         let all_y_values: Vec<f64> = panels().flat_map(y_values).collect();
         // The titles of panels with several metrics state the units, which must then stay as they
         // are.
-        let max_y = if figure.has_several_metrics() {
+        let max_y = if figure.has_metrics_in_titles() {
             0.0
         } else {
             all_y_values.iter().copied().fold(0.0, f64::max)

@@ -51,7 +51,9 @@ pub fn data_table(figure: &Figure) -> Table {
             .insert(0, Column::new(split.key(), &Parameter::named(split.key()).name_text()));
     }
     if figure.has_several_metrics() {
-        let name = metric_column(figure.metric());
+        let first = figure.first_panel();
+        let is_surface = matches!(first.plot, Plot::Surface(_));
+        let name = if is_surface { ratio_column(first) } else { metric_column(figure.metric()) };
         for column in table.columns.iter_mut().filter(|column| column.name == name) {
             *column = Column::new("value", "value");
         }

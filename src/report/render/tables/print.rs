@@ -6,8 +6,8 @@ use crate::figures::{
     footnote, wording,
 };
 use crate::format::table::{Field, PageLayout, Pivot};
-use crate::format::{number_text, with_unit};
-use crate::names::legend_name;
+use crate::format::{LargerUnit, listed, number_text, ratio_number, with_unit};
+use crate::names::{condition_text, legend_name};
 use crate::trials::Note;
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::Estimate;
@@ -27,15 +27,18 @@ struct PanelCells {
 
 pub fn print_table(figure: &Figure) -> PageLayout {
     let PanelCells { heading, label_headings, cells } = match &figure.split {
-        None => panel_cells(figure.first_panel()),
-        Some(split) => stacked_panels(figure, split),
+        None if !figure.extras.by_clients.is_empty() => {
+            stacked_panels(figure, &figure.extras.by_clients, &Split::Metric)
+        }
+        None => panel_cells(figure, figure.first_panel()),
+        Some(split) => stacked_panels(figure, &figure.panels, split),
     };
     let mut layout = PageLayout {
         table: cells.table(&label_headings),
         heading,
         label_columns: label_headings.len(),
     };
-    if figure.has_several_metrics() {
+    if figure.has_metrics_in_titles() {
         remove_common_position(&mut layout);
     }
     layout
@@ -70,22 +73,23 @@ fn y_heading(panel: &Panel) -> String {
 }
 
 fn row_label(panel: &Panel, position: usize) -> String {
-    match panel.bare_code(position) {
+    let text = match panel.bare_code(position) {
         Some(code) => panel.style.shown(&code),
         None => panel.x_axis.values[position].text.clone(),
-    }
+    };
+    panel.with_x_notes(position, text, ", ")
 }
 
 /// The rows of all panels, each after the name of its panel.
-fn stacked_panels(figure: &Figure, split: &Split) -> PanelCells {
-    let panels: Vec<PanelCells> = figure.panels.iter().map(panel_cells).collect();
-    let first = &panels[0];
-    let has_common_heading =
-        *split != Split::Metric && panels.iter().all(|panel| panel.heading == first.heading);
+fn stacked_panels(figure: &Figure, panels: &[Panel], split: &Split) -> PanelCells {
+    let tables: Vec<PanelCells> = panels.iter().map(|panel| panel_cells(figure, panel)).collect();
+    let first = &tables[0];
+    let has_common_heading = !figure.has_metrics_in_titles()
+        && tables.iter().all(|table| table.heading == first.heading);
     // Series that only a later panel has still come before the bounds.
     let series = if figure.first_panel().points().is_some() { figure.legend() } else { Vec::new() };
     let mut cells = Pivot::with_columns(series);
-    for (panel, of_panel) in figure.panels.iter().zip(&panels) {
+    for (panel, of_panel) in panels.iter().zip(&tables) {
         // The name of a metric's panel already says what its cells contain.
         if has_common_heading || *split == Split::Metric {
             cells.append(panel.name(), &of_panel.cells);
@@ -119,23 +123,30 @@ fn remove_common_position(layout: &mut PageLayout) {
     layout.label_columns -= 1;
 }
 
-fn panel_cells(panel: &Panel) -> PanelCells {
+fn panel_cells(figure: &Figure, panel: &Panel) -> PanelCells {
     match &panel.plot {
         Plot::Points(points) if points.x_kind == XKind::Throughput => load_curves(panel, points),
-        Plot::Points(points) => points_and_bounds(panel, points),
-        Plot::Stacked(bars) => stacks(panel, bars),
+        Plot::Points(points) => points_and_bounds(figure, panel, points),
+        Plot::Stacked(bars) => stacks(figure, panel, bars),
         Plot::Timelines(lines) => timelines(panel, lines),
         Plot::Distributions(lines) => quantiles(panel, lines),
+        Plot::Surface(ratios) if figure.has_several_metrics() => map(figure, panel, ratios),
         Plot::Surface(ratios) => surface(panel, ratios),
     }
 }
 
-fn points_and_bounds(panel: &Panel, points: &Points) -> PanelCells {
+fn points_and_bounds(figure: &Figure, panel: &Panel, points: &Points) -> PanelCells {
     let mut cells = Pivot::with_columns(panel.legend());
     let mut positions: Vec<&Point> = points.all().collect();
     positions.sort_by(|left, right| left.x.total_cmp(&right.x));
     for position in positions.into_iter().map(|point| point.position) {
-        let row = vec![row_label(panel, position)];
+        // The heading above the rows is that of the first panel.
+        let row = if figure.has_several_metrics() && panel.x_axis.label != figure.x_axis().label {
+            let value = &panel.x_axis.values[position].value;
+            vec![condition_text(&panel.x_axis.key, value)]
+        } else {
+            vec![row_label(panel, position)]
+        };
         for line in &points.lines {
             let Some(point) = line.point_at(position) else { continue };
             let mark = if point.is_hollow && !point.flaws().is_empty() { DAGGER } else { "" };
@@ -170,21 +181,45 @@ fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
     PanelCells { heading, label_headings: vec![x_heading(panel)], cells }
 }
 
-fn stacks(panel: &Panel, bars: &StackedBars) -> PanelCells {
+/// The parts in the unit of the y axis. The systems are columns, whether they are series or on x.
+fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
+    let mut greatest: f64 = 0.0;
+    for other in &figure.panels {
+        if let Plot::Stacked(bars) = &other.plot {
+            greatest = bars.stacks.iter().map(|stack| stack.total.value()).fold(greatest, f64::max);
+        }
+    }
+    let larger_unit = LargerUnit::for_amount(bars.quantity.unit, greatest);
+    let factor = larger_unit.map_or(1.0, |unit| unit.factor);
+    let has_systems_on_x = panel.series.len() == 1 && panel.x_axis.key == "policy";
     let mut cells = Pivot::default();
     for stack in &bars.stacks {
+        let position = row_label(panel, stack.position);
         for (part, height) in bars.named_parts(stack) {
-            let row = vec![row_label(panel, stack.position), part.to_owned()];
-            cells.insert(row, &panel.series[stack.series].legend, value(estimate_text(&height)));
+            let field = value(estimate_text(&Estimate {
+                median: height.median / factor,
+                low: height.low.map(|low| low / factor),
+                high: height.high.map(|high| high / factor),
+                ..height
+            }));
+            if has_systems_on_x {
+                cells.insert(vec![part.to_owned()], &position, field);
+            } else {
+                let row = vec![position.clone(), part.to_owned()];
+                cells.insert(row, &panel.series[stack.series].legend, field);
+            }
         }
     }
     let name = panel.style.y.label.as_ref().unwrap_or(&bars.quantity.name);
-    let label_headings = vec![x_heading(panel), "component".to_owned()];
-    PanelCells {
-        heading: panel.style.shown(&with_unit(name, bars.quantity.unit)),
-        label_headings,
-        cells,
+    let heading = match larger_unit {
+        Some(unit) => format!("{name} ({})", unit.symbol),
+        None => with_unit(name, bars.quantity.unit),
+    };
+    let mut label_headings = vec!["component".to_owned()];
+    if !has_systems_on_x {
+        label_headings.insert(0, x_heading(panel));
     }
+    PanelCells { heading: panel.style.shown(&heading), label_headings, cells }
 }
 
 fn timelines(panel: &Panel, timelines: &[Timeline]) -> PanelCells {
@@ -233,6 +268,44 @@ fn surface(panel: &Panel, surface: &Surface) -> PanelCells {
         panel.x_axis.label
     );
     PanelCells { heading, label_headings: vec![y_axis.label.clone()], cells }
+}
+
+/// One of several maps. Their cells have no room for intervals, and are marked as in the drawing.
+fn map(figure: &Figure, panel: &Panel, surface: &Surface) -> PanelCells {
+    let y_axis = panel.surface_y_axis();
+    let columns: Vec<String> = (0..surface.xs.len()).map(|x| panel.x_axis.tick(x)).collect();
+    let mut cells = Pivot::with_columns(&columns);
+    let mut by_row: Vec<_> = surface.cells.iter().collect();
+    by_row.sort_by_key(|cell| cell.y);
+    for cell in by_row {
+        let interval = cell.ratio.low.zip(cell.ratio.high);
+        let mut text = ratio_number(cell.ratio.value());
+        if interval.is_some_and(|(low, high)| (low..=high).contains(&1.0)) {
+            text = format!("({text})");
+        }
+        cells.insert(vec![y_axis.values[cell.y].text.clone()], &columns[cell.x], value(text));
+    }
+    PanelCells { heading: maps_heading(figure), label_headings: vec![y_axis.label.clone()], cells }
+}
+
+/// What the cells of all maps are, in the names of the first.
+fn maps_heading(figure: &Figure) -> String {
+    let panel = figure.first_panel();
+    let Plot::Surface(surface) = &panel.plot else { return figure.title.clone() };
+    let mut heading = format!(
+        "{} of {} relative to {}, by {}",
+        figure.metric_text(),
+        panel.series[surface.series].legend,
+        surface.baseline_name(&panel.series),
+        panel.x_axis.label
+    );
+    let columns = panel.x_axis.values.iter().zip(&surface.xs);
+    let simulated: Vec<&str> =
+        columns.filter(|(_, x)| x.is_simulated).map(|(on_axis, _)| on_axis.text.as_str()).collect();
+    if !simulated.is_empty() {
+        heading = format!("{heading}; this run simulates {}", listed(&simulated));
+    }
+    heading
 }
 
 /// A cell that is aligned like a number.

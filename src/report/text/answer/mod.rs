@@ -36,7 +36,7 @@ use written::{Blocks, Written};
 pub struct Evidence<'a> {
     pub experiment: &'a Experiment,
     pub entry: Option<&'a Entry>,
-    /// The first is the main one, and is no load curve.
+    /// The first is the main one, and has a dataset.
     pub figures: &'a [&'a FigureAnalysis<'a>],
     pub trials: &'a [&'a Trial],
     pub contrasts: &'a Contrasts,
@@ -74,7 +74,8 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
         Some(_) | None => Blocks::default(),
     };
     let main = figures[0].figure;
-    let own = special_answer(figures, &blocks).or_else(|| written_answer(evidence, &blocks));
+    let own =
+        special_answer(figures, trials, &blocks).or_else(|| written_answer(evidence, &blocks));
     let Draft { sentences, caveat, table, terminal_table, mut notes } = match own {
         Some(mut draft) => {
             draft.sentences[0] = reliability::marked(main, &draft.sentences[0]);
@@ -93,7 +94,7 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
 
 /// The contrasts of a figure that is drawn without its experiment, in words.
 pub fn about_figure(analysis: &FigureAnalysis<'_>) -> String {
-    // Only a load curve has no dataset.
+    // Only the load curve of a sweep has no dataset.
     let Some(dataset) = analysis.datasets.first() else {
         return "Each line is one system, whose clients double from point to point.".to_owned();
     };
@@ -113,9 +114,13 @@ pub fn about_figure(analysis: &FigureAnalysis<'_>) -> String {
 
 /// The answer of an experiment that repeats a publication or asks for agreement; None for any
 /// other.
-fn special_answer(figures: &[&FigureAnalysis<'_>], blocks: &Blocks<'_>) -> Option<Draft> {
+fn special_answer(
+    figures: &[&FigureAnalysis<'_>],
+    trials: &[&Trial],
+    blocks: &Blocks<'_>,
+) -> Option<Draft> {
     let figures: Vec<&Figure> = figures.iter().map(|analysis| analysis.figure).collect();
-    let draft = published::thesis(&figures)
+    let draft = published::thesis(&figures, trials)
         .or_else(|| published::flexraft(&figures))
         .or_else(|| agreement::answer(&figures))?;
     Some(Draft { caveat: blocks.caveat().map(Written::sentence), ..draft })

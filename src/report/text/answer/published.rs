@@ -8,13 +8,14 @@ use crate::analysis::published::thesis::{Finding, Reproduced, Reproduction, Test
 use crate::figures::Figure;
 use crate::format::Bounded;
 use crate::format::table::{Field, Table};
+use crate::trials::Trial;
 
 /// Up to this error, our ratios agree with those of the FlexRaft paper.
 const AGREEING_PERCENT_MAX: f64 = 10.0;
 
 /// Which findings of the thesis we reproduce; None unless these are the figures of its experiment.
-pub fn thesis(figures: &[&Figure]) -> Option<Draft> {
-    let Reproduction { tested, over_bound } = Reproduction::new(figures)?;
+pub fn thesis(figures: &[&Figure], trials: &[&Trial]) -> Option<Draft> {
+    let Reproduction { tested, over_bound } = Reproduction::new(figures, trials)?;
     let count = tested.iter().filter(|test| test.reproduced() == Reproduced::Yes).count();
     let missed = tested.iter().find(|test| test.reproduced() == Reproduced::No);
     let example = missed.or(tested.first())?;

@@ -19,7 +19,7 @@ const FLAW_MARK: &str = "\u{2020}";
 pub fn build(datasets: &[Dataset<'_>], block: Option<&Wording>) -> (Option<Table>, Vec<String>) {
     let Some(first) = datasets.first() else { return (None, Vec::new()) };
     let mut builder = Builder::default();
-    if first.figure.has_several_metrics() {
+    if first.panel.is_some() {
         builder.add_metrics(datasets, block.unwrap_or(&Wording::default()));
     } else if first.scenarios.len() == 1 {
         builder.add_values_and_ratios(first);

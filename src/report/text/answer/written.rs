@@ -133,9 +133,9 @@ fn named_dataset<'a>(
     };
     let analysis = preferred.or_else(|| with_id(id))?;
     let Some(column) = &wording.panel else { return analysis.written_datasets().first() };
-    let mut labels = analysis.figure.panels.iter().map(|panel| panel.label.as_ref());
-    let index = labels.position(|label| label.is_some_and(|label| label.value == *column))?;
-    analysis.written_datasets().get(index)
+    analysis.written_datasets().iter().find(|dataset| {
+        dataset.first_panel().label.as_ref().is_some_and(|label| label.value == *column)
+    })
 }
 
 fn text_for(wording: &Wording, trend: Trend) -> Option<&str> {

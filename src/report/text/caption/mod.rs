@@ -68,6 +68,7 @@ impl Caption {
         let origin = figure.origin();
         let mut parts = vec![conditions(figure, &origin).join(", ")];
         parts.extend(reading(figure));
+        parts.extend(figure.extras.caption.iter().cloned());
         parts.push(statistics(figure, &origin));
         parts.extend(marks(figure));
         parts.extend(omissions(figure, &origin));
@@ -142,10 +143,13 @@ fn reading(figure: &Figure) -> Option<String> {
     if let Plot::Surface(surface) = &panel.plot {
         Some(format!(
             "Cells show the {} of {} relative to {}",
-            figure.metric().what(),
+            figure.metric_text(),
             panel.series[surface.series].name,
             surface.baseline_name(&panel.series)
         ))
+    } else if !figure.extras.by_clients.is_empty() {
+        let counts: Vec<String> = panel.x_axis.values.iter().map(|x| x.value.to_string()).collect();
+        Some(format!("The points of a curve are for {} closed-loop clients", listed(&counts)))
     } else if figure.is_load_curve() {
         Some("The client count doubles from point to point".to_owned())
     } else if figure.style.ratio {

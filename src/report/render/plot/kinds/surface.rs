@@ -143,7 +143,7 @@ impl Cells<'_> {
         let mut legend = Vec::new();
         // The panel of a publication shares the legend of ours.
         if !panel.is_published() {
-            let texts = MapLegend::new(panel, self.surface);
+            let texts = MapLegend::new(self.context.figure, panel, self.surface);
             legend.push(entry(Sample::None, &texts.numbers));
             legend.push(entry(Sample::Area(SERIES_COLOUR.mix(0.5)), &texts.series_wins));
             legend.push(entry(Sample::Area(BASELINE_COLOUR.mix(0.5)), &texts.baseline_wins));

@@ -70,6 +70,9 @@ impl Sheet<'_> {
             panel.draw(&mut canvas);
         }
         layout.draw_axis_labels(&mut canvas);
+        if self.size.has_x_label_per_panel {
+            layout.draw_x_label_of_each_panel(&mut canvas);
+        }
         let note_top = Position::new(width / 2, layout.footnote_top);
         draw_centred_lines(&mut canvas, &layout.footnote, note_top, NOTE_SIZE, NOTE_LINE_HEIGHT);
         Ok(canvas)
@@ -123,11 +126,15 @@ impl Sheet<'_> {
 
         let x_label_top = plot_area.bottom + x_labels_height(&panels);
         let x_label_width = 2 * (self.size.width - plot_area.centre_x() - MARGIN);
-        let x_label = wrap(&first.subplot.x.label, TEXT_SIZE, x_label_width);
+        let common_label =
+            if self.size.has_x_label_per_panel { "" } else { &first.subplot.x.label };
+        let x_label = wrap(common_label, TEXT_SIZE, x_label_width);
         let x_label_height =
             if x_label.is_empty() { 0 } else { TEXT_LINE_HEIGHT * count(x_label.len()) + 35 };
         let footnote = wrap(&self.footnote, NOTE_SIZE, inner_width);
-        let footnote_top = x_label_top + x_label_height;
+        let last_row = panels.chunks(self.size.column_count(panels.len())).last();
+        let footnote_top =
+            x_label_top + x_label_height + self.own_x_labels_height(last_row.unwrap_or_default());
         let height = footnote_top + NOTE_LINE_HEIGHT * count(footnote.len()) + 15;
         Ok(Layout {
             title,
@@ -188,13 +195,29 @@ impl Sheet<'_> {
                 let title_top = Position::new(title_x, top + 45);
                 placed.push(PlacedSubplot { subplot: panel, frame, x_labels, title, title_top });
             }
-            top = frame_top + panel_height + x_labels_height(&placed[row_start..]);
+            let row = &placed[row_start..];
+            top = frame_top + panel_height + x_labels_height(row) + self.own_x_labels_height(row);
         }
         placed
+    }
+
+    /// The room for the labels of x below a row of panels, if each has its own.
+    fn own_x_labels_height(&self, row: &[PlacedSubplot<'_>]) -> i32 {
+        let has_label = row.iter().any(|panel| !panel.subplot.x.label.is_empty());
+        if self.size.has_x_label_per_panel && has_label { TEXT_LINE_HEIGHT + 35 } else { 0 }
     }
 }
 
 impl Layout<'_> {
+    fn draw_x_label_of_each_panel(&self, canvas: &mut Canvas) {
+        for panel in &self.panels {
+            let rect = panel.frame.rect;
+            let below_ticks = rect.bottom + x_labels_height(std::slice::from_ref(panel));
+            let top = Position::new(rect.centre_x(), below_ticks);
+            draw_centred_lines(canvas, [&panel.subplot.x.label], top, TEXT_SIZE, TEXT_LINE_HEIGHT);
+        }
+    }
+
     fn draw_axis_labels(&self, canvas: &mut Canvas) {
         let area = self.plot_area;
         let x_top = Position::new(area.centre_x(), self.x_label_top);

@@ -3,6 +3,7 @@
 use super::{Y_LABEL_WIDTH, count};
 use crate::render::plot::canvas::to_units;
 use distkv_experiment::figure_spec::Width;
+use std::num::NonZeroUsize;
 
 /// The size of a sheet and its panels, in units of the canvas.
 #[derive(Clone, Copy)]
@@ -16,6 +17,8 @@ pub(in crate::render::plot) struct SheetSize {
     single_panel_height: i32,
     /// True if the panels have so many lines that they need more height.
     pub is_crowded: bool,
+    /// True if the panels differ in the label of x, so that each has its own.
+    pub has_x_label_per_panel: bool,
     /// The largest number of panels side by side.
     max_columns: usize,
 }
@@ -43,6 +46,13 @@ impl SheetSize {
         }
         size.height = height_cm.map(|height_cm| size.cm_to_units(height_cm));
         size
+    }
+
+    /// Puts at most this many panels side by side.
+    pub fn limit_columns(&mut self, limit: Option<NonZeroUsize>) {
+        if let Some(limit) = limit {
+            self.max_columns = self.max_columns.min(limit.get());
+        }
     }
 
     /// The approximate width between the axes of a panel, before its labels are known.
@@ -88,6 +98,7 @@ const COLUMN: SheetSize = SheetSize {
     inches_per_unit: 0.001,
     single_panel_height: 1500,
     is_crowded: false,
+    has_x_label_per_panel: false,
     max_columns: 2,
 };
 const MIN_COLUMN_WIDTH: i32 = 1600;

@@ -38,11 +38,12 @@ impl XLabels {
                 .collect();
             Self { labels, size, arrangement }
         };
-        let whole = |text: &str| vec![text.to_owned()];
+        let whole = |text: &str| vec![text.replace('\n', " ")];
+        let as_written = |text: &str| text.split('\n').map(str::to_owned).collect();
         let slot = frame.rect.width() / count(frame.x.ticks.len().max(1));
         let mut candidates = vec![
-            layout(TEXT_SIZE, Arrangement::Level, &whole),
-            layout(NOTE_SIZE, Arrangement::Level, &whole),
+            layout(TEXT_SIZE, Arrangement::Level, &as_written),
+            layout(NOTE_SIZE, Arrangement::Level, &as_written),
         ];
         if frame.x.is_categorical {
             let wrapped = |text: &str| wrap_words(text, NOTE_SIZE, slot - LABEL_GAP);

@@ -5,6 +5,7 @@ use crate::figures::{Point, XKind};
 use crate::render::plot::canvas::{Canvas, Position};
 use crate::render::plot::marks;
 use crate::render::plot::sheet::{Axis, Content, Frame, Sample, Subplot};
+use plotters::style::Color as _;
 
 pub(super) fn subplot(plot: PointPlot<'_>, y: Axis) -> Subplot<'_> {
     let is_joined = plot.points.categories().is_none();
@@ -70,8 +71,29 @@ impl<'a> Lines<'a> {
             canvas.annotate_point(frame.rect.clamp(position));
             if frame.contains(point.x, point.y.value()) {
                 frame.draw_error_bar(canvas, &point.y, position.x, 28, series.style.colour);
+                self.draw_throughput_interval(canvas, frame, line_index, point);
                 marks::draw_marker(canvas, position, series.style, point_fill(point, series.style));
             }
+        }
+    }
+
+    /// Draws the horizontal error bar of a point of a load curve.
+    fn draw_throughput_interval(
+        &self,
+        canvas: &mut Canvas,
+        frame: &Frame<'_>,
+        line_index: usize,
+        point: &Point,
+    ) {
+        let context = self.plot.context;
+        let series = &context.panel.series[self.plot.points.lines[line_index].series];
+        let Some(throughput) = context.figure.throughput_at(series, point) else { return };
+        let Some((low, high)) = throughput.low.zip(throughput.high) else { return };
+        let style = context.series[line_index].style.colour.stroke_width(9);
+        let ends = [low, high].map(|x| frame.rect.clamp(frame.position(x, point.y.value())));
+        canvas.polyline(&ends, style);
+        for end in ends {
+            canvas.polyline(&[end.offset(0, -28), end.offset(0, 28)], style);
         }
     }
 

@@ -81,7 +81,9 @@ impl<'a> PointPlot<'a> {
             XKind::Number => self.measured_x_axis(spec, |_| true),
             XKind::Percentile => {
                 let spec = AxisSpec { scale: Some(ScaleKind::Log), ..spec.clone() };
-                self.measured_x_axis(&spec, is_median_or_nines)
+                // A short axis has room for all its percentiles.
+                let is_short = self.points.all().all(|point| (2.0..=200.1).contains(&point.x));
+                self.measured_x_axis(&spec, if is_short { |_| true } else { is_median_or_nines })
             }
             XKind::Throughput => {
                 let throughputs: Vec<f64> = self.points.all().map(|point| point.x).collect();

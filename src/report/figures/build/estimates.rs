@@ -1,0 +1,102 @@
+//! The estimates that a figure draws, from which the scheduler learns which intervals are wide.
+
+use super::baselines::Baselines;
+use super::grid::Grid;
+use super::metric_panels::{self, Part};
+use super::{axes, options, peak, percentiles, plots_ratios, select, stacks};
+use crate::trials::{Trial, same};
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
+use distkv_experiment::metric::Metric;
+use distkv_experiment::spec::catalogue::Entry;
+use distkv_experiment::spec::figure_options::FigureOptions;
+use distkv_experiment::spec::panel::Content;
+use distkv_experiment::stats::Estimate;
+use distkv_experiment::{Experiment, Parameters};
+
+/// Each estimate that the figure or its peak draws, with the parameters of its trials. A point may
+/// have several, such as one for each percentile. The systematic error is left out, because repeats
+/// do not reduce it.
+pub fn plotted_estimates<'a>(
+    experiment: &Experiment,
+    entry: Option<&Entry>,
+    spec: &FigureSpec,
+    trials: &[&'a Trial],
+) -> Vec<(&'a Parameters, Estimate)> {
+    let options = options::of(entry, spec);
+    let parts = metric_panels::parts(experiment, spec, metric_panels::specs(entry, spec), trials);
+    let mut estimates = Vec::new();
+    for Part { spec, panel, trials } in &parts {
+        if matches!(panel.content, Content::Measured(_)) {
+            estimates.extend(of_panel(experiment, spec, &options, trials));
+        }
+    }
+    if !parts.is_empty() {
+        return estimates;
+    }
+    let selected = select(experiment, spec, trials);
+    let mut specs = vec![spec.clone()];
+    if peak::is_measured_in_all(&selected) {
+        specs.extend(peak::spec(spec));
+    }
+    // Without a facet, all trials have the same null value.
+    let facet = spec.adjusted.facet.as_deref().unwrap_or_default();
+    for value in axes::measured_values(experiment, facet, &selected) {
+        let mut of_facet = selected.clone();
+        of_facet.retain(|trial| same(trial.value(facet), &value));
+        for spec in &specs {
+            estimates.extend(of_panel(experiment, spec, &options, &of_facet));
+        }
+    }
+    estimates
+}
+
+fn of_panel<'a>(
+    experiment: &Experiment,
+    spec: &FigureSpec,
+    options: &FigureOptions,
+    trials: &[&'a Trial],
+) -> Vec<(&'a Parameters, Estimate)> {
+    let Ok(grid) = Grid::new(experiment, spec, trials) else { return Vec::new() };
+    let metrics = drawn_metrics(spec, options, &grid);
+    let mut estimates = Vec::new();
+    if plots_ratios(spec) {
+        let mut pairs = Baselines::find(experiment, spec, &grid).pairs;
+        if let FigureKind::Surface { of, .. } = &spec.kind {
+            let mut groups = pairs.iter().map(|pair| pair.point.group);
+            let drawn = groups.find(|group| of.as_ref().is_none_or(|name| group.is_named(name)));
+            let drawn = drawn.map(|group| &group.parameters);
+            pairs.retain(|pair| drawn == Some(&pair.point.group.parameters));
+        }
+        for pair in pairs {
+            let trials = pair.point.trials;
+            let ratio = |metric| trials.paired_ratio(pair.baseline.trials, metric);
+            let ratios = metrics.iter().filter_map(ratio);
+            estimates.extend(ratios.map(|ratio| (trials[0].parameters(), ratio.estimate)));
+        }
+        return estimates;
+    }
+    for trials in grid.cells() {
+        let point = trials[0].parameters();
+        if let FigureKind::Stacked { parts } = &spec.kind {
+            estimates.extend(stacks::total(trials, parts).map(|total| (point, total)));
+        } else {
+            let mean = |metric| Estimate::of_mean(&trials.measurements(metric));
+            estimates.extend(metrics.iter().filter_map(mean).map(|mean| (point, mean)));
+        }
+    }
+    estimates
+}
+
+/// The metrics that the panel draws of each point.
+fn drawn_metrics(spec: &FigureSpec, options: &FigureOptions, grid: &Grid<'_>) -> Vec<Metric> {
+    if options.is_load_curve {
+        vec![spec.y.clone(), Metric::Throughput]
+    } else if spec.x == PERCENTILE
+        && let Some((operation, _)) = spec.y.latency()
+    {
+        let drawn = percentiles::supported(operation, &grid.trials(), options.samples_beyond);
+        drawn.into_iter().map(|percent| Metric::percentile(operation, percent)).collect()
+    } else {
+        vec![spec.y.clone()]
+    }
+}

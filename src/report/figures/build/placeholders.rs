@@ -1,0 +1,46 @@
+//! Fills the placeholders in the texts of a figure's block from the parameters of its trials.
+
+use crate::names::parameter_text;
+use crate::trials::Trial;
+
+/// Replaces each `{name}` in `template` by its values among `trials`. The name is a parameter,
+/// `tolerated` or `rtt`; any other stays as it is.
+pub fn fill(template: &str, trials: &[&Trial]) -> String {
+    let mut pieces = template.split('{');
+    let mut text = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let filled =
+            piece.split_once('}').and_then(|(name, rest)| Some(values(name, trials)? + rest));
+        text.push_str(&filled.unwrap_or_else(|| format!("{{{piece}")));
+    }
+    text
+}
+
+fn values(name: &str, trials: &[&Trial]) -> Option<String> {
+    if name == "rtt" {
+        return round_trip_times(trials);
+    }
+    let mut texts: Vec<String> = Vec::new();
+    for trial in trials {
+        let text = match name {
+            "tolerated" => trial.parameters().tolerated()?.to_string(),
+            _ => parameter_text(name, trial.figure_values().get(name)?),
+        };
+        if !texts.contains(&text) {
+            texts.push(text);
+        }
+    }
+    // Of two numbers with the same unit, the shorter is the smaller.
+    texts.sort_by(|left, right| (left.len(), left).cmp(&(right.len(), right)));
+    (!texts.is_empty()).then(|| texts.join(" or "))
+}
+
+/// The range of the round-trip times between nodes, such as `20 ms` or `28 to 71 ms`.
+fn round_trip_times(trials: &[&Trial]) -> Option<String> {
+    let times = trials.iter().flat_map(|trial| trial.parameters().node_round_trips_ms());
+    let times: Vec<f64> =
+        times.map(|ms| if ms < 10.0 { (ms * 100.0).round() / 100.0 } else { ms.round() }).collect();
+    let least = times.iter().copied().reduce(f64::min)?;
+    let greatest = times.iter().copied().reduce(f64::max)?;
+    Some(if least < greatest { format!("{least} to {greatest} ms") } else { format!("{least} ms") })
+}

@@ -1,0 +1,183 @@
+//! Tests of panels, of the further options of a figure, and of the estimates that it reports.
+
+use super::{build_all, plotted_estimates};
+use crate::figures::diagnostics::{check_plan_with_panels, find_problems_with_panels};
+use crate::figures::{Figure, Panel};
+use crate::trials::Trial;
+use distkv_experiment::Experiment;
+use distkv_experiment::quantity::STAGES;
+use distkv_experiment::sample::sample;
+use distkv_experiment::spec::catalogue::Catalogue;
+
+/// An experiment with one figure, and three made-up trials of each point with 1,000 writes each.
+/// Erasure coding takes 0.5 ms for a write, and replication 1 ms.
+struct Run {
+    experiments: Vec<Experiment>,
+    catalogue: Catalogue,
+    trials: Vec<Trial>,
+}
+
+impl Run {
+    fn new(parameters: &str, figure: &str) -> Self {
+        let text = format!(
+            "id = 'X'\nbaseline = 'replicate'\nrepeats = 3\n{parameters}\n\
+             [[figures]]\nid = 'x'\ntitle = 'x'\n{figure}\n"
+        );
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("x.toml");
+        std::fs::write(&file, text).unwrap();
+        let (experiments, catalogue) = Catalogue::read(&file).unwrap();
+        let mut trials = Vec::new();
+        for trial in experiments[0].trials(1).unwrap() {
+            let us = if trial.config.policy == "craft" { 500 } else { 1000 };
+            let mut result = sample("X", trial.repeat, trial.config, us + u64::from(trial.repeat));
+            result.phases[1].numbers.extend(STAGES.map(|stage| (stage.to_owned(), 100.0)));
+            trials.push(Trial::new(result));
+        }
+        Self { experiments, catalogue, trials }
+    }
+
+    fn figure(&self) -> Figure {
+        let mut figures = build_all(&self.experiments, &self.catalogue, &self.trials).unwrap();
+        assert_eq!(figures.len(), 1);
+        figures.remove(0)
+    }
+
+    /// The values that the scheduler learns of, in ascending order.
+    fn estimates(&self) -> Vec<f64> {
+        let experiment = &self.experiments[0];
+        let trials: Vec<&Trial> = self.trials.iter().collect();
+        let entry = self.catalogue.get("X");
+        let estimates = plotted_estimates(experiment, entry, &experiment.figures[0], &trials);
+        ascending(estimates.iter().map(|(_, estimate)| estimate.value()))
+    }
+}
+
+fn ascending(values: impl Iterator<Item = f64>) -> Vec<f64> {
+    let mut values: Vec<f64> = values.collect();
+    values.sort_by(f64::total_cmp);
+    values
+}
+
+fn drawn_values(figure: &Figure) -> Vec<f64> {
+    ascending(figure.all_points().map(|point| point.y.value()))
+}
+
+const POLICIES: &str = "axes.policy = ['replicate', 'craft']";
+const REGIMES: &str = "x = 'value_bytes'\ny = 'throughput'\nseries = ['policy']\n\
+    only = { rate_mbit = 0 }\ny_label = 'speed'\n\
+    [[figures.panels]]\nname = 'at {rate_mbit}'\ncolumn = 'network'\ny = 'throughput'\n\
+    except = { rate_mbit = 0 }\ncaption = 'It has {nodes} and {braces}.'\n\
+    [[figures.panels]]\nname = 'loopback'\ncolumn = 'cpu'\ny = 'put_p50'\nkind = 'bars'";
+
+#[test]
+fn each_panel_has_its_own_trials_and_kind_and_is_named_by_them() {
+    let run = Run::new(&format!("{POLICIES}\naxes.rate_mbit = [0, 25]"), REGIMES);
+    let figure = run.figure();
+    let names: Vec<&str> = figure.panels.iter().map(Panel::name).collect();
+    assert_eq!(names, ["at 25 Mbit/s", "loopback"]);
+    let as_bars = figure.panels.iter().map(|panel| panel.points().unwrap().as_bars);
+    assert!(as_bars.eq([false, true]));
+    assert_eq!(figure.extras.caption, ["It has 5 nodes and {braces}"]);
+    assert!(!figure.has_metrics_in_titles() && !figure.style.own_y);
+    assert_eq!(run.estimates(), drawn_values(&figure));
+}
+
+#[test]
+fn a_run_that_lacks_the_trials_of_a_panel_has_no_problem() {
+    let run = Run::new(&format!("{POLICIES}\nfixed.rate_mbit = 25"), REGIMES);
+    assert_eq!(run.figure().panels.len(), 1);
+    let experiment = &run.experiments[0];
+    let notices = check_plan_with_panels(experiment, experiment, run.catalogue.get("X"));
+    assert!(notices.unwrap().is_empty());
+    let problems = find_problems_with_panels(&run.experiments, &run.catalogue, &run.trials);
+    assert!(problems.is_empty(), "{problems:?}");
+}
+
+#[test]
+fn a_panel_that_would_mix_trials_is_reported_before_the_run() {
+    let cases = "cases = [{ rate_mbit = 25 }, { clients = 1 }, { clients = 2 }]";
+    let run = Run::new(&format!("{POLICIES}\n{cases}"), REGIMES);
+    let experiment = &run.experiments[0];
+    let notices = check_plan_with_panels(experiment, experiment, run.catalogue.get("X")).unwrap();
+    assert!(notices[0].contains("panel cpu") && notices[0].contains("clients"), "{notices:?}");
+}
+
+#[test]
+fn percentiles_run_from_the_median_to_the_last_with_enough_samples_beyond_it() {
+    let block = "kind = 'percentiles'\ny = 'put_latency'\nseries = ['policy']";
+    for (option, first, last) in [
+        ("", 0.0, 99.9),
+        ("samples_beyond = 10", 50.0, 99.0),
+        ("samples_beyond = 11", 50.0, 98.0),
+        ("samples_beyond = 1000", 50.0, 50.0),
+    ] {
+        let run = Run::new(POLICIES, &format!("{block}\n{option}"));
+        let figure = run.figure();
+        let panel = figure.first_panel();
+        let points = &panel.points().unwrap().lines[0].points;
+        let ends = [&points[0], &points[points.len() - 1]];
+        assert_eq!(ends.map(|point| panel.x_value(point).value.as_f64().unwrap()), [first, last]);
+        assert_eq!(run.estimates(), drawn_values(&figure), "{option}");
+    }
+}
+
+#[test]
+fn a_load_curve_has_a_point_for_each_number_of_clients_at_its_throughput() {
+    let block = "kind = 'load_curve'\ny = 'put_mean'\nseries = ['policy']";
+    let run = Run::new(&format!("{POLICIES}\naxes.clients = [1, 4]"), block);
+    let figure = run.figure();
+    let panel = figure.first_panel();
+    let coded = &panel.points().unwrap().lines[1];
+    let throughputs: Vec<f64> = coded.points.iter().map(|point| point.x.round()).collect();
+    assert_eq!(throughputs, [1996.0, 7984.0]);
+    let interval = figure.throughput_at(&panel.series[coded.series], &coded.points[1]).unwrap();
+    assert!(interval.low.unwrap() < 7984.0 && 7985.0 < interval.high.unwrap());
+    let coordinates = figure.all_points().flat_map(|point| [point.x, point.y.value()]);
+    assert_eq!(run.estimates(), ascending(coordinates));
+}
+
+#[test]
+fn the_estimate_of_a_stack_is_its_total() {
+    let block = "kind = 'stacked'\nx = 'policy'\nparts = ['stage_wire_us', 'stage_sync_us']";
+    let totals = Run::new(POLICIES, block).estimates();
+    assert_eq!(totals.into_iter().map(f64::round).collect::<Vec<_>>(), [200.0; 2]);
+}
+
+#[test]
+fn notes_on_x_follow_from_the_trials_of_each_category() {
+    let cases = "cases = [{ code = '2+1', delay_ms = 0.5 }, { code = '4+3', delay_ms = 10 }, \
+        { nodes = 3, policy = 'replicate' }]";
+    let block = "kind = 'bars'\nx = 'code'\ny = 'throughput'\nseries = ['policy']\n\
+        x_notes = ['{nodes}', 'f = {tolerated}, {rtt}']";
+    let figure = Run::new(cases, block).figure();
+    assert_eq!(figure.first_panel().x_tick(1), "2+1\n3 nodes\nf = 1, 1 ms");
+    assert_eq!(figure.first_panel().x_tick(2), "4+3\n7 nodes\nf = 3, 20 ms");
+}
+
+#[test]
+fn names_replace_a_part_of_all_series() {
+    let cases = "cases = [{ policy = 'replicate' }, {}, { write_to = 'any' }]";
+    let block = "x = 'nodes'\ny = 'throughput'\nseries = ['policy', 'write_to']\n\
+        names = { ', leader writes' = '', ', any-node writes' = ' anywhere' }";
+    let figure = Run::new(cases, block).figure();
+    assert_eq!(figure.legend(), ["Replication (5x)", "EC 3+2", "EC 3+2 anywhere"]);
+    assert_eq!(figure.baseline_name(), "Replication (5x)");
+}
+
+#[test]
+fn each_map_has_that_of_the_thesis_beside_it() {
+    let parameters = format!(
+        "beside_thesis = true\n{POLICIES}\naxes.rate_mbit = [10, 70]\n\
+         fixed = {{ code = '2+3', value_bytes = '200kB' }}"
+    );
+    let block = "kind = 'surface'\nx = 'rate_mbit'\ny_axis = 'value_bytes'\ny = 'put_mean'\n\
+        series = ['policy']\n[[figures.panels]]\nname = 'writes'\ncolumn = 'writes'\ny = 'put_mean'";
+    let run = Run::new(&parameters, block);
+    let figure = run.figure();
+    let panels: Vec<_> =
+        figure.panels.iter().map(|panel| (panel.name(), panel.is_published())).collect();
+    assert_eq!(panels, [("writes, this run", false), ("writes, the thesis", true)]);
+    let percents: Vec<f64> = run.estimates().iter().map(|ratio| (100.0 * ratio).round()).collect();
+    assert_eq!(percents, [50.0; 2]);
+}
