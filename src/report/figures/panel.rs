@@ -204,6 +204,11 @@ impl Panel {
         text
     }
 
+    /// True if the policies on its x axis are all that it compares.
+    pub fn has_only_policies_on_x(&self) -> bool {
+        self.series.len() == 1 && self.x_axis.key == "policy"
+    }
+
     /// What the y axis shows.
     pub fn y_quantity(&self) -> Quantity {
         y_quantity(&self.style, &self.metric, self.baseline_name(), self.common_value("read_share"))

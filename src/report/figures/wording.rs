@@ -13,12 +13,13 @@ pub const NOT_TO_SCALE: &str = "not to scale";
 pub const RELATIVE_TO: &str = "relative to";
 pub const BREAK_EVEN: &str = "Break-even";
 pub const WITHIN_NOISE: &str = "( ): 95 % interval includes 1";
+pub const SIMULATED_COLUMN: &str = "*: simulated";
 pub const CUMULATIVE_FRACTION: &str = "cumulative fraction";
 pub const SHARE_OF_TOTAL: &str = "share of the total";
 pub const THROUGHPUT: &str = "throughput";
 pub const TIME: &str = "time (s)";
 
-const FIXED: [&str; 13] = [
+const FIXED: [&str; 14] = [
     HIGHER_IS_BETTER,
     LOWER_IS_BETTER,
     LOWER_RIGHT_IS_BETTER,
@@ -31,6 +32,7 @@ const FIXED: [&str; 13] = [
     TIME,
     BREAK_EVEN,
     WITHIN_NOISE,
+    SIMULATED_COLUMN,
     CUMULATIVE_FRACTION,
 ];
 

@@ -42,7 +42,12 @@ impl<'a> Reader<'_, 'a> {
             Plot::Timelines(timelines) => self.read_timelines(timelines),
             Plot::Stacked(bars) => {
                 for stack in &bars.stacks {
-                    self.add(stack.series, self.at_x(stack.position), stack.total);
+                    let position = if panel.has_only_policies_on_x() {
+                        Position::System(stack.position)
+                    } else {
+                        self.at_x(stack.position)
+                    };
+                    self.add(stack.series, position, stack.total);
                 }
             }
             Plot::Distributions(distributions) => {

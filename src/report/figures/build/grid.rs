@@ -210,7 +210,9 @@ impl<'a> Grid<'a> {
             spec.series.iter().map(|key| measured_values(experiment, key, trials)).collect();
         let order = &spec.adjusted.order;
         self.groups.sort_by_cached_key(|group| {
-            let asked = order.iter().position(|name| group.is_named(name)).unwrap_or(order.len());
+            let has_value = |name: &String| group.parameters.iter().any(|(_, value)| value == name);
+            let named = order.iter().position(|name| group.is_named(name));
+            let asked = named.or_else(|| order.iter().position(has_value)).unwrap_or(order.len());
             let is_baseline = experiment.baseline == Some(group.written_name());
             let values = || group.parameters.iter().map(|(_, value)| value);
             let customary = customary_rank(values().find_map(Value::as_str).unwrap_or_default());

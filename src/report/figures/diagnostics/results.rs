@@ -163,7 +163,10 @@ fn unknown_names(experiment: &Experiment, spec: &FigureSpec, trials: &[&Trial]) 
         others.extend(labels(&peak, spec));
     }
     let renamed = names.keys().filter(|key| !is_name_part(key)).map(|name| ("names", name));
-    let ordered = order.iter().map(|name| ("order", name));
+    let is_value = |name: &&String| {
+        trials.iter().any(|trial| spec.series.iter().any(|key| trial.value(key) == *name))
+    };
+    let ordered = order.iter().filter(|name| !is_value(name)).map(|name| ("order", name));
     let mut problems = Vec::new();
     for (option, name) in renamed.chain(ordered) {
         if !series.contains(name) && !others.contains(name) {

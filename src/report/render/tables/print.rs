@@ -191,7 +191,7 @@ fn stacks(figure: &Figure, panel: &Panel, bars: &StackedBars) -> PanelCells {
     }
     let larger_unit = LargerUnit::for_amount(bars.quantity.unit, greatest);
     let factor = larger_unit.map_or(1.0, |unit| unit.factor);
-    let has_systems_on_x = panel.series.len() == 1 && panel.x_axis.key == "policy";
+    let has_systems_on_x = panel.has_only_policies_on_x();
     let mut cells = Pivot::default();
     for stack in &bars.stacks {
         let position = row_label(panel, stack.position);

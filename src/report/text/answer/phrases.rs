@@ -25,8 +25,7 @@ pub fn factors(ratios: impl Iterator<Item = f64> + Clone, bounded: Bounded, sign
 
 /// What the values of a dataset are, without an article or a unit.
 pub fn measure(dataset: &Dataset<'_>) -> String {
-    let is_one_panel = dataset.panel.is_some() || dataset.figure.split.is_none();
-    let name = if is_one_panel && let Plot::Stacked(bars) = &dataset.first_panel().plot {
+    let name = if let Plot::Stacked(bars) = &dataset.first_panel().plot {
         bars.quantity.name.clone()
     } else {
         dataset.metric().what()

@@ -2,7 +2,7 @@
 
 use super::bar_marks::{self, GROUP_WIDTH};
 use super::{LegendItem, PlotKind};
-use crate::figures::{Panel, Stack, StackedBars, wording};
+use crate::figures::{Panel, Plot, Stack, StackedBars, wording};
 use crate::format::amount_text;
 use crate::render::plot::canvas::font::{NOTE_SIZE, text_width};
 use crate::render::plot::canvas::{Canvas, Position, Rect};
@@ -41,7 +41,7 @@ impl PlotKind for StackedBars {
             title: None,
             x: context.category_axis(0..context.panel.x_axis.values.len()),
             y: y_axis(self, context, as_shares),
-            legend: legend(self, context),
+            legend: legend(context),
             header_rows: if label_width > 0 { label_width / HEADER_ROW_HEIGHT + 1 } else { 0 },
             content: Box::new(bars),
         }
@@ -162,10 +162,16 @@ fn y_axis(bars: &StackedBars, context: &PanelContext<'_>, as_shares: bool) -> Ax
 }
 
 /// A part that is too small to be seen in any bar has no entry in the legend.
-fn legend(bars: &StackedBars, context: &PanelContext<'_>) -> Vec<LegendEntry> {
+fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
+    let mut stacks: Vec<&Stack> = Vec::new();
+    for panel in &context.figure.panels {
+        if let Plot::Stacked(bars) = &panel.plot {
+            stacks.extend(&bars.stacks);
+        }
+    }
     let mut legend = Vec::new();
     for (index, part) in context.series.iter().enumerate() {
-        let is_visible = bars.stacks.iter().any(|stack| {
+        let is_visible = stacks.iter().any(|stack| {
             let height = part_height(stack.parts.get(index).and_then(Option::as_ref));
             height / total_height(stack) > MIN_VISIBLE_SHARE
         });

@@ -26,8 +26,8 @@ impl PlotKind for Surface {
         let cells = Cells { surface: self, context, is_less_better };
         Subplot {
             title: None,
-            x: cell_axis(&panel.x_axis, &self.xs, context.parameter_label()),
-            y: cell_axis(y_axis, &self.ys, context.y_label(&y_axis.label)),
+            x: cells.axis(&panel.x_axis, &self.xs, context.parameter_label()),
+            y: cells.axis(y_axis, &self.ys, context.y_label(&y_axis.label)),
             legend: cells.legend(),
             header_rows: 0,
             content: Box::new(cells),
@@ -137,6 +137,20 @@ impl Cells<'_> {
         RatioFormat { size: NOTE_SIZE * factor.clamp(0.3, 1.0), ..plain }
     }
 
+    /// Several maps have no room for a word at a tick, and mark a simulated column with an asterisk.
+    fn axis(&self, axis: &figures::Axis, coordinates: &[Coordinate], label: String) -> Axis {
+        let mut names = Vec::new();
+        for (position, coordinate) in coordinates.iter().enumerate() {
+            let tick = axis.tick(position);
+            names.push(if coordinate.is_simulated && self.context.figure.has_several_metrics() {
+                format!("{tick}*")
+            } else {
+                legend_name(&tick, coordinate.is_simulated)
+            });
+        }
+        Axis::categorical(names, label)
+    }
+
     fn legend(&self) -> Vec<LegendEntry> {
         let panel = self.context.panel;
         let entry = |sample, text: &str| LegendEntry { sample, label: self.context.text(text) };
@@ -150,6 +164,10 @@ impl Cells<'_> {
         }
         if self.surface.cells.iter().any(is_within_noise) {
             legend.push(entry(Sample::None, wording::WITHIN_NOISE));
+        }
+        let has_simulated = self.surface.xs.iter().any(|column| column.is_simulated);
+        if has_simulated && self.context.figure.has_several_metrics() {
+            legend.push(entry(Sample::None, wording::SIMULATED_COLUMN));
         }
         if !self.break_even_edges().is_empty() {
             legend.push(entry(Sample::Contour, wording::BREAK_EVEN));
@@ -175,14 +193,6 @@ fn is_within_noise(cell: &Cell) -> bool {
 fn side(cell: &Cell, is_published: bool) -> Option<Side> {
     let is_certain = is_published || cell.ratio.low.is_some() && !is_within_noise(cell);
     is_certain.then_some(if cell.ratio.value() > 1.0 { Side::Above } else { Side::Below })
-}
-
-fn cell_axis(axis: &figures::Axis, coordinates: &[Coordinate], label: String) -> Axis {
-    let mut names = Vec::new();
-    for (position, coordinate) in coordinates.iter().enumerate() {
-        names.push(legend_name(&axis.tick(position), coordinate.is_simulated));
-    }
-    Axis::categorical(names, label)
 }
 
 /// The colour of the cells in which the series is better.
