@@ -19,7 +19,7 @@ pub struct Panel {
     /// Values of parameters that select its trials, in place of those of the figure.
     #[serde(default)]
     pub only: BTreeMap<String, toml::Value>,
-    /// Values of parameters whose trials it leaves out, in place of the figure's selection by these.
+    /// Values whose trials it leaves out, in place of the figure's selection by these parameters.
     #[serde(default)]
     pub except: BTreeMap<String, toml::Value>,
     /// Its kind, in place of the figure's.

@@ -110,7 +110,11 @@ impl<'a> Comparison<'a> {
         reference: Option<usize>,
         at: &ParameterList,
     ) -> Option<Self> {
-        let reference = if reference == dataset.baseline { None } else { reference };
+        // A system that differs from the baseline in a further parameter of a panel has no pairs.
+        let mut own = dataset.observations.iter().filter(|found| found.system == subject);
+        let is_unpaired = dataset.panel.is_some() && own.all(|found| found.ratio.is_none());
+        let is_by_pairs = reference == dataset.baseline && !is_unpaired;
+        let reference = if is_by_pairs { None } else { reference };
         let points: Vec<ComparedPoint<'a>> = dataset
             .observations
             .iter()

@@ -40,7 +40,7 @@ pub fn build(
     Ok(Some(figure))
 }
 
-/// The load curves of an experiment that has `clients` as an axis. `spec` plots the latency over it.
+/// The load curves of an experiment with `clients` as an axis. `spec` plots the latency over it.
 pub fn over_clients(
     experiment: &Experiment,
     spec: &FigureSpec,

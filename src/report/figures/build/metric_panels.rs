@@ -1,4 +1,4 @@
-//! A figure with `[[figures.panels]]`. Each panel repeats the figure with its own metric and trials.
+//! A figure with `[[figures.panels]]`. Each repeats the figure with its own metric and trials.
 
 use super::{assemble, panel, peak, placeholders, select};
 use crate::figures::bounds::{Bound, BoundPoint};

@@ -172,7 +172,8 @@ fn each_map_has_that_of_the_thesis_beside_it() {
          fixed = {{ code = '2+3', value_bytes = '200kB' }}"
     );
     let block = "kind = 'surface'\nx = 'rate_mbit'\ny_axis = 'value_bytes'\ny = 'put_mean'\n\
-        series = ['policy']\n[[figures.panels]]\nname = 'writes'\ncolumn = 'writes'\ny = 'put_mean'";
+        series = ['policy']\n\
+        [[figures.panels]]\nname = 'writes'\ncolumn = 'writes'\ny = 'put_mean'";
     let run = Run::new(&parameters, block);
     let figure = run.figure();
     let panels: Vec<_> =

@@ -64,7 +64,7 @@ pub fn dagger_note(figure: &Figure) -> Option<String> {
 /// The label of the x axis. The rows have their units, so a given label needs none.
 fn x_heading(panel: &Panel) -> String {
     let given = panel.style.x.label.as_ref().filter(|label| !label.is_empty());
-    given.unwrap_or(&panel.x_axis.label).clone()
+    panel.style.shown(given.unwrap_or(&panel.x_axis.label))
 }
 
 /// The label of the y axis, in the unit of the cells.

@@ -137,7 +137,7 @@ impl Cells<'_> {
         RatioFormat { size: NOTE_SIZE * factor.clamp(0.3, 1.0), ..plain }
     }
 
-    /// Several maps have no room for a word at a tick, and mark a simulated column with an asterisk.
+    /// Several maps have no room for a word at a tick, so a simulated column gets an asterisk.
     fn axis(&self, axis: &figures::Axis, coordinates: &[Coordinate], label: String) -> Axis {
         let mut names = Vec::new();
         for (position, coordinate) in coordinates.iter().enumerate() {
