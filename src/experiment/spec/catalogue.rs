@@ -7,7 +7,7 @@ use super::recorded::WorkloadSource;
 use super::wording::Wording;
 use super::{BUILT_IN, Experiment, SpecError};
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// What an experiment file says of its place among the others, and of how it is run.
@@ -40,6 +40,11 @@ pub struct Entry {
     #[doc(hidden)]
     #[serde(skip)]
     pub figure_options: BTreeMap<String, FigureOptions>,
+    /// The ids of its break-even figures, whose [`FigureSpec`](super::figure::FigureSpec) is that of
+    /// a surface.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub break_even_figures: Vec<String>,
     /// True if its figures also show the latencies that the thesis has published.
     #[doc(hidden)]
     #[serde(default)]
@@ -94,6 +99,8 @@ pub(super) struct ProfileEntry {
     pub(super) repeats: Option<u32>,
     pub(super) figures: Option<Vec<String>>,
     pub(super) claims: Option<Vec<String>>,
+    #[serde(default)]
+    pub(super) predictions_only: bool,
 }
 
 impl Entry {
@@ -105,7 +112,15 @@ impl Entry {
 
     /// The ids of the figures that `profile` draws, if these are not all.
     pub fn figures(&self, profile: &str) -> Option<&[String]> {
+        if self.is_for_predictions_only(profile) {
+            return Some(&[]);
+        }
         self.profile.get(profile)?.figures.as_deref()
+    }
+
+    /// True if `profile` runs only the trials of its predictions, and draws no figure.
+    pub(crate) fn is_for_predictions_only(&self, profile: &str) -> bool {
+        self.profile.get(profile).is_some_and(|profile| profile.predictions_only)
     }
 
     /// The names of the claims that `profile` asks, if these are not all.
@@ -177,6 +192,12 @@ impl Catalogue {
     /// The entry of the experiment `id`.
     pub fn get(&self, id: &str) -> Option<&Entry> {
         self.entries.iter().find(|entry| entry.id == id)
+    }
+
+    /// The ids of the experiments that are sections of the chapter.
+    pub(crate) fn section_ids(&self) -> BTreeSet<String> {
+        let sections = self.entries.iter().filter(|entry| entry.section.is_some());
+        sections.map(|entry| entry.id.clone()).collect()
     }
 
     /// The question of the experiment `id`, if it has one.

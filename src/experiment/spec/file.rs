@@ -43,6 +43,7 @@ struct ProfileBlock {
     cases: Vec<Values>,
     figures: Option<Vec<String>>,
     claims: Option<Vec<String>>,
+    predictions_only: bool,
 }
 
 /// The ids of built-in files that can complete a copy, and the titles that released copies have.
@@ -109,11 +110,13 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
     let figure_options = (file.figures.iter().flatten())
         .map(|figure| (figure.spec.id.clone(), figure.options.clone()))
         .collect();
+    let break_even = file.figures.iter().flatten().filter(|figure| figure.is_break_even);
+    let break_even_figures = break_even.map(|figure| figure.spec.id.clone()).collect();
     let (mut profiles, mut listed) = (BTreeMap::new(), BTreeMap::new());
     for (name, block) in file.profile.unwrap_or_default() {
-        let ProfileBlock { repeats, fixed, axes, cases, figures, claims } = block;
+        let ProfileBlock { repeats, fixed, axes, cases, figures, claims, predictions_only } = block;
         profiles.insert(name.clone(), Profile { repeats, fixed, axes, cases });
-        listed.insert(name, ProfileEntry { repeats, figures, claims });
+        listed.insert(name, ProfileEntry { repeats, figures, claims, predictions_only });
     }
     let entry = Entry {
         id: file.id.clone(),
@@ -126,6 +129,7 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         claims: file.claims.unwrap_or_default(),
         panels,
         figure_options,
+        break_even_figures,
         is_beside_thesis: file.beside_thesis == Some(true),
         is_beside_flexraft: file.beside_flexraft == Some(true),
         tolerance: file.tolerance,

@@ -1,6 +1,6 @@
 //! The clauses of the footnote below a drawing. The `names` of a figure can replace each.
 
-use super::{Figure, Origin, Plot, Timeline, XKind};
+use super::{Figure, Origin, Plot, Timeline, XKind, break_even};
 use crate::format::trials_text;
 use crate::names::event_name;
 use crate::trials::Note;
@@ -35,21 +35,21 @@ pub fn clauses(figure: &Figure) -> Vec<String> {
     parts
 }
 
+/// The numbered events of a timeline. They stand in its legend, which a bare figure has too.
+pub fn events(figure: &Figure) -> Option<String> {
+    let Plot::Timelines(timelines) = &figure.first_panel().plot else { return None };
+    let events: Vec<String> = (1..)
+        .zip(Timeline::most_events(timelines))
+        .map(|(number, event)| {
+            format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
+        })
+        .collect();
+    (!events.is_empty()).then(|| events.join(", "))
+}
+
 /// A clause for each kind of mark in the drawing.
 pub fn marks(figure: &Figure) -> Vec<String> {
-    let panel = figure.first_panel();
     let mut clauses = Vec::new();
-    if let Plot::Timelines(timelines) = &panel.plot {
-        let numbered = (1..).zip(Timeline::most_events(timelines));
-        let events: Vec<String> = numbered
-            .map(|(number, event)| {
-                format!("({number}) {}", figure.style.shown(&event_name(&event.name)))
-            })
-            .collect();
-        if !events.is_empty() {
-            clauses.push(format!("events: {}", events.join(", ")));
-        }
-    }
     clauses.extend(hollow_clause(figure));
     if figure.all_points().any(|point| point.has(Note::UNAVAILABLE)) {
         clauses
@@ -79,7 +79,11 @@ fn has_bars(figure: &Figure) -> bool {
 /// What a reader of ratios must know about their baseline and their intervals.
 fn about_ratios(figure: &Figure, origin: &Origin) -> Vec<String> {
     let mut parts = Vec::new();
-    if matches!(figure.first_panel().plot, Plot::Surface(_)) && origin.trials_max >= TRIALS_MIN {
+    if break_even::is_shown_by(figure) {
+        parts.push("no clear difference: the 95 % CI includes equal latencies".to_owned());
+    } else if matches!(figure.first_panel().plot, Plot::Surface(_))
+        && origin.trials_max >= TRIALS_MIN
+    {
         parts.push("in parentheses: the 95 % CI includes 1".to_owned());
     }
     if figure.style.ratio && !figure.baseline_sizes().is_empty() {

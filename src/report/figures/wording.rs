@@ -1,8 +1,9 @@
 //! The fixed texts of drawings. The `names` of a figure can replace each, keyed by the whole text.
 
-use super::{Figure, Panel, Plot, Surface, footnote, published};
+use super::{Figure, Panel, Plot, Split, Surface, footnote, published};
 use crate::format::{LargerUnit, capitalised, with_unit};
 use crate::names::{Quantity, metric_label};
+use crate::statistics::latency_model::Outcome;
 
 pub const HIGHER_IS_BETTER: &str = "higher is better";
 pub const LOWER_IS_BETTER: &str = "lower is better";
@@ -19,7 +20,11 @@ pub const SHARE_OF_TOTAL: &str = "share of the total";
 pub const THROUGHPUT: &str = "throughput";
 pub const TIME: &str = "time (s)";
 
-const FIXED: [&str; 14] = [
+/// The key of `names` for the text of a caption that follows its title.
+pub const CAPTION: &str = "caption";
+
+const FIXED: [&str; 15] = [
+    CAPTION,
     HIGHER_IS_BETTER,
     LOWER_IS_BETTER,
     LOWER_RIGHT_IS_BETTER,
@@ -39,6 +44,8 @@ const FIXED: [&str; 14] = [
 /// The entries of the legend of a map of ratios.
 pub struct MapLegend {
     /// What the numbers in the cells are.
+    pub ratio: String,
+    /// The same as an entry of the legend.
     pub numbers: String,
     pub series_wins: String,
     pub baseline_wins: String,
@@ -49,10 +56,46 @@ impl MapLegend {
         let series = &panel.series[surface.series].legend;
         let baseline = surface.baseline_name(&panel.series);
         let comparative = if panel.metric.more_is_better().is_some() { "better" } else { "higher" };
+        let ratio = format!("{} of {series} relative to {baseline}", figure.metric_text());
         Self {
-            numbers: format!("Cells: {} of {series} relative to {baseline}", figure.metric_text()),
+            numbers: format!("Cells: {ratio}"),
+            ratio,
             series_wins: format!("{series} is {comparative}"),
             baseline_wins: format!("{} is {comparative}", capitalised(baseline)),
+        }
+    }
+}
+
+/// The entries of the legend of a break-even figure.
+pub struct BreakEvenLegend {
+    subject: String,
+    baseline: String,
+}
+
+impl BreakEvenLegend {
+    pub fn new(figure: &Figure) -> Self {
+        let panel = figure.first_panel();
+        let has_one_system = !matches!(figure.split, Some(Split::Parameter(_)));
+        if has_one_system && let Plot::Surface(surface) = &panel.plot {
+            let baseline = surface.baseline_name(&panel.series).to_owned();
+            return Self { subject: panel.series[surface.series].name.clone(), baseline };
+        }
+        Self { subject: "system".to_owned(), baseline: "baseline".to_owned() }
+    }
+
+    pub fn measured(&self, outcome: Outcome) -> String {
+        capitalised(&self.outcome(outcome))
+    }
+
+    pub fn modelled(&self, outcome: Outcome) -> String {
+        format!("Model: {}", self.outcome(outcome))
+    }
+
+    fn outcome(&self, outcome: Outcome) -> String {
+        match outcome {
+            Outcome::SubjectFaster => format!("{} faster", self.subject),
+            Outcome::BaselineFaster => format!("{} faster", self.baseline),
+            Outcome::Indistinguishable => "no clear difference".to_owned(),
         }
     }
 }
@@ -63,6 +106,7 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
     let mut texts = published::drawn_names();
     texts.extend(FIXED.map(str::to_owned));
     texts.extend(footnote::clauses(figure));
+    texts.extend(footnote::events(figure));
     for panel in &figure.panels {
         texts.extend(
             (0..panel.x_axis.values.len()).filter_map(|position| panel.bare_code(position)),
@@ -74,9 +118,13 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
             texts.extend(axis_labels(&bars.quantity));
         }
         if let Plot::Surface(surface) = &panel.plot {
-            let MapLegend { numbers, series_wins, baseline_wins } =
+            let MapLegend { ratio, numbers, series_wins, baseline_wins } =
                 MapLegend::new(figure, panel, surface);
-            texts.extend([numbers, series_wins, baseline_wins]);
+            texts.extend([ratio, numbers, series_wins, baseline_wins]);
+            let legend = BreakEvenLegend::new(figure);
+            for outcome in Outcome::ALL {
+                texts.extend([legend.measured(outcome), legend.modelled(outcome)]);
+            }
         }
         for bound in panel.points().into_iter().flat_map(|points| &points.bounds) {
             texts.extend([bound.name.clone(), bound.key.clone()]);

@@ -1,4 +1,5 @@
-//! Gives the built-in experiments and predictions of an earlier release their present wording.
+//! Gives the built-in experiments and predictions of an earlier release their present wording, and
+//! their figures the present axes.
 //!
 //! A text is replaced only if a release shipped it in the same place, so a user's edits stay.
 //! `shipped_texts.txt` has a digest of each such place and text. It omits texts that stated something
@@ -8,7 +9,7 @@ use super::{Definitions, FolderError};
 use crate::analysis::predictions::{
     Claim, Claims, Prediction, StatedThreshold, Threshold, Wordings,
 };
-use distkv_experiment::figure_spec::FigureSpec;
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec, ScaleKind};
 use distkv_experiment::spec::catalogue::{Catalogue, Entry};
 use distkv_experiment::spec::panel::Panel;
 use distkv_experiment::spec::wording::Wording;
@@ -150,10 +151,35 @@ fn placeholders(sentence: &str) -> BTreeSet<&str> {
 fn reword_figure(figure: &mut FigureSpec, present: &FigureSpec) {
     let place = Place(&present.id);
     place.reword("title", &mut figure.title, &present.title);
+    if place.was_shipped("layout", &layout_text(figure)) {
+        figure.kind = present.kind.clone();
+        let axes = [
+            (&mut figure.adjusted.x, &present.adjusted.x),
+            (&mut figure.adjusted.y, &present.adjusted.y),
+        ];
+        for (axis, present) in axes {
+            axis.range = present.range;
+            axis.scale = present.scale;
+        }
+    }
     let style = &mut figure.adjusted;
     place.reword_label("x_label", &mut style.x.label, present.adjusted.x.label.as_deref());
     place.reword_label("y_label", &mut style.y.label, present.adjusted.y.label.as_deref());
     style.names.retain(|key, name| !place.was_shipped(&format!("names.{key}"), name));
+}
+
+/// The scales of a plot of lines without ranges, such as `linear log`; empty for any other figure.
+fn layout_text(figure: &FigureSpec) -> String {
+    let axes = [&figure.adjusted.x, &figure.adjusted.y];
+    if figure.kind != FigureKind::Lines || axes.iter().any(|axis| axis.range.is_some()) {
+        return String::new();
+    }
+    let scales = axes.map(|axis| match axis.scale {
+        Some(ScaleKind::Linear) => "linear",
+        Some(ScaleKind::Log) => "log",
+        None => "automatic",
+    });
+    scales.join(" ")
 }
 
 /// Adds the `present` entries of `names`, except those for cases that `experiment` does not have.
@@ -313,16 +339,20 @@ mod tests {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../../results/published")
     }
 
+    fn value_size(present: &PresentWording) -> &Experiment {
+        present.experiments.iter().find(|experiment| experiment.id == "E1").unwrap()
+    }
+
     #[test]
     fn shipped_texts_get_the_present_wording() {
         let present = PresentWording::new().unwrap();
         let kept = reworded(KEPT, KEPT_CLAIM);
         let figure = &kept.experiments[0].figures[0];
-        let expected = &present.experiments[0].figures[0];
+        let expected = &value_size(&present).figures[0];
         assert_eq!(figure.title, expected.title);
         assert_eq!(figure.adjusted.y.label, expected.adjusted.y.label);
         assert_eq!(figure.adjusted.names, expected.adjusted.names);
-        let [entry, expected] = [&kept.catalogue.entries[0], &present.catalogue.entries[0]];
+        let [entry, expected] = [&kept.catalogue.entries[0], present.catalogue.get("E1").unwrap()];
         assert_eq!(entry.question, expected.question);
         assert_eq!(entry.catches[0].from, expected.catches[0].from);
         assert_eq!(entry.catches[0].behind, None);
@@ -353,7 +383,7 @@ mod tests {
     #[test]
     fn a_name_that_was_removed_from_a_present_file_is_not_restored() {
         let present = PresentWording::new().unwrap();
-        let mut experiment = present.experiments[0].clone();
+        let mut experiment = value_size(&present).clone();
         experiment.figures[0].adjusted.names.clear();
         present.apply_to_experiment(&mut experiment);
         assert!(experiment.figures[0].adjusted.names.is_empty());

@@ -2,6 +2,7 @@
 
 pub(super) mod axes;
 pub(super) mod baselines;
+mod break_even;
 mod distributions;
 mod estimates;
 pub(super) mod grid;
@@ -63,6 +64,11 @@ fn build_family(
     spec: &FigureSpec,
     trials: &[&Trial],
 ) -> Result<Vec<Figure>, Mixed> {
+    if let Some(entry) = entry
+        && entry.break_even_figures.contains(&spec.id)
+    {
+        return Ok(break_even::build(experiment, entry, spec, trials)?.into_iter().collect());
+    }
     let panel_specs = metric_panels::specs(entry, spec);
     let options = options::of(entry, spec);
     let by_metric = metric_panels::build(experiment, spec, panel_specs, trials);
@@ -95,7 +101,7 @@ fn annotate(figure: &mut Figure, experiment: &Experiment, entry: &Entry) {
     if !experiment.overridden.is_empty() {
         return;
     }
-    if entry.is_beside_thesis {
+    if entry.is_beside_thesis && !entry.break_even_figures.contains(&figure.id) {
         thesis::add_to(figure);
     }
     if entry.is_beside_flexraft {

@@ -2,6 +2,7 @@
 
 pub mod flexraft;
 pub mod thesis;
+pub mod thesis_break_even;
 
 use super::{Line, Panel, Plot, Point, Series, Source};
 use distkv_experiment::stats::Estimate;
@@ -30,6 +31,14 @@ impl Publication {
         match self {
             Self::Thesis => "thesis",
             Self::FlexRaft => "paper",
+        }
+    }
+
+    /// The source, as short as a caption needs it.
+    pub const fn citation(self) -> &'static str {
+        match self {
+            Self::Thesis => self.credit(),
+            Self::FlexRaft => "Zhang, Kang and Lee, ICPP 2023",
         }
     }
 

@@ -8,6 +8,7 @@ use crate::figures::{
 use crate::format::table::{Field, PageLayout, Pivot};
 use crate::format::{LargerUnit, listed, number_text, ratio_number, with_unit};
 use crate::names::{condition_text, legend_name};
+use crate::text::break_even;
 use crate::trials::Note;
 use distkv_experiment::Parameter;
 use distkv_experiment::stats::Estimate;
@@ -26,6 +27,9 @@ struct PanelCells {
 }
 
 pub fn print_table(figure: &Figure) -> PageLayout {
+    if let Some(layout) = break_even::narrow_table(figure) {
+        return layout;
+    }
     let PanelCells { heading, label_headings, cells } = match &figure.split {
         None if !figure.extras.by_clients.is_empty() => {
             stacked_panels(figure, &figure.extras.by_clients, &Split::Metric)
@@ -84,8 +88,10 @@ fn row_label(panel: &Panel, position: usize) -> String {
 fn stacked_panels(figure: &Figure, panels: &[Panel], split: &Split) -> PanelCells {
     let tables: Vec<PanelCells> = panels.iter().map(|panel| panel_cells(figure, panel)).collect();
     let first = &tables[0];
-    let has_common_heading = !figure.has_metrics_in_titles()
-        && tables.iter().all(|table| table.heading == first.heading);
+    // A publication's panel shows the same ratio as ours, under its own names.
+    let has_common_heading = *split == Split::Source
+        || !figure.has_metrics_in_titles()
+            && tables.iter().all(|table| table.heading == first.heading);
     // Series that only a later panel has still come before the bounds.
     let series = if figure.first_panel().points().is_some() { figure.legend() } else { Vec::new() };
     let mut cells = Pivot::with_columns(series);
@@ -131,7 +137,7 @@ fn panel_cells(figure: &Figure, panel: &Panel) -> PanelCells {
         Plot::Timelines(lines) => timelines(panel, lines),
         Plot::Distributions(lines) => quantiles(panel, lines),
         Plot::Surface(ratios) if figure.has_several_metrics() => map(figure, panel, ratios),
-        Plot::Surface(ratios) => surface(panel, ratios),
+        Plot::Surface(ratios) => surface(figure, panel, ratios),
     }
 }
 
@@ -248,7 +254,7 @@ fn quantiles(panel: &Panel, distributions: &[Distribution]) -> PanelCells {
     PanelCells { heading: y_heading(panel), label_headings, cells }
 }
 
-fn surface(panel: &Panel, surface: &Surface) -> PanelCells {
+fn surface(figure: &Figure, panel: &Panel, surface: &Surface) -> PanelCells {
     let y_axis = panel.surface_y_axis();
     let columns = panel.x_axis.values.iter().zip(&surface.xs);
     let columns: Vec<String> =
@@ -260,13 +266,7 @@ fn surface(panel: &Panel, surface: &Surface) -> PanelCells {
         let row = vec![y_axis.values[cell.y].text.clone()];
         cells.insert(row, &columns[cell.x], value(estimate_text(&cell.ratio)));
     }
-    let series = &panel.series[surface.series].legend;
-    let baseline = surface.baseline_name(&panel.series);
-    let heading = format!(
-        "{} of {series} relative to {baseline}, by {}",
-        panel.metric.what(),
-        panel.x_axis.label
-    );
+    let heading = panel.style.shown(&wording::MapLegend::new(figure, panel, surface).ratio);
     PanelCells { heading, label_headings: vec![y_axis.label.clone()], cells }
 }
 

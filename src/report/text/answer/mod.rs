@@ -4,6 +4,7 @@
 //! and numbers. The data chooses it and fills them. It says what was measured, and never why.
 
 mod agreement;
+mod break_even;
 mod caveats;
 mod decision;
 mod generic;
@@ -87,6 +88,9 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
     notes.extend(reliability::lower_bounds(main));
     notes.extend(unknown_system(figures, &blocks));
     notes.extend(entry.and_then(|entry| entry.remark.clone()));
+    // The answer itself covers the main figure.
+    let others = figures[1..].iter().flat_map(|analysis| break_even::locations(analysis.figure));
+    notes.extend(others.map(|sentence| sentence.to_string()));
     let caveat = reliability::implausibility(main).or(caveat);
     let sentences = sentences.iter().chain(&caveat).map(Sentence::to_string).collect();
     AnswerText { sentences, table, terminal_table, notes }
@@ -120,7 +124,8 @@ fn special_answer(
     blocks: &Blocks<'_>,
 ) -> Option<Draft> {
     let figures: Vec<&Figure> = figures.iter().map(|analysis| analysis.figure).collect();
-    let draft = published::thesis(&figures, trials)
+    let draft = break_even::answer(figures[0])
+        .or_else(|| published::thesis(&figures, trials))
         .or_else(|| published::flexraft(&figures))
         .or_else(|| agreement::answer(&figures))?;
     Some(Draft { caveat: blocks.caveat().map(Written::sentence), ..draft })
@@ -165,6 +170,7 @@ fn generic_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Draft {
         }
         None => (draft.table, draft.notes) = table::build(&main.datasets, None),
     }
+    draft.notes.extend(generic::common_routes(evidence.trials));
     draft.notes.extend(reliability::provenance(main.figure));
     draft
 }

@@ -5,6 +5,7 @@
 
 mod method;
 mod setup;
+mod sites;
 #[cfg(test)]
 mod tests;
 
@@ -12,14 +13,15 @@ pub use crate::figures::footnote::note_in_trials;
 pub use method::{footnote, full_method, interval_name, setup_sentence};
 pub use setup::shared_setup;
 
-use crate::figures::footnote::{credit, marks};
+use super::break_even;
+use crate::figures::footnote::marks;
 use crate::figures::published::Publication;
-use crate::figures::{Figure, Origin, Panel, Plot, Series};
-use crate::format::{capitalised, listed, trials_text};
+use crate::figures::{Figure, Origin, Panel, Plot, Series, wording};
+use crate::format::{amount_text, capitalised, listed, trials_text};
 use crate::names::policy_text;
 use crate::trials::{Note, peak_metric};
 use distkv_experiment::Parameter;
-use distkv_experiment::metric::Metric;
+use distkv_experiment::metric::{Metric, Unit};
 use distkv_experiment::quantity::GET;
 use distkv_experiment::stats::{Estimate, TRIALS_MIN};
 use serde_json::Value;
@@ -53,6 +55,8 @@ const STORAGE_AFTER_RUN: [Metric; 3] =
     [Metric::PayloadAfterRun, Metric::RecordsAfterRun, Metric::AllocatedAfterRun];
 /// A caption names up to this many missing points, and only counts more.
 const NAMED_MISSING_POINTS: usize = 2;
+/// A caption repeats what the drawing says only if it then has at most this many words.
+const WORDS_MAX: usize = 40;
 const ERROR_BARS: &str = "Error bars are 95 % confidence intervals";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,17 +69,39 @@ pub struct Caption {
 
 impl Caption {
     pub fn new(figure: &Figure) -> Self {
+        let lead = figure.title.trim_end_matches('.').to_owned();
+        if let Some(given) = figure.style.names.get(wording::CAPTION) {
+            return Self { lead, body: given.clone() };
+        }
         let origin = figure.origin();
         let mut parts = vec![conditions(figure, &origin).join(", ")];
-        parts.extend(reading(figure));
+        parts.extend(sites::round_trips(figure));
+        let reading_index = parts.len();
+        let break_even = break_even::reading(figure);
+        let is_reading_needed = break_even.is_some() || figure.is_load_curve();
         parts.extend(figure.extras.caption.iter().cloned());
         parts.push(statistics(figure, &origin));
         parts.extend(marks(figure));
         parts.extend(omissions(figure, &origin));
-        parts.extend(credit(figure));
+        parts.extend(
+            figure.publication().map(|source| format!("{}: {}", source.name(), source.citation())),
+        );
         parts.extend(thesis_caveat(figure));
-        Self { lead: figure.title.trim_end_matches('.').to_owned(), body: sentences(&parts) }
+        if let Some(reading) = break_even.or_else(|| reading(figure)) {
+            let words: usize =
+                parts.iter().chain([&lead, &reading]).map(|text| word_count(text)).sum();
+            // The drawing names the baseline of its ratios too.
+            if words <= WORDS_MAX || is_reading_needed {
+                parts.insert(reading_index, reading);
+            }
+        }
+        Self { lead, body: sentences(&parts) }
     }
+}
+
+/// The number of words and numbers in `text`.
+fn word_count(text: &str) -> usize {
+    text.split(' ').filter(|word| word.contains(char::is_alphanumeric)).count()
 }
 
 impl fmt::Display for Caption {
@@ -104,6 +130,8 @@ fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
             conditions.push(in_words(key, &setting.value).unwrap_or_else(|| setting.text.clone()));
         }
     }
+    sites::merge_common_site(figure, &mut conditions);
+    conditions.extend(repaired_volume(figure));
     if is_after_load {
         conditions.push("measured after loading".to_owned());
     } else if plots_only(&STORAGE_AFTER_RUN) {
@@ -125,6 +153,16 @@ fn conditions(figure: &Figure, origin: &Origin) -> Vec<String> {
     }
     conditions.retain(|condition| !condition.is_empty());
     conditions
+}
+
+/// The user data in the cluster, if the figure shows a repair, whose time and traffic grow with it.
+fn repaired_volume(figure: &Figure) -> Option<String> {
+    if !figure.metric().to_string().starts_with("repair_") {
+        return None;
+    }
+    let number = |key| figure.common_value(key)?.as_f64();
+    let bytes = number("records")? * number("value_bytes")?;
+    Some(format!("{} of data", amount_text(bytes, Unit::Bytes)))
 }
 
 /// A small number of nodes as a word, because it begins the sentence.
@@ -186,6 +224,7 @@ fn statistics(figure: &Figure, origin: &Origin) -> String {
     let has_interval = |estimate: &Estimate| estimate.low.is_some() && !estimate.is_exact();
     match &figure.first_panel().plot {
         Plot::Distributions(_) => format!("Each curve pools the samples of {trials}"),
+        Plot::Surface(surface) if surface.break_even.is_some() => break_even::criterion(figure),
         _ if origin.trials_max <= 1 => "Each result is from a single trial".to_owned(),
         Plot::Timelines(_) if origin.has_only_ranges() => {
             format!("Lines are medians of {trials}, and bands their range")
