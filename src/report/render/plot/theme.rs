@@ -321,7 +321,7 @@ mod tests {
         }
         assert_eq!(
             style(&["E23"], "EC 3+2, any-node writes, direct reads"),
-            style(&["chapter-load"], "EC 3+2, any-node writes")
+            style(&["chapter-load"], "EC 3+2 with any-node writes")
         );
     }
 
