@@ -14,6 +14,7 @@ pub const NOT_TO_SCALE: &str = "not to scale";
 pub const RELATIVE_TO: &str = "relative to";
 pub const BREAK_EVEN: &str = "Break-even";
 pub const WITHIN_NOISE: &str = "( ): 95 % interval includes 1";
+pub const SIMULATED_COLUMN: &str = "*: simulated";
 pub const CUMULATIVE_FRACTION: &str = "cumulative fraction";
 pub const SHARE_OF_TOTAL: &str = "share of the total";
 pub const THROUGHPUT: &str = "throughput";
@@ -22,7 +23,7 @@ pub const TIME: &str = "time (s)";
 /// The key of `names` for the text of a caption that follows its title.
 pub const CAPTION: &str = "caption";
 
-const FIXED: [&str; 14] = [
+const FIXED: [&str; 15] = [
     CAPTION,
     HIGHER_IS_BETTER,
     LOWER_IS_BETTER,
@@ -36,6 +37,7 @@ const FIXED: [&str; 14] = [
     TIME,
     BREAK_EVEN,
     WITHIN_NOISE,
+    SIMULATED_COLUMN,
     CUMULATIVE_FRACTION,
 ];
 
@@ -50,11 +52,11 @@ pub struct MapLegend {
 }
 
 impl MapLegend {
-    pub fn new(panel: &Panel, surface: &Surface) -> Self {
+    pub fn new(figure: &Figure, panel: &Panel, surface: &Surface) -> Self {
         let series = &panel.series[surface.series].legend;
         let baseline = surface.baseline_name(&panel.series);
         let comparative = if panel.metric.more_is_better().is_some() { "better" } else { "higher" };
-        let ratio = format!("{} of {series} relative to {baseline}", panel.metric.what());
+        let ratio = format!("{} of {series} relative to {baseline}", figure.metric_text());
         Self {
             numbers: format!("Cells: {ratio}"),
             ratio,
@@ -117,7 +119,7 @@ pub fn replaceable_texts(figure: &Figure) -> Vec<String> {
         }
         if let Plot::Surface(surface) = &panel.plot {
             let MapLegend { ratio, numbers, series_wins, baseline_wins } =
-                MapLegend::new(panel, surface);
+                MapLegend::new(figure, panel, surface);
             texts.extend([ratio, numbers, series_wins, baseline_wins]);
             let legend = BreakEvenLegend::new(figure);
             for outcome in Outcome::ALL {

@@ -3,7 +3,7 @@
 use super::{Condition, Dataset, Measure, Observation, System};
 use crate::figures::published::exactly;
 use crate::figures::{Panel, Plot, Point, Points, Series, Surface, Timeline, XKind};
-use crate::names::{released, system_name};
+use crate::names::{released, system_name, with_given_parts};
 use crate::trials::{Note, ParameterList};
 use distkv_experiment::stats::Estimate;
 use distkv_experiment::{Parameter, Parameters};
@@ -42,7 +42,12 @@ impl<'a> Reader<'_, 'a> {
             Plot::Timelines(timelines) => self.read_timelines(timelines),
             Plot::Stacked(bars) => {
                 for stack in &bars.stacks {
-                    self.add(stack.series, self.at_x(stack.position), stack.total);
+                    let position = if panel.has_only_policies_on_x() {
+                        Position::System(stack.position)
+                    } else {
+                        self.at_x(stack.position)
+                    };
+                    self.add(stack.series, position, stack.total);
                 }
             }
             Plot::Distributions(distributions) => {
@@ -175,6 +180,7 @@ fn system(panel: &Panel, series: &Series, parameters: ParameterList) -> System {
     let differing = if parameters == series.parameters { None } else { Some(&parameters) };
     let name =
         system_name(&series.name, &series.parameters, differing, |key| panel.common_value(key));
+    let name = with_given_parts(&panel.style, name);
     let of_series = if series.is_renamed { &series.name } else { &series.released_name };
     let released_name = released::system_name(of_series, &series.parameters, differing, |key| {
         panel.common_value(key)

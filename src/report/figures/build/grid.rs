@@ -5,7 +5,7 @@ use super::select;
 use crate::figures::{Axis, AxisValue, Mechanism, Mixed, Origin, Series, Source};
 use crate::names::{
     axis_label, condition_text, given_text, legend_name, parameter_text, released, series_name,
-    shown_value, store_name,
+    shown_value, store_name, with_given_parts,
 };
 use crate::trials::{Note, ParameterList, Trial, TrialGroup};
 use distkv_experiment::figure_spec::{FigureKind, FigureSpec, PERCENTILE};
@@ -210,7 +210,9 @@ impl<'a> Grid<'a> {
             spec.series.iter().map(|key| measured_values(experiment, key, trials)).collect();
         let order = &spec.adjusted.order;
         self.groups.sort_by_cached_key(|group| {
-            let asked = order.iter().position(|name| group.is_named(name)).unwrap_or(order.len());
+            let has_value = |name: &String| group.parameters.iter().any(|(_, value)| value == name);
+            let named = order.iter().position(|name| group.is_named(name));
+            let asked = named.or_else(|| order.iter().position(has_value)).unwrap_or(order.len());
             let is_baseline = experiment.baseline == Some(group.written_name());
             let values = || group.parameters.iter().map(|(_, value)| value);
             let customary = customary_rank(values().find_map(Value::as_str).unwrap_or_default());
@@ -230,6 +232,8 @@ impl<'a> Grid<'a> {
             if let Some((_, new)) = names.find(|(old, _)| group.is_named(old)) {
                 group.name.clone_from(new);
                 group.is_renamed = true;
+            } else {
+                group.name = with_given_parts(&spec.adjusted, group.name.clone());
             }
         }
         // Legends and tables would merge two series that were given one name.

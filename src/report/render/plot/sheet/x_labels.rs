@@ -39,14 +39,15 @@ impl XLabels {
                 .collect();
             Self { labels, size, arrangement }
         };
-        let whole = |text: &str| vec![text.to_owned()];
+        let whole = |text: &str| vec![text.replace('\n', " ")];
+        let as_written = |text: &str| text.split('\n').map(str::to_owned).collect();
         let slot = frame.rect.width() / count(frame.x.ticks.len().max(1));
         // A number and its unit are parted at all ticks, or at none.
         let line_width = if frame.x.is_categorical { slot - LABEL_GAP } else { 0 };
         let wrapped = |text: &str| wrap_words(text, NOTE_SIZE, line_width);
         let mut candidates = vec![
-            layout(TEXT_SIZE, Arrangement::Level, &whole),
-            layout(NOTE_SIZE, Arrangement::Level, &whole),
+            layout(TEXT_SIZE, Arrangement::Level, &as_written),
+            layout(NOTE_SIZE, Arrangement::Level, &as_written),
             layout(NOTE_SIZE, Arrangement::Level, &wrapped),
         ];
         if frame.x.is_categorical {
