@@ -7,7 +7,7 @@
 use super::comparison::{Runner, Way};
 use super::parts::Part;
 use super::plan::Plan;
-use super::priority::{Offer, Priorities, Purpose};
+use super::priority::{Offer, Priorities, Purpose, TimeLeft};
 use super::{Reuse, RunError, RunTally, shared};
 use crate::measure::TrialLauncher;
 use crate::model::result::TrialResult;
@@ -193,9 +193,13 @@ impl PlanRun<'_> {
         let mut candidates: Vec<Candidate> = candidates.collect();
         let mut failures: BTreeMap<Vec<String>, u32> = BTreeMap::new();
         let mut priorities = Priorities::default();
+        let allowed = self.plan.allowed_time();
         while !self.runner.is_cancelled() {
             let uncounted = self.runner.progress.clock.elapsed() - self.counted;
-            let left = part.time_left(&self.efforts).saturating_sub(uncounted);
+            let left = TimeLeft {
+                of_part: part.time_left(&self.efforts).saturating_sub(uncounted),
+                of_run: allowed.saturating_sub(self.plan.spent(&self.efforts) + uncounted),
+            };
             candidates.retain(|candidate| {
                 failures.get(&candidate.wished).is_none_or(|count| *count < FAILURES_MAX)
             });

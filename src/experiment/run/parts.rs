@@ -59,13 +59,18 @@ impl Plan {
             ];
         };
         // A larger budget for a complete run goes wherever it is needed most.
-        let first_round = self.expected_time_left(|trial| supplement.contains(&trial.experiment));
-        if first_round.is_zero() {
+        if self.expected_time_left(|trial| supplement.contains(&trial.experiment)).is_zero() {
             return vec![whole];
         }
-        let reserved = first_round + self.efforts.spent(supplement.iter().map(String::as_str));
-        let budget = budget.mul_f64(CHAPTER_SHARE).min(budget.saturating_sub(reserved));
+        let share = budget.mul_f64(CHAPTER_SHARE).max(self.least_time(&chapter));
+        let budget = share.min(budget.saturating_sub(self.least_time(&supplement)));
         vec![Part { experiments: chapter, budget }, whole]
+    }
+
+    /// The time that these experiments will have had at the end of their first round.
+    fn least_time(&self, experiments: &BTreeSet<String>) -> Duration {
+        self.expected_time_left(|trial| experiments.contains(&trial.experiment))
+            + self.efforts.spent(experiments.iter().map(String::as_str))
     }
 }
 

@@ -69,11 +69,12 @@ impl Plan {
     /// Plans `request`, and writes nothing. Trials for which `decides_claim` holds may get more
     /// repeats. `notice` gets what the user should know beside the plan.
     pub fn new(
-        request: Request,
+        mut request: Request,
         decides_claim: impl Fn(&Trial) -> bool,
         notice: &dyn Fn(&str),
     ) -> Result<Self, PlanError> {
         let (mut files, catalogue) = request.chosen()?;
+        request.name_if_all_are_omitted(&files);
         let plan = Self::of_files(request, (files.clone(), &catalogue), &decides_claim, notice)?;
         let kept = files.iter_mut().map(|file| file.keep_costs(&plan.existing));
         if plan.request.fresh || kept.filter(|is_kept| *is_kept).count() == 0 {
@@ -101,23 +102,26 @@ impl Plan {
         let mut open: BTreeSet<String> = open.map(|file| file.id.clone()).collect();
         let experiments =
             files.iter().map(|file| request.applied(file, open.contains(&file.id), &mut overrides));
-        let experiments = experiments.collect::<Result<Vec<_>, _>>()?;
+        let mut experiments = experiments.collect::<Result<Vec<_>, _>>()?;
+        let reduced = request.reduced_to_predictions(&files, catalogue);
+        for experiment in &mut experiments {
+            if reduced.contains(&experiment.id) && overrides.is_of(&experiment.id) {
+                experiment.repeats = 0;
+            }
+        }
         // Experiments with overrides decide no claim, so their trials need no extra repeats.
         let needs = |trial: &Trial| {
             let id = &trial.experiment;
             !overrides.is_of(id) && !open.contains(id) && decides_claim(trial)
         };
         let mut trials = plan(&experiments, request.seed, request.repeats_for_claims(), needs)?;
-        for file in &files {
-            if request.is_for_claims(file) {
-                trials.retain(|trial| trial.experiment != file.id || request.wants(file, trial));
-            } else if request.is_for_predictions_only(file, catalogue) {
-                // Sanity checks need only the first repeats, and predictions all.
-                let is_predicted =
-                    |trial: &Trial| decides_claim(&Trial { repeat: u32::MAX, ..trial.clone() });
-                trials.retain(|trial| trial.experiment != file.id || is_predicted(trial));
-            }
+        for file in files.iter().filter(|file| request.is_for_claims(file)) {
+            trials.retain(|trial| trial.experiment != file.id || request.wants(file, trial));
         }
+        // Sanity checks need only the first repeats, and predictions all.
+        let is_predicted =
+            |trial: &Trial| decides_claim(&Trial { repeat: u32::MAX, ..trial.clone() });
+        trials.retain(|trial| !reduced.contains(&trial.experiment) || is_predicted(trial));
         let sections = catalogue.section_ids();
         trials.sort_by_key(|trial| !sections.contains(&trial.experiment));
         open.retain(|id| trials.iter().any(|trial| trial.experiment == *id));
@@ -169,7 +173,7 @@ impl Plan {
             sections,
             is_list: false,
         };
-        plan.note_wanted(catalogue);
+        plan.note_wanted(catalogue, &reduced);
         plan.check_budget()?;
         Ok(plan)
     }
@@ -192,8 +196,9 @@ impl Plan {
         }
     }
 
-    /// Enters into the efforts what this run wants of its experiments.
-    fn note_wanted(&mut self, catalogue: &Catalogue) {
+    /// Enters into the efforts what this run wants of its experiments, and no figure of the
+    /// `reduced` ones.
+    fn note_wanted(&mut self, catalogue: &Catalogue, reduced: &BTreeSet<String>) {
         let begun: BTreeSet<String> = self.kept().map(|one| one.trial.experiment.clone()).collect();
         for file in self
             .files
@@ -212,7 +217,11 @@ impl Plan {
             let listed =
                 catalogue.get(&file.id).and_then(|entry| entry.figures(&self.request.profile));
             let is_listed = !self.request.names(file) && (is_new || effort.figures.is_some());
-            effort.figures = listed.filter(|_| is_listed).map(<[String]>::to_vec);
+            if !reduced.contains(&file.id) {
+                effort.figures = listed.filter(|_| is_listed).map(<[String]>::to_vec);
+            } else if is_new {
+                effort.figures = Some(Vec::new());
+            }
             // So do claims. Where repeats are fixed, further claims cost no time.
             let has_run = self.existing.iter().any(|one| one.trial.experiment == file.id);
             let earlier = if has_run { effort.claims.take() } else { Some(Vec::new()) };
@@ -481,7 +490,7 @@ mod tests {
     #[test]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
         let repeats = Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1));
-        assert_eq!(repeats, [[3; 36].as_slice(), &[1]].concat());
+        assert_eq!(repeats, [[3; 35].as_slice(), &[1]].concat());
         let usual = chosen("quick", &[], &[]);
         let thrice: Vec<_> = usual.into_iter().map(|(id, _)| (id, 3)).collect();
         assert_eq!(chosen("quick", &[], &["repeats=3"]), thrice);
@@ -515,6 +524,21 @@ mod tests {
         };
         assert_eq!(sizes(&[]), (1, Some(Vec::new())));
         assert_eq!(sizes(&["e1-gain"]), (5, None));
+    }
+
+    #[test]
+    fn a_file_that_is_given_alone_runs_whole_in_every_profile() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(USUAL);
+        for (name, profile) in [("rivals", "quick"), ("rivals", "paper"), ("regions", "paper")] {
+            let plan = |experiments: PathBuf, only: Vec<String>| {
+                let out = Some("none".into());
+                let request = Request { experiments, only, out, ..Request::new(profile) };
+                Plan::new(request, |_| false, &|_| ()).unwrap()
+            };
+            let alone = plan(folder.join(format!("{name}.toml")), Vec::new());
+            let named = plan(folder.clone(), vec![name.to_owned()]);
+            assert_eq!((alone.trials, alone.efforts), (named.trials, named.efforts), "{name}");
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Chooses the repeat that a run adds next.
 //!
-//! 1. Predictions get the pairs without which no verdict is possible, the cheapest first.
+//! 1. Predictions get the pairs without which no verdict is possible, the cheapest first. Only these
+//!    may take time from a later part of the run.
 //! 2. Verdicts and figures then share the time equally. Predictions precede sanity checks, and the
 //!    one that is nearest to its verdict comes first. Among the points of figures, the one whose
 //!    interval narrows most per second of measuring comes first.
@@ -36,6 +37,13 @@ pub(super) struct Offer {
     pub time: Duration,
 }
 
+/// The time that is left.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TimeLeft {
+    pub of_part: Duration,
+    pub of_run: Duration,
+}
+
 /// In rising priority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Class {
@@ -55,8 +63,10 @@ pub(super) struct Priorities {
 impl Priorities {
     /// The index of the next repeat, whose time is then counted. None if none fits into the time
     /// that is `left`.
-    pub(super) fn choose(&mut self, offers: &[Offer], left: Duration) -> Option<usize> {
-        let fitting = offers.iter().enumerate().filter(|(_, offer)| offer.time <= left);
+    pub(super) fn choose(&mut self, offers: &[Offer], left: TimeLeft) -> Option<usize> {
+        let fitting = offers.iter().enumerate().filter(|(_, offer)| {
+            offer.time <= left.of_part || self.class(offer, left) == Class::Required
+        });
         let (index, best) = fitting.max_by(|(_, first), (_, second)| {
             let key = |offer: &Offer| (self.class(offer, left), offer.is_for_prediction());
             key(first).cmp(&key(second)).then(first.rank().total_cmp(&second.rank()))
@@ -70,16 +80,18 @@ impl Priorities {
         Some(index)
     }
 
-    fn class(&self, offer: &Offer, left: Duration) -> Class {
+    fn class(&self, offer: &Offer, left: TimeLeft) -> Class {
         let is_turn_of_verdicts = self.of_verdicts <= self.of_figures;
         let in_turn_if = |is_turn| if is_turn { Class::InTurn } else { Class::OutOfTurn };
         let Purpose::Verdict { is_check, pairs, further_pairs } = offer.purpose else {
             return in_turn_if(!is_turn_of_verdicts);
         };
-        let fits = |count: usize| offer.time.as_secs_f64() * count as f64 <= left.as_secs_f64();
-        if !is_check && pairs < VERDICT_PAIRS_MIN && fits(VERDICT_PAIRS_MIN - pairs) {
+        let fits = |count: usize, time: Duration| {
+            offer.time.as_secs_f64() * count as f64 <= time.as_secs_f64()
+        };
+        if !is_check && pairs < VERDICT_PAIRS_MIN && fits(VERDICT_PAIRS_MIN - pairs, left.of_run) {
             Class::Required
-        } else if fits(further_pairs) {
+        } else if fits(further_pairs, left.of_part) {
             in_turn_if(is_turn_of_verdicts)
         } else {
             Class::OutOfReach
@@ -119,7 +131,8 @@ mod tests {
     /// The first four choices among offers that do not change.
     fn choices(offers: &[Offer], left_seconds: u64) -> Vec<usize> {
         let mut priorities = Priorities::default();
-        let left = Duration::from_secs(left_seconds);
+        let time = Duration::from_secs(left_seconds);
+        let left = TimeLeft { of_part: time, of_run: time };
         (0..4).filter_map(|_| priorities.choose(offers, left)).collect()
     }
 
@@ -128,6 +141,14 @@ mod tests {
         let offers =
             [interval(1.0), verdict(true, 3, 3), verdict(false, 6, 1), verdict(false, 5, 900)];
         assert_eq!(choices(&offers, 100), [3; 4]);
+    }
+
+    #[test]
+    fn only_those_pairs_may_exceed_the_budget_of_their_part() {
+        let left = TimeLeft { of_part: Duration::ZERO, of_run: Duration::from_mins(1) };
+        let offers = [interval(1.0), verdict(false, 6, 1), verdict(false, 3, 3)];
+        assert_eq!(Priorities::default().choose(&offers, left), Some(2));
+        assert_eq!(Priorities::default().choose(&offers[..2], left), None);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::spec::catalogue::Catalogue;
 use crate::spec::folder::USUAL;
 use crate::spec::overrides::Overrides;
 use crate::spec::{Experiment, PROFILES, SpecError, first_round};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -48,6 +48,9 @@ pub struct Request {
     pub precision: Option<f64>,
     /// The claims that were in `only`, which has the rest.
     pub claims: Vec<ClaimPoints>,
+    /// The ids of experiments that get no trials, although the profile has them.
+    #[doc(hidden)]
+    pub omitted: Vec<String>,
 }
 
 impl Request {
@@ -67,6 +70,7 @@ impl Request {
             budget: None,
             precision: None,
             claims: Vec::new(),
+            omitted: Vec::new(),
         }
     }
 
@@ -148,15 +152,33 @@ impl Request {
         self.is_for_all() || is_part_of_chapter
     }
 
-    /// True if the profile wants only the trials of this chosen experiment's predictions.
-    pub(super) fn is_for_predictions_only(
+    /// The ids of those chosen `files` of which only the trials of predictions are wanted. That
+    /// needs a chapter among them, whose figures take the place of theirs.
+    pub(super) fn reduced_to_predictions(
         &self,
-        experiment: &Experiment,
+        files: &[Experiment],
         catalogue: &Catalogue,
-    ) -> bool {
-        let entry = catalogue.get(&experiment.id);
-        self.follows_profile(experiment)
-            && entry.is_some_and(|entry| entry.is_for_predictions_only(&self.profile))
+    ) -> BTreeSet<String> {
+        let sections = catalogue.section_ids();
+        if !files.iter().any(|file| sections.contains(&file.id)) {
+            return BTreeSet::new();
+        }
+        let is_reduced = |file: &&Experiment| {
+            let entry = catalogue.get(&file.id);
+            self.follows_profile(file)
+                && entry.is_some_and(|entry| entry.is_for_predictions_only(&self.profile))
+        };
+        files.iter().filter(is_reduced).map(|file| file.id.clone()).collect()
+    }
+
+    /// If the profile omits all chosen `files`, then `--experiments` has named them.
+    pub(super) fn name_if_all_are_omitted(&mut self, files: &[Experiment]) {
+        let is_omitted = |file: &Experiment| {
+            file.profile.get(&self.profile).is_some_and(|profile| profile.repeats == Some(0))
+        };
+        if self.is_for_all() && files.iter().all(is_omitted) {
+            self.only = files.iter().map(|file| file.id.clone()).collect();
+        }
     }
 
     /// True if only some claims are asked of this chosen experiment.
@@ -214,7 +236,7 @@ impl Request {
         let is_left_out = experiment.repeats == 0 && self.follows_profile(file) && !is_claimed;
         experiment.repeats = experiment.repeats.max(if is_open { first_round() } else { 1 });
         overrides.apply(&mut experiment, &self.set)?;
-        if is_left_out {
+        if is_left_out || self.omitted.contains(&file.id) {
             experiment.repeats = 0;
         }
         Ok(experiment)

@@ -119,13 +119,10 @@ impl Entry {
 
     /// The ids of the figures that `profile` draws, if these are not all.
     pub fn figures(&self, profile: &str) -> Option<&[String]> {
-        if self.is_for_predictions_only(profile) {
-            return Some(&[]);
-        }
         self.profile.get(profile)?.figures.as_deref()
     }
 
-    /// True if `profile` runs only the trials of its predictions, and draws no figure.
+    /// True if, beside a chapter, `profile` runs only the trials of its predictions.
     pub(crate) fn is_for_predictions_only(&self, profile: &str) -> bool {
         self.profile.get(profile).is_some_and(|profile| profile.predictions_only)
     }

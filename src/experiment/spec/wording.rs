@@ -46,7 +46,7 @@ pub struct Wording {
 }
 
 /// The names that may stand in braces in a sentence.
-const BLANKS: [&str; 12] = [
+const BLANKS: [&str; 16] = [
     "of",
     "over",
     "ratio",
@@ -54,6 +54,10 @@ const BLANKS: [&str; 12] = [
     "best_at",
     "worst",
     "worst_at",
+    "lowest",
+    "lowest_at",
+    "highest",
+    "highest_at",
     "from",
     "value",
     "over_value",

@@ -4,6 +4,7 @@
 use super::dataset::{Dataset, Observation};
 use crate::trials::ParameterList;
 use distkv_experiment::stats::Estimate;
+use std::cmp::Ordering;
 
 /// The least factor that counts as a lead if the ratio has an interval.
 const LEAD_MIN: f64 = 1.05;
@@ -176,6 +177,16 @@ impl<'a> Comparison<'a> {
         self.points.iter().fold(&self.points[0], worse)
     }
 
+    /// The point with the lowest ratio, however uncertain it is.
+    pub fn lowest(&self) -> &ComparedPoint<'a> {
+        self.points.iter().min_by(by_ratio).unwrap_or(&self.points[0])
+    }
+
+    /// The point with the highest ratio, however uncertain it is.
+    pub fn highest(&self) -> &ComparedPoint<'a> {
+        self.points.iter().max_by(by_ratio).unwrap_or(&self.points[0])
+    }
+
     /// True if the points lie along the x axis, and the subject is ahead at the last `count`.
     fn is_ahead_at_the_end(&self, count: usize) -> bool {
         let first = self.dataset.conditions(self.points[0].observation);
@@ -198,6 +209,10 @@ impl<'a> Comparison<'a> {
     fn mean_advantage(&self) -> f64 {
         self.points.iter().map(|point| point.advantage).sum::<f64>() / self.points.len() as f64
     }
+}
+
+fn by_ratio(left: &&ComparedPoint<'_>, right: &&ComparedPoint<'_>) -> Ordering {
+    left.ratio.value().total_cmp(&right.ratio.value())
 }
 
 impl<'a> ComparedPoint<'a> {

@@ -6,10 +6,10 @@ use crate::analysis::predictions::claims_json::{Decided, Verdict};
 use crate::model::{FigureReport, Report};
 use distkv_core::rng::Rng;
 use distkv_experiment::result::TrialResult;
-use distkv_experiment::runner::RunTally;
+use distkv_experiment::runner::{RunTally, estimated_time};
 use distkv_experiment::sample::sample;
 use distkv_experiment::{
-    CancelFlag, PlanError, Request, TrialConfig, TrialError, TrialLauncher, TrialOutcome,
+    CancelFlag, Plan, PlanError, Request, TrialConfig, TrialError, TrialLauncher, TrialOutcome,
 };
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -258,35 +258,99 @@ fn a_point_that_always_fails_is_given_up() {
     assert_eq!(bench.pairs()[0], 0);
 }
 
-#[test]
-fn quick_asks_nine_questions_in_fourteen_figures_and_leaves_time_for_its_claims() {
+fn built_in_plan(profile: &str, only: &[&str]) -> (Definitions, Plan) {
     let defined = Definitions::read(Path::new("no-such-folder")).unwrap();
-    let plan_of = |profile: &str| {
-        let mut request = Request::new(profile);
-        request.out = Some("no-such-folder".into());
-        let plan = defined.plan(request, &|_| ()).unwrap();
-        let first_round = plan.expected_time(|_| true);
-        assert!(first_round < plan.request.allowed_time() * 2 / 3, "{profile}: {first_round:?}");
-        plan
-    };
-    assert_eq!(plan_of("paper").open.len(), 21);
-    let mut plan = plan_of("quick");
+    let mut request = Request::new(profile);
+    request.out = Some("no-such-folder".into());
+    request.only = only.iter().map(ToString::to_string).collect();
+    let plan = defined.plan(request, &|_| ()).unwrap();
+    (defined, plan)
+}
+
+#[test]
+fn quick_begins_with_the_question_of_the_thesis_and_covers_every_axis() {
+    let (_, plan) = built_in_plan("quick", &[]);
     Definitions::check_figures(&plan, &|notice| panic!("{notice}")).unwrap();
-    plan.efforts.keep_wanted_figures(&mut plan.experiments);
-    let run = plan
-        .experiments
-        .iter()
-        .filter(|experiment| plan.open.contains(&experiment.id) && experiment.repeats == 3);
-    let figures: Vec<usize> = run.map(|experiment| experiment.figures.len()).collect();
-    assert!(figures.len() == 9 && figures.iter().sum::<usize>() <= 14, "{figures:?}");
-    let is_planned = |experiment: &str, side| {
-        plan.trials.iter().any(|trial| trial.experiment == experiment && trial.config.has(&side))
+    let run = plan.experiments.iter().filter(|experiment| experiment.repeats > 0);
+    let names: Vec<&str> = run.map(|experiment| &experiment.id["chapter-".len()..]).collect();
+    assert_eq!(
+        names.join(" "),
+        "break-even rivals codes cluster-size packet-loss backends ycsb latency storage"
+    );
+}
+
+#[test]
+fn a_section_that_an_override_spoils_is_omitted_unless_it_is_named() {
+    let defined = Definitions::read(Path::new("no-such-folder")).unwrap();
+    let plan = |only: &[&str]| {
+        let mut request = Request::new("paper");
+        request.out = Some("no-such-folder".into());
+        request.only = only.iter().map(ToString::to_string).collect();
+        request.set = vec!["value=64KiB".to_owned()];
+        defined.plan(request, &|_| ()).unwrap()
     };
-    let claims = defined.claims.claims.iter().filter(|claim| {
-        !claim.check && claim.sides().into_iter().all(|side| is_planned(&claim.experiment, side))
-    });
-    let asked: Vec<&String> = claims.map(|claim| &claim.experiment).collect();
-    assert!(asked.len() <= 17 && plan.open.iter().all(|id| asked.contains(&id)), "{asked:?}");
+    let whole = plan(&[]);
+    Definitions::check_figures(&whole, &|_| ()).unwrap();
+    let has = |id: &str| whole.trials.iter().any(|trial| trial.experiment == id);
+    assert!(has("chapter-load") && !has("chapter-value-size"));
+    assert!(!has("E5"), "changed trials decide no prediction");
+    assert!(Definitions::check_figures(&plan(&["chapter-value-size"]), &|_| ()).is_err());
+}
+
+/// Six pairs take as long again as the three of the first round.
+#[test]
+fn each_part_of_a_profile_has_time_for_six_pairs_of_every_prediction() {
+    for (profile, is_chapter, minutes) in
+        [("quick", true, 12), ("paper", true, 120), ("paper", false, 90)]
+    {
+        let (defined, plan) = built_in_plan(profile, &[]);
+        let is_in_part = |id: &str| id.starts_with("chapter-") == is_chapter;
+        let mut predictions = defined.claims.clone();
+        predictions.claims.retain(|claim| {
+            let asked = plan.efforts.0.get(&claim.experiment).and_then(|of| of.claims.as_ref());
+            let name = defined.wordings[&claim.id].name.as_ref();
+            !claim.check && asked.is_none_or(|names| name.is_some_and(|name| names.contains(name)))
+        });
+        let first_round = plan.expected_time(|trial| is_in_part(&trial.experiment));
+        let paired = plan.trials.iter().filter(|trial| is_in_part(&trial.experiment));
+        let paired: Vec<_> = paired.filter(|trial| predictions.need(trial)).cloned().collect();
+        let pairs = estimated_time(&paired);
+        assert!(!pairs.is_zero(), "{profile}");
+        let budget = Duration::from_mins(minutes);
+        assert!(first_round + pairs < budget * 5 / 6, "{profile}: {first_round:?} + {pairs:?}");
+    }
+}
+
+#[test]
+fn paper_plans_the_points_of_every_prediction_outside_the_engineering_experiments() {
+    let (defined, plan) = built_in_plan("paper", &[]);
+    for claim in defined.claims.claims.iter().filter(|claim| !claim.check) {
+        if defined.catalogue.get(&claim.experiment).unwrap().is_aside {
+            continue;
+        }
+        for side in claim.sides() {
+            let mut own = plan.trials.iter().filter(|trial| trial.experiment == claim.experiment);
+            assert!(own.any(|trial| trial.config.has(&side)), "{}: {side:?}", claim.id);
+        }
+    }
+}
+
+#[test]
+fn the_chapter_gets_all_its_repeats_before_the_supplement_begins() {
+    let bench = Bench::new();
+    let section = EXPERIMENT
+        .replace("id = 'X'", "id = 'chapter-y'\nsection = 1")
+        .replace("[1024, 2048, 4096]", "[512]")
+        .replace("'gain'", "'section-gain'")
+        .replace("'tail'", "'section-tail'");
+    std::fs::write(bench.dir.path().join("y.toml"), section).unwrap();
+    let mut launcher = Noisy::default();
+    bench.run(&mut launcher, |request| "paper".clone_into(&mut request.profile)).unwrap();
+    let is_section: Vec<bool> =
+        launcher.together.iter().map(|trials| trials[0].value_bytes == 512).collect();
+    let count = is_section.iter().take_while(|is_section| **is_section).count();
+    assert!(count >= 6 && count < is_section.len(), "{is_section:?}");
+    assert!(!is_section[count..].contains(&true), "{is_section:?}");
 }
 
 #[test]

@@ -61,7 +61,33 @@ impl Definitions {
             }
         }
         self.note_unknown_claims(&request.profile, notice);
-        Plan::new(request, |trial| self.claims.need(trial), notice)
+        let plan = Plan::new(request.clone(), |trial| self.claims.need(trial), notice)?;
+        request.omitted = self.sections_spoilt_by_overrides(&plan, notice);
+        if request.omitted.is_empty() {
+            return Ok(plan);
+        }
+        Plan::new(request, |trial| self.claims.need(trial), &|_| ())
+    }
+
+    /// The ids of the sections whose figure `--set` has made impossible, unless `--only` names them.
+    /// A section may fit other parameters to the one that was set, such as its clients to each size.
+    fn sections_spoilt_by_overrides(&self, plan: &Plan, notice: &dyn Fn(&str)) -> Vec<String> {
+        let mut experiments = plan.experiments.clone();
+        plan.overrides.let_follow(&mut experiments);
+        let mut spoilt = Vec::new();
+        for (planned, file) in experiments.iter().zip(&plan.files) {
+            let entry = self.catalogue.get(&file.id);
+            if entry.is_some_and(|entry| entry.section.is_some())
+                && planned.repeats > 0
+                && plan.overrides.is_of(&file.id)
+                && !plan.request.names(file)
+                && check_plan_with_panels(planned, file, entry).is_err()
+            {
+                notice(&format!("{}: omitted, because --set would merge its points", file.id));
+                spoilt.push(file.id.clone());
+            }
+        }
+        spoilt
     }
 
     /// Refuses a figure of `plan` that cannot be drawn. `notice` gets a line for each that this run
@@ -225,6 +251,11 @@ impl Definitions {
                     }
                     if let Some(options) = entry.figure_options.remove(&figure.id) {
                         entry.figure_options.insert(new_id.clone(), options);
+                    }
+                    if let Some(id) =
+                        entry.break_even_figures.iter_mut().find(|id| **id == figure.id)
+                    {
+                        id.clone_from(&new_id);
                     }
                 }
                 figure.id = new_id;

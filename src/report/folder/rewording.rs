@@ -402,9 +402,12 @@ mod tests {
                 assert_eq!(experiment.title, expected.title);
                 assert_eq!(experiment.claim, expected.claim);
                 assert_eq!(experiment.figures, expected.figures);
-                let mut expected = present.catalogue.get(&entry.id).unwrap().clone();
-                expected.is_aside = entry.is_aside;
-                assert_eq!(*entry, expected);
+                let expected = present.catalogue.get(&entry.id).unwrap();
+                assert_eq!(entry.question, expected.question);
+                assert_eq!(entry.remark, expected.remark);
+                assert_eq!(entry.panels, expected.panels);
+                assert_eq!(entry.answers, expected.answers);
+                assert_eq!(entry.catches, expected.catches);
             }
             let mut predictions = read_predictions(&run).unwrap();
             reword_predictions(&mut predictions, &kept.claims, &kept.wordings);

@@ -1,4 +1,4 @@
-//! The numbers that an author can quote by name, such as `packet-loss/no-delay/craft-any/5`.
+//! The numbers that an author can quote by name, such as `packet-loss/no-delay/craft-any/5percent`.
 //!
 //! A name is made of the values of parameters, and not of labels. So it stays the same in a run with
 //! other points, and in a translated figure.

@@ -308,7 +308,7 @@ metrics! {
     /// Number: values that still had surplus shards when that wait ended.
     "surplus_left_count" as SURPLUS_LEFT_COUNT, number(has_load);
     /// Derived: CPU time of the leader per operation.
-    "leader_cpu_us_per_op", number(has_run).derived(derive::leader_cpu_per_operation)
+    "leader_cpu_per_op_us", number(has_run).derived(derive::leader_cpu_per_operation)
         .term("CPU time of the leader");
 }
 

@@ -77,9 +77,9 @@ fn operations_never_started_count_as_not_served() {
 fn cpu_time_that_nobody_reported_is_unknown() {
     let mut result = sample("X", 0, TrialConfig::default(), 900);
     assert_eq!(of(&result, "cpu_per_operation").map(f64::round), Some(2000.0));
-    assert_eq!(of(&result, "leader_cpu_us_per_op").map(f64::round), Some(400.0));
+    assert_eq!(of(&result, "leader_cpu_per_op_us").map(f64::round), Some(400.0));
     result.phases[1].nodes.iter_mut().for_each(|node| node.cpu_seconds = 0.0);
-    assert_eq!(of(&result, "leader_cpu_us_per_op"), None);
+    assert_eq!(of(&result, "leader_cpu_per_op_us"), None);
     assert_eq!(of(&result, "cpu_per_operation"), None);
 }
 

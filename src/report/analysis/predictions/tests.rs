@@ -204,7 +204,7 @@ fn a_sequence_asks_for_further_pairs_until_it_has_an_answer() {
 fn every_built_in_claim_names_points_that_the_paper_profile_has() {
     let claims = Claims::built_in().unwrap().claims;
     let findings = claims.iter().filter(|claim| !claim.check).count();
-    assert!((21..=31).contains(&findings), "{findings} are not few for each of 22 questions");
+    assert!((21..=38).contains(&findings), "{findings} are not few for each of 37 questions");
     let experiments = Experiment::built_in().unwrap();
     for claim in &claims {
         let named = experiments.iter().find(|known| known.id == claim.experiment);

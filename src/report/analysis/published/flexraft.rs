@@ -64,7 +64,7 @@ fn samples(panel: &Panel) -> Vec<Sample> {
         for pair in counterparts(panel, system) {
             let first = of_first.iter().find(|first| first.ours.position == pair.ours.position);
             samples.push(Sample {
-                value_bytes: pair.ours.x,
+                value_bytes: panel.x_value(pair.ours).value.as_f64().unwrap_or_default(),
                 ratio: ratio(&pair),
                 ratio_of_first: if system == 0 { None } else { first.map(ratio) },
             });

@@ -353,5 +353,7 @@ impl Evidence<'_> {
 /// False for a point whose links were saturated too.
 fn is_cpu_bound(point: &Point) -> bool {
     let names_cores = |note: &Note| note.bottleneck() == Some("the cores");
-    point.has(Note::PEAK_OF_CORES) || point.notes.iter().any(names_cores)
+    let were_cores_full = point.has(Note::PEAK_OF_CORES) || point.notes.iter().any(names_cores);
+    // Other processes fill the cores too, and have a paragraph of their own.
+    were_cores_full && !point.has(Note::OTHER_PROCESSES)
 }

@@ -152,7 +152,7 @@ fn the_main_figures_make_the_paper_and_all_where_none_is_marked() {
     let ids: Vec<&str> = chosen.iter().map(|data| data.id.as_str()).collect();
     let peak_count = ids.iter().filter(|id| id.ends_with("-peak")).count();
     assert_eq!(peak_count, 14, "{ids:?}");
-    assert_eq!(ids.len() - peak_count, 35, "{ids:?}");
+    assert_eq!(ids.len() - peak_count, 50, "{ids:?}");
     assert!(ids.contains(&"e2-break-even") && ids.contains(&"e13-timeline"), "{ids:?}");
     let unmarked: Vec<FigureData> =
         drawn.iter().filter(|data| !data.adjusted.paper).cloned().collect();

@@ -87,20 +87,20 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
     let found = findings(&refs);
     assert_eq!(found.len(), 5);
     let (_, catalogue) = Catalogue::built_in().unwrap();
-    assert_eq!(found[0].figure.experiment, "E1");
-    assert_eq!(found[0].question, catalogue.question("E1").unwrap());
-    assert_eq!(found[3].figure.id, "e3-disk", "it is marked for the paper");
+    assert_eq!(found[0].figure.experiment, "chapter-break-even");
+    assert_eq!(found[0].question, catalogue.question("chapter-break-even").unwrap());
+    assert_eq!(found[3].figure.id, "chapter-cluster-size", "quick omits sections 2 to 4 and 6");
     for finding in &found {
         let answer = &finding.answer;
         assert!(answer.ends_with('.') && answer.contains(char::is_numeric), "{finding:?}");
         assert!(answer.split(". ").all(|sentence| sentence.len() < 160), "{answer}");
     }
     // Experiments that were not run have no finding, and others take their place.
-    figures.retain(|data| ["E7", "E14"].contains(&data.experiment.as_str()));
+    figures.retain(|data| ["chapter-backends", "E14"].contains(&data.experiment.as_str()));
     let refs: Vec<&FigureData> = figures.iter().collect();
     let found: Vec<&str> =
         findings(&refs).iter().map(|finding| finding.figure.experiment.as_str()).collect();
-    assert_eq!(found, ["E7", "E14"]);
+    assert_eq!(found, ["chapter-backends", "E14"]);
     assert!(findings(&[]).is_empty());
 }
 

@@ -10,12 +10,12 @@ use hdrhistogram::serialization::interval_log::{IntervalLogIterator, LogEntry};
 fn every_histogram_is_whole_in_its_log() {
     let folder = tempfile::tempdir().unwrap();
     let (_, mut results) = built_in("quick");
-    results.retain(|result| result.trial.experiment == "E8");
+    results.retain(|result| result.trial.experiment == "chapter-ycsb");
     let count = hlog::write_all(folder.path(), &results).unwrap();
     assert_eq!(count, std::fs::read_dir(folder.path()).unwrap().count());
     for result in &results {
         for phase in &result.phases {
-            let name = format!("E8-{}.{}.hlog", result.id, phase.name);
+            let name = format!("chapter-ycsb-{}.{}.hlog", result.id, phase.name);
             let text = std::fs::read(folder.path().join(&name)).unwrap();
             let mut read = 0;
             for entry in IntervalLogIterator::new(&text) {

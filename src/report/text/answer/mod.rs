@@ -13,6 +13,7 @@ mod phrases;
 mod published;
 mod reliability;
 mod sentence;
+mod stages;
 mod table;
 mod template;
 #[cfg(test)]
@@ -91,8 +92,9 @@ pub fn answer(evidence: Evidence<'_>) -> AnswerText {
         blocks = Blocks::default();
     }
     let main = figures[0].figure;
-    let own =
-        special_answer(figures, trials, &blocks).or_else(|| written_answer(evidence, &blocks));
+    let own = special_answer(figures, trials, &blocks)
+        .or_else(|| written_answer(evidence, &blocks))
+        .or_else(|| stages_answer(evidence));
     let Draft { mut sentences, caveat, table, terminal_table, mut notes } = match own {
         Some(mut draft) => {
             draft.sentences[0] = reliability::marked(main, &draft.sentences[0]);
@@ -157,6 +159,17 @@ fn written_answer(evidence: Evidence<'_>, blocks: &Blocks<'_>) -> Option<Draft> 
     let shown = named.unwrap_or(&evidence.figures[0]);
     let (table, notes) = table::build(shown.written_datasets(), Some(block.wording));
     Some(Draft { sentences: vec![statement], caveat, table, terminal_table: None, notes })
+}
+
+/// The answer of a section with stacked bars; None for any other experiment.
+fn stages_answer(evidence: Evidence<'_>) -> Option<Draft> {
+    let main = evidence.figures[0];
+    let sentences = stages::sentences(main.figure);
+    if evidence.entry?.section.is_none() || sentences.is_empty() {
+        return None;
+    }
+    let (table, notes) = table::build(&main.datasets, None);
+    Some(Draft { sentences, table, notes, ..Draft::default() })
 }
 
 /// A sentence for each system, and the table of the sweep or else that of the main figure.

@@ -9,12 +9,14 @@ use distkv_experiment::metric::Unit;
 use std::collections::BTreeMap;
 
 /// What follows the name of a block, and the template of that result.
-const RESULTS: [(&str, &str); 8] = [
+const RESULTS: [(&str, &str); 10] = [
     ("", "{ratio}x"),
     ("/best", "{best}x"),
     ("/best-at", "{best_at}"),
     ("/worst", "{worst}x"),
     ("/worst-at", "{worst_at}"),
+    ("/lowest", "{lowest}x"),
+    ("/highest", "{highest}x"),
     ("/from", "{from}"),
     ("/value", "{value}"),
     ("/over-value", "{over_value}"),

@@ -30,6 +30,10 @@ enum Placeholder {
     BestAt,
     Worst,
     WorstAt,
+    Lowest,
+    LowestAt,
+    Highest,
+    HighestAt,
     From,
     Value,
     OverValue,
@@ -56,8 +60,10 @@ impl Template {
 
     /// True if it speaks of the worst point, or of those at which the subject is not ahead.
     pub fn mentions_weak_points(&self) -> bool {
-        use Placeholder::{OthersAt, Worst, WorstAt};
-        self.parts.iter().any(|part| matches!(part, Part::Placeholder(Worst | WorstAt | OthersAt)))
+        use Placeholder::{Lowest, OthersAt, Worst, WorstAt};
+        let is_weak =
+            |part: &Part| matches!(part, Part::Placeholder(Worst | WorstAt | Lowest | OthersAt));
+        self.parts.iter().any(is_weak)
     }
 
     pub fn fill(&self, comparison: &Comparison<'_>) -> Sentence {
@@ -94,6 +100,10 @@ impl Placeholder {
             "best_at" => Self::BestAt,
             "worst" => Self::Worst,
             "worst_at" => Self::WorstAt,
+            "lowest" => Self::Lowest,
+            "lowest_at" => Self::LowestAt,
+            "highest" => Self::Highest,
+            "highest_at" => Self::HighestAt,
             "from" => Self::From,
             "value" => Self::Value,
             "over_value" => Self::OverValue,
@@ -114,6 +124,10 @@ impl Placeholder {
             Self::BestAt => point_text(comparison, comparison.best()),
             Self::Worst => ratio_range(&[comparison.worst()], sign),
             Self::WorstAt => point_text(comparison, comparison.worst()),
+            Self::Lowest => ratio_range(&[comparison.lowest()], sign),
+            Self::LowestAt => point_text(comparison, comparison.lowest()),
+            Self::Highest => ratio_range(&[comparison.highest()], sign),
+            Self::HighestAt => point_text(comparison, comparison.highest()),
             Self::From => {
                 let conditions = dataset.conditions(comparison.deciding_points()[0].observation);
                 phrases::scenario(dataset, conditions.get(..1).unwrap_or_default())

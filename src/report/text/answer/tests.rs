@@ -129,6 +129,8 @@ fn a_named_block_has_its_numbers_whether_or_not_its_sentence_applies() {
             ("gain", "2.0x to 3.0x"),
             ("gain/best", "3.0x"),
             ("gain/worst", "2.0x"),
+            ("gain/lowest", "2.0x"),
+            ("gain/highest", "3.0x"),
             ("gain/value", "300 ops/s"),
             ("gain/over-value", "100 ops/s"),
             ("lost/best", "[not measured]"),
