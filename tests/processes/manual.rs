@@ -12,7 +12,7 @@ use std::process::Command;
 const CHANGES: [(&str, Option<&str>, &str); 16] = [
     ("docker ", None, "needs an engine and a registry"),
     ("distkv sweep", Some("distkv sweep --dry-run"), "takes five minutes; sweep.rs runs one"),
-    ("cargo run --release -- reproduce", Some("distkv reproduce --dry-run"), "takes 13 minutes"),
+    ("cargo run --release -- reproduce", Some("distkv reproduce --dry-run"), "takes 12 minutes"),
     ("cargo ", None, "builds for minutes, or runs this test; client.rs runs the examples"),
     ("scripts/package.sh", None, "builds the program"),
     (
