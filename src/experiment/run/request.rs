@@ -98,7 +98,8 @@ impl Request {
         self.budget.unwrap_or(Duration::from_secs(match self.profile.as_str() {
             "paper" => 7200,
             "thesis" => 1200,
-            _ => 720,
+            // With the time to draw, the run ends within twelve minutes.
+            _ => 705,
         }))
     }
 
