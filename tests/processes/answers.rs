@@ -53,7 +53,7 @@ fn a_ratio_is_taken_against_copies_on_as_many_nodes_or_not_at_all() {
     assert_eq!(ratio("3+2"), None, "{table}");
     let summary = file(&dir, "summary.md");
     assert!(summary.contains("| Replication on as many nodes | 4."), "{summary}");
-    assert!([said, summary].iter().all(|text| text.contains("has nodes = 5")));
+    assert!([said, summary].iter().all(|text| text.contains("has 5 nodes")));
 }
 
 #[test]
@@ -61,12 +61,12 @@ fn a_figure_that_cannot_be_drawn_is_refused_before_the_first_trial() {
     let two = cases(&[("replicate", 3, "2+1"), ("craft", 3, "2+1")]);
     let apart = cases(&[("replicate", 3, "2+1"), ("craft", 5, "3+2")]);
     for (cases, figure, named) in [
-        (&two, "y = 'throughput'", "differ in code and policy"),
+        (&two, "y = 'throughput'", "differ in code and system (policy)"),
         (&two, "y = 'get_p99'\nseries = ['policy']", "get_p99"),
         (&two, "y = 'sincs_per_op'\nseries = ['policy']", "sincs_per_op"),
         (&two, "y = 'encode_speed'\nseries = ['policy']", "encode_speed"),
         (&two, "y = 'throughput'\nseries = ['policy']\nonly = { nodes = 7 }", "nodes"),
-        (&apart, "y = 'throughput'\nseries = ['policy']\nratio = true", "nodes = 5"),
+        (&apart, "y = 'throughput'\nseries = ['policy']\nratio = true", "has 5 nodes"),
     ] {
         let (dir, code, said) = reproduce(&format!("{SIZES}{cases}{FIGURE}{figure}\n"));
         assert!(code == Some(1) && said.contains(named), "{figure}: {said}");

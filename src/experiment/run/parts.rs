@@ -90,7 +90,7 @@ mod tests {
     }
 
     fn budgets_in_minutes(plan: &Plan) -> Vec<u64> {
-        plan.parts().iter().map(|part| (part.budget.as_secs() + 1) / 60).collect()
+        plan.parts().iter().map(|part| part.budget.as_secs().div_ceil(60)).collect()
     }
 
     #[test]

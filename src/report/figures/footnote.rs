@@ -69,7 +69,13 @@ pub fn hollow_clause(figure: &Figure) -> Option<String> {
     let is_present = |note: &Note| figure.all_points().any(|point| point.has(*note));
     let hollow: Vec<Note> = Note::HOLLOW.into_iter().filter(is_present).collect();
     let shapes = if has_bars(figure) { "bars" } else { "points" };
-    (!hollow.is_empty()).then(|| format!("hollow {shapes}: {}", Note::join(&hollow, " or ")))
+    let mut reasons: Vec<&str> = Vec::new();
+    for note in hollow {
+        let is_overload = [Note::NOT_STARTED, Note::BEHIND].contains(&note);
+        reasons.push(if is_overload { "offered load not sustained" } else { note.term() });
+    }
+    reasons.dedup();
+    (!reasons.is_empty()).then(|| format!("hollow {shapes}: {}", reasons.join(" or ")))
 }
 
 fn has_bars(figure: &Figure) -> bool {

@@ -1,5 +1,6 @@
 //! The fixed texts of drawings. The `names` of a figure can replace each, keyed by the whole text.
 
+use super::break_even::BreakEvenPanel;
 use super::{Figure, Panel, Plot, Split, Surface, footnote, published};
 use crate::format::{LargerUnit, capitalised, with_unit};
 use crate::names::{Quantity, metric_label};
@@ -76,9 +77,9 @@ impl BreakEvenLegend {
     pub fn new(figure: &Figure) -> Self {
         let panel = figure.first_panel();
         let has_one_system = !matches!(figure.split, Some(Split::Parameter(_)));
-        if has_one_system && let Plot::Surface(surface) = &panel.plot {
-            let baseline = surface.baseline_name(&panel.series).to_owned();
-            return Self { subject: panel.series[surface.series].name.clone(), baseline };
+        if has_one_system && let Some(panel) = BreakEvenPanel::new(panel) {
+            let [subject, baseline] = panel.names().map(str::to_owned);
+            return Self { subject, baseline };
         }
         Self { subject: "system".to_owned(), baseline: "baseline".to_owned() }
     }

@@ -9,7 +9,7 @@ use super::{Definitions, FolderError};
 use crate::analysis::predictions::{
     Claim, Claims, Prediction, StatedThreshold, Threshold, Wordings,
 };
-use distkv_experiment::figure_spec::{FigureKind, FigureSpec, ScaleKind};
+use distkv_experiment::figure_spec::{FigureKind, FigureSpec, ScaleKind, Width};
 use distkv_experiment::spec::catalogue::{Catalogue, Entry};
 use distkv_experiment::spec::panel::Panel;
 use distkv_experiment::spec::wording::Wording;
@@ -163,6 +163,9 @@ fn reword_figure(figure: &mut FigureSpec, present: &FigureSpec) {
         }
     }
     let style = &mut figure.adjusted;
+    if style.width == Width::Column && place.was_shipped("width", "column") {
+        style.width = present.adjusted.width;
+    }
     place.reword_label("x_label", &mut style.x.label, present.adjusted.x.label.as_deref());
     place.reword_label("y_label", &mut style.y.label, present.adjusted.y.label.as_deref());
     style.names.retain(|key, name| !place.was_shipped(&format!("names.{key}"), name));

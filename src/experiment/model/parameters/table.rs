@@ -96,7 +96,7 @@ parameters! {
     peak: bool = false, of(scope::PEAKS).unsaid().column_group(32);
     /// Share of reads, 0 to 1; the rest are puts of whole records.
     read_share: f64 = 0.0,
-        of(scope::MIXED).least(0).most(1).axis("read fraction")
+        of(scope::MIXED).least(0).most(1).axis("read ratio")
             .caption("{percent} % reads").names(&[("0", "writes only"), ("1", "reads only")]);
     /// Consistency of reads: `linearizable`, `lease` or `eventual`.
     read_mode: ReadMode = ReadMode::Linearizable,
@@ -229,7 +229,7 @@ parameters! {
     /// One-way delay added between a client and a node, in milliseconds.
     client_delay_ms: f64 = 0.0,
         of(scope::NODES).least(0).axis("client one-way delay").unit("ms").text("{} ms")
-            .caption("{} client one-way delay").column_group(5);
+            .caption("{} one-way delay to clients").column_group(5);
     /// One-way delay added to every link between two nodes, in milliseconds.
     delay_ms: f64 = 0.0,
         of(scope::NODES).least(0).axis("one-way delay").unit("ms").text("{} ms")

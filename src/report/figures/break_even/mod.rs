@@ -5,6 +5,7 @@
 //! It counts as showing that a system is faster only if that system has the lower mean at a measured
 //! point where the model says so.
 
+mod measured;
 #[cfg(test)]
 pub mod samples;
 #[cfg(test)]
@@ -214,9 +215,10 @@ impl<'a> BreakEvenPanel<'a> {
         figure.panels.iter().filter_map(Self::new).collect()
     }
 
-    /// The names of the subject and of the baseline.
+    /// The names of the subject and of the baseline, without the mark of a simulation.
     pub fn names(&self) -> [&'a str; 2] {
-        [&self.subject.legend, self.baseline]
+        let baseline = self.panel.series.iter().find(|series| series.legend == self.baseline);
+        [&self.subject.name, baseline.map_or(self.baseline, |series| &series.name)]
     }
 }
 

@@ -3,10 +3,12 @@
 use super::floats::{self, TableFloat};
 use super::prose::prose;
 use super::{glyph_fallbacks, numbers, threats};
+use crate::figures::break_even::BreakEvenPanel;
 use crate::format::wrapped;
 use crate::model::{Chapter, ExperimentReport, Report, Section};
 use crate::output::figure_files::latex_table;
 use crate::render::plot::Theme;
+use crate::text::break_even;
 use crate::text::caption::shared_setup;
 use crate::text::chapter::introduction;
 use crate::text::chapter::setup::Setup;
@@ -138,6 +140,13 @@ fn section(section: &Section<'_>, entry: Option<&Entry>, theme: &Theme) -> Strin
         heading = format!("Further figures: {}", title(results));
     } else {
         sentences.extend(results.answer.for_print().iter().map(|sentence| prose(sentence)));
+    }
+    // The answer covers only the break-even point of the main figure.
+    let main = results.figures.first().map(|report| &report.figure.id);
+    for shown in section.figures.iter().filter(|shown| Some(&shown.figure.id) != main) {
+        let panels = BreakEvenPanel::all(shown.figure).into_iter();
+        let ours = panels.filter(|panel| !panel.panel.is_published());
+        sentences.extend(ours.map(|panel| prose(&(break_even::location(panel) + "."))));
     }
     sentences.push(references(section));
     if !section.is_continuation {

@@ -285,7 +285,7 @@ impl Threats<'_> {
         }
         sentences.push(format!(
             "Table~\\ref{{tab:distkv-precision}} gives the median 95\\,\\% confidence interval of \
-             each figure. It is widest in Figure~{}, at {margin}.",
+             each figure. The largest is that of Figure~{}, at {margin}.",
             widest.reference()
         ));
         let is_wide = |found: &Evidence<'_>| {
@@ -293,7 +293,7 @@ impl Threats<'_> {
         };
         if let Some(figures) = self.figures_with(is_wide) {
             sentences.push(format!(
-                "It exceeds {} in {figures}, where small differences should not be interpreted.",
+                "Small differences should not be interpreted where it exceeds {}: in {figures}.",
                 prose(&margin_text(WIDE_MARGIN))
             ));
         }

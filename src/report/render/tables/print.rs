@@ -251,7 +251,9 @@ fn quantiles(panel: &Panel, distributions: &[Distribution]) -> PanelCells {
         }
     }
     let label_headings = vec!["percentile".to_owned()];
-    PanelCells { heading: y_heading(panel), label_headings, cells }
+    // The label of the y axis is that of the shares, and not of the quantiles.
+    let heading = with_unit(&panel.metric.what(), panel.metric.unit_kind());
+    PanelCells { heading, label_headings, cells }
 }
 
 fn surface(figure: &Figure, panel: &Panel, surface: &Surface) -> PanelCells {

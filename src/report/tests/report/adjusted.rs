@@ -1,7 +1,7 @@
 //! Tests of what a `[[figures]]` block can adjust without new trials.
 
 use crate::lookup::{figure, points, policies, policy, series_of_policy, x_value};
-use crate::synthetic::{built_in, gallery};
+use crate::synthetic::{built_in, gallery, named};
 use distkv_experiment::spec::Experiment;
 use distkv_report::across::Across;
 use distkv_report::caption::{note, sentence};
@@ -128,6 +128,7 @@ fn built_in_figures_select_nothing_in_vain_and_a_missing_baseline_is_reported() 
 fn a_profile_with_fewer_points_is_reported_as_narrower_than_its_files() {
     let experiments = Experiment::built_in().unwrap();
     let (_, mut results) = built_in("quick");
+    results.extend(named("quick", &["E1", "E7"]));
     let messages = unmatched(&experiments, &results);
     let reasons: BTreeSet<&str> =
         messages.iter().map(|message| message.rsplit("; ").next().unwrap()).collect();

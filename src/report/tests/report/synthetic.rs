@@ -56,6 +56,16 @@ pub fn built_in(profile: &str) -> (Vec<Experiment>, Vec<TrialResult>) {
     (experiments, results)
 }
 
+/// The results of these experiments, which `--only` names under `profile`.
+pub fn named(profile: &str, ids: &[&str]) -> Vec<TrialResult> {
+    let (mut experiments, _) = built_in(profile);
+    experiments.retain(|experiment| ids.contains(&experiment.id.as_str()));
+    for experiment in &mut experiments {
+        experiment.repeats = 1;
+    }
+    results_of(&experiments)
+}
+
 fn results_of(experiments: &[Experiment]) -> Vec<TrialResult> {
     let trials = experiments.iter().flat_map(|experiment| experiment.trials(1).unwrap());
     trials.map(result).map(with_peak).collect()

@@ -8,9 +8,11 @@ use crate::text::results::NamedResult;
 use distkv_experiment::metric::Unit;
 use std::collections::BTreeMap;
 
+/// Unlike `{ratio}`, it includes the points that the series does not win.
+const WHOLE_RANGE: &str = "{lowest}x to {highest}x";
 /// What follows the name of a block, and the template of that result.
 const RESULTS: [(&str, &str); 10] = [
-    ("", "{ratio}x"),
+    ("", WHOLE_RANGE),
     ("/best", "{best}x"),
     ("/best-at", "{best_at}"),
     ("/worst", "{worst}x"),
@@ -46,6 +48,12 @@ pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {
 
 fn fill(template: &str, comparison: &Comparison<'_>) -> String {
     let text = Template::parse(template).fill(comparison).to_string();
+    if template == WHOLE_RANGE
+        && let Some((lowest, highest)) = text.split_once(" to ")
+        && lowest == highest
+    {
+        return lowest.to_owned();
+    }
     // In a sentence, the author of the file writes the sign of such a value.
     let is_factor = matches!(phrases::unit(comparison.dataset), Unit::Times | Unit::PerByte);
     if is_factor && template.ends_with("value}") { text + "x" } else { text }

@@ -10,13 +10,11 @@ pub fn sentences(figure: &Figure) -> Vec<Sentence> {
     let mut first_part: Option<(&str, f64)> = None;
     for panel in &figure.panels {
         let Plot::Stacked(bars) = &panel.plot else { return Vec::new() };
-        let mut clauses = Vec::new();
         for stack in &bars.stacks {
-            clauses.extend(largest_part(panel, bars, stack));
             let most = first_part.map_or(0.0, |(_, most)| most);
             first_part = Some((&bars.parts[0], percent(stack, 0).max(most)));
         }
-        let clauses = listed(&clauses.iter().map(String::as_str).collect::<Vec<_>>());
+        let clauses = largest_parts(panel, bars);
         sentences.push(Sentence::new(match &panel.label {
             Some(label) => format!("At {}, the largest stage is {clauses}", label.name),
             None => format!("The largest stage is {clauses}"),
@@ -29,17 +27,31 @@ pub fn sentences(figure: &Figure) -> Vec<Sentence> {
     sentences
 }
 
-/// Such as "fsync for EC 3+2 (60 % of 2.5 ms)".
-fn largest_part(panel: &Panel, bars: &StackedBars, stack: &Stack) -> Option<String> {
-    let largest = (0..bars.parts.len())
-        .max_by(|left, right| percent(stack, *left).total_cmp(&percent(stack, *right)))?;
+/// Each part that is the largest of some bar, with these bars.
+fn largest_parts(panel: &Panel, bars: &StackedBars) -> String {
+    let mut clauses = Vec::new();
+    for (part, name) in bars.parts.iter().enumerate() {
+        let is_largest = |stack: &&Stack| {
+            (0..bars.parts.len()).all(|other| percent(stack, other) <= percent(stack, part))
+        };
+        let stacks = bars.stacks.iter().filter(is_largest);
+        let shares: Vec<String> = stacks.map(|stack| share(panel, bars, stack, part)).collect();
+        if !shares.is_empty() {
+            clauses.push(format!("{name}, with {}", listed(&shares)));
+        }
+    }
+    clauses.join(", or ")
+}
+
+/// Such as "60 % of 2.5 ms for EC 3+2".
+fn share(panel: &Panel, bars: &StackedBars, stack: &Stack, part: usize) -> String {
     let position = &panel.x_axis.values[stack.position].text;
     let bar = match panel.series.as_slice() {
         [_] => position.clone(),
         several => format!("{}, {position}", several[stack.series].legend),
     };
     let total = amount_text(stack.total.value(), bars.quantity.unit);
-    Some(format!("{} for {bar} ({:.0} % of {total})", bars.parts[largest], percent(stack, largest)))
+    format!("{:.0} % of {total} for {bar}", percent(stack, part))
 }
 
 /// The share of one part in the height of its bar.
@@ -48,5 +60,31 @@ fn percent(stack: &Stack, part: usize) -> f64 {
     match stack.parts[part] {
         Some(part) if height > 0.0 => 100.0 * part.value() / height,
         Some(_) | None => 0.0,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples::{built_in, figure};
+    use distkv_experiment::sample::sample;
+
+    #[test]
+    fn the_answer_names_the_largest_stage_of_each_bar() {
+        let (experiments, _) = built_in(&["chapter-stages"]);
+        let mut results = Vec::new();
+        for trial in experiments[0].trials(1).unwrap() {
+            let is_fast = trial.config.policy == "craft" && trial.config.rate_mbit > 50.0;
+            let times =
+                if is_fast { [25.0, 75.0, 300.0, 100.0] } else { [100.0, 100.0, 200.0, 600.0] };
+            let mut result = sample(&trial.experiment, trial.repeat, trial.config, 900);
+            for (stage, time) in ["encode", "wire", "sync", "quorum"].into_iter().zip(times) {
+                result.phases[1].numbers.insert(format!("stage_{stage}_us"), time);
+            }
+            results.push(result);
+        }
+        let found = sentences(&figure(&experiments[0], &results));
+        let texts: Vec<String> = found.iter().map(Sentence::to_string).collect();
+        insta::assert_snapshot!(texts.join("\n"));
     }
 }

@@ -14,7 +14,13 @@ pub fn reading(figure: &Figure) -> Option<String> {
     if panels.iter().any(|panel| panel.plot.model.is_ok()) {
         sentences.push("Shading shows the same for the fitted latency model".to_owned());
     }
-    if panels.iter().any(|panel| !panel.plot.curve().is_empty()) {
+    if panels.iter().any(|panel| panel.plot.has_measured_line()) {
+        sentences.push(
+            "Where the model cannot locate the break-even curve, the curve is interpolated between \
+             points with a clear difference"
+                .to_owned(),
+        );
+    } else if panels.iter().any(|panel| !panel.plot.curve().is_empty()) {
         sentences.push(
             "Its break-even curve is drawn only between regions with a clear difference".to_owned(),
         );

@@ -42,9 +42,11 @@ fn of_plot(plot: &BreakEven) -> Vec<(String, String)> {
     }
     let size = |bytes| size_text(bytes, &plot.sizes());
     let rate = |rate_mbit| rate_text(rate_mbit, &plot.rates());
-    for (name, points) in
-        [("faster-from", break_even::thresholds(plot)), ("size", break_even::at_rates(plot))]
-    {
+    for (name, points) in [
+        ("faster-from", break_even::thresholds(plot)),
+        ("size", break_even::at_rates(plot)),
+        ("interpolated-size", plot.measured_crossings()),
+    ] {
         for point in points {
             let name = format!("{name}/{}mbit", point.rate_mbit);
             numbers.push((name, size(point.value_bytes)));

@@ -11,6 +11,11 @@ use distkv_experiment::quantity::{GET, PUT};
 
 /// Where the systems of `panel` break even, or why no such point can be named.
 pub fn location(panel: BreakEvenPanel<'_>) -> String {
+    let mark = if panel.subject.is_simulated() { " (simulated)" } else { "" };
+    unmarked_location(panel) + mark
+}
+
+fn unmarked_location(panel: BreakEvenPanel<'_>) -> String {
     let plot = panel.plot;
     let [subject, baseline] = panel.names();
     let verb = verb(panel);
@@ -23,6 +28,9 @@ pub fn location(panel: BreakEvenPanel<'_>) -> String {
                  {slower} throughout"
             );
         }
+    }
+    if let Some(sentence) = measured_location(panel) {
+        return sentence;
     }
     let unlocated = format!("No break-even point of {subject} and {baseline} can be located");
     if let Err(error) = &plot.model {
@@ -47,22 +55,37 @@ pub fn location(panel: BreakEvenPanel<'_>) -> String {
     if thresholds.is_empty() && plot.decided_count() == 0 {
         return format!("{unlocated}: neither is clearly faster at any measured point");
     }
+    let tally = format!(
+        "{subject} is clearly faster at {} of the {} measured points, and {baseline} at {}",
+        plot.count(Outcome::SubjectFaster),
+        plot.points.len(),
+        if losses == 0 { "none".to_owned() } else { losses.to_string() }
+    );
     if thresholds.is_empty() {
-        return format!(
-            "{unlocated}: {subject} is clearly faster at {} of the {} measured points, and \
-             {baseline} at {losses}",
-            plot.count(Outcome::SubjectFaster),
-            plot.points.len()
-        );
+        return format!("{unlocated}: {tally}");
     }
     let from = outermost(&thresholds, |point| format!("from {}", size_at_rate(plot, point)));
-    let can_lose = losses > 0 || plot.slices.iter().any(|slice| slice.has(Outcome::BaselineFaster));
-    let rest = if can_lose {
-        "the measurements do not locate a break-even curve".to_owned()
-    } else {
-        format!("{baseline} is nowhere clearly faster, so there is no break-even curve")
-    };
-    format!("By the fitted model, {subject} {verb} faster than {baseline} {from}; {rest}")
+    format!(
+        "{tally}. The fitted model locates no break-even curve, but the lead of {subject} is \
+         significant in it {from}"
+    )
+}
+
+/// The break-even points that the measurements bracket, if the model has none.
+fn measured_location(panel: BreakEvenPanel<'_>) -> Option<String> {
+    let plot = panel.plot;
+    let [subject, baseline] = panel.names();
+    let points = plot.measured_crossings();
+    if points.is_empty() || Crossings::new(plot).is_some() {
+        return None;
+    }
+    let crossings = Crossings::Sizes { points, is_subject_faster_above: true };
+    Some(format!(
+        "Interpolated between the measured points, {subject} and {baseline} break even {}. \
+         Where it is clearly slower, it loses at most {:.0} %",
+        clause(plot, subject, verb(panel), &crossings),
+        (100.0 * plot.largest_loss()?).ceil()
+    ))
 }
 
 /// Where the systems of the thesis break even, for the sizes of its own curve.

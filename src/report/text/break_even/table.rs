@@ -63,7 +63,7 @@ pub fn notes(figure: &Figure) -> Vec<String> {
     let tallies: Vec<String> = panels.iter().filter_map(|panel| tally(figure, *panel)).collect();
     if !tallies.is_empty() {
         notes.push(format!(
-            "Where one system is clearly faster, the model names it at {}.",
+            "Where one system is clearly faster, the fitted difference has the same sign at {}.",
             listed(&tallies)
         ));
     }

@@ -53,7 +53,10 @@ impl Content for Map<'_> {
     fn draw(&self, canvas: &mut Canvas, frame: &Frame<'_>) {
         let position = |point: &Conditions| frame.position(point.rate_mbit, point.value_bytes);
         self.draw_shading(canvas, frame);
-        for piece in self.0.curve() {
+        for piece in self.0.curve().into_iter().chain(self.0.measured_curve()) {
+            if piece.len() < 2 {
+                continue;
+            }
             let path: Vec<Position> = piece.iter().map(position).collect();
             canvas.polyline(&path, BLACK.stroke_width(16));
         }
@@ -123,7 +126,7 @@ fn legend(context: &PanelContext<'_>) -> Vec<LegendEntry> {
             legend.push(entry(Sample::Area(shade(outcome)), &texts.modelled(outcome)));
         }
     }
-    if plots().any(|plot| !plot.curve().is_empty()) {
+    if plots().any(|plot| !plot.curve().is_empty() || plot.has_measured_line()) {
         legend.push(entry(Sample::Contour, wording::BREAK_EVEN));
     }
     legend
