@@ -143,9 +143,8 @@ fn the_worked_study_of_the_manual_ends_in_a_pdf() {
     let folder = Folder::with("thesis.tex", document);
     let commands: Vec<&str> =
         page.lines().filter_map(|line| line.strip_prefix("distkv ")).collect();
-    let [sweep, plot] = commands[..] else { panic!("{commands:?}") };
+    let [sweep] = commands[..] else { panic!("{commands:?}") };
     folder.run(&format!("{sweep} --set target=sim --set repeats=1 --set records=8"), 0);
-    folder.run(plot, 0);
     for file in ["thesis.tex", "study/paper/appendix.tex"] {
         let latex = Command::new("pdflatex").arg(file).current_dir(&folder.0).output();
         let Ok(output) = latex else { return missing("pdflatex is not installed") };
