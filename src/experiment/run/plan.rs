@@ -218,7 +218,7 @@ impl Plan {
                 catalogue.get(&file.id).and_then(|entry| entry.figures(&self.request.profile));
             let is_listed = !self.request.names(file) && (is_new || effort.figures.is_some());
             if !reduced.contains(&file.id) {
-                effort.figures = listed.filter(|_| is_listed).map(<[String]>::to_vec);
+                effort.figures = if is_listed { listed.map(<[String]>::to_vec) } else { None };
             } else if is_new {
                 effort.figures = Some(Vec::new());
             }
