@@ -174,6 +174,7 @@ impl SweepArgs {
         request.out = Some(out.to_owned());
         request.hosts.clone_from(&self.hosts);
         request.budget = Some(self.budget.unwrap_or_else(|| self.default_budget()));
+        request.has_default_budget = self.budget.is_none();
         request.precision = self.precision;
         request.seed = self.seed;
         request.fresh = self.fresh;

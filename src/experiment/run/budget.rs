@@ -132,6 +132,7 @@ impl PlanRun<'_> {
         let is_shared = shared(trials);
         let singly = || (0..trials.len()).map(|index| vec![index]).collect();
         let groups = if self.plan.is_list { singly() } else { comparisons(trials) };
+        let limit = request.budget.map(|budget| budget + self.plan.time_beyond_budget());
         for members in groups {
             if !experiments.contains(&trials[members[0]].experiment) {
                 continue;
@@ -140,7 +141,7 @@ impl PlanRun<'_> {
             if self.runner.is_cancelled() {
                 break;
             }
-            let is_spent = request.budget.is_some_and(|all| self.plan.spent(&self.efforts) > all);
+            let is_spent = limit.is_some_and(|limit| self.plan.spent(&self.efforts) > limit);
             if is_spent && !self.runner.has_all(&own) {
                 return Ok(false);
             }

@@ -242,7 +242,7 @@ impl Plan {
         let Some(budget) = self.request.budget else { return Ok(()) };
         let left = self.expected_time_left(|_| true);
         let least = self.spent(&self.efforts) + left;
-        if left.is_zero() || least <= budget {
+        if left.is_zero() || least <= budget + self.time_beyond_budget() {
             return Ok(());
         }
         let also = self.check_space().err().map(|full| format!(". In addition, {full}"));
@@ -253,6 +253,11 @@ impl Plan {
             budget_text(budget),
             budget_text(least)
         )))
+    }
+
+    /// The time by which the first round may exceed the budget.
+    pub(super) fn time_beyond_budget(&self) -> Duration {
+        if self.request.has_default_budget { self.spent(&self.efforts) } else { Duration::ZERO }
     }
 
     /// The time that this run's experiments have had, by `efforts`.
@@ -485,6 +490,23 @@ mod tests {
         let request = Request { only, set, out, ..Request::new(profile) };
         let all = Plan::new(request, |_| false, &|_| ()).unwrap().experiments.into_iter();
         all.filter(|one| one.repeats > 0).map(|one| (one.id, one.repeats)).collect()
+    }
+
+    #[test]
+    fn interruptions_use_up_a_given_budget_but_not_the_first_round_of_a_default_one() {
+        let request = Request {
+            only: vec!["chapter-storage".to_owned()],
+            out: Some("no-such-folder".into()),
+            budget: Some(Duration::from_mins(10)),
+            ..Request::new("quick")
+        };
+        let mut plan = Plan::new(request, |_| false, &|_| ()).unwrap();
+        plan.efforts.0.entry("chapter-storage".to_owned()).or_default().seconds = 700.0;
+        assert!(plan.check_budget().is_err());
+        plan.request.has_default_budget = true;
+        assert!(plan.check_budget().is_ok());
+        plan.request.budget = Some(Duration::from_secs(1));
+        assert!(plan.check_budget().is_err());
     }
 
     #[test]

@@ -44,6 +44,10 @@ pub struct Request {
     pub hosts: Option<PathBuf>,
     pub share: Option<Share>,
     pub budget: Option<Duration>,
+    /// True if `budget` is a default, and not the user's. The time of earlier runs then does not
+    /// count against the first round, so that the same command can always complete it.
+    #[doc(hidden)]
+    pub has_default_budget: bool,
     /// As a share: 0.05 for 5 %.
     pub precision: Option<f64>,
     /// The claims that were in `only`, which has the rest.
@@ -68,6 +72,7 @@ impl Request {
             hosts: None,
             share: None,
             budget: None,
+            has_default_budget: false,
             precision: None,
             claims: Vec::new(),
             omitted: Vec::new(),

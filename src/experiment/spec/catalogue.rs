@@ -43,11 +43,6 @@ pub struct Entry {
     #[doc(hidden)]
     #[serde(skip)]
     pub figure_options: BTreeMap<String, FigureOptions>,
-    /// The ids of its break-even figures, whose [`FigureSpec`](super::figure::FigureSpec) is that of
-    /// a surface.
-    #[doc(hidden)]
-    #[serde(skip)]
-    pub break_even_figures: Vec<String>,
     /// True if its figures also show the latencies that the thesis has published.
     #[doc(hidden)]
     #[serde(default)]

@@ -93,7 +93,7 @@ impl Experiment {
                 && let Some(figure) =
                     break_even::default_figure(&self.figure_id("break-even"), &layout, &points)
             {
-                entry.break_even_figures.push(figure.id.clone());
+                entry.figure_options.entry(figure.id.clone()).or_default().is_break_even = true;
                 self.figures.push(figure);
             }
             entry.disks.get_or_insert_default();

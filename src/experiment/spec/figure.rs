@@ -196,8 +196,6 @@ pub(super) struct PanelledFigure {
     pub spec: FigureSpec,
     pub panels: Option<Vec<Panel>>,
     pub options: FigureOptions,
-    /// True if it is a break-even figure, which [`FigureKind`] knows only as a surface.
-    pub is_break_even: bool,
 }
 
 impl TryFrom<Block> for PanelledFigure {
@@ -210,8 +208,7 @@ impl TryFrom<Block> for PanelledFigure {
             check_panel(&block, panel).map_err(problem)?;
         }
         let panels = block.panels.clone();
-        let is_break_even = block.kind == KindName::BreakEven;
-        Ok(Self { spec: FigureSpec::try_from(block)?, panels, options, is_break_even })
+        Ok(Self { spec: FigureSpec::try_from(block)?, panels, options })
     }
 }
 
@@ -229,6 +226,7 @@ fn options(block: &Block) -> Result<FigureOptions, String> {
     }
     Ok(FigureOptions {
         is_load_curve,
+        is_break_even: block.kind == KindName::BreakEven,
         samples_beyond: block.samples_beyond,
         panels_per_row: block.panels_per_row,
         x_notes: block.x_notes.iter().map(|note| one_line(note)).collect(),

@@ -8,6 +8,8 @@ use std::num::{NonZeroU64, NonZeroUsize};
 pub struct FigureOptions {
     /// True if each number of clients stands at its throughput on the x axis.
     pub is_load_curve: bool,
+    /// True for a break-even figure, whose kind is that of a surface.
+    pub is_break_even: bool,
     /// The operations that every trial must have beyond the last percentile of a percentile plot.
     pub samples_beyond: Option<NonZeroU64>,
     /// The most panels side by side.

@@ -112,8 +112,6 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
     let figure_options = (file.figures.iter().flatten())
         .map(|figure| (figure.spec.id.clone(), figure.options.clone()))
         .collect();
-    let break_even = file.figures.iter().flatten().filter(|figure| figure.is_break_even);
-    let break_even_figures = break_even.map(|figure| figure.spec.id.clone()).collect();
     let (mut profiles, mut listed) = (BTreeMap::new(), BTreeMap::new());
     for (name, block) in file.profile.unwrap_or_default() {
         let ProfileBlock { repeats, fixed, axes, cases, figures, claims, predictions_only } = block;
@@ -132,7 +130,6 @@ pub(super) fn parse(text: &str) -> Result<(Experiment, Entry), toml::de::Error> 
         claims: file.claims.unwrap_or_default(),
         panels,
         figure_options,
-        break_even_figures,
         is_beside_thesis: file.beside_thesis == Some(true),
         is_beside_flexraft: file.beside_flexraft == Some(true),
         tolerance: file.tolerance,

@@ -41,7 +41,10 @@ pub enum Precision {
 }
 
 pub fn numbers(figure: &Figure) -> Vec<PlottedNumber<'_>> {
-    figure.panels.iter().flat_map(panel_numbers).collect()
+    // The panels over the clients have the intervals of both coordinates of a load curve.
+    let by_clients = &figure.extras.by_clients;
+    let panels = if by_clients.is_empty() { &figure.panels } else { by_clients };
+    panels.iter().flat_map(panel_numbers).collect()
 }
 
 impl Precision {

@@ -63,6 +63,8 @@ pub struct ListedRatio {
     pub series: String,
     /// Its value of x, followed by the name of its panel.
     pub position: String,
+    /// The metric of its panel; None if only that of the figure is known.
+    pub metric: Option<Metric>,
     pub estimate: Estimate,
     pub bounded: Bounded,
 }
@@ -201,7 +203,8 @@ impl Figure {
                     };
                     let series = panel.series[line.series].legend.clone();
                     let bounded = point.ratio_bounded();
-                    ratios.push(ListedRatio { series, position, estimate, bounded });
+                    let metric = Some(panel.metric.clone());
+                    ratios.push(ListedRatio { series, position, metric, estimate, bounded });
                 }
             }
         }

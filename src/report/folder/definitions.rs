@@ -252,11 +252,6 @@ impl Definitions {
                     if let Some(options) = entry.figure_options.remove(&figure.id) {
                         entry.figure_options.insert(new_id.clone(), options);
                     }
-                    if let Some(id) =
-                        entry.break_even_figures.iter_mut().find(|id| **id == figure.id)
-                    {
-                        id.clone_from(&new_id);
-                    }
                 }
                 figure.id = new_id;
             }

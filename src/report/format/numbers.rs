@@ -146,6 +146,7 @@ pub fn factor_text(ratio: f64) -> String {
     match ratio.abs() {
         0.0 => "0".to_owned(),
         f64::INFINITY => "infinitely many".to_owned(),
+        0.000_001..0.001 => format!("{ratio:.*}", common_decimals(&[10.0 * ratio])),
         ..0.1 => number_text(ratio),
         ..1.195 => format!("{ratio:.2}"),
         ..9.95 => format!("{ratio:.1}"),
@@ -164,6 +165,11 @@ mod tests {
         assert_eq!(common_decimals(&[0.31, 141.5]), 2);
         assert_eq!(common_decimals(&[0.0, 2.0]), 0);
         assert_eq!(ratio_decimals(&[1.52, 2.9, 25.4]), 2);
+    }
+
+    #[test]
+    fn a_small_factor_has_two_digits_and_no_exponent() {
+        assert_eq!(factor_text(5.82e-4), "0.00058");
     }
 
     #[test]

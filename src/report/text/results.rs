@@ -13,6 +13,9 @@ use distkv_experiment::figure_spec::PERCENTILE;
 use distkv_experiment::metric::Unit;
 use serde_json::Value;
 
+/// It stands for each result of a comparison that the run lacks.
+pub const UNMEASURED: &str = "[not measured]";
+
 /// A number with its unit, or a phrase.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NamedResult {
@@ -114,13 +117,22 @@ fn parameter(key: &str, value: &Value) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figures::samples::{add_third_repeat, experiment, figure, results};
+    use crate::figures::samples::{add_third_repeat, built_in, experiment, figure, results};
 
     fn named(block: &str, conditions: &[(u64, f64)]) -> Vec<NamedResult> {
         let mut results = results(conditions);
         add_third_repeat(&mut results);
         let block = format!("x = 'value_bytes'\ny = 'put_p50'\nfacet = 'rate_mbit'\n{block}");
         of_figure(&figure(&experiment(&block), &results))
+    }
+
+    #[test]
+    fn a_load_curve_names_both_coordinates() {
+        let (_, figures) = built_in(&["chapter-load"]);
+        let results = of_figure(&figures[0]);
+        for name in ["throughput/craft-any/32", "latency/craft-any/32"] {
+            assert!(results.iter().any(|result| result.name == name), "{name}: {results:?}");
+        }
     }
 
     #[test]

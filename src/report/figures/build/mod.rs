@@ -64,13 +64,13 @@ fn build_family(
     spec: &FigureSpec,
     trials: &[&Trial],
 ) -> Result<Vec<Figure>, Mixed> {
+    let options = options::of(entry, spec);
     if let Some(entry) = entry
-        && entry.break_even_figures.contains(&spec.id)
+        && options.is_break_even
     {
         return Ok(break_even::build(experiment, entry, spec, trials)?.into_iter().collect());
     }
     let panel_specs = metric_panels::specs(entry, spec);
-    let options = options::of(entry, spec);
     let by_metric = metric_panels::build(experiment, spec, panel_specs, trials);
     let selected = select(experiment, spec, trials);
     let mut figures = Vec::new();
@@ -101,7 +101,8 @@ fn annotate(figure: &mut Figure, experiment: &Experiment, entry: &Entry) {
     if !experiment.overridden.is_empty() {
         return;
     }
-    if entry.is_beside_thesis && !entry.break_even_figures.contains(&figure.id) {
+    let options = entry.figure_options.get(&figure.id);
+    if entry.is_beside_thesis && !options.is_some_and(|options| options.is_break_even) {
         thesis::add_to(figure);
     }
     if entry.is_beside_flexraft {

@@ -83,6 +83,10 @@ pub fn check_plan_with_panels(
                 let reasons: Vec<String> = problems.iter().map(Problem::to_string).collect();
                 return Err(FigureError::draw(id, reasons.join("; ")));
             }
+            Outlook::Mixed(problem) if planned.has_overridden_parameters() => {
+                let remedy = "or give it one value with a further --set";
+                return Err(FigureError::draw(id, format!("{problem}, {remedy}")));
+            }
             Outlook::Mixed(problem) | Outlook::Empty(problem) => {
                 return Err(FigureError::draw(id, problem));
             }

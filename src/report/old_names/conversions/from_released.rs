@@ -80,6 +80,7 @@ impl FigureData {
             ratios.push(ListedRatio {
                 series: ratio.series.clone(),
                 position: ratio.x_text.clone(),
+                metric: original.and_then(|listed| listed.metric.clone()),
                 estimate: ratio.ratio,
                 bounded: original.map_or(Bounded::new(false, false), |listed| listed.bounded),
             });

@@ -36,10 +36,10 @@ const BEGIN: &str = r"\begingroup
 \input{\distkvfolder macros.tex}
 ";
 const END: &str = "\n\\distkvbarrier{0}\n\\endgroup\n";
-const THESIS: &str = "We also compare our results with those of Muhamad Aji Wibisono, \
+const THESIS: &str = "We also compare our results with those of \\distkvthesis{}, whose bachelor's \
+    thesis measured the first implementation of DistKV.\\footnote{Muhamad Aji Wibisono, \
     \\emph{Erasure Coding Performance Analysis Against Replication on Distributed Key-Value Store \
-    Database} (bachelor's thesis, Institut Teknologi Bandung, 2025), which measured the first \
-    implementation of DistKV. We refer to that work as ``the thesis''.";
+    Database}, Institut Teknologi Bandung, 2025.}";
 /// The number of capitals that fit into the head of a page in the class `book`.
 const RUNNING_HEAD_CHARS: usize = 34;
 
@@ -56,7 +56,8 @@ pub fn write(dir: &Path, report: &Report<'_>, theme: &Theme) -> Result<(), Resul
     let evaluation = evaluation(report, &chapter, theme);
     let supplement = supplement(report, &chapter, theme);
     let tables: String = report.figures.iter().map(|shown| latex_table(shown.figure)).collect();
-    let preamble = preamble(theme, &[&*evaluation, &supplement, &tables].concat());
+    let fallbacks = glyph_fallbacks(&[&*evaluation, &supplement, &tables].concat());
+    let preamble = preamble(theme) + &fallbacks;
     // Without sections, `main.tex` is the place from which users copy figures and captions.
     let main = if report.has_sections() { "\\input{evaluation}\n" } else { &evaluation };
     for (name, text) in [
@@ -64,7 +65,7 @@ pub fn write(dir: &Path, report: &Report<'_>, theme: &Theme) -> Result<(), Resul
         ("numbers.tex", numbers::text(report)),
         ("main.tex", document("main", &preamble, "Evaluation", main)),
         ("supplement.tex", document("supplement", &preamble, "Supplementary results", &supplement)),
-        ("evaluation.tex", format!("{HEADER}{evaluation}")),
+        ("evaluation.tex", format!("{HEADER}{fallbacks}{evaluation}")),
     ] {
         write_atomically(&dir.join(name), text.as_bytes())?;
     }
@@ -164,7 +165,14 @@ fn section(section: &Section<'_>, entry: Option<&Entry>, theme: &Theme) -> Strin
         text.push_str(&floats::figure(shown, theme));
         text.push_str(&floats::table(shown));
     }
-    text
+    if entry.is_some_and(|entry| entry.is_beside_thesis) { with_citations(&text) } else { text }
+}
+
+/// `text` with a citation in place of "the thesis", which would be ambiguous within another one.
+fn with_citations(text: &str) -> String {
+    let phrases = ["the thesis", "The thesis"];
+    let cited = |text: String, phrase| text.replace(phrase, "\\distkvthesis{}");
+    phrases.into_iter().fold(text.replace(" Thesis: ", " The thesis: "), cited)
 }
 
 fn title<'a>(results: &ExperimentReport<'a>) -> &'a str {
@@ -223,9 +231,8 @@ fn remarks<'e>(section: &Section<'_>, entry: &'e Entry) -> Vec<&'e str> {
     remarks
 }
 
-/// An A4 page, or a larger one for figures of the size that the user has asked for. `printed` is all
-/// text of the documents.
-fn preamble(theme: &Theme, printed: &str) -> String {
+/// An A4 page, or a larger one for figures of the size that the user has asked for.
+fn preamble(theme: &Theme) -> String {
     // The canvas rounds a size, so the page leaves it a millimetre.
     let width = theme.width_cm.map_or(0.0, |width| width + 0.1).max(TEXT_WIDTH_CM);
     let height =
@@ -236,10 +243,9 @@ fn preamble(theme: &Theme, printed: &str) -> String {
          \\usepackage[utf8]{{inputenc}}\n\
          \\IfFileExists{{lmodern.sty}}{{\\usepackage{{lmodern}}}}{{}}\n\
          \\usepackage{{graphicx}}\n\\usepackage{{booktabs}}\n\
-         \\usepackage[paperwidth={:.2}cm,paperheight={:.2}cm,margin={MARGIN_CM}cm]{{geometry}}\n{}",
+         \\usepackage[paperwidth={:.2}cm,paperheight={:.2}cm,margin={MARGIN_CM}cm]{{geometry}}\n",
         MARGIN_CM.mul_add(2.0, width),
-        MARGIN_CM.mul_add(2.0, height),
-        glyph_fallbacks(printed)
+        MARGIN_CM.mul_add(2.0, height)
     )
 }
 

@@ -2,11 +2,11 @@
 
 use super::paper::{drawn_width_cm, table_path};
 use super::prose::prose;
-use crate::analysis::plotted::Precision;
+use crate::analysis::plotted::{self, Precision};
 use crate::figures::{Figure, Plot};
 use crate::model::FigureReport;
 use crate::render::plot::Theme;
-use crate::render::tables::{dagger_note, print_table};
+use crate::render::tables::{dagger_note, has_invisible_interval, print_table};
 use crate::text::break_even;
 
 /// A drawing is reduced to this share of its width before it spans two columns.
@@ -82,16 +82,37 @@ fn table_caption(figure: &Figure) -> String {
     if !notes.is_empty() {
         return format!("The fits of {reference}. {}", prose(&notes.join(" ")));
     }
-    if has_intervals_in_parentheses(figure) {
-        return format!(
-            "The data of {reference}, with 95\\,\\% confidence intervals in parentheses."
-        );
+    let data = format!("The data of {reference}");
+    let is_load_curve = figure.is_load_curve() && figure.extras.by_clients.is_empty();
+    let has_intervals = !is_load_curve && Precision::new(figure) != Precision::Unknown;
+    match figure.first_panel().plot {
+        Plot::Surface(_) if has_intervals && figure.has_several_metrics() => format!(
+            "{data}. Parentheses mark ratios whose 95\\,\\% confidence interval includes 1."
+        ),
+        Plot::Points(_) | Plot::Stacked(_) | Plot::Surface(_) if has_intervals => {
+            format!("{data}{}", intervals_clause(figure))
+        }
+        Plot::Points(_)
+        | Plot::Stacked(_)
+        | Plot::Surface(_)
+        | Plot::Distributions(_)
+        | Plot::Timelines(_) => format!("{data}."),
     }
-    format!("The data of {reference}.")
 }
 
-fn has_intervals_in_parentheses(figure: &Figure) -> bool {
-    let has_other_content = figure.is_load_curve()
-        || matches!(figure.first_panel().plot, Plot::Distributions(_) | Plot::Timelines(_));
-    !has_other_content && Precision::new(figure) != Precision::Unknown
+/// The rest of the caption of a table whose values have intervals.
+fn intervals_clause(figure: &Figure) -> &'static str {
+    let mut numbers = plotted::numbers(figure);
+    numbers.retain(|number| number.is_primary && number.estimate.low.is_some());
+    let invisible = numbers.iter().filter(|number| has_invisible_interval(&number.estimate));
+    match invisible.count() {
+        0 => ", with 95\\,\\% confidence intervals in parentheses.",
+        count if count == numbers.len() => {
+            ". All 95\\,\\% confidence intervals are narrower than the last digit."
+        }
+        _ => {
+            ", with 95\\,\\% confidence intervals in parentheses unless they are narrower than the \
+             last digit."
+        }
+    }
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 /// Lines that let pdflatex print the code of a character in `text` for which it has no glyph, where it
-/// would otherwise stop.
+/// would otherwise stop. Unlike `\DeclareUnicodeCharacter`, they also work after the preamble.
 fn glyph_fallbacks(text: &str) -> String {
     let beyond_latin1: BTreeSet<char> =
         text.chars().filter(|character| *character > '\u{ff}').collect();
@@ -23,7 +23,8 @@ fn glyph_fallbacks(text: &str) -> String {
         let _ = writeln!(
             lines,
             "\\ifcsname u8:\\detokenize{{{character}}}\\endcsname\\else\
-             \\DeclareUnicodeCharacter{{{code}}}{{{{[U+{code}]}}}}\\fi"
+             \\expandafter\\gdef\\csname u8:\\detokenize{{{character}}}\\endcsname\
+             {{{{[U+{code}]}}}}\\fi%"
         );
     }
     lines

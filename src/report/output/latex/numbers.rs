@@ -1,9 +1,10 @@
 //! `numbers.tex`, which defines `\result{NAME}` for every number of the answers and the figures.
 
+use super::glyph_fallbacks;
 use super::prose::prose;
 use crate::format::escape::latex_comment;
 use crate::model::{ExperimentReport, Report};
-use crate::text::results::{self, NamedResult, slug};
+use crate::text::results::{self, NamedResult, UNMEASURED, slug};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -15,6 +16,8 @@ const HEADER: &str = r"% The numbers of this run. DistKV overwrites this file.
   {This run has no result named `#1'.\MessageBreak
    The names are listed in paper/numbers.tex}%
   {Check the spelling, and whether the run has measured that point.}}%
+\protected\gdef\distkvunmeasured#1{[not measured]\PackageWarning{distkv}%
+  {This run has not measured `\detokenize{#1}'}}%
 \gdef\distkvresult#1{\ifcsname distkv:\detokenize{#1}\endcsname
   \csname distkv:\detokenize{#1}\expandafter\endcsname\else\distkvunknown{\detokenize{#1}}\fi}%
 \providecommand{\result}{\distkvresult}%
@@ -36,7 +39,8 @@ pub fn text(report: &Report<'_>) -> String {
             file.add(&figure.title, &prefix, &results::of_figure(figure));
         }
     }
-    file.text
+    let fallbacks = glyph_fallbacks(&file.text);
+    file.text + &fallbacks
 }
 
 /// The name of a section without `chapter-`, or the id of another experiment.
@@ -61,7 +65,12 @@ impl NumbersFile {
             let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
             let name = parts.join("/");
             if self.names.insert(name.clone()) {
-                let _ = writeln!(self.text, "\\distkvdefine{{{name}}}{{{}}}%", prose(text));
+                let latex = if text == UNMEASURED {
+                    format!("\\distkvunmeasured{{{name}}}")
+                } else {
+                    prose(text)
+                };
+                let _ = writeln!(self.text, "\\distkvdefine{{{name}}}{{{latex}}}%");
             }
         }
     }

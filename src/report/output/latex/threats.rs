@@ -168,6 +168,12 @@ impl Threats<'_> {
                  do not show what the network allows."
             ));
         }
+        if let Some(points) = self.points_with(is_window_bound) {
+            sentences.push(format!(
+                "The congestion control of DistKV is the bottleneck at {points}. Another \
+                 implementation of the same protocol may be faster there."
+            ));
+        }
         if let Some(points) = self.points_with(|point| point.has(Note::LOWER_BOUND)) {
             sentences.push(format!(
                 "At {points}, the benchmark reached its limit before the store did. Such a peak is \
@@ -351,6 +357,10 @@ impl Evidence<'_> {
 }
 
 /// False for a point whose links were saturated too.
+fn is_window_bound(point: &Point) -> bool {
+    point.notes.iter().any(|note| note.bottleneck() == Some("the send windows"))
+}
+
 fn is_cpu_bound(point: &Point) -> bool {
     let names_cores = |note: &Note| note.bottleneck() == Some("the cores");
     let were_cores_full = point.has(Note::PEAK_OF_CORES) || point.notes.iter().any(names_cores);

@@ -34,7 +34,12 @@ pub fn print_table(figure: &Figure) -> PageLayout {
         None if !figure.extras.by_clients.is_empty() => {
             stacked_panels(figure, &figure.extras.by_clients, &Split::Metric)
         }
-        None => panel_cells(figure, figure.first_panel()),
+        None => match figure.first_panel().points() {
+            Some(points) if is_sparse(figure.first_panel(), points) => {
+                grouped_by_series(figure.first_panel(), points)
+            }
+            Some(_) | None => panel_cells(figure, figure.first_panel()),
+        },
         Some(split) => stacked_panels(figure, &figure.panels, split),
     };
     let mut layout = PageLayout {
@@ -155,9 +160,7 @@ fn points_and_bounds(figure: &Figure, panel: &Panel, points: &Points) -> PanelCe
         };
         for line in &points.lines {
             let Some(point) = line.point_at(position) else { continue };
-            let mark = if point.is_hollow && !point.flaws().is_empty() { DAGGER } else { "" };
-            let text = format!("{}{}{mark}", point.bounded().sign(), estimate_text(&point.y));
-            cells.insert(row.clone(), &panel.series[line.series].legend, value(text));
+            cells.insert(row.clone(), &panel.series[line.series].legend, point_field(point));
         }
         for bound in &points.bounds {
             if let Some(y) = bound.y_at(position) {
@@ -167,6 +170,38 @@ fn points_and_bounds(figure: &Figure, panel: &Panel, points: &Points) -> PanelCe
     }
     let label_headings = vec![x_heading(panel)];
     PanelCells { heading: y_heading(panel), label_headings, cells }
+}
+
+/// True if several series have their own annotated categories, so that at least half of the cells
+/// of a table with a column for each would be empty.
+fn is_sparse(panel: &Panel, points: &Points) -> bool {
+    let has_notes = panel.x_notes.iter().any(|notes| !notes.is_empty());
+    has_notes && 2 * points.all().count() <= points.lines.len() * panel.x_axis.values.len()
+}
+
+/// A group of rows for each series, and columns only for the measurement and the bounds.
+fn grouped_by_series(panel: &Panel, points: &Points) -> PanelCells {
+    let mut cells = Pivot::default();
+    for line in &points.lines {
+        let series = &panel.series[line.series];
+        let column = if series.is_simulated() { "simulated" } else { "measured" };
+        for point in &line.points {
+            let row = vec![series.legend.clone(), row_label(panel, point.position)];
+            cells.insert(row.clone(), column, point_field(point));
+            for bound in &points.bounds {
+                if let Some(y) = bound.y_at(point.position) {
+                    cells.insert(row.clone(), &bound.name, value(number_text(y)));
+                }
+            }
+        }
+    }
+    let label_headings = vec![String::new(), x_heading(panel)];
+    PanelCells { heading: y_heading(panel), label_headings, cells }
+}
+
+fn point_field(point: &Point) -> Field {
+    let mark = if point.is_hollow && !point.flaws().is_empty() { DAGGER } else { "" };
+    value(format!("{}{}{mark}", point.bounded().sign(), estimate_text(&point.y)))
 }
 
 fn load_curves(panel: &Panel, points: &Points) -> PanelCells {
@@ -305,7 +340,7 @@ fn maps_heading(figure: &Figure) -> String {
     let simulated: Vec<&str> =
         columns.filter(|(_, x)| x.is_simulated).map(|(on_axis, _)| on_axis.text.as_str()).collect();
     if !simulated.is_empty() {
-        heading = format!("{heading}; this run simulates {}", listed(&simulated));
+        heading = format!("{heading}; our points at {} are simulated", listed(&simulated));
     }
     heading
 }
@@ -315,10 +350,16 @@ const fn value(text: String) -> Field {
     Field::Named(Value::Null, text)
 }
 
-/// `2.10 (1.90-2.30)`, or `2.10` without an interval.
+/// True if `estimate` has an interval whose ends would be printed as the same number.
+pub fn has_invisible_interval(estimate: &Estimate) -> bool {
+    estimate.low.zip(estimate.high).is_some_and(|(low, high)| number_text(low) == number_text(high))
+}
+
+/// `2.10 (1.90-2.30)`, or `2.10` without a visible interval.
 fn estimate_text(estimate: &Estimate) -> String {
     let value = estimate.value();
     match estimate.low.zip(estimate.high) {
+        Some(_) if has_invisible_interval(estimate) => number_text(value),
         Some((low, high)) => {
             let [low, high] = [low, high].map(number_text);
             // A hyphen would be mistaken for the sign of a number or of its exponent.
@@ -327,5 +368,29 @@ fn estimate_text(estimate: &Estimate) -> String {
         }
         None if value.fract() == 0.0 => format!("{value:.0}"),
         None => number_text(value),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figures::samples::built_in;
+
+    #[test]
+    fn series_without_common_categories_are_groups_of_rows() {
+        let (_, figures) = built_in(&["chapter-storage"]);
+        let rows = print_table(&figures[0]).table.rows;
+        let groups: Vec<String> = rows.iter().map(|row| row[0].text()).collect();
+        assert_eq!(groups, [vec!["Replication"; 3], vec!["Erasure coding"; 6]].concat());
+        assert!(rows.iter().flatten().all(|field| *field != Field::Empty), "{rows:?}");
+    }
+
+    #[test]
+    fn an_interval_that_is_narrower_than_the_last_digit_is_omitted() {
+        let text = |margin: f64| {
+            let (low, high) = (Some(5.01 - margin), Some(5.01 + margin));
+            estimate_text(&Estimate { median: 5.01, low, high, trials: 3 })
+        };
+        assert_eq!([text(0.001), text(0.01)], ["5.01", "5.01 (5.00-5.02)"]);
     }
 }

@@ -41,11 +41,15 @@ fn drawn(experiments: &[(&str, &str)]) -> TempDir {
     run
 }
 
+/// A character for which pdflatex has no glyph, and a named result that the run lacks.
+const UNUSUAL: &str = "remark = 'It is \u{6f22}.'\n\
+    finding = [{ name = 'absent', at = { value_bytes = 1 }, otherwise = 'It is {ratio}x.' }]";
+
 /// A run with the sections `chapter-loss` and `chapter-size`, and the further question `other`.
 pub fn with_sections() -> TempDir {
     drawn(&[
         ("other", "order = 1"),
-        ("chapter-size", "section = 2\nheadline = 1"),
+        ("chapter-size", &format!("section = 2\nheadline = 1\n{UNUSUAL}")),
         ("chapter-loss", "section = 1\nheadline = 2\nfixed.loss_percent = 1"),
     ])
 }
@@ -105,4 +109,11 @@ fn a_run_without_sections_has_its_main_figures_in_the_evaluation_and_no_summary(
     }
     assert_eq!(figure_ids(&read(&run, "paper/supplement.tex")), ["evaluation-latency"]);
     assert!(!read(&run, "report.html").contains("id=\"summary\""));
+}
+
+#[test]
+fn a_section_that_compares_with_the_thesis_cites_it() {
+    let keys = "section = 1\nbeside_thesis = true\nremark = 'The thesis differs.'";
+    let evaluation = read(drawn(&[("chapter-size", keys)]), "paper/evaluation.tex");
+    assert_in_order(&evaluation, &["\\footnote{Muhamad", "\\distkvthesis{} differs."]);
 }

@@ -100,6 +100,9 @@ fn the_chapter_fits_a_thesis_and_a_paper_and_an_unknown_result_stops_latex() {
         assert!(is_set && !said.contains("Overfull") && !said.contains("undefined"), "{said}");
         assert_eq!(said.replace('\n', "").contains("narrow/"), is_narrow, "{said}");
     }
+    write("unmeasured.tex", "{article}", "size/absent");
+    let (is_set, said) = compile(run.path(), "unmeasured.tex").unwrap();
+    assert!(is_set && said.replace('\n', "").contains("not measured `size/absent'"), "{said}");
     let (is_set, said) = compile(run.path(), "unknown.tex").unwrap();
     assert!(!is_set && said.replace('\n', "").contains("size/no_such'"), "{said}");
 }

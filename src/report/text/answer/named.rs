@@ -4,7 +4,7 @@ use super::phrases;
 use super::template::Template;
 use super::written::Blocks;
 use crate::analysis::comparison::Comparison;
-use crate::text::results::NamedResult;
+use crate::text::results::{NamedResult, UNMEASURED};
 use distkv_experiment::metric::Unit;
 use std::collections::BTreeMap;
 
@@ -23,8 +23,6 @@ const RESULTS: [(&str, &str); 10] = [
     ("/value", "{value}"),
     ("/over-value", "{over_value}"),
 ];
-/// It stands for each result of a comparison that the run lacks.
-const UNMEASURED: &str = "[not measured]";
 
 /// Of several blocks with one name, the first that the run has measured counts.
 pub fn results(blocks: &Blocks<'_>) -> Vec<NamedResult> {

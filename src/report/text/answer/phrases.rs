@@ -71,7 +71,7 @@ pub fn scenario(dataset: &Dataset<'_>, conditions: &[Condition]) -> String {
     }
     let x_axis = dataset.x_axis();
     match Condition::from_axis(x_axis, 0) {
-        Some(x) if !x_axis.key.is_empty() => condition(dataset, &x),
+        Some(x) if !x_axis.key.is_empty() && x_axis.values.len() == 1 => condition(dataset, &x),
         Some(_) | None => "this point".to_owned(),
     }
 }

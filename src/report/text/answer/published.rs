@@ -6,8 +6,8 @@ use super::sentence::Sentence;
 use crate::analysis::published::flexraft::{Fit, Fits};
 use crate::analysis::published::thesis::{Finding, Reproduced, Reproduction, TestedFinding};
 use crate::figures::Figure;
-use crate::format::Bounded;
 use crate::format::table::{Field, Table};
+use crate::format::{Bounded, listed};
 use crate::trials::Trial;
 
 /// Up to this error, our ratios agree with those of the FlexRaft paper.
@@ -16,20 +16,22 @@ const AGREEING_PERCENT_MAX: f64 = 10.0;
 /// Which findings of the thesis we reproduce; None unless these are the figures of its experiment.
 pub fn thesis(figures: &[&Figure], trials: &[&Trial]) -> Option<Draft> {
     let Reproduction { tested, over_bound } = Reproduction::new(figures, trials)?;
-    let count = tested.iter().filter(|test| test.reproduced() == Reproduced::Yes).count();
-    let missed = tested.iter().find(|test| test.reproduced() == Reproduced::No);
-    let example = missed.or(tested.first())?;
-    let sentences = vec![
-        Sentence::new(format!(
-            "We reproduce {count} of the {} findings that we tested",
-            tested.len()
-        )),
-        Sentence::new(format!(
-            "Where the thesis finds that {}, we measure {} the latency of replication",
-            finding_text(example.finding),
-            range_text(&example.ours)
-        )),
-    ];
+    let (confirmed, others): (Vec<_>, Vec<_>) =
+        tested.iter().partition(|test| test.reproduced() == Reproduced::Yes);
+    let tally =
+        format!("We reproduce {} of the {} findings that we tested", confirmed.len(), tested.len());
+    let mut sentences = Vec::new();
+    // The maps of the chapter are printed without the table of the findings.
+    if figures[0].has_several_metrics() {
+        let texts: Vec<&str> = confirmed.iter().map(|test| finding_text(test.finding)).collect();
+        let list = if texts.is_empty() { String::new() } else { format!(": {}", listed(&texts)) };
+        sentences.push(Sentence::new(tally + &list));
+        sentences.extend(others.into_iter().map(measured_sentence));
+    } else {
+        let missed = others.into_iter().find(|test| test.reproduced() == Reproduced::No);
+        sentences.push(Sentence::new(tally));
+        sentences.push(measured_sentence(missed.or(tested.first())?));
+    }
     let headings = ["finding of the thesis", "reproduced", "agreeing", "our ratio", "its ratio"];
     let table = Table::for_people(headings, tested.iter().map(finding_row));
     Some(Draft {
@@ -38,6 +40,14 @@ pub fn thesis(figures: &[&Figure], trials: &[&Trial]) -> Option<Draft> {
         notes: thesis_notes(&over_bound),
         ..Draft::default()
     })
+}
+
+fn measured_sentence(test: &TestedFinding) -> Sentence {
+    Sentence::new(format!(
+        "Where the thesis finds that {}, we measure {} the latency of replication",
+        finding_text(test.finding),
+        range_text(&test.ours)
+    ))
 }
 
 fn finding_row(test: &TestedFinding) -> Vec<Field> {
@@ -71,8 +81,8 @@ fn thesis_notes(over_bound: &[f64]) -> Vec<String> {
          agree if their ratios are on the same side of 1, even within the noise. For writes, the \
          analytical model gives 0.6x."
             .to_owned(),
-        "The thesis's client sends its values in base64, and its responses bypass the bandwidth \
-         limit. Ours are subject to it, and are not cached."
+        "In the thesis, the client sends its values in base64, and responses bypass the bandwidth \
+         limit. Our responses are subject to it, and are not cached."
             .to_owned(),
     ];
     let least = over_bound.iter().copied().reduce(f64::min);

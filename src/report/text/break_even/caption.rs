@@ -9,15 +9,13 @@ use distkv_experiment::stats::TRIALS_MIN;
 pub fn reading(figure: &Figure) -> Option<String> {
     let panels = BreakEvenPanel::all(figure);
     let metric = panels.first()?.panel.metric.what();
-    let mut sentences =
-        vec![format!("Markers show which system has the lower {metric} at each measured point")];
+    let mut sentences = vec![format!("Markers show which system has the lower measured {metric}")];
     if panels.iter().any(|panel| panel.plot.model.is_ok()) {
-        sentences.push("Shading shows the same for the fitted latency model".to_owned());
+        sentences[0].push_str(", and shading the same for the fitted model");
     }
     if panels.iter().any(|panel| panel.plot.has_measured_line()) {
         sentences.push(
-            "Where the model cannot locate the break-even curve, the curve is interpolated between \
-             points with a clear difference"
+            "Where the model cannot locate the curve, it is interpolated between clear differences"
                 .to_owned(),
         );
     } else if panels.iter().any(|panel| !panel.plot.curve().is_empty()) {
@@ -35,7 +33,7 @@ pub fn criterion(figure: &Figure) -> String {
         text.push_str(&format!(", which needs {TRIALS_MIN} trials"));
     }
     if figure.publication().is_some() {
-        text.push_str("; the thesis's points have no intervals, and are taken as stated");
+        text.push_str("; the points of the thesis have no intervals");
     }
     text
 }

@@ -7,6 +7,7 @@ use crate::figures::{Figure, Split};
 use crate::names::{rate_text, size_text};
 use crate::statistics::latency_model::{Outcome, Term};
 use crate::statistics::least_squares::Fit;
+use crate::text::results::slug;
 
 /// The name and the text of each number, such as `thesis/system/a` and `49 ms`. Empty unless
 /// `figure` is a break-even figure.
@@ -53,7 +54,7 @@ fn of_plot(plot: &BreakEven) -> Vec<(String, String)> {
         }
     }
     for point in break_even::at_sizes(plot) {
-        let name = format!("bandwidth/{}", slug(&size(point.value_bytes)));
+        let name = format!("bandwidth/{}", slug(&size(point.value_bytes).replace(' ', "")));
         numbers.push((name, rate(point.rate_mbit)));
     }
     numbers
@@ -73,11 +74,4 @@ fn of_fit(system: &str, fit: &Fit) -> Vec<(String, String)> {
         (format!("{system}/left-out-error"), percent_text(fit.left_out_error) + " %"),
     ]);
     numbers
-}
-
-/// `200kb` for `200 kB`.
-fn slug(text: &str) -> String {
-    let mut slug = text.to_lowercase();
-    slug.retain(|character| character.is_ascii_alphanumeric() || ".+".contains(character));
-    slug
 }

@@ -91,7 +91,7 @@ fn measured_location(panel: BreakEvenPanel<'_>) -> Option<String> {
 /// Where the systems of the thesis break even, for the sizes of its own curve.
 pub fn thesis_location(plot: &BreakEven) -> Option<String> {
     let clause = clause(plot, CODED.name, "writes", &Crossings::at_sizes_from(plot, LARGE_BYTES)?);
-    Some(format!("Fitted to the thesis's measurements, the model breaks even {clause}"))
+    Some(format!("Fitted to the measurements of the thesis, the model breaks even {clause}"))
 }
 
 /// The coefficients in which our fits differ most from those of the `thesis`.

@@ -6,6 +6,7 @@ use crate::format::listed;
 use crate::format::table::{Field, PageLayout, Pivot, Table};
 use crate::statistics::latency_model::Term;
 use crate::statistics::least_squares::{Coefficient, Fit};
+use crate::trials::Note;
 
 /// The fits for a terminal and the page: those of two studies side by side, and otherwise as
 /// [`narrow_table`] has them. None unless `figure` is a break-even figure with a fit.
@@ -66,6 +67,13 @@ pub fn notes(figure: &Figure) -> Vec<String> {
             "Where one system is clearly faster, the fitted difference has the same sign at {}.",
             listed(&tallies)
         ));
+    }
+    if figure.origin().notes.contains_key(&Note::NO_PREDICTION) {
+        notes.push(
+            "The fit includes simulated points that the network does not limit, and for which the \
+             simulation is therefore no prediction."
+                .to_owned(),
+        );
     }
     notes
 }

@@ -215,7 +215,7 @@ fn thesis_caveat(figure: &Figure) -> Option<String> {
             && panel.points().is_some_and(|points| !points.bounds.is_empty())
     };
     (figure.publication() == Some(Publication::Thesis) && figure.panels.iter().any(has_read_bound))
-        .then(|| "the thesis's responses bypassed its bandwidth limit".to_owned())
+        .then(|| "in the thesis, responses bypassed the bandwidth limit".to_owned())
 }
 
 /// The kind of interval, or the reason why there is none.

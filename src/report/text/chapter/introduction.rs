@@ -27,8 +27,12 @@ const POLICIES: [(&str, &str); 3] = [
          each follower only its own shard, and adds further shards while nodes are down.",
     ),
 ];
-/// The policies that others have published.
-const PUBLISHED_POLICIES: [&str; 3] = ["crossword", "flexraft", "rs-paxos"];
+/// The policies that others have published, and their citations.
+const PUBLISHED_POLICIES: [(&str, &str); 3] = [
+    ("crossword", "Hu et al., arXiv:2509.07157"),
+    ("flexraft", "Zhang, Kang and Lee, ICPP 2023"),
+    ("rs-paxos", "Mu et al., HPDC 2014"),
+];
 
 /// One sentence on what the run compares, which explains the name of its code.
 pub fn summary(scope: &Scope) -> String {
@@ -76,8 +80,9 @@ fn systems(scope: &Scope, figures: &[&Figure]) -> Vec<String> {
     let has = |policy: &str| scope.policies.contains(policy);
     let described = POLICIES.iter().filter(|(policy, _)| has(policy));
     let mut sentences: Vec<String> = described.map(|(_, text)| (*text).to_owned()).collect();
-    let published = PUBLISHED_POLICIES.into_iter().filter(|policy| has(policy));
-    let published: Vec<String> = published.map(policy_text).collect();
+    let published = PUBLISHED_POLICIES.into_iter().filter(|(policy, _)| has(policy));
+    let published: Vec<String> =
+        published.map(|(policy, source)| format!("{} ({source})", policy_text(policy))).collect();
     if !published.is_empty() {
         sentences.push(format!("We have also implemented {} in DistKV.", listed(&published)));
     }

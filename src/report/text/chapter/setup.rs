@@ -50,7 +50,7 @@ impl Setup<'_> {
     fn machine(&self) -> Vec<(&'static str, String)> {
         let environment = self.environment;
         if environment.simulated_count == environment.trial_count {
-            return vec![("Machine", "none: all trials are simulated".to_owned())];
+            return vec![("Machine", "simulated in all trials".to_owned())];
         }
         let processor = self.phrase(Property::Cpu, "{}");
         let machine = [
