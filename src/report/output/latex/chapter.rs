@@ -149,10 +149,10 @@ fn section(section: &Section<'_>, entry: Option<&Entry>, theme: &Theme) -> Strin
         let ours = panels.filter(|panel| !panel.panel.is_published());
         sentences.extend(ours.map(|panel| prose(&(break_even::location(panel) + "."))));
     }
-    sentences.push(references(section));
     if !section.is_continuation {
         sentences.extend(entry.into_iter().flat_map(|entry| remarks(section, entry)).map(prose));
     }
+    sentences.push(references(section));
     let mut text = format!(
         "\n\\distkvheading{{{}}}{{{}}}\n\\label{{sec:{}}}\n{}\n",
         running_head(title(results)),

@@ -6,7 +6,7 @@ use crate::analysis::plotted::{self, Precision};
 use crate::figures::{Figure, Plot};
 use crate::model::FigureReport;
 use crate::render::plot::Theme;
-use crate::render::tables::{dagger_note, has_invisible_interval, print_table};
+use crate::render::tables::{dagger_note, print_table};
 use crate::text::break_even;
 
 /// A drawing is reduced to this share of its width before it spans two columns.
@@ -104,15 +104,9 @@ fn table_caption(figure: &Figure) -> String {
 fn intervals_clause(figure: &Figure) -> &'static str {
     let mut numbers = plotted::numbers(figure);
     numbers.retain(|number| number.is_primary && number.estimate.low.is_some());
-    let invisible = numbers.iter().filter(|number| has_invisible_interval(&number.estimate));
-    match invisible.count() {
+    match numbers.iter().filter(|number| number.estimate.is_exact()).count() {
         0 => ", with 95\\,\\% confidence intervals in parentheses.",
-        count if count == numbers.len() => {
-            ". All 95\\,\\% confidence intervals are narrower than the last digit."
-        }
-        _ => {
-            ", with 95\\,\\% confidence intervals in parentheses unless they are narrower than the \
-             last digit."
-        }
+        count if count == numbers.len() => ", which were identical in all trials.",
+        _ => ", with 95\\,\\% confidence intervals in parentheses where the trials differed.",
     }
 }

@@ -4,7 +4,7 @@ mod data;
 mod print;
 
 pub use data::data_table;
-pub use print::{dagger_note, has_invisible_interval, print_table};
+pub use print::{dagger_note, print_table};
 
 #[cfg(test)]
 mod tests {

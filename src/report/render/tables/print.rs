@@ -350,16 +350,11 @@ const fn value(text: String) -> Field {
     Field::Named(Value::Null, text)
 }
 
-/// True if `estimate` has an interval whose ends would be printed as the same number.
-pub fn has_invisible_interval(estimate: &Estimate) -> bool {
-    estimate.low.zip(estimate.high).is_some_and(|(low, high)| number_text(low) == number_text(high))
-}
-
-/// `2.10 (1.90-2.30)`, or `2.10` without a visible interval.
+/// `2.10 (1.90-2.30)`, or `2.10` if it has no interval or all trials gave that value.
 fn estimate_text(estimate: &Estimate) -> String {
     let value = estimate.value();
     match estimate.low.zip(estimate.high) {
-        Some(_) if has_invisible_interval(estimate) => number_text(value),
+        Some(_) if estimate.is_exact() => number_text(value),
         Some((low, high)) => {
             let [low, high] = [low, high].map(number_text);
             // A hyphen would be mistaken for the sign of a number or of its exponent.
@@ -386,11 +381,11 @@ mod tests {
     }
 
     #[test]
-    fn an_interval_that_is_narrower_than_the_last_digit_is_omitted() {
+    fn a_value_that_all_trials_gave_has_no_interval() {
         let text = |margin: f64| {
             let (low, high) = (Some(5.01 - margin), Some(5.01 + margin));
             estimate_text(&Estimate { median: 5.01, low, high, trials: 3 })
         };
-        assert_eq!([text(0.001), text(0.01)], ["5.01", "5.01 (5.00-5.02)"]);
+        assert_eq!([text(0.0), text(0.01)], ["5.01", "5.01 (5.00-5.02)"]);
     }
 }

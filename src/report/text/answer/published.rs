@@ -6,8 +6,8 @@ use super::sentence::Sentence;
 use crate::analysis::published::flexraft::{Fit, Fits};
 use crate::analysis::published::thesis::{Finding, Reproduced, Reproduction, TestedFinding};
 use crate::figures::Figure;
+use crate::format::Bounded;
 use crate::format::table::{Field, Table};
-use crate::format::{Bounded, listed};
 use crate::trials::Trial;
 
 /// Up to this error, our ratios agree with those of the FlexRaft paper.
@@ -24,7 +24,8 @@ pub fn thesis(figures: &[&Figure], trials: &[&Trial]) -> Option<Draft> {
     // The maps of the chapter are printed without the table of the findings.
     if figures[0].has_several_metrics() {
         let texts: Vec<&str> = confirmed.iter().map(|test| finding_text(test.finding)).collect();
-        let list = if texts.is_empty() { String::new() } else { format!(": {}", listed(&texts)) };
+        let list =
+            if texts.is_empty() { String::new() } else { format!(": {}", texts.join(", and ")) };
         sentences.push(Sentence::new(tally + &list));
         sentences.extend(others.into_iter().map(measured_sentence));
     } else {

@@ -78,11 +78,13 @@ impl Setup<'_> {
         let versions = self.environment.crate_versions.get("distkv").into_iter().flatten();
         let versions: Vec<&str> = versions.map(String::as_str).collect();
         let commits: Vec<String> = self.values(Property::Commit).into_iter().map(short).collect();
-        let build = if commits.is_empty() {
-            self.phrase(Property::SourceDigest, "source digest {}")
-        } else {
-            Some(format!("commit {}", listed(&commits)))
-        };
+        // The commits must not stand for builds whose commit is unknown.
+        let build =
+            if commits.is_empty() || commits.len() < self.values(Property::SourceDigest).len() {
+                self.phrase(Property::SourceDigest, "source digest {}")
+            } else {
+                Some(format!("commit {}", listed(&commits)))
+            };
         let name = format!("DistKV {}", listed(&versions)).trim_end().to_owned();
         let mut programs = vec![joined([Some(name), build], ", ")];
         programs.extend(self.values(Property::OtherStore).into_iter().map(str::to_owned));
