@@ -151,7 +151,7 @@ impl SweepArgs {
             ("client_site", self.client_site.join(",")),
             ("clients", self.clients.join(" ")),
             ("workload", self.workload.join(",")),
-            ("trace_speed", self.speed.join(" ")),
+            ("trace_speed", without_factor_signs(&self.speed.join(" "))),
             ("stored_bytes", self.data.join(" ")),
         ];
         let given = lists
@@ -209,6 +209,7 @@ pub fn run(
     for loss in args.loss.join(" ").split(',').flat_map(quantity::percent) {
         loss.remark("--loss", "percent", |percent| percent > 0.0 && percent < 1.0);
     }
+    refuse_offered_load(&args.rate.join(","))?;
     if args.hosts.is_none() {
         for backend in args.backend.join(",").split(',').flat_map(str::parse) {
             NamedBackend::check_processor(backend).map_err(CliError::new)?;
@@ -262,6 +263,30 @@ pub fn run(
     Ok(())
 }
 
+/// A list of factors such as `1x,2.5x` as plain numbers.
+fn without_factor_signs(list: &str) -> String {
+    let mut plain = String::new();
+    for character in list.chars() {
+        if character != 'x' || !plain.ends_with(|last: char| last.is_ascii_digit()) {
+            plain.push(character);
+        }
+    }
+    plain
+}
+
+/// Refuses operations per second, which are the `--rate` of `distkv bench`.
+fn refuse_offered_load(rates: &str) -> Result<(), CliError> {
+    for text in rates.split(',').filter(|text| quantity::rate(text).is_err()) {
+        if let Some(load) = crate::bench::units::rate(text) {
+            bail!(
+                "--rate {text}: the --rate of a sweep is a bandwidth, such as 200mbit; for an \
+                 offered load, give --set offered_ops_per_s={load}"
+            );
+        }
+    }
+    Ok(())
+}
+
 /// The points of a sweep. They may differ from those of its draft: a workload file beside an
 /// experiment's file takes precedence over one of the same name in the working directory, and a
 /// file may be edited while the sweep waits.
@@ -297,4 +322,17 @@ fn replace_draft(plan: &mut Plan, file: PathBuf) {
         experiment.file = file.display().to_string();
     }
     plan.request.experiments = file;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_spellings_of_bench_are_accepted_or_explained() {
+        assert_eq!(without_factor_signs("1x,2.5x 10 max"), "1,2.5 10 max");
+        assert!(refuse_offered_load("").is_ok() && refuse_offered_load("500,1Gbit/s").is_ok());
+        let error = refuse_offered_load("10mbit,5k/s").unwrap_err().to_string();
+        assert!(error.contains("offered_ops_per_s=5000"), "{error}");
+    }
 }

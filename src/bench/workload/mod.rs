@@ -349,9 +349,11 @@ pub const WORKLOADS: &[(&str, &str)] = built_in!(
     "put-64k" "workloada" "workloadb" "workloadc" "workloadd" "workloade" "workloadf" "zippydb"
 );
 
-/// The text of a workload that comes with the program.
+/// The text of the built-in workload with this name, or of the YCSB workload with this letter.
 pub fn built_in_workload(name: &str) -> Option<&'static str> {
-    WORKLOADS.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
+    let of_letter = format!("workload{}", name.to_lowercase());
+    let found = WORKLOADS.iter().find(|(known, _)| *known == name || *known == of_letter);
+    found.map(|(_, text)| *text)
 }
 
 fn read_file(path: &Path) -> Result<Properties, WorkloadError> {
@@ -361,10 +363,15 @@ fn read_file(path: &Path) -> Result<Properties, WorkloadError> {
     let text = match (read.and_then(|_| text::decode_properties(&bytes)), built_in_workload(&file))
     {
         (Ok(text), _) => text,
-        (Err(error), Some(text)) if error.kind() == std::io::ErrorKind::NotFound => text.to_owned(),
+        (Err(error), Some(text)) if is_absent(&error) => text.to_owned(),
         (Err(source), _) => return Err(WorkloadError::Unreadable { file, source }),
     };
     Ok(Properties::parse(&file, &text)?)
+}
+
+/// True if there is no such file. A directory does not hide a built-in workload either.
+fn is_absent(error: &std::io::Error) -> bool {
+    matches!(error.kind(), std::io::ErrorKind::NotFound | std::io::ErrorKind::IsADirectory)
 }
 
 /// The maximum number of sessions of one generator.

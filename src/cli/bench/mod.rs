@@ -17,9 +17,11 @@ use crate::bench::{
 use crate::client::{Client, ClusterTarget, StoreAddress, StoreAddressError, StoreOptions};
 use crate::node::tables::read_cluster_file;
 use crate::types::{ReadFrom, ReadMode, WriteTo};
+use distkv_bench::{CLIENTS_MAX, WORKLOADS, WorkloadError, WorkloadWarning};
 use distkv_store::system::distance::patience;
 use files::ResultFiles;
 use std::ffi::OsStr;
+use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -31,8 +33,8 @@ pub struct BenchArgs {
     /// Cluster file [default: distkv-cluster/cluster.toml]
     #[arg(long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
-    /// YCSB workload file, a built-in workload such as workloada, or a trace to replay; of several
-    /// YCSB files, later ones override earlier ones
+    /// YCSB workload file, a letter from a to f, a built-in workload such as cachelib, or a trace
+    /// to replay; of several YCSB files, later ones override earlier ones
     #[arg(long, short = 'P', value_name = "FILE", required_unless_present = "merge")]
     pub workload: Vec<PathBuf>,
     /// Override a property of the workload file; may be repeated
@@ -43,7 +45,7 @@ pub struct BenchArgs {
     pub phase: PhaseChoice,
     /// Number of client sessions, each with one operation in flight [default: the workload's
     /// threadcount]
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=crate::bench::CLIENTS_MAX))]
+    #[arg(long, value_parser = clients)]
     pub clients: Option<u64>,
     /// Measurement period, such as 30 or 2m [default: the workload's maxexecutiontime, or no limit]
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
@@ -66,6 +68,7 @@ pub struct BenchArgs {
     /// Open loop: operations per second, as a constant, a ramp over the measurement period, or
     /// steps [default: the workload's distkv.rate or target, or else a closed loop]
     #[arg(long, value_name = "RATE|FROM..TO|RATE:SECONDS,...", conflicts_with = "trace")]
+    #[arg(value_parser = offered_load)]
     pub rate: Option<OfferedLoad>,
     /// Open loop: start operations at the times in this file, with lines of 'SECONDS' or 'SECONDS RATE'
     #[arg(long, value_name = "FILE")]
@@ -147,7 +150,7 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
     let (trace, of_trace) = trace::read(args)?.unzip();
     let (mut workload, warnings) = match of_trace {
         Some(workload) => (workload, Vec::new()),
-        None => Workload::load_all(&args.workload, &args.properties)?,
+        None => read_workload(args)?,
     };
     for warning in warnings {
         output::note(format_args!("warning: {warning}"));
@@ -199,6 +202,22 @@ pub fn run_until(args: &BenchArgs, stop: &CancelFlag) -> Result<(), CliError> {
         errors.push(CliError::new(said));
     }
     first_of(errors)
+}
+
+/// Reads the YCSB workload. The error for a name that is no file lists the built-in ones.
+fn read_workload(args: &BenchArgs) -> Result<(Workload, Vec<WorkloadWarning>), CliError> {
+    match Workload::load_all(&args.workload, &args.properties) {
+        Err(WorkloadError::Unreadable { file, source })
+            if source.kind() == ErrorKind::NotFound && !file.contains('/') =>
+        {
+            if file.contains(',') {
+                bail!("--workload {file}: bench runs one workload; 'distkv sweep' takes a list");
+            }
+            let known: Vec<&str> = WORKLOADS.iter().map(|(name, _)| *name).collect();
+            bail!("workload '{file}' is neither a file nor one of a to f, {}", known.join(", "))
+        }
+        other => Ok(other?),
+    }
 }
 
 /// Gives a generator that may be one of several its own keys to insert, by its seed. A run by itself
@@ -461,13 +480,28 @@ fn count(text: &str) -> Result<u64, String> {
     units::count(text).ok_or_else(|| format!("'{text}': write a whole number, as 5000, 5k or 2M"))
 }
 
+fn clients(text: &str) -> Result<u64, String> {
+    let allowed = units::count(text).filter(|count| (1..=CLIENTS_MAX).contains(count));
+    allowed.ok_or_else(|| format!("write one number from 1 to {CLIENTS_MAX}, as 64 or 1k"))
+}
+
+/// Other commands have a bandwidth as their `--rate`, so the error for one explains the difference.
+fn offered_load(text: &str) -> Result<OfferedLoad, String> {
+    text.parse().map_err(|error: OfferedError| match super::quantity::rate(text) {
+        Ok(bandwidth) if bandwidth.has_unit => "the --rate of bench is in operations per second; \
+            to limit the bandwidth, give --rate to 'distkv cluster' or 'distkv sweep'"
+            .to_owned(),
+        Ok(_) | Err(_) => error.to_string(),
+    })
+}
+
 const LOAD_ATTEMPTS: u32 = 3;
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 const EXAMPLES: &str = "\
 Examples:
   Load and run YCSB A with 64 sessions for 30 s after 5 s of warm-up:
-    distkv bench --cluster cluster.toml --workload workloada \\
+    distkv bench --cluster cluster.toml --workload a \\
       -p recordcount=100000 --clients 64 --duration 30 --warmup 5 --json a.json
   Write 64 KiB values for a minute, at 500 writes/s with Poisson arrivals:
     distkv bench --cluster cluster.toml --workload put-64k \\
@@ -478,13 +512,13 @@ Examples:
   Replay a trace of your own at twice its speed:
     distkv bench --workload traffic.csv --speed 2 --clients 64
   Measure other stores with the same workload:
-    distkv bench --target redis://127.0.0.1:6379 --workload workloada --duration 30
-    distkv bench --target etcd://127.0.0.1:2379,127.0.0.1:2381 --workload workloada
+    distkv bench --target redis://127.0.0.1:6379 --workload a --duration 30
+    distkv bench --target etcd://127.0.0.1:2379,127.0.0.1:2381 --workload a
   Run two synchronized generators (the other with --seed 2 -o b.json) and merge their results:
-    distkv bench --workload workloada --phase run --seed 1 --duration 30 \\
+    distkv bench --workload a --phase run --seed 1 --duration 30 \\
       --start-at 2026-05-01T12:00:00Z -o a.json
     distkv bench --merge a.json b.json -o both.json
   Generate the load on several hosts with one command:
-    distkv bench --hosts hosts.toml --workload workloada --duration 30 -o both.json
+    distkv bench --hosts hosts.toml --workload a --duration 30 -o both.json
   Measure the load generator's own overhead per operation:
-    distkv bench --workload workloadb --clients 64 --operations 1000000 --dry-run";
+    distkv bench --workload b --clients 64 --operations 1000000 --dry-run";

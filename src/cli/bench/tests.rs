@@ -226,3 +226,19 @@ fn clap_shows_no_password() {
     let good = args("bench -P w --target redis://:secret@h:1");
     assert!(matches!(good.target, StoreAddress::Redis { url } if url.contains("secret")));
 }
+
+#[test]
+fn workloads_and_clients_are_spelled_as_in_a_sweep() {
+    let read = |name: &str| read_workload(&args(&format!("bench --workload {name}")));
+    for (letter, name) in [("a", "workloada"), ("E", "workloade")] {
+        assert_eq!(read(letter).unwrap().0.proportions, read(name).unwrap().0.proportions);
+    }
+    assert_ne!(read("a").unwrap().0.proportions, read("e").unwrap().0.proportions);
+    for (name, remedy) in [("g", "a to f"), ("a,b", "distkv sweep"), ("./a", "check the path")] {
+        let error = read(name).unwrap_err().to_string();
+        assert!(error.contains(remedy), "{error}");
+    }
+    assert_eq!(args("bench --workload a --clients 1k").clients, Some(1000));
+    assert!(clients("0").is_err() && clients("1M").is_err());
+    assert!(offered_load("200mbit").unwrap_err().contains("bandwidth"));
+}

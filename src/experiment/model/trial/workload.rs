@@ -45,8 +45,7 @@ impl Parameters {
 
 /// The built-in workload with this name, or the core workload with this letter.
 pub(crate) fn built_in(name: &str) -> Option<Workload> {
-    let of_letter = || built_in_workload(&format!("workload{}", name.to_lowercase()));
-    parsed(name, built_in_workload(name).or_else(of_letter)?).ok()
+    parsed(name, built_in_workload(name)?).ok()
 }
 
 /// The workload with records of `bytes`, unless their sizes vary.
