@@ -93,6 +93,38 @@ enum Command {
     Manual(manual::ManualArgs),
 }
 
+impl Command {
+    /// True if the command installs its own handlers for Ctrl-C and SIGTERM.
+    const fn handles_signals(&self) -> bool {
+        match self {
+            Self::Cluster(_)
+            | Self::Node(_)
+            | Self::Proxy(_)
+            | Self::Bench(_)
+            | Self::Failover(_)
+            | Self::Calibrate(_)
+            | Self::Export(_)
+            | Self::Import(_)
+            | Self::Salvage(_)
+            | Self::Sim(_)
+            | Self::Reproduce(_)
+            | Self::Sweep(_)
+            | Self::Agent(_)
+            | Self::Supervise(_) => true,
+            Self::Keys(_)
+            | Self::Kv(_)
+            | Self::Status(_)
+            | Self::Claims(_)
+            | Self::Compare(_)
+            | Self::Check(_)
+            | Self::Admin(_)
+            | Self::Plot(_) => false,
+            #[cfg(feature = "manual")]
+            Self::Manual(_) => false,
+        }
+    }
+}
+
 /// The directory in which `distkv cluster` writes the cluster file, and other commands look for it.
 pub const DEFAULT_CLUSTER_DIR: &str = "distkv-cluster";
 
@@ -122,6 +154,10 @@ pub fn main() -> ExitCode {
 }
 
 fn run(command: Command) -> Result<(), CliError> {
+    if rustix::process::getpid().is_init() && !command.handles_signals() {
+        // The kernel applies no default action to process 1, the first process of a container.
+        on_stop(|signal| exit_with(signal))?;
+    }
     match command {
         Command::Cluster(args) => cluster::run(&args, &cancel_on_signal()?)?,
         Command::Node(args) => node::run(args)?,
@@ -134,8 +170,8 @@ fn run(command: Command) -> Result<(), CliError> {
         Command::Claims(args) => claims::run(&args)?,
         Command::Compare(args) => compare::run(&args)?,
         Command::Calibrate(args) => {
-            let mut launcher = launcher(args.hosts.as_deref())?;
-            calibrate::run(&args, &mut *launcher, &cancel_on_signal()?)?;
+            let (cancel, mut launcher) = (cancel_on_signal()?, launcher(args.hosts.as_deref())?);
+            calibrate::run(&args, &mut *launcher, &cancel)?;
         }
         Command::Check(args) => check::run(&args)?,
         Command::Admin(args) => admin::run(&args)?,
@@ -203,10 +239,19 @@ fn on_stop(handle: impl Fn(StopSignal) + Send + Sync + 'static) -> Result<(), Cl
         .map_err(|error| CliError::new(format_args!("cannot handle Ctrl-C: {error}")))
 }
 
-/// Ends the program by a signal's exit code, and leaves no file that is not complete.
+/// Ends the program as Ctrl-C does.
 fn exit_at_once() -> ! {
+    exit_with(StopSignal::Interrupt)
+}
+
+/// Removes incomplete files, and exits with the code that a shell reports for `signal`.
+fn exit_with(signal: StopSignal) -> ! {
     remove_unfinished();
-    std::process::exit(130)
+    std::process::exit(match signal {
+        StopSignal::HangUp => 129,
+        StopSignal::Interrupt => 130,
+        StopSignal::Terminate => 143,
+    })
 }
 
 /// The file of this program, which is also started for each node.

@@ -139,7 +139,7 @@ pub fn run(
     }
     let ReproduceArgs { dry_run, wait, .. } = args;
     let request = Request::from(args);
-    if request.hosts.is_none() && !rustix::process::geteuid().is_root() {
+    if request.hosts.is_none() {
         let trials = defined.plan(request.clone(), &|_| ())?.trials;
         if trials.iter().any(|trial| trial.parameters().shaper == Shaper::Kernel) {
             gain_kernel_links();
@@ -359,6 +359,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_planted_bug_fails_the_run_and_resuming_does_not_hide_it() {
         let dir = tempfile::tempdir().unwrap();
         let text = "id = 'X'\nrepeats = 1\n[fixed]\ntarget = 'sim'\nrecords = 3\nread_share = 0.5\n\

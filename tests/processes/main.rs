@@ -14,6 +14,7 @@ mod balancers;
 mod check;
 mod client;
 mod cluster;
+mod containers;
 mod crowd;
 mod data;
 mod disturbed;

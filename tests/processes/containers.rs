@@ -1,0 +1,64 @@
+//! Commands under the conditions of a container: as process 1, and as root without capabilities.
+
+use super::start::{PROGRAM, await_found, missing, start, told};
+use distkv::config::Policy;
+use rustix::process::{Pid, Signal, kill_process};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+const LIMIT: Duration = Duration::from_secs(20);
+
+fn succeeds(words: &str) -> bool {
+    let words: Vec<&str> = words.split(' ').collect();
+    Command::new(words[0]).args(&words[1..]).output().is_ok_and(|output| output.status.success())
+}
+
+/// The child of `parent`, once it is our program and has a handler for `signal`.
+fn child_that_handles(parent: u32, signal: Signal) -> Option<Pid> {
+    let read = |path: String| std::fs::read_to_string(path).ok();
+    let child = read(format!("/proc/{parent}/task/{parent}/children"))?.trim().parse().ok()?;
+    let status = read(format!("/proc/{child}/status"))?;
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigCgt:"))?;
+    let is_caught = u64::from_str_radix(mask.trim(), 16).ok()? >> (signal.as_raw() - 1) & 1 == 1;
+    if is_caught && status.starts_with("Name:\tdistkv") { Pid::from_raw(child) } else { None }
+}
+
+#[test]
+fn commands_that_wait_end_at_a_signal_as_process_1() {
+    if !succeeds("unshare -rpf true") {
+        return missing("process namespaces");
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(dir.path(), Policy::Replicate, (1, 2), |_| ());
+    assert!(cluster.stop().is_empty());
+    for (words, signal, code) in [
+        ("status --wait", Signal::TERM, 143),
+        ("kv --timeout 60 get a", Signal::INT, 130),
+        ("admin transfer n1", Signal::TERM, 143),
+    ] {
+        let words: Vec<&str> = words.split(' ').collect();
+        let mut command = Command::new("unshare");
+        command.args(["-rpf", "--kill-child", PROGRAM, words[0], "--cluster"]);
+        command.arg(cluster.cluster_file()).args(&words[1..]);
+        let mut outer = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        let first = await_found("it handles no signal", LIMIT, || {
+            child_that_handles(outer.id(), signal).ok_or(&words)
+        });
+        kill_process(first, signal).unwrap();
+        assert_eq!(outer.wait().unwrap().code(), Some(code), "{words:?}");
+    }
+}
+
+#[test]
+fn root_without_capabilities_gets_the_links_of_the_kernel() {
+    let confined = "setpriv --bounding-set -sys_admin,-net_admin --inh-caps -sys_admin,-net_admin";
+    if !succeeds(&format!("{confined} unshare -Urn tc qdisc show")) {
+        return missing("root, setpriv, tc and user namespaces");
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let mut command = Command::new("setpriv");
+    command.args(confined.split(' ').skip(1)).arg(PROGRAM).current_dir(&dir);
+    let (code, text) = told(command.args(["reproduce", "--only", "kernel-links", "--dry-run"]));
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains("user namespace") && !text.contains("skipped"), "{text}");
+}
