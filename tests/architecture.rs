@@ -329,6 +329,14 @@ fn a_program_with_its_own_policy_is_built_like_ours() {
     assert_eq!(theirs["release"], profiles(include_str!("../Cargo.toml"))["release"]);
 }
 
+#[test]
+fn the_citation_and_the_workflow_name_the_versions_of_the_manifest() {
+    let citation = include_str!("../CITATION.cff");
+    assert!(citation.contains(&format!("\nversion: {}\n", env!("CARGO_PKG_VERSION"))));
+    let workflow = include_str!("../.github/workflows/check.yml");
+    assert!(workflow.contains(&format!("[\"{}.0\", stable]", env!("CARGO_PKG_RUST_VERSION"))));
+}
+
 /// The files whose released items or formats have a `TrialConfig`.
 const WITH_TRIAL_CONFIG: &str = "old_names/ lib.rs model/trial/mod.rs model/parameters/table.rs \
     model/calibration.rs model/sample.rs measure/mod.rs measure/codec.rs run/budget.rs \

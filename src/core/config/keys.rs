@@ -67,7 +67,8 @@ impl Key {
         if text.len() != 64 {
             return None;
         }
-        for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
+        let (pairs, _) = text.as_bytes().as_chunks::<2>();
+        for (byte, pair) in bytes.iter_mut().zip(pairs) {
             let (high, low) = digit(pair[0]).zip(digit(pair[1]))?;
             *byte = high << 4 | low;
         }

@@ -117,7 +117,8 @@ impl AckFrame<'_> {
     pub fn ranges(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
         let end = self.largest + 1;
         let first_start = end - u64::from(self.first_length);
-        let further = self.further.chunks_exact(ACK_RANGE_BYTES).scan(first_start, |low, raw| {
+        let (encoded, _) = self.further.as_chunks::<ACK_RANGE_BYTES>();
+        let further = encoded.iter().scan(first_start, |low, raw| {
             let gap = u64::from(u16::from_le_bytes([raw[0], raw[1]]));
             let length = u64::from(u16::from_le_bytes([raw[2], raw[3]]));
             let end = low.checked_sub(gap)?;

@@ -280,7 +280,8 @@ impl NodeSocket {
     /// Receives with one system call. Returns false if none was worthwhile.
     fn fill_buffers(&mut self) -> bool {
         self.inputs.read_next(|socket| {
-            let mut chunks = self.buffers.chunks_exact_mut(RECV_BUFFER_BYTES);
+            let (buffers, _) = self.buffers.as_chunks_mut::<RECV_BUFFER_BYTES>();
+            let mut chunks = buffers.iter_mut().map(|buffer| buffer.as_mut_slice());
             let mut slices: [IoSliceMut<'_>; RECV_BUFFERS] =
                 std::array::from_fn(|_| IoSliceMut::new(chunks.next().unwrap_or_default()));
             let found = match self.state.recv(socket.into(), &mut slices, &mut self.received) {
