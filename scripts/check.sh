@@ -71,8 +71,12 @@ simulation() {
 # All that `cargo test` ignores, except what takes hours or writes files. Most of it waits a lot.
 long_tests() {
     cargo test --locked --tests -- --ignored --test-threads=3 \
-        --skip exhaustive::full_ --skip walks::full_ --skip mutants::draws:: --skip fuzz::write_seeds \
-        --skip digests::digests_
+        --skip mutants::draws:: --skip fuzz::write_seeds --skip digests::digests_
+}
+
+models() {
+    cargo test --locked -p distkv-core --features models --lib paxos::tests::model:: -- --ignored \
+        --skip exhaustive::full_ --skip walks::full_
 }
 
 # Without -p, so that what `cargo test` has built counts.
@@ -122,14 +126,15 @@ step "only crates.io" only_crates_io
 step "format" cargo fmt --check
 step "pure core" cargo check --locked -p distkv --lib --no-default-features
 step "clippy" cargo clippy --locked --workspace --all-targets -- -D warnings
-step "clippy with etcd and TLS" cargo clippy --locked --workspace --all-targets --features etcd,tls,manual -- -D warnings
+step "clippy with all features" cargo clippy --locked --workspace --all-targets --all-features -- -D warnings
 [ "$with_tests" = no ] || step "tests" cargo test --locked
 # Programs that are not installed are passed over, unless DISTKV_REQUIRE_EXTERNAL=1.
 step "long tests, and those with other programs" long_tests
+step "models" models
 step "other stores, TLS, archive" other_features
 step "docs" documentation
 step "fuzz targets" scripts/fuzz.sh --check
-step "benches, once each" cargo test --locked --benches
+step "benches, once each" cargo test --locked --bench '*'
 step "release build" release_build
 step "direct calls" direct_calls
 step "template of a policy" own_policy

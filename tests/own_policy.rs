@@ -32,7 +32,8 @@ fn main() -> ExitCode {
     };
     let trials = vec![
         trial("it_is_simulated", it_is_simulated),
-        trial("it_is_measured_again_after_an_edit", it_is_measured_again_after_an_edit),
+        trial("it_is_measured_again_after_an_edit", it_is_measured_again_after_an_edit)
+            .with_ignored_flag(true),
         trial("a_node_without_it_is_named", a_node_without_it_is_named),
     ];
     // A process that starts while a program is written would keep that file busy.

@@ -156,6 +156,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn redrawing_leaves_verdicts_and_with_out_all_of_the_run_as_it_is() {
         let run = run_with_a_verdict();
         let drafts = tempfile::tempdir().unwrap();
@@ -169,6 +170,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_kept_run_is_packed_and_gives_the_same_figures_and_summary() {
         let run = run_with_a_verdict();
         let other = tempfile::tempdir().unwrap();
@@ -203,6 +205,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn each_experiment_is_drawn_as_the_file_that_it_was_run_from_defines_it() {
         let run = run_with_a_verdict();
         let at = |name: &str| run.path().join(name);
@@ -237,6 +240,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn one_figure_is_drawn_alone_and_an_unknown_one_is_named() {
         let run = run_with_a_verdict();
         super::run(args(run.path(), &[" E1-p50"], None)).unwrap();

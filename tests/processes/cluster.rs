@@ -243,6 +243,7 @@ fn a_cluster_started_again_has_the_network_asked_for_and_only_nohup_keeps_it_fro
 }
 
 #[test]
+#[ignore = "long"]
 fn a_cluster_starts_and_serves_although_its_leader_is_far_from_its_clients() {
     let dir = tempfile::tempdir().unwrap();
     let table = dir.path().join("table");

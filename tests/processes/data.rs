@@ -82,6 +82,7 @@ fn a_replay_that_measures_nothing_says_what_to_change() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_steady_state_includes_the_cleaning_and_the_allocated_space() {
     let folder = Folder::with("empty", "");
     let small = "--set segment_bytes=1MiB --set garbage_bytes=1MiB --set read_share=0.5";

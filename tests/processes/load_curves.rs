@@ -17,6 +17,7 @@ fn of_steps(point: &Value, field: &str) -> Vec<f64> {
 }
 
 #[test]
+#[ignore = "long"]
 fn systems_climb_one_ladder_once_and_a_resumed_sweep_uses_its_curves() {
     let folder = Folder::with("none", "");
     let line = format!("{SIMULATED} --code 2+1 --write-to any --rate 20mbit");
@@ -45,6 +46,7 @@ fn systems_climb_one_ladder_once_and_a_resumed_sweep_uses_its_curves() {
 }
 
 #[test]
+#[ignore = "long"]
 fn records_grow_unless_they_are_set_and_then_the_peaks_are_lower_bounds_without_a_ratio() {
     let folder = Folder::with("none", "");
     let line = format!(

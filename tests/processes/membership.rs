@@ -234,6 +234,7 @@ fn a_cluster_grows_from_three_to_five_and_shrinks_back() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_newcomer_that_never_comes_up_is_given_up() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = start(dir.path(), Policy::Craft, (2, 1), |_| ());

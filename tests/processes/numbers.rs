@@ -37,6 +37,7 @@ fn operations_that_are_longer_than_a_trial_reach_their_bound_and_name_their_limi
 }
 
 #[test]
+#[ignore = "long"]
 fn an_idle_link_is_not_the_limit_and_a_point_beyond_its_bound_is_marked_everywhere() {
     let folder = Folder::with("empty", "");
     folder.run(&format!("{SWEEP} --rate 20mbit,10gbit --value 16k --set duration_ms=100"), 0);
@@ -73,6 +74,7 @@ fn an_idle_link_is_not_the_limit_and_a_point_beyond_its_bound_is_marked_everywhe
 }
 
 #[test]
+#[ignore = "long"]
 fn a_folder_is_drawn_extended_and_repeated_without_the_files_that_made_it() {
     let author = Folder::with("shop", "readproportion=0.5\nupdateproportion=0.5");
     let text = "id = 'X'\nrepeats = 1\n[fixed]\ntarget = 'sim'\nworkload = 'shop'\nrecords = 9\n\
@@ -103,6 +105,7 @@ fn a_folder_is_drawn_extended_and_repeated_without_the_files_that_made_it() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_thesis_stands_beside_our_points_with_its_credit() {
     let folder = Folder::with("empty", "");
     assert!(folder.run("reproduce --profile thesis --dry-run", 0).contains("total: 504 trials"));

@@ -127,6 +127,7 @@ print('good')
 ";
 
 #[test]
+#[ignore = "long"]
 fn the_programs_that_people_have_work_through_the_proxy() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = start(dir.path(), Policy::Craft, (2, 1), |config| keys::seal(config).unwrap());

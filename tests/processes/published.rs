@@ -80,6 +80,7 @@ fn the_captions_of_a_question_of_agreement_name_no_winner() {
 }
 
 #[test]
+#[ignore = "long"]
 fn compare_names_the_claim_that_a_run_has_not_reproduced() {
     let dir = tempfile::tempdir().unwrap();
     let compare = |rows: &[Value], options: &[&str]| {

@@ -95,11 +95,13 @@ fn segment_bytes(dir: &Path) -> u64 {
 }
 
 #[test]
+#[ignore = "long"]
 fn overwriting_the_same_keys_takes_bounded_space_and_restarts_keep_it() {
     overwrite((Policy::Replicate, 1, 3));
 }
 
 #[test]
+#[ignore = "long"]
 fn overwriting_coded_values_takes_bounded_space_and_restarts_keep_it() {
     overwrite((Policy::Craft, 3, 5));
 }
@@ -138,6 +140,7 @@ fn overwrite(kind: (Policy, u8, u8)) {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_node_long_gone_catches_up_by_a_snapshot_and_its_shards_are_recorded_anew() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), (Policy::Craft, 3, 5), 10);

@@ -8,6 +8,7 @@ const SHORT: &str = "--value 8KiB --set records=16 --set repeats=1 --set warmup=
     --set duration=700ms";
 
 #[test]
+#[ignore = "long"]
 fn a_sweep_gives_real_latencies_beside_the_least_ones() {
     let folder = Folder::with("t.csv", TABLE);
     let line = format!("sweep --sites Oslo,rome,new-york --round-trips t.csv {SHORT} --out r");
@@ -29,6 +30,7 @@ fn a_sweep_gives_real_latencies_beside_the_least_ones() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_experiment_has_sites_as_an_axis_and_is_drawn_without_its_table() {
     let folder = Folder::with("t.csv", TABLE);
     let text = "id = 'X'\nrepeats = 1\n[fixed]\ntarget = 'sim'\nround_trips = 't.csv'\n\
@@ -70,6 +72,7 @@ fn the_flexraft_paper_is_drawn_beside_ours_and_agrees_for_large_values() {
 }
 
 #[test]
+#[ignore = "long"]
 fn every_policy_and_route_works_at_the_longest_round_trip() {
     let text = "id = 'X'\nrepeats = 1\nfigures = []\n\
         cases = [{}, { write_to = 'any', read_from = 'shards' }, { failed_nodes = 1 }]\n\

@@ -40,6 +40,7 @@ const MIXED: &str = "recordcount=20\nfieldcount=1\nfieldlength=100000\n\
     fieldlengthdistribution=uniform\nreadproportion=0\nupdateproportion=0.5\ninsertproportion=0.5";
 
 #[test]
+#[ignore = "long"]
 fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experiment() {
     let folder = Folder::with("mixed", MIXED);
     let line = "sweep --code 2+1, 4+2 --workload mixed --rate 200 mbit --set target=sim \
@@ -80,6 +81,7 @@ fn a_sweep_of_an_own_workload_ends_with_a_table_resumes_and_leaves_its_experimen
 }
 
 #[test]
+#[ignore = "long"]
 fn a_run_is_drawn_as_measured_after_its_workload_file_is_changed_or_removed() {
     let folder = Folder::with("mixed", MIXED);
     let line = "sweep --workload mixed --clients 2 --set target=sim --set repeats=1 \
@@ -185,6 +187,7 @@ fn a_parameter_without_effect_is_named_once_before_the_first_trial() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_sweep_of_policies_shows_what_their_leaders_send() {
     let folder = Folder::with("empty", "");
     folder.run(
@@ -215,6 +218,7 @@ fn a_fault_changes_to_any_named_policy() {
 }
 
 #[test]
+#[ignore = "long"]
 fn options_choose_the_axes_the_size_and_the_inks_of_figures() {
     let folder = Folder::with("empty", "");
     let line = "sweep --code 2+1,3+2,4+2 --value 4k --set read_share=0.5 --set target=sim \

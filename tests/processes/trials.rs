@@ -249,6 +249,7 @@ fn eventual_reads_say_how_stale_they_were() {
 }
 
 #[test]
+#[ignore = "long"]
 fn clients_go_on_while_a_balancer_dies_and_comes_back() {
     let results = reproduce(
         "id = \"X\"\ntitle = \"balancers\"\nclaim = \"none\"\nrepeats = 1\nfigures = []\n\
@@ -500,6 +501,7 @@ fn leaders_killed_before_ctrl_c_were_measured() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_example_of_another_store_stands_beside_ours() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let (from, to) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("examples"), dir.path());

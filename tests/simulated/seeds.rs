@@ -16,6 +16,7 @@ fn pass(seed: u64) -> Totals {
 }
 
 #[test]
+#[ignore = "long"]
 fn no_policy_loses_a_value_even_if_it_picks_at_random() {
     let later = NamedPolicy::all().filter(|policy| policy.name() != policy.family().name());
     for policy in later.chain("random".parse()) {
@@ -196,6 +197,7 @@ const FAULT_TERMS: [(&str, &str); 8] = [
 ];
 
 #[test]
+#[ignore = "long"]
 fn totals_are_told_by_kind_the_same_as_text_and_as_json() {
     let sim = |args: &[&str]| {
         let output = Command::new(env!("CARGO_BIN_EXE_distkv")).arg("sim").args(args).output();

@@ -90,6 +90,7 @@ fn puts_at_far_entry_nodes_are_limited_by_the_round_trips() {
 }
 
 #[test]
+#[ignore = "long"]
 fn gathered_reads_and_the_peak_of_puts_at_any_node_come_near_their_bounds() {
     let links = "rate_mbit = 50\nvalue_bytes = 65536\nwarmup_ms = 200\nrecords = 128";
     let reads = "read_share = 1.0\nread_from = 'any'\ncache_bytes = 262144\nclients = 64";

@@ -88,6 +88,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "long"]
 fn a_parameter_changes_what_is_run_or_is_declared_not_to_apply() {
     let rows = || PARAMETERS.iter().filter(|row| !CHOICES.contains(&row.name));
     let (mut wrong, mut idle) = (Vec::new(), BTreeSet::from_iter(rows().map(|row| row.name)));

@@ -94,6 +94,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn paper_measures_the_chapter_in_two_hours_and_then_the_supplement_in_90_minutes() {
         let paper = plan("paper", &[], None);
         assert_eq!(budgets_in_minutes(&paper), [120, 90]);
@@ -103,6 +104,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn only_chapter_is_the_first_part_of_either_profile() {
         for (profile, minutes) in [("paper", 120), ("quick", 12)] {
             let (whole, chapter) = (plan(profile, &[], None), plan(profile, &["chapter"], None));
@@ -113,6 +115,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_given_budget_is_divided_like_the_default_one() {
         let paper = plan("paper", &[], Some(700));
         assert_eq!(budgets_in_minutes(&paper), [400, 700]);

@@ -510,6 +510,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn what_a_profile_leaves_out_runs_only_by_its_name() {
         let repeats = Vec::from_iter(chosen("paper", &[], &[]).iter().map(|one| one.1));
         assert_eq!(repeats, [[3; 35].as_slice(), &[1]].concat());
@@ -521,6 +522,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_profile_asks_its_own_claims_unless_the_experiment_is_named() {
         let asked = |profile: &str, only: &[&str]| {
             let (only, out) = (only.iter().map(ToString::to_string).collect(), Some("none".into()));
@@ -534,6 +536,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_superseded_experiment_has_only_the_trials_of_its_predictions_unless_it_is_named() {
         let sizes = |only: &[&str]| {
             let (only, out) = (only.iter().map(ToString::to_string).collect(), Some("none".into()));

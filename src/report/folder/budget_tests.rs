@@ -280,6 +280,7 @@ fn quick_begins_with_the_question_of_the_thesis_and_covers_every_axis() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_section_that_an_override_spoils_is_omitted_unless_it_is_named() {
     let defined = Definitions::read(Path::new("no-such-folder")).unwrap();
     let plan = |only: &[&str]| {
@@ -299,6 +300,7 @@ fn a_section_that_an_override_spoils_is_omitted_unless_it_is_named() {
 
 /// Six pairs take as long again as the three of the first round.
 #[test]
+#[ignore = "long"]
 fn each_part_of_a_profile_has_time_for_six_pairs_of_every_prediction() {
     for (profile, is_chapter, minutes) in
         [("quick", true, 12), ("paper", true, 120), ("paper", false, 90)]
@@ -322,6 +324,7 @@ fn each_part_of_a_profile_has_time_for_six_pairs_of_every_prediction() {
 }
 
 #[test]
+#[ignore = "long"]
 fn paper_plans_the_points_of_every_prediction_outside_the_engineering_experiments() {
     let (defined, plan) = built_in_plan("paper", &[]);
     for claim in defined.claims.claims.iter().filter(|claim| !claim.check) {
@@ -354,6 +357,7 @@ fn the_chapter_gets_all_its_repeats_before_the_supplement_begins() {
 }
 
 #[test]
+#[ignore = "long"]
 fn committed_runs_keep_their_verdicts_and_have_short_answers() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     for name in

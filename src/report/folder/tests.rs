@@ -49,6 +49,7 @@ fn numbers_outside_table(markdown: &str) -> Vec<usize> {
 }
 
 #[test]
+#[ignore = "long"]
 fn claims_of_experiments_without_results_are_left_out_and_counted() {
     let built_in = Claims::built_in().unwrap();
     let defined = &built_in.claims;
@@ -132,6 +133,7 @@ fn progress_line(run: &Path) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_page_is_there_before_the_run_is_over_and_says_how_far_it_is() {
     let out = run_of(&["E1"]);
     let mut plan = plan(out.path(), "value-size", |_| ());

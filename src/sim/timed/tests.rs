@@ -124,6 +124,7 @@ fn a_leader_waits_for_syncs_of_several_values_only_on_shared_cores() {
 }
 
 #[test]
+#[ignore = "long"]
 fn one_slow_disk_holds_up_a_code_that_waits_for_all_and_no_copies() {
     let mean = |policy, k, slow_node: usize| {
         let mut config = config(policy, k, 5);
@@ -169,6 +170,7 @@ fn puts_over_a_long_way_are_not_answered_together() {
 }
 
 #[test]
+#[ignore = "long"]
 fn it_is_the_same_each_time_and_a_shared_machine_is_slower() {
     let busy = |placement| TimedConfig { placement, sessions: 32, ..config(Policy::Craft, 3, 5) };
     let (first, second) = (puts(busy(Placement::Apart), 4000), puts(busy(Placement::Apart), 4000));

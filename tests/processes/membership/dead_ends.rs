@@ -10,6 +10,7 @@ use distkv::types::NodeId;
 use std::path::{Path, PathBuf};
 
 #[test]
+#[ignore = "long"]
 fn a_change_that_needs_a_lost_node_is_refused_and_names_it() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Replicate, (1, 2), |_| ());
@@ -44,6 +45,7 @@ fn a_new_node_restores_the_parity_that_a_removal_took() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_lost_node_bars_no_policy_that_was_used_and_a_recoding_tells_the_real_codes() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster =
@@ -131,6 +133,7 @@ fn deletes_go_on_behind_a_put_that_has_no_room() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_leader_whose_disk_fills_up_fails_no_put_and_makes_its_ballast_again() {
     let Some(disk) = SmallDisk::mount() else { return };
     let dir = tempfile::tempdir().unwrap();

@@ -147,6 +147,7 @@ fn a_loaded_cluster_goes_from_three_plus_two_to_six_plus_three_and_back() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_recoding_goes_on_after_an_interruption_and_keeps_what_clients_did() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Replicate, (1, 4), |_| ());
@@ -240,6 +241,7 @@ fn clients_find_a_cluster_whose_first_nodes_are_all_replaced() {
 /// The release c588f4ba wrote these directories. It stored four values coded 2+3, removed node 0, and
 /// replaced node 4 by node 5, which got the same shards as node 3.
 #[test]
+#[ignore = "long"]
 fn a_replacement_of_the_third_release_fetches_what_it_inherits() {
     let dir = tempfile::tempdir().unwrap();
     let release = crate::released::released("changed-members");
@@ -257,6 +259,7 @@ fn a_replacement_of_the_third_release_fetches_what_it_inherits() {
 }
 
 #[test]
+#[ignore = "long"]
 fn surplus_shards_go_while_small_values_keep_coming() {
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = start(dir.path(), Policy::Hybrid, (3, 2), |_| ());
@@ -278,6 +281,7 @@ fn surplus_shards_go_while_small_values_keep_coming() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_follower_with_a_full_disk_stays_starts_and_cleans() {
     let Some(disk) = SmallDisk::mount() else { return };
     let dir = tempfile::tempdir().unwrap();

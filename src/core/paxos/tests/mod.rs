@@ -18,6 +18,7 @@ mod laws;
 mod long_values;
 mod member_runs;
 mod membership;
+#[cfg(feature = "models")]
 mod model;
 mod random;
 mod restoring;

@@ -82,6 +82,7 @@ fn panels_share_a_legend_and_their_axis_unless_each_has_its_own() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_figure_is_as_wide_as_where_it_is_shown_and_lower_without_title_and_note() {
     for (id, width) in [("g-ratio", 3.33), ("g-facets", 7.0), ("g-slide", 10.0)] {
         let data = figure(id);
@@ -111,6 +112,7 @@ fn what_matches_nothing_is_said_with_the_figure_the_key_and_what_there_is() {
 }
 
 #[test]
+#[ignore = "long"]
 fn built_in_figures_select_nothing_in_vain_and_a_missing_baseline_is_reported() {
     let experiments = Experiment::built_in().unwrap();
     let (_, mut results) = built_in("paper");

@@ -14,6 +14,7 @@ use distkv_report::paper;
 use std::path::Path;
 
 #[test]
+#[ignore = "long"]
 fn redrawing_gives_the_same_bytes_and_every_figure_is_drawn() {
     let (experiments, mut results) = gallery();
     let dir = tempfile::tempdir().unwrap();
@@ -38,6 +39,7 @@ fn redrawing_gives_the_same_bytes_and_every_figure_is_drawn() {
 }
 
 #[test]
+#[ignore = "long"]
 fn every_built_in_figure_is_drawn() {
     let (experiments, results) = built_in("paper");
     let dir = tempfile::tempdir().unwrap();
@@ -105,6 +107,7 @@ fn a_run_opens_with_five_answers_in_the_order_of_the_files() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_caption_says_what_is_plotted() {
     let ids = [
         "size-throughput",
@@ -148,6 +151,7 @@ fn category_values(data: &FigureData) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "long"]
 fn legends_have_the_words_of_a_paper_and_points_have_no_marks() {
     let size = figure("g-size-throughput");
     assert_eq!(policies(&size), ["replicate", "rs-paxos", "craft", "craft"]);
@@ -221,6 +225,7 @@ fn latencies_are_drawn_by_percentile_and_as_a_distribution() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_paper_is_whole() {
     let (experiments, results) = gallery();
     let run = tempfile::tempdir().unwrap();

@@ -78,6 +78,7 @@ fn overload(words: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_default_policy_keeps_its_throughput() {
     overload("hybrid 3+2 any");
 }
@@ -89,6 +90,7 @@ fn every_policy_keeps_its_throughput_on_every_route() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_client_that_only_waits_neither_retries_nor_changes_its_route() {
     // Each waits for 5 to 15 s, which is several times the timeout of an attempt.
     for (write_to, bytes, clients) in [
@@ -107,6 +109,7 @@ fn a_client_that_only_waits_neither_retries_nor_changes_its_route() {
 }
 
 #[test]
+#[ignore = "long"]
 fn writes_that_cannot_meet_their_deadline_fail_for_certain_and_leave_the_link_to_the_others() {
     // A minute has only 45 such writes, and differs from the next by a tenth.
     let span = 5 * MINUTE;
@@ -123,6 +126,7 @@ fn writes_that_cannot_meet_their_deadline_fail_for_certain_and_leave_the_link_to
 }
 
 #[test]
+#[ignore = "long"]
 fn more_clients_never_give_less_throughput_under_loss() {
     for (policy, loss) in [("replicate", 0.05), ("replicate", 0.1), ("hybrid", 0.1)] {
         let [few, many] = [8, 128].map(|clients| {
@@ -212,6 +216,7 @@ fn with_absent_follower(count: u64, adjust: impl FnOnce(&mut TimedConfig)) -> (L
 }
 
 #[test]
+#[ignore = "long"]
 fn reads_avoid_a_lagging_member() {
     for read_from in [ReadFrom::Any, ReadFrom::Shards] {
         let (mut load, follower) = with_absent_follower(2000, |config| {

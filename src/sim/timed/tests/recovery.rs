@@ -157,6 +157,7 @@ fn recover(words: &str) {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_default_policy_recovers_on_slow_links() {
     recover("hybrid 3+2 10Mbit/s");
 }
@@ -168,6 +169,7 @@ fn every_policy_recovers_on_both_routes() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_chain_has_its_rate_at_once_after_a_pause() {
     let second = Duration::from_secs(1);
     let setup = Setup { rate_mbit: 50.0, ..Setup::of("chain", WriteTo::Leader) };
@@ -193,6 +195,7 @@ fn a_chain_has_its_rate_at_once_after_a_pause() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_member_that_is_behind_takes_no_puts_gets_no_value_twice_and_says_that_it_gains() {
     let setup = Setup { key_count: 1 << 20, ..Setup::of("replicate", WriteTo::Any) };
     let mut load = Load::start(setup);
@@ -232,6 +235,7 @@ fn two_members_that_return_together_leave_the_leaders_link_to_the_clients() {
 }
 
 #[test]
+#[ignore = "long"]
 fn two_members_catch_up_with_a_chain_that_could_fill_their_links() {
     let setup =
         Setup { rate_mbit: 10.0, value_bytes: 8 << 10, ..Setup::of("chain", WriteTo::Leader) };

@@ -132,6 +132,7 @@ pub(crate) fn runs() -> Vec<crate::digests::Run> {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_chain_fills_one_link_and_closes_around_any_dead_follower() {
     for place in 1..5 {
         let mut chain = Loaded::new("chain", 16, |_| {});

@@ -154,6 +154,7 @@ fn what_waits_at_a_slow_card_is_neither_sent_again_nor_fetched_elsewhere_nor_spu
 }
 
 #[test]
+#[ignore = "long"]
 fn whatever_the_card_the_code_and_the_size_are_the_card_alone_bounds_puts() {
     let mut rng = Rng::new(11);
     for _ in 0..24 {
@@ -251,6 +252,7 @@ fn ordinary_queues_depose_no_leader_and_nothing_arrives_twice() {
 }
 
 #[test]
+#[ignore = "long"]
 fn short_queues_are_not_flooded() {
     for model in [LinkModel::Duplex, LinkModel::Shared] {
         for (rate_mbit, queue_bytes) in [(10.0, 16_000), (200.0, 16_000), (200.0, 64_000)] {

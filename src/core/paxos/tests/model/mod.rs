@@ -12,8 +12,8 @@
 //! Messages that no node can use any more are forgotten.
 //!
 //! The small runs are in `scripts/check.sh`. The large ones:
-//! `cargo test --release --lib paxos::tests::model::exhaustive::full -- --ignored --nocapture
-//! --test-threads=1`, each up to `DISTKV_MODEL_STEPS` steps, those whose name contains
+//! `cargo test --release -p distkv-core --features models model::exhaustive::full -- --ignored
+//! --nocapture --test-threads=1`, each up to `DISTKV_MODEL_STEPS` steps, those whose name contains
 //! `DISTKV_MODEL_RUN`; and `...::walks::full` likewise.
 
 mod acceptor;

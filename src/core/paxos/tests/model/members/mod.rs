@@ -6,9 +6,8 @@
 //! `Paxos::enter_configuration`. Left out: codes (k = 1), what was before the entry (every node
 //! holds it), the change after this one, pages, timing.
 //!
-//! The large runs: `cargo test --release --lib paxos::tests::model::members::exhaustive::full --
-//! --ignored --nocapture --test-threads=1`, with the settings of `super::exhaustive`; and
-//! `...::walks::full` likewise.
+//! The large runs: the command of the parent module, with `model::members::exhaustive::full` or
+//! `model::members::walks::full` as its filter.
 
 mod exhaustive;
 mod mutants;
