@@ -22,7 +22,7 @@ cp "$program" "$staging/$name/bin/distkv"
 strip "$staging/$name/bin/distkv"
 "$staging/$name/bin/distkv" manual "$staging/$name"
 cp -r experiments workloads examples docs README.md CHANGELOG.md CITATION.cff LICENSE-* "$staging/$name/"
-mapfile -t linked < <(grep -ohP '\]\((\.\./)?\K(src|tests)/[^)#]+' README.md docs/*.md | sort -u)
+mapfile -t linked < <(grep -ohP '\]\((\.\./)*\K(src|tests)/[^)#]+' README.md docs/*.md docs/internals/*.md | sort -u)
 cp -r --parents results/README.md results/published "${linked[@]}" "$staging/$name/"
 
 # Name, version and licence of each library, then the texts. One that several have is there once.

@@ -468,7 +468,7 @@ fn every_rule_that_is_cited_stands_in_the_protocol() {
     let text = "(rules 4, 11 and 12; x). Rule S4: of the rules 3 (rule M7) rules M1 to M10 of";
     assert_eq!(cited_rules(text), ["4", "11", "12", "S4", "3", "M7", "M1", "M10"]);
     assert_eq!(cited_rules("/// ruled by (rule\n    /// 13), 5"), ["13"]);
-    let protocol = fs::read_to_string("docs/protocol.md").unwrap();
+    let protocol = fs::read_to_string("docs/internals/protocol.md").unwrap();
     // The rules of sealed datagrams stand in their module's docs.
     let seal = fs::read_to_string("src/core/transport/seal/mod.rs").unwrap();
     let has = |rule: &str| {

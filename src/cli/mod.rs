@@ -350,7 +350,9 @@ mod tests {
     #[test]
     fn every_command_in_the_manual_and_in_examples_is_understood() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let pages = std::fs::read_dir(root.join("docs")).unwrap().map(|page| page.unwrap().path());
+        let folders = ["docs", "docs/internals"].map(|folder| root.join(folder));
+        let pages = folders.iter().flat_map(|folder| std::fs::read_dir(folder).unwrap());
+        let pages = pages.map(|page| page.unwrap().path());
         let pages = pages.filter(|page| page.extension().is_some_and(|end| end == "md"));
         let mut texts: Vec<(String, String)> = Vec::new();
         for page in pages.chain([root.join("README.md")]) {

@@ -23,7 +23,7 @@ macro_rules! mutants {
             /// All mutants.
             pub const ALL: &'static [Self] = &[$(Self::$name),+];
 
-            /// The broken rule: its number in docs/protocol.md, or a name.
+            /// The broken rule: its number in docs/internals/protocol.md, or a name.
             #[must_use]
             pub const fn rule(self) -> &'static str {
                 match self {
@@ -32,7 +32,7 @@ macro_rules! mutants {
             }
         }
 
-        /// A condition that a rule of docs/protocol.md demands.
+        /// A condition that a rule of docs/internals/protocol.md demands.
         #[derive(Clone, Copy, Debug)]
         pub(crate) enum Rule {
             $($($holds,)?)+

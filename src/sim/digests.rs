@@ -1,4 +1,4 @@
-//! Shows that a change of the code has left the behaviour as it was (docs/contributing.md).
+//! Shows that a change of the code has left the behaviour as it was (docs/internals/contributing.md).
 //!
 //! The digest of a run covers every delivered datagram and every write to a log, each with its time.
 

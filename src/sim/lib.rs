@@ -6,7 +6,7 @@
 //! over, every client served and every key read. The checks then look at the whole history from
 //! outside: agreement on every slot, no acknowledged write lost, linearizability, exactly-once, and
 //! progress after the faults. Equal seeds give equal trace hashes. Source: the simulators of
-//! FoundationDB and TigerBeetle; `docs/simulator.md`.
+//! FoundationDB and TigerBeetle; `docs/internals/simulator.md`.
 #![cfg_attr(
     test,
     allow(

@@ -52,7 +52,8 @@ const BEFORE: [(&str, &[&str]); 3] = [
 #[test]
 #[ignore = "long"]
 fn every_command_of_the_manual_works() {
-    let pages = std::fs::read_dir("docs").unwrap().map(|page| page.unwrap().path());
+    let folders = ["docs", "docs/internals"].map(|folder| std::fs::read_dir(folder).unwrap());
+    let pages = folders.into_iter().flatten().map(|page| page.unwrap().path());
     let pages = pages.filter(|page| page.extension().is_some_and(|end| end == "md"));
     let mut used = BTreeSet::new();
     for page in pages.chain(["README.md".into()]) {

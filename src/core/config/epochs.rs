@@ -1,4 +1,4 @@
-//! The configurations that a node knows (rules 4 and 11; `docs/protocol.md`, section 8).
+//! The configurations that a node knows (rules 4 and 11; `docs/internals/protocol.md`, section 8).
 //!
 //! These are the current one, the earlier member lists (the home of a value is a place in the list
 //! of its own epoch), and the codes that values have ever had.

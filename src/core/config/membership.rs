@@ -1,4 +1,4 @@
-//! The members, epoch by epoch (rules 4, 11, 12; `docs/protocol.md`, section 8).
+//! The members, epoch by epoch (rules 4, 11, 12; `docs/internals/protocol.md`, section 8).
 //!
 //! A [`Configuration`] is what one chosen log entry fixes: policy, code, members, and the change
 //! under way. [`Epochs`](super::Epochs) holds all configurations that a node knows.

@@ -1,4 +1,4 @@
-//! When a value is chosen: one function over bit sets for every policy (docs/protocol.md,
+//! When a value is chosen: one function over bit sets for every policy (docs/internals/protocol.md,
 //! section 4).
 //!
 //! With A the acceptors of one value id at one ballot, the value is chosen when every set of Q1

@@ -9,7 +9,8 @@
 //!
 //! Invariants: state is durable before a message speaks of it (`effects`, rule 9); one function
 //! decides what is chosen (`choice`); applied slots are contiguous.
-//! Source: Lamport, Paxos Made Simple; RS-Paxos (HPDC 2014); CRaft (FAST 2020); docs/protocol.md.
+//! Source: Lamport, Paxos Made Simple; RS-Paxos (HPDC 2014); CRaft (FAST 2020);
+//! docs/internals/protocol.md.
 
 mod acceptor;
 mod actions;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The consistency of a read (docs/protocol.md, section 10).
+/// The consistency of a read (docs/internals/protocol.md, section 10).
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

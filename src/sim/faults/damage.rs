@@ -1,7 +1,7 @@
 //! Damages data at rest, within what the cluster can tolerate.
 //!
 //! For every slot, at least a largest prepare quorum of nodes stays whole. Any such set holds k
-//! distinct shards of whatever was chosen (docs/protocol.md, section 4), so everything can be
+//! distinct shards of whatever was chosen (docs/internals/protocol.md, section 4), so everything can be
 //! rebuilt and every election can end. If the start of a record is damaged, the node doubts all
 //! slots that were not known to be chosen before it, at every later start; it counts as lost for
 //! all of them. Of data that the log keeps twice, at most one copy in each segment is damaged. A

@@ -5,7 +5,7 @@
 //! of a machine: together with damage at rest, at most as many as there are nodes beyond a prepare
 //! quorum. A directory is lost only if every other node knows for good which directory the node
 //! had, from contact or from the log. A node that had never heard of it would take the second
-//! directory for the first (docs/protocol.md, M9).
+//! directory for the first (docs/internals/protocol.md, M9).
 
 use crate::world::World;
 use crate::world::node::SimNode;

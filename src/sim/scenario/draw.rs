@@ -193,7 +193,7 @@ fn draw_lost_directories(seed: u64, scenario: &mut Scenario) {
     }
     let end_ms = u64::try_from(scenario.heal_at.as_millis()).unwrap_or(u64::MAX);
     for _ in 0..rng.range(1, spare.min(2)) {
-        // No node may lose its directory after one that is not replaced (docs/simulator.md).
+        // No node may lose its directory after one that is not replaced (docs/internals/simulator.md).
         let is_replaced = rng.chance(0.7);
         let node = pick(&mut rng, scenario.cluster.members.len() as u64);
         let down = Duration::from_millis(rng.range(5, 1500));

@@ -1,9 +1,9 @@
 //! Runs each fuzz target as an ordinary test, with its corpus and with seeded mutations of it.
 //!
-//! `fuzz/` runs the same bodies under libFuzzer for any time (`docs/simulator.md`). Inputs that
-//! crashed there are added to the corpus, so that a fault does not return. For more mutations
-//! without a nightly compiler: `FUZZ_MUTATIONS=1000000 FUZZ_SEED=7 cargo test --release --test
-//! simulated fuzz`.
+//! `fuzz/` runs the same bodies under libFuzzer for any time (`docs/internals/simulator.md`).
+//! Inputs that crashed there are added to the corpus, so that a fault does not return. For more
+//! mutations without a nightly compiler: `FUZZ_MUTATIONS=1000000 FUZZ_SEED=7 cargo test --release
+//! --test simulated fuzz`.
 
 mod bodies;
 mod seeds;

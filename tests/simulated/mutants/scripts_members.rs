@@ -1,5 +1,5 @@
-//! Scripts for the rules about changes of members (docs/protocol.md). They run paxos alone and
-//! control every message.
+//! Scripts for the rules about changes of members (docs/internals/protocol.md). They run paxos
+//! alone and control every message.
 
 use super::cluster::{Cluster, Flight};
 use super::scripts::{

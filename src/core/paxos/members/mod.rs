@@ -4,8 +4,8 @@
 //! its future shards and gathers older values, without a vote. The second closes the change. The
 //! leader proposes it in a quiet moment, when the members-to-be durably hold enough shards of
 //! every live value (`redundancy`). It must be chosen among the old members and among the new, and
-//! behind it nothing of an older epoch counts. Section 8 of `docs/protocol.md` says why that is
-//! enough.
+//! behind it nothing of an older epoch counts. Section 8 of `docs/internals/protocol.md` says why
+//! that is enough.
 //!
 //! Invariants: only members of the epoch in force count; the next change begins only when each Q1
 //! of the members contains one that durably knows its membership.

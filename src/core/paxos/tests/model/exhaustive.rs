@@ -152,7 +152,7 @@ fn explore_all(runs: &[(&str, Setup)]) {
 }
 
 #[test]
-#[ignore = "minutes in release: see docs/simulator.md"]
+#[ignore = "minutes in release: see docs/internals/simulator.md"]
 fn full_three_nodes() {
     let growing = |ballots| three(ballots).growing();
     let gaps = |ballots| growing(ballots).with_gaps();
@@ -174,7 +174,7 @@ fn full_three_nodes() {
 }
 
 #[test]
-#[ignore = "minutes in release: see docs/simulator.md"]
+#[ignore = "minutes in release: see docs/internals/simulator.md"]
 fn full_four_nodes() {
     let growing = |ballots| four(ballots).growing();
     let gaps = |ballots| growing(ballots).with_gaps();

@@ -1,4 +1,5 @@
-//! The consensus core under `stateright`: every interleaving within bounds (docs/simulator.md).
+//! The consensus core under `stateright`: every interleaving within bounds
+//! (docs/internals/simulator.md).
 //!
 //! It asks the real `is_chosen`, `decide` and `wanted`. `acceptor` restates what an acceptor does
 //! with one slot, and must follow `paxos::acceptor` and `gather`. Left out: elections, pages,

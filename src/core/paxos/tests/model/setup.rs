@@ -14,7 +14,7 @@ pub enum Growth {
     Copies,
 }
 
-/// A rule broken on purpose (numbers of docs/protocol.md), or none.
+/// A rule broken on purpose (numbers of docs/internals/protocol.md), or none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Broken {
     Nothing,

@@ -33,7 +33,7 @@ fn random_walks_agree() {
 }
 
 #[test]
-#[ignore = "minutes in release: see docs/simulator.md"]
+#[ignore = "minutes in release: see docs/internals/simulator.md"]
 fn full_random_walks() {
     walk_all(100_000);
 }

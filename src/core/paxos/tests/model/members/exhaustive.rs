@@ -1,6 +1,6 @@
 //! Every interleaving, with all rules kept, and with the closing entry chosen by the old members
 //! alone. The small runs are in `scripts/check.sh`; the large ones are ignored by default, and
-//! print a line for the table in docs/simulator.md. What three ballots show is in `mutants`.
+//! print a line for the table in docs/internals/simulator.md. What three ballots show is in `mutants`.
 
 use super::super::checking::{setting, visit};
 use super::super::exhaustive::FULL_STATES_MAX;
@@ -110,13 +110,13 @@ fn explore_all(ballots: u8, refine: fn(Setup) -> Setup) {
 }
 
 #[test]
-#[ignore = "minutes in release: see docs/simulator.md"]
+#[ignore = "minutes in release: see docs/internals/simulator.md"]
 fn full_two_ballots() {
     explore_all(2, Setup::applying_all);
 }
 
 #[test]
-#[ignore = "minutes in release: see docs/simulator.md"]
+#[ignore = "minutes in release: see docs/internals/simulator.md"]
 fn full_three_ballots() {
     explore_all(3, |setup| setup);
 }

@@ -1,5 +1,5 @@
-//! A change of members under `stateright` (docs/simulator.md): a slot that may hold the entry that
-//! ends the change, and the slot behind it, under old members and new.
+//! A change of members under `stateright` (docs/internals/simulator.md): a slot that may hold the
+//! entry that ends the change, and the slot behind it, under old members and new.
 //!
 //! It asks the real `decide` and the real `Proposal::is_chosen_in`. What nodes and leaders do with
 //! the answers is restated in `protocol`, and must follow `paxos::leader`, `acceptor` and

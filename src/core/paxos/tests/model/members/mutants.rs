@@ -1,4 +1,4 @@
-//! Rules M5, M6 and M10 of docs/protocol.md broken on purpose, and the counterexamples found.
+//! Rules M5, M6 and M10 of docs/internals/protocol.md broken on purpose, and the counterexamples found.
 
 use super::super::checking::{setting, shortest};
 use super::exhaustive::trace;

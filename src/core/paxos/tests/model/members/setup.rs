@@ -15,7 +15,7 @@ pub enum Kind {
     Grow(u8),
 }
 
-/// A rule for members of docs/protocol.md broken on purpose, or none.
+/// A rule for members of docs/internals/protocol.md broken on purpose, or none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Broken {
     Nothing,
