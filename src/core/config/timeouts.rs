@@ -1,7 +1,7 @@
 //! Every time that follows from `election_ms` and `resend_ms`, with its name and its reason.
 //!
 //! None of them decides what is chosen (rule 8). The lease, which does bear on reads, is a setting of
-//! its own. `docs/timeouts.md` has this list as a table, and the tests hold the orders between them.
+//! its own. The tests check the order between them.
 
 use super::{Policy, Timing};
 use crate::time::Duration;
@@ -22,15 +22,6 @@ macro_rules! timeouts {
             pub(crate) fn of(timing: &Timing) -> Self {
                 let ($election, $resend) = (timing.election(), timing.resend());
                 Self { $($name: $time,)+ }
-            }
-
-            /// A row of the manual's table for each time.
-            #[cfg(test)]
-            fn rows(&self) -> Vec<String> {
-                vec![$(format!(
-                    "| `{}` | `{}` | {:?} |{} |",
-                    stringify!($name), stringify!($time), self.$name, concat!($($reason),+)
-                ),)+]
             }
         }
     };
@@ -246,19 +237,5 @@ mod tests {
                 assert!(times.is_sorted_by(|one, next| one < next), "{order}: {times:?}");
             }
         }
-    }
-
-    #[test]
-    fn the_published_timeouts_are_those_of_the_code() {
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/timeouts.md");
-        let (old, mark) = (std::fs::read_to_string(page).unwrap(), "<!-- generated: timeouts -->");
-        let rows = Timeouts::of(&Timing::default()).rows().join("\n");
-        let head = "| Name | Time | Default | Meaning |\n| --- | --- | ---: | --- |";
-        let before = old.split_once(mark).unwrap().0;
-        let new = format!("{before}{mark}\n{head}\n{rows}\n\n<!-- end -->\n");
-        if std::env::var_os("DISTKV_WRITE_SCHEMA").is_some() {
-            return std::fs::write(page, new).unwrap();
-        }
-        assert!(old == new, "{page} is out of date: run this with DISTKV_WRITE_SCHEMA=1");
     }
 }

@@ -1,8 +1,8 @@
 //! How well the links and the peers are, and which followers a leader can count on.
 //!
 //! All of this is guessed from times and reports, and may be wrong. It steers what is sent and when a
-//! leader gives up, never what counts (rule 8). `docs/timeouts.md` has the order in which the guesses
-//! fire.
+//! leader gives up, never what counts (rule 8). `docs/internals/architecture.md` has the order in which
+//! the guesses fire.
 
 pub(super) mod deliveries;
 mod flow;
