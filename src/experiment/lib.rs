@@ -1,14 +1,15 @@
-//! Experiments: their files, their expansion to trials, and the runner.
+//! Experiment files, their expansion into trials, and the runner that measures them.
 //!
-//! The folders follow a run, and each uses only those before it:
+//! The source directories follow the stages of a run, and each depends only on earlier ones:
 //!
 //! 1. `model`: parameters, results and statistics.
-//! 2. `results` and `machine`: a run's files, and the machine that measures.
-//! 3. `spec` and `hosts`: from experiment files to trials, and other machines.
-//! 4. `systems`: what is measured.
-//! 5. `measure`: how one trial is measured, behind [`TrialLauncher`].
-//! 6. `run`: many trials, from a [`Request`] to a [`Plan`] and its results. The report, a crate above
-//!    this one, draws their figures.
+//! 2. `results` and `machine`: the files of a run, and the machine that it runs on.
+//! 3. `spec` and `hosts`: the expansion of experiment files into trials, and remote machines.
+//! 4. `systems`: the systems under test.
+//! 5. `measure`: the measurement of one trial, behind the trait [`TrialLauncher`].
+//! 6. `run`: the execution of many trials, from a [`Request`] to a [`Plan`] and its results.
+//!
+//! The report crate, which depends on this one, draws the figures.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::cast_possible_truncation))]
 

@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Where the nodes of trials run.
+/// The machines on which the nodes of trials run.
 #[derive(Clone, Debug)]
 pub struct Site {
     kind: Kind,
@@ -45,7 +45,7 @@ enum Kind {
 }
 
 impl Site {
-    /// This machine. Its nodes run `executable`, a `distkv` program.
+    /// Returns a site on this machine, whose nodes run the `distkv` binary `executable`.
     pub const fn here(executable: PathBuf) -> Self {
         Self { kind: Kind::Here(executable), given: None, kernel: None }
     }
@@ -122,7 +122,8 @@ impl Site {
         fit_timeouts(config, self.round_trip_ms()).map_err(|error| failed(error.problem))
     }
 
-    /// Members of a new cluster at free ports. The machines get them in turn.
+    /// Returns `count` members for a new cluster, on free ports. They are assigned to the machines
+    /// round-robin.
     pub fn members(&self, count: u8) -> Result<Vec<Member>, LaunchError> {
         if let Some(links) = &self.kernel {
             return Ok((0..count)
@@ -155,10 +156,11 @@ impl Site {
         Ok(members)
     }
 
-    /// Starts the nodes of `config`. On this machine their files are in `dir`.
+    /// Starts the nodes of `config`. Nodes on this machine keep their files in `dir`.
     ///
     /// # Errors
-    /// [`LaunchError`]. The nodes that were started are then killed.
+    /// Returns a [`LaunchError`] if a node cannot be started. Nodes that have already started are
+    /// killed.
     pub fn start(
         &self,
         config: ClusterConfig,
@@ -205,7 +207,7 @@ pub(super) fn with_keys(text: &str, keys: Option<&str>) -> Result<ClusterConfig,
     Ok(config)
 }
 
-/// Node processes of one cluster. Dropping this kills them.
+/// The node processes of one cluster. They are killed when this value is dropped.
 #[derive(Debug)]
 pub struct Cluster {
     config: Arc<ClusterConfig>,
@@ -217,22 +219,22 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Configuration of the cluster.
+    /// Returns the cluster's configuration.
     pub const fn cluster(&self) -> &Arc<ClusterConfig> {
         &self.config
     }
 
-    /// All members, running or not.
+    /// Returns the ids of all members, including those that are down.
     pub fn nodes(&self) -> Vec<NodeId> {
         self.config.members.iter().map(|member| member.id).collect()
     }
 
-    /// True if the node runs, as far as is known.
+    /// Returns true if the node was running when it was last checked.
     pub fn is_running(&self, node: NodeId) -> bool {
         self.running.contains(&node)
     }
 
-    /// Starts a node that does not run, on the data it has.
+    /// Starts a stopped node with its existing data.
     pub fn start_node(&mut self, node: NodeId) -> Result<(), LaunchError> {
         self.start(node, None)
     }
@@ -248,8 +250,10 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts a node that the cluster file does not have, on the machine with the fewest running
-    /// nodes. An operator must then let it join.
+    /// Starts a node that is not in the cluster file, and returns its address.
+    ///
+    /// The node runs on the machine with the fewest running nodes. It joins the cluster only after
+    /// a membership change adds it.
     pub fn start_newcomer(&mut self, node: NodeId) -> Result<SocketAddr, LaunchError> {
         let places = &self.places;
         let count = |place: &usize| {
@@ -264,7 +268,7 @@ impl Cluster {
         self.start(node, Some(address)).map(|()| address)
     }
 
-    /// Kills a node without warning and waits until it is gone.
+    /// Kills a node abruptly and waits until its process has exited.
     pub fn kill(&mut self, node: NodeId) -> Result<(), LaunchError> {
         self.ask(node, NodesAsk::Kill(node))?;
         self.running.remove(&node);
@@ -276,7 +280,7 @@ impl Cluster {
         self.ask(node, NodesAsk::Signal(node, signal.as_raw())).map(drop)
     }
 
-    /// Fails if a process that was started has ended.
+    /// Returns an error if a started process has exited.
     pub fn check(&mut self) -> Result<(), LaunchError> {
         self.ask_all(&NodesAsk::Check).map(drop)
     }
@@ -286,7 +290,7 @@ impl Cluster {
         self.ask_all(&NodesAsk::KeepCold(pause)).map(drop)
     }
 
-    /// A fresh report of every running node.
+    /// Requests a current report from every running node.
     pub fn reports(&mut self) -> Result<BTreeMap<NodeId, NodeReport>, LaunchError> {
         let mut all = BTreeMap::new();
         for answer in self.ask_all(&NodesAsk::Reports)? {
@@ -297,8 +301,10 @@ impl Cluster {
         Ok(all)
     }
 
-    /// Waits until a node says that it leads and a majority agrees. The `limit` grows with an
-    /// election timeout that is longer than usual.
+    /// Waits until a node reports that it is the leader and a majority agrees, and returns that
+    /// node.
+    ///
+    /// The timeout `limit` is extended if the election timeout is longer than the default.
     pub fn wait_for_leader(&mut self, limit: Duration) -> Result<NodeId, LaunchError> {
         let election = self.config.timing.election();
         let limit = stretched(election, limit);
@@ -320,7 +326,7 @@ impl Cluster {
         }
     }
 
-    /// Stops every node cleanly. Returns the nodes that had to be killed.
+    /// Stops every node gracefully, and returns the nodes that had to be killed.
     pub fn stop(&mut self) -> Vec<NodeId> {
         // If a machine does not answer, its running nodes count as killed: they end with its agent.
         let lost = self.running.clone();

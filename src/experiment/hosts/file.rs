@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// Purpose of a host.
+/// The role of a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum HostRole {
@@ -20,37 +20,38 @@ pub enum HostRole {
     Both,
 }
 
-/// A machine of the hosts file.
+/// A machine listed in the hosts file.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Host {
-    /// Name of the host in errors and results.
+    /// The host's name in error messages and results.
     pub name: String,
-    /// Address on the network between the hosts.
+    /// The host's address on the network that connects the hosts.
     pub address: IpAddr,
-    /// The command that runs another one on the host, such as `ssh a`; none for this machine.
+    /// The command prefix that runs a command on the host, such as `ssh a`, or `None` for this
+    /// machine.
     #[serde(default)]
     pub reach: Option<String>,
-    /// Purpose of the host.
+    /// The host's role.
     #[serde(default)]
     pub role: HostRole,
-    /// First UDP port of the host's nodes, for networks that let few pass. Without it, any free
-    /// port.
+    /// The first UDP port for the host's nodes, for networks that allow only some ports. By
+    /// default, any free ports are used.
     #[serde(default)]
     pub port: Option<u16>,
-    /// Folder for the program and the data, on the disk to be measured.
+    /// The directory for the binary and the data, on the disk to be measured.
     #[serde(default = "default_dir")]
     pub dir: PathBuf,
 }
 
-/// The machines of a hosts file.
+/// The contents of a hosts file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostsFile {
     /// The hosts in the order of the file.
     pub hosts: Vec<Host>,
 }
 
-/// Hosts that cannot be used, or an agent that cannot work on one of them.
+/// An error in setting up the hosts or in running an agent.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum HostsError {
@@ -61,7 +62,7 @@ pub enum HostsError {
 }
 
 impl HostsFile {
-    /// Reads and checks a hosts file.
+    /// Reads and validates a hosts file.
     pub fn read(path: &Path) -> Result<Self, HostsError> {
         let refused = |reason: String| HostsError::Hosts(format!("{}: {reason}", path.display()));
         let text = distkv_store::system::text::read(path)
@@ -89,9 +90,11 @@ impl HostsFile {
         Ok(Self { hosts })
     }
 
-    /// The host that runs the load, and the hosts with nodes in the order in which they get them. A
-    /// host for the load alone is preferred to hosts for both. If the host with the load has nodes,
-    /// it gets them last.
+    /// Returns the index of the host that generates the load, and the indices of the hosts that run
+    /// nodes, in the order in which nodes are assigned to them.
+    ///
+    /// A dedicated load host is preferred to a host with both roles. If the load host also runs
+    /// nodes, it comes last in the order.
     pub fn places(&self) -> (usize, Vec<usize>) {
         let with = |role: HostRole| {
             let hosts = self.hosts.iter().enumerate();
@@ -105,8 +108,10 @@ impl HostsFile {
         (load, nodes)
     }
 
-    /// The hosts that make load: all that are for the load alone or, without any, the one of
-    /// [`Self::places`]. The first of them runs the trials.
+    /// Returns the indices of the hosts that generate load. The first of them runs the trials.
+    ///
+    /// These are all dedicated load hosts or, if there are none, the host that [`Self::places`]
+    /// selects.
     pub fn loads(&self) -> Vec<usize> {
         let first = self.places().0;
         let is_load = |index: &usize| self.hosts[*index].role == HostRole::Load || *index == first;

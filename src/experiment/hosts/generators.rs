@@ -19,7 +19,8 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The generators on other hosts or threads. Dropping this closes their sessions.
+/// The load generators on other hosts or threads. Their sessions are closed when this value is
+/// dropped.
 #[derive(Debug)]
 pub struct Generators {
     places: Vec<Place>,
@@ -32,10 +33,10 @@ pub struct Generators {
     route: (ReadFrom, WriteTo),
 }
 
-/// A phase that begins at the same time on all hosts.
+/// A phase that is scheduled to start at the same time on all hosts.
 #[derive(Debug)]
 pub struct BegunPhase {
-    /// The part of this process, if it has one.
+    /// This process's part of the phase, if it generates load itself.
     pub own: PhaseConfig,
     start: Instant,
     whole: PhaseConfig,
@@ -45,19 +46,19 @@ pub struct BegunPhase {
     within_ms: f64,
 }
 
-/// The measurement of all generators.
+/// The merged measurement of all load generators.
 #[derive(Debug)]
 pub struct MergedPhase {
     /// The sum of the generators' measurements.
     pub measurement: Measurement,
-    /// The uncertainty of the clocks' offsets, and so of the time line, in milliseconds.
+    /// The uncertainty of the clock offsets, and therefore of the timeline, in milliseconds.
     pub clock_within_ms: f64,
-    /// The reason for an early end, if there was one.
+    /// The reason why the phase ended early, if it did.
     pub broken_off: Option<String>,
 }
 
 impl BegunPhase {
-    /// Sleeps until the common start.
+    /// Sleeps until the common start time.
     pub fn wait(&self) {
         thread::sleep(self.start.saturating_duration_since(Instant::now()));
     }
@@ -131,7 +132,7 @@ impl Generators {
         self.workloads.clear();
     }
 
-    /// Starts a run on all generators at the same time.
+    /// Schedules a run phase to start on all load generators at the same time.
     pub fn begin(
         &mut self,
         workload: &Workload,
@@ -165,7 +166,7 @@ impl Generators {
         })
     }
 
-    /// Waits for the measurements of the other generators, and adds them to `own`.
+    /// Waits for the measurements of the other load generators and merges them with `own`.
     pub fn finish(
         &mut self,
         begun: &BegunPhase,
@@ -192,7 +193,7 @@ impl Generators {
         Ok(MergedPhase { measurement, clock_within_ms: begun.within_ms, broken_off })
     }
 
-    /// Runs a phase on the first host alone.
+    /// Runs a phase on the first host only.
     pub fn alone(
         &self,
         workload: &Workload,
@@ -210,7 +211,8 @@ impl Generators {
         Ok((done.report, done.broken_off))
     }
 
-    /// Takes the details of all that the other generators have run since the last call.
+    /// Returns and clears the phase details that the other load generators have recorded since the
+    /// last call.
     pub fn take_details(&self) -> PhaseDetails {
         std::mem::take(&mut held(&self.details))
     }

@@ -40,20 +40,20 @@ pub(crate) enum LoadAsk {
     Close,
 }
 
-/// The sessions with a store that is to be loaded.
+/// The settings for a load generator's client sessions with a store.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Sessions {
-    /// The store as text for [`StoreAddress`], with its password.
+    /// The store's address, including its password, in the form that [`StoreAddress`] parses.
     pub store: String,
-    /// File and keys of a cluster, if the store is one of ours.
+    /// The texts of the cluster file and of the key file, if the store is a DistKV cluster.
     pub cluster: Option<(String, Option<String>)>,
-    /// Number of sessions.
+    /// The number of sessions.
     pub clients: usize,
-    /// Time after which an operation ends without an answer.
+    /// The timeout of an operation.
     pub timeout: Duration,
-    /// Consistency of reads.
+    /// The consistency of reads.
     pub read_mode: ReadMode,
-    /// True if the workload has scans.
+    /// Whether the workload contains scans.
     pub has_scans: bool,
 }
 
@@ -70,7 +70,7 @@ impl Sessions {
         }
     }
 
-    /// The same sessions with a cluster of ours.
+    /// Returns these settings for sessions with the DistKV cluster `cluster`.
     #[must_use]
     pub fn with(self, cluster: &ClusterConfig) -> Self {
         Self { cluster: Some(as_text(cluster)), ..self }

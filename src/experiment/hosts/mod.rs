@@ -1,18 +1,17 @@
 //! Trials on several machines.
 //!
-//! This program reaches each host of a [`HostsFile`] by the command that the file gives, copies
-//! itself there (`reach`) and starts an agent ([`agent`]). Both ends of the pipe exchange requests,
-//! answers and signs of life (`wire`).
+//! The controlling process connects to each host of a [`HostsFile`] with the command given in the
+//! file, copies its own binary there, and starts an [`agent`]. The two exchange requests, replies
+//! and heartbeats over a pipe.
 //!
-//! The trial itself runs on one host, the one with the load, by the code for a single machine. If
-//! several hosts are for load, the others make their part of it (`generators`). Every latency comes
-//! from one clock. The agents start the nodes of their hosts. The trial's requests to them go back
-//! through the pipe, and this program passes them on (`fleet`), so that hosts need no way to log in
-//! to each other.
+//! The trial itself runs on the load host, with the same code as on a single machine. Any further
+//! load hosts generate their part of the load. Each latency is measured with a single clock. The
+//! agents start the nodes on their hosts. The controlling process relays the trial's requests to
+//! the agents, so the hosts do not need to log in to each other.
 //!
-//! An agent ends when its input ends or is silent for a minute: it kills its nodes and removes its
-//! data. Nodes die with their agent, however it ends, and the next agent removes what a killed one
-//! left. A trial that lost a host does not count, and is run again.
+//! An agent exits when its input is closed or has been silent for a minute. It then kills its nodes
+//! and removes its data. Nodes never outlive their agent, and the next agent removes any data that
+//! a killed agent left behind. A trial that loses a host is invalid and is run again.
 
 pub(super) mod cluster;
 mod eviction;

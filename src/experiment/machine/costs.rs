@@ -10,7 +10,8 @@ use std::net::UdpSocket;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Measures the costs of this machine that need no trial: the disk that holds `dir`, and a wake-up.
+/// Measures the simulation costs that need no trial: those of the disk that holds `dir`, and that
+/// of waking a thread.
 pub fn machine_costs(dir: &Path) -> Result<Costs, CalibrationError> {
     let (sync_us, sync_byte_ns, sync_parallel) = measure_disk(dir)?;
     let wake_us = measure_wake()?;

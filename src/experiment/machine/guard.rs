@@ -1,9 +1,9 @@
-//! Checks before a run: no other run on this machine, and enough disk space.
+//! Checks before a run that no other run is using this machine and that there is enough disk space.
 //!
-//! Two runs at the same time would disturb each other. The lock is a file in the temporary
-//! directory, which the system releases when its holder ends for any reason. All users of the
-//! machine share it, so it is opened only for reading, never through a link, and nothing is written
-//! to it.
+//! Concurrent runs would distort each other's results, so a run locks a file in the temporary
+//! directory. The operating system releases the lock when its holder exits for any reason. Because
+//! all users of the machine share the file, it is opened read-only, never through a symbolic link,
+//! and is never written.
 
 use crate::model::trial::{Parameters, Trial};
 pub use crate::old_names::record::largest_bytes;
@@ -14,7 +14,7 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// The reason why a run must not begin.
+/// The reason why a run cannot start.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum GuardError {
@@ -45,7 +45,7 @@ impl GuardError {
     }
 }
 
-/// Reserves this machine while it exists.
+/// A lock that reserves this machine until it is dropped.
 #[derive(Debug)]
 pub struct Alone(#[expect(dead_code, reason = "held, not used")] File);
 
@@ -176,7 +176,8 @@ const RESERVE_BYTES: u64 = 192 << 20;
 /// Number of attempts: another process may create or remove the file in between.
 const TRIES: u32 = 10;
 
-/// The free space for the largest trial, and for the reserve below which nodes refuse values.
+/// Returns the free disk space that `trials` need, in bytes: that of the largest trial, plus the
+/// reserve below which nodes reject writes.
 #[must_use]
 pub fn needed_bytes(trials: &[Trial]) -> u64 {
     trials.iter().map(|trial| needed_together([trial.parameters()])).max().unwrap_or(0)

@@ -1,7 +1,7 @@
-//! The origin of a result: the commit, the machine and the time.
+//! The provenance of a result: the commit, the machine and the time.
 //!
-//! Unknown facts are reported as `unknown`, never guessed. Only the program knows its own build,
-//! which it passes with [`set_build`].
+//! Facts that cannot be determined are reported as `unknown`. The binary describes its own build by
+//! calling [`set_build`].
 
 use super::restrictions::usable_bytes;
 use crate::model::result::Provenance;
@@ -13,24 +13,24 @@ use std::sync::OnceLock;
 use std::time::SystemTime;
 
 const UNKNOWN: &str = "unknown";
-/// The facts about a program's build.
+/// A description of how a binary was built.
 #[derive(Clone, Debug)]
 pub struct Build {
     /// The commit, if the checkout still matches the build.
     pub commit: Option<String>,
-    /// True if the build differs from the commit.
+    /// Whether the build differs from the commit.
     pub dirty: bool,
     /// A digest of all sources of the build.
     pub source: Option<String>,
-    /// Version and flags of the compiler.
+    /// The compiler's version and flags.
     pub rustc: Option<String>,
-    /// Versions of the measured crates.
+    /// The versions of the measured crates.
     pub crate_versions: BTreeMap<String, String>,
 }
 
 static BUILD: OnceLock<fn() -> Build> = OnceLock::new();
 
-/// Sets the function that describes the build. Only the first call counts.
+/// Sets the function that describes the build. Only the first call has an effect.
 pub fn set_build(describe: fn() -> Build) {
     BUILD.get_or_init(|| describe);
 }
@@ -62,8 +62,10 @@ fn lscpu() -> String {
     output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
 }
 
-/// Describes the program and the machine, with the disk of `data_dir`, which must exist. Start time
-/// and durability belong to the trial: see [`now_rfc3339`].
+/// Describes the binary, the machine, and the disk that holds `data_dir`, which must exist.
+///
+/// The start time and the durability are left empty, because they depend on the trial. See
+/// [`now_rfc3339`] for the time.
 pub fn collect(data_dir: &Path) -> Provenance {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let (disk, file_system) = mount_of(data_dir).unwrap_or((UNKNOWN.into(), UNKNOWN.into()));
@@ -91,7 +93,7 @@ pub fn collect(data_dir: &Path) -> Provenance {
     }
 }
 
-/// The present time in UTC, such as `2026-01-31T12:00:00Z`.
+/// Returns the current time in UTC, such as `2026-01-31T12:00:00Z`.
 pub fn now_rfc3339() -> String {
     humantime::format_rfc3339_seconds(SystemTime::now()).to_string()
 }

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-/// The numbers of a run for what the machine has and `own`, this process, may not use.
+/// Returns the machine's total cores and memory as recorded quantities, each only if this process,
+/// described by `own`, is limited to less.
 pub fn withheld(own: &Provenance) -> BTreeMap<String, f64> {
     let all = [
         (quantity::MACHINE_CORES_COUNT, f64::from(own.cores), online_cores() as f64),

@@ -1,8 +1,8 @@
-//! Measures an erasure code without a cluster, in this process on one core.
+//! Benchmarks an erasure code in this process, on one core and without a cluster.
 //!
-//! It measures anything with the trait [`Codec`], which makes shards and values as a node does. For a
-//! backend it also measures the library alone. Before the measurement, encoding and decoding must
-//! return the payload; otherwise the trial fails.
+//! Any implementation of [`Codec`] can be measured; it encodes and decodes values as a node does.
+//! For a backend, the library is also measured on its own. The trial first checks that decoding
+//! restores the encoded payload, and fails if it does not.
 
 use super::time_slices::Seat;
 use crate::model::error::{TrialError, failed};
@@ -20,12 +20,12 @@ use distkv_core::types::{Bytes, Code, Shard};
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 
-/// One backend with one code.
+/// An encoder and decoder for one backend and one erasure code.
 pub trait Codec {
-    /// All n shards of `payload`.
+    /// Encodes `payload` and returns all n shards.
     fn encode(&mut self, payload: &Bytes) -> Vec<Shard>;
 
-    /// The payload of `payload_bytes` from any k distinct shards.
+    /// Reconstructs a payload of `payload_bytes` bytes from any k distinct shards.
     fn decode(&mut self, payload_bytes: usize, shards: &[Shard]) -> Result<Bytes, String>;
 }
 
@@ -39,12 +39,14 @@ impl Codec for Coder {
     }
 }
 
-/// Measures `codec` for a trial of kind `codec`: encoding and decoding in turns, each for the
-/// trial's duration after a warm-up of a tenth of it. `value_bytes` is the size of a shard.
+/// Measures `codec` for a trial of kind `codec`, in which `value_bytes` is the size of a shard.
+///
+/// Encoding and decoding alternate in time slices. Each runs for the trial's duration, after a
+/// warm-up of a tenth of that time.
 ///
 /// # Errors
-/// [`TrialError::Cancelled`] on request, and [`TrialError::Failed`] for impossible parameters or
-/// wrong results.
+/// Returns [`TrialError::Cancelled`] if `cancel` is set, and [`TrialError::Failed`] if the
+/// parameters are invalid or decoding returns the wrong bytes.
 pub fn measure(
     codec: &mut dyn Codec,
     trial: &TrialConfig,

@@ -1,13 +1,15 @@
-//! Measures how long a cluster is without a leader after its leader is killed.
+//! Measures how long a cluster is unavailable after its leader is killed.
 //!
-//! The cluster is under light load. Its leader is killed with SIGKILL; from then on the survivors
-//! are asked for their role every few milliseconds, while clients put new values and read old ones,
-//! of which a follower has only a shard. All times count from the kill: until a node says that it
-//! leads at a higher ballot, and until the first put and the first linearizable read that were
-//! submitted after the kill succeed. The killed node is then started again, and the next kill waits
-//! until it has caught up. The nodes end with the calling thread.
+//! The cluster is under light load when its leader is killed with SIGKILL. The surviving nodes are
+//! then polled for their role every few milliseconds, while clients write new values and read old
+//! ones, of which a follower holds only a shard. Three times are measured from the kill: until a
+//! node reports that it leads with a higher ballot, until the first write submitted after the kill
+//! succeeds, and until the first such linearizable read succeeds. The killed node is then
+//! restarted, and the next kill waits until it has caught up. The nodes exit when the calling
+//! thread does.
 //!
-//! In a trial, `busy_clients` add a full load around each kill. The timed put and read are then short.
+//! In a trial, `busy_clients` put the cluster under full load around each kill. The timed write and
+//! read then use small values.
 
 use super::busy::Busy;
 use super::history::HistoryRecorder;
@@ -30,49 +32,52 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use thiserror::Error;
 
-/// The parameters of a measurement.
+/// The parameters of a failover measurement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct FailoverPlan {
     pub kills: usize,
     pub value_bytes: usize,
-    /// Seed of the pauses between kills. Their lengths are random, so that kills happen at all
-    /// times between two heartbeats.
+    /// The seed for the pauses between kills. Their lengths are random, so that kills occur at any
+    /// point between two heartbeats.
     pub seed: u64,
     pub nice: u8,
 }
 
-/// One leader killed.
+/// The measurements for one killed leader.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Kill {
-    /// The node killed.
+    /// The id of the killed node.
     pub killed: u8,
-    /// The next leader.
+    /// The id of the new leader.
     pub leader: u8,
-    /// Time from the kill until the next leader says that it leads.
+    /// The time from the kill until the new leader reported that it leads, in milliseconds.
     pub leader_ms: f64,
-    /// Time from the kill until a put submitted after it was acknowledged.
+    /// The time from the kill until a write submitted after it was acknowledged, in milliseconds.
     pub commit_ms: f64,
-    /// Time from the kill until a linearizable read submitted after it was answered.
+    /// The time from the kill until a linearizable read submitted after it was answered, in
+    /// milliseconds.
     pub read_ms: f64,
-    /// Campaigns of the survivors in this time; all but one of them failed.
+    /// The number of election attempts by the surviving nodes in this time. All but one of them
+    /// failed.
     pub campaigns: u64,
 }
 
-/// The distribution of one time over all kills.
+/// The distribution of one failover time over all kills.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct Spread {
     pub median_ms: f64,
-    /// 99th percentile, by nearest rank.
+    /// The 99th percentile by the nearest-rank method, in milliseconds.
     pub p99_ms: f64,
     pub min_ms: f64,
     pub max_ms: f64,
-    /// Start and count of every bucket of [`BUCKET_MS`] that is not empty.
+    /// The lower edge in milliseconds and the count of each non-empty bucket. Buckets are
+    /// [`BUCKET_MS`] wide.
     pub histogram: Vec<(u64, u64)>,
 }
 
-/// The whole result.
+/// The result of a failover measurement.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
 pub struct FailoverReport {
@@ -80,7 +85,7 @@ pub struct FailoverReport {
     pub policy: String,
     pub code: String,
     pub nodes: usize,
-    /// Shortest election timeout of the cluster.
+    /// The cluster's minimum election timeout, in milliseconds.
     pub election_ms: u64,
     pub leader: Spread,
     pub commit: Spread,
@@ -88,7 +93,7 @@ pub struct FailoverReport {
     pub kills: Vec<Kill>,
 }
 
-/// The reason why a measurement ended early.
+/// The reason why a failover measurement ended early.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum FailoverError {
@@ -107,11 +112,12 @@ pub enum FailoverError {
     Cancelled,
 }
 
-/// Runs `plan` on a new cluster of `config` in `dir`, and calls `progress` after each kill. After
-/// an error, [`FailoverReport::of`] makes a report of the kills before it.
+/// Runs `plan` on a new cluster of `config` in `dir`, and calls `progress` after each kill.
+///
+/// After an error, [`FailoverReport::of`] can build a report from the kills so far.
 ///
 /// # Errors
-/// [`FailoverError`]. No node is left running.
+/// Returns a [`FailoverError`] if the measurement cannot be completed. No node is left running.
 pub fn run_failover(
     site: &Site,
     config: ClusterConfig,
@@ -178,10 +184,10 @@ pub(super) fn of_trial(
 }
 
 impl FailoverReport {
-    /// The version that this program writes.
+    /// The version of the report format that this crate writes.
     pub const SCHEMA_VERSION: u32 = 2;
 
-    /// The report of `kills` in a cluster of `config`.
+    /// Builds the report for `kills` in a cluster of `config`.
     pub fn of(config: &ClusterConfig, kills: Vec<Kill>) -> Self {
         let spread = |time: fn(&Kill) -> f64| Spread::of(kills.iter().map(time).collect());
         Self {
@@ -199,7 +205,7 @@ impl FailoverReport {
 }
 
 impl Spread {
-    /// The distribution of `times_ms`; all zero if there are none.
+    /// Returns the distribution of `times_ms`. All statistics are zero if it is empty.
     pub fn of(mut times_ms: Vec<f64>) -> Self {
         times_ms.sort_by(f64::total_cmp);
         let at = |hundredths: usize| {
@@ -449,7 +455,7 @@ fn old_key(number: u64) -> Bytes {
     Bytes::from(format!("old-{number}"))
 }
 
-/// Width of a bucket of the histograms.
+/// The width of a histogram bucket, in milliseconds.
 pub const BUCKET_MS: u64 = 50;
 /// The longest wait for any event in a near cluster.
 const LIMIT: Duration = Duration::from_secs(30);

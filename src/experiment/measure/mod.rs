@@ -45,7 +45,8 @@ pub enum LauncherError {
     Executable(std::io::Error),
 }
 
-/// Runs trials on clusters of processes of one executable, with the load from this process.
+/// A launcher that runs each node as a process of one binary, and generates the load in this
+/// process.
 #[derive(Clone, Debug)]
 pub struct ProcessLauncher {
     site: Site,
@@ -53,24 +54,24 @@ pub struct ProcessLauncher {
 }
 
 impl ProcessLauncher {
-    /// A launcher whose nodes run this program.
+    /// Creates a launcher whose nodes run the current binary.
     pub fn of_this_program() -> Result<Self, LauncherError> {
         let executable = own_program().map_err(LauncherError::Executable)?;
         Ok(Self::new(executable))
     }
 
-    /// A launcher whose nodes run `executable`, a `distkv` program, on this machine.
+    /// Creates a launcher whose nodes run the `distkv` binary `executable` on this machine.
     pub const fn new(executable: PathBuf) -> Self {
         Self::at(Site::here(executable))
     }
 
-    /// A launcher whose nodes run at `site`.
+    /// Creates a launcher whose nodes run at `site`.
     pub const fn at(site: Site) -> Self {
         Self { site, has_supervisor: false }
     }
 
-    /// Lets the `distkv` program supervise the programs of `command` stores, so that nothing that
-    /// they start outlives this process.
+    /// Makes the `distkv` binary supervise the commands of custom stores, so that no process they
+    /// start outlives this one.
     #[must_use]
     pub const fn with_supervisor(mut self) -> Self {
         self.has_supervisor = true;
@@ -200,33 +201,36 @@ fn failover_plan(trial: &Parameters) -> Result<FailoverPlan, TrialError> {
     })
 }
 
-/// Runs trials: on this machine, on several machines, or as a fake in tests.
+/// A way of running trials, such as on this machine or on several machines.
 pub trait TrialLauncher {
-    /// Checks the machines before the first measurement, if there are several. `disk_bytes` is the
-    /// disk space of the largest trial on all machines together. Returns remarks about the
-    /// machines.
+    /// Checks the machines before the first measurement, if there are several, and returns remarks
+    /// about them.
+    ///
+    /// `disk_bytes` is the disk space that the largest trial needs on all machines together.
     fn prepare(&mut self, disk_bytes: u64) -> Result<Vec<String>, TrialError> {
         let _ = disk_bytes;
         Ok(Vec::new())
     }
 
-    /// The program and the machine of this launcher's results. `here` describes this process.
+    /// Returns the provenance of this launcher's results, given `here`, the provenance of this
+    /// process.
     fn provenance(&self, here: Provenance) -> Provenance {
         here
     }
 
-    /// Measures the costs of a node's machine that need no trial: its disk, a wake-up, and the
-    /// network to other machines, if any. `dir` is a folder of this machine, on the disk to be
-    /// measured.
+    /// Measures the simulation costs of a node's machine that need no trial: its disk, a thread
+    /// wake-up, and the network to any other machines.
+    ///
+    /// `dir` is a local directory on the disk to be measured.
     fn machine_costs(&mut self, dir: &Path) -> Result<Costs, CalibrationError> {
         machine_costs(dir)
     }
 
-    /// Runs `trial` with its files under `dir`, and leaves no process behind whatever happens.
+    /// Runs `trial` with its files under `dir`. No process is left running, whatever the outcome.
     ///
     /// # Errors
-    /// [`TrialError::Cancelled`] soon after `cancel` is set, [`TrialError::Skipped`] if the trial
-    /// cannot run here, [`TrialError::Failed`] otherwise.
+    /// Returns [`TrialError::Cancelled`] soon after `cancel` is set, [`TrialError::Skipped`] if the
+    /// trial cannot run here, and [`TrialError::Failed`] for any other failure.
     fn run(
         &mut self,
         trial: &TrialConfig,
@@ -234,15 +238,17 @@ pub trait TrialLauncher {
         cancel: &CancelFlag,
     ) -> Result<TrialOutcome, TrialError>;
 
-    /// The reason why `trial` would be skipped, if that is known before it runs.
+    /// Returns the reason why `trial` would be skipped, if that is known in advance.
     fn skips(&self, trial: &TrialConfig) -> Option<String> {
         let _ = trial;
         None
     }
 
-    /// Runs trials that are compared with each other, each with its files under its path, and returns
-    /// their outcomes in the same order. If it can, a launcher keeps their stores running side by side
-    /// and loads them in short turns. By default they run one after the other.
+    /// Runs the trials of one comparison, each with its files under its own path, and returns their
+    /// outcomes in the same order.
+    ///
+    /// Where possible, a launcher keeps all their stores running and loads them in interleaved time
+    /// slices. The default implementation runs the trials sequentially.
     fn run_in_turns(
         &mut self,
         trials: &[(&TrialConfig, &Path)],

@@ -1,4 +1,4 @@
-//! The file `calibration.json`: the costs of virtual time, and the trials that they were fitted to.
+//! The file `calibration.json`: the simulation's cost model, and the trials that it was fitted to.
 
 use super::error::TrialError;
 use super::result::Provenance;
@@ -13,7 +13,7 @@ use thiserror::Error;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Calibration {
-    /// The costs for trials in virtual time.
+    /// The cost model for simulated trials.
     pub costs: Costs,
     /// The machine on which the costs were measured.
     pub machine: Provenance,
@@ -21,7 +21,7 @@ pub struct Calibration {
     pub points: Vec<CalibrationPoint>,
 }
 
-/// Results of one trial, real and simulated.
+/// The measured and simulated results of one trial.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the names of the fields say what they are")]
@@ -29,7 +29,7 @@ pub struct CalibrationPoint {
     pub config: TrialConfig,
     pub measured_ops_per_s: f64,
     pub simulated_ops_per_s: f64,
-    /// Median put latency of the real trial, in ms.
+    /// The median write latency of the real trial, in milliseconds.
     pub measured_p50_ms: f64,
     pub simulated_p50_ms: f64,
 }
@@ -51,12 +51,12 @@ pub enum CalibrationError {
 }
 
 impl Calibration {
-    /// The calibration that is built into the program.
+    /// Returns the built-in calibration.
     pub fn built_in() -> Option<Self> {
         serde_json::from_str(super::trial::CALIBRATION).ok()
     }
 
-    /// Reads a calibration file and checks its costs.
+    /// Reads a calibration file and validates its costs.
     pub fn read(file: &Path) -> Result<Self, CalibrationError> {
         let text =
             distkv_store::system::text::read(file).map_err(io(&file.display().to_string()))?;
@@ -73,7 +73,7 @@ impl Calibration {
         format!("{cpu_model} with {cores} cores, calibrated on {day}")
     }
 
-    /// The greatest and the median error of simulated throughput, relative to the measured one.
+    /// Returns the maximum and the median relative error of the simulated throughput.
     pub fn throughput_errors(&self) -> (f64, f64) {
         let error = |point: &CalibrationPoint| {
             (point.simulated_ops_per_s / point.measured_ops_per_s - 1.0).abs()

@@ -1,25 +1,26 @@
-//! Detects conditions of this machine that distort a trial: a file system that is not on a local
-//! disk, limits of a container, other programs, and a build without optimisation.
+//! Detects conditions that distort a trial: a file system that is not on a local disk, container
+//! limits, other processes, and an unoptimised build.
 //!
-//! Such a trial stays valid, because a repeat would meet the same conditions. [`super::remarks`]
-//! marks it.
+//! An affected trial stays valid, because running it again would meet the same conditions.
+//! [`super::remarks`] flags it.
 
 use super::quantity;
 use super::result::Provenance;
 use std::collections::BTreeMap;
 
-/// A fact about a machine that distorts measurements.
+/// A condition of a machine that distorts measurements.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Distortion {
-    /// A few words for the note of a figure.
+    /// A short phrase for a figure's footnote.
     pub remark: &'static str,
     /// A warning with the details and the remedy.
     pub warning: String,
 }
 
-/// The distortions of trials on `machine` whose run has these `numbers`. Only trials that `use_disk`
-/// depend on the file system.
+/// Returns the distortions of a trial on `machine` whose run recorded `numbers`.
+///
+/// The file system is considered only if `use_disk` is true.
 pub fn distortions(
     machine: &Provenance,
     numbers: &BTreeMap<String, f64>,
@@ -88,7 +89,7 @@ pub(crate) fn no_disk(device: &str, file_system: &str) -> Option<&'static str> {
     (family == "overlay").then_some(ON_OVERLAY)
 }
 
-/// True if the remark on a trial is that of a [`Distortion`].
+/// Returns true if `remark` is the remark of a [`Distortion`].
 pub fn is_distortion(remark: &str) -> bool {
     [IN_MEMORY, NOT_LOCAL, ON_OVERLAY, DEBUG_BUILD, FEWER_CORES, LESS_MEMORY, SHARED_CORES]
         .contains(&remark)

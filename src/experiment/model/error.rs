@@ -7,13 +7,13 @@ use thiserror::Error;
 /// The reason why a trial has no outcome.
 #[derive(Clone, Debug, Error, Serialize, Deserialize)]
 pub enum TrialError {
-    /// Stopped on request.
+    /// The trial was cancelled.
     #[error("stopped on request")]
     Cancelled,
-    /// The trial cannot run here, for this reason; no result is kept.
+    /// The trial cannot run here, for the given reason. No result is stored.
     #[error("{0}")]
     Skipped(String),
-    /// The trial failed, for this reason; it is kept as an invalid result.
+    /// The trial failed, for the given reason. It is stored as an invalid result.
     #[error("{0}")]
     Failed(String),
 }

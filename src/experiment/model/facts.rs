@@ -1,68 +1,69 @@
-//! Facts about the hosts of a run on several machines. They are in every result.
+//! Descriptions of the hosts of a multi-machine run, which every result of the run includes.
 
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A host, as it was found before the first measurement.
+/// The properties of a host, as determined before the first measurement.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct HostFacts {
-    /// Name in the hosts file.
+    /// The host's name in the hosts file.
     pub name: String,
-    /// Address on the network between the hosts.
+    /// The host's address on the network that connects the hosts.
     pub address: String,
-    /// True if the host runs nodes.
+    /// Whether the host runs nodes.
     pub has_nodes: bool,
-    /// True if the host runs load generators.
+    /// Whether the host runs load generators.
     pub has_load: bool,
-    /// Hash of the boot id: equal for hosts that are one machine, such as containers, and new at
-    /// each boot.
+    /// A hash of the boot id. Hosts on the same machine, such as containers, have the same hash,
+    /// and it changes at every boot.
     pub machine: String,
-    /// Processor model.
+    /// The processor model.
     pub cpu_model: String,
-    /// Logical cores.
+    /// The number of logical cores.
     pub cores: u32,
-    /// Bytes of main memory.
+    /// The size of main memory, in bytes.
     pub memory_bytes: u64,
-    /// Kernel release.
+    /// The kernel release.
     pub kernel: String,
-    /// CPU frequency governor.
+    /// The CPU frequency governor.
     pub governor: String,
-    /// Device of the host's data.
+    /// The device that holds the host's data.
     pub disk: String,
-    /// File system of the host's data.
+    /// The file system that holds the host's data.
     pub file_system: String,
-    /// Free bytes of that file system.
+    /// The free space on that file system, in bytes.
     pub free_bytes: u64,
-    /// Network card that has the address, with its speed if the system knows it.
+    /// The network interface that has the host's address, with its speed if known.
     pub network_card: String,
-    /// Median time of writing 4 KiB and syncing it.
+    /// The median time to write and sync 4 KiB, in microseconds.
     pub sync_us: f64,
-    /// Cores that other programs used while this run was idle.
+    /// The CPU usage of other processes while the run was idle, in cores.
     pub busy_cores: f64,
-    /// Error of the clock within the half second for which it was watched.
+    /// The error of the clock during half a second of observation, in milliseconds.
     pub clock_jump_ms: f64,
-    /// Offset of the clock from that of the machine that started the run.
+    /// The offset of the clock from that of the machine that started the run, in milliseconds.
     pub clock_offset_ms: f64,
-    /// Uncertainty of `clock_offset_ms`.
+    /// The uncertainty of `clock_offset_ms`, in milliseconds.
     pub clock_within_ms: f64,
-    /// Links to the other hosts, by their names.
+    /// The network paths to the other hosts, by host name.
     pub links: BTreeMap<String, LinkFacts>,
 }
 
-/// The link from one host to another.
+/// The measured properties of the network path from one host to another.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LinkFacts {
-    /// Median round trip of a small datagram.
+    /// The median round-trip time of a small datagram, in microseconds.
     pub round_trip_us: f64,
-    /// Rate at which a burst arrived, at most what one sender can send.
+    /// The rate at which a burst arrived, in Mbit/s. It cannot exceed what a single sender can
+    /// send.
     pub mbit_per_s: f64,
 }
 
-/// Number of machines with nodes; 0 without a hosts file.
+/// Returns the number of distinct machines that run nodes, or 0 for a run without a hosts file.
 pub fn machines(hosts: &[HostFacts]) -> usize {
     let with_nodes = hosts.iter().filter(|host| host.has_nodes);
     with_nodes.map(|host| &host.machine).collect::<BTreeSet<_>>().len()

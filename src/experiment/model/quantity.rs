@@ -1,47 +1,48 @@
-//! Names of roles, operation kinds, samples and numbers in results, and the units of metrics.
+//! The names of process roles, operations and recorded quantities in results, and the units of
+//! metrics.
 //!
-//! The code that writes results and the code that draws them share these names. A name includes its
-//! unit.
+//! The code that writes results and the code that plots them share these names. The name of a
+//! quantity includes its unit.
 
 pub use super::metric::table::names::*;
 pub use distkv_core::resources::NODE;
 use std::fmt;
 
-/// Role of a process: one of our load balancers.
+/// The process role of a DistKV load balancer.
 pub const BALANCER: &str = "balancer";
-/// Role of a process: a load generator.
+/// The process role of a load generator.
 pub const GENERATOR: &str = "generator";
-/// Role of a process: a server of another store.
+/// The process role of a server of another store.
 pub const STORE: &str = "store";
 
-/// Kind of operation: the write of a whole record, an insert, or an update of one field.
+/// The operation kind for a write of a whole record, an insert, or an update of one field.
 pub const PUT: &str = "put";
-/// Kind of operation: the read of a record.
+/// The operation kind for a read of one record.
 pub const GET: &str = "get";
-/// Kind of operation: the read of several records in key order.
+/// The operation kind for a read of several records in key order.
 pub const SCAN: &str = "scan";
-/// Kind of operation in a time line that does not tell the kinds apart.
+/// The name that stands for all kinds of operation together, as in a timeline.
 pub const ALL_KINDS: &str = "all";
-/// Kind of operation: the read of a record and then its write.
+/// The operation kind for a read-modify-write of one record.
 pub const RMW: &str = "rmw";
-/// All kinds of operation, in the order of tables.
+/// All kinds of operation, in the order in which tables list them.
 pub const OPERATION_KINDS: [&str; 4] = [PUT, GET, SCAN, RMW];
 
-/// Part of an operation: the read of an update that replaces one field.
+/// The read request of an update that replaces one field.
 pub const UPDATE_READ: &str = "update_read";
-/// Part of an operation: the put of an update that replaces one field.
+/// The write request of an update that replaces one field.
 pub const UPDATE_PUT: &str = "update_put";
-/// Part of an operation: the read of a read-modify-write.
+/// The read request of a read-modify-write.
 pub const RMW_READ: &str = "rmw_read";
-/// Part of an operation: the put of a read-modify-write.
+/// The write request of a read-modify-write.
 pub const RMW_PUT: &str = "rmw_put";
 
-/// Number: elections in a phase without a fault that could cause one.
+/// The number of elections in a phase that had no fault which could cause one.
 pub const UNPLANNED_ELECTIONS: &str = "unplanned_elections";
-/// Number: faults of a trial that could not be carried out.
+/// The number of a trial's faults that could not be injected.
 pub const FAULTS_NOT_DONE: &str = "faults_not_done";
 
-/// All stages of a write, in order. Their sum is the time that the write spent within the leader.
+/// The stages of a write, in order. Their sum is the time that the write spent in the leader.
 pub const STAGES: [&str; 6] = [
     STAGE_QUEUE_US,
     STAGE_ENCODE_US,
@@ -50,7 +51,7 @@ pub const STAGES: [&str; 6] = [
     STAGE_QUORUM_US,
     STAGE_APPLY_US,
 ];
-/// Number: values decoded from shards, on all nodes.
+/// The number of values that all nodes decoded from shards.
 pub const DECODES: &str = "decodes";
 
 /// The unit of a metric.
@@ -59,14 +60,14 @@ pub const DECODES: &str = "decodes";
 pub enum Unit {
     /// A plain count, without a symbol.
     Count,
-    /// A share from 0 to 1.
+    /// A fraction from 0 to 1.
     Share,
     /// A ratio of two values of one metric.
     Times,
     Percent,
     PercentOfBytes,
     Bytes,
-    /// Bytes for each byte of the user.
+    /// Bytes per byte of user data.
     PerByte,
     GigabytesPerSecond,
     Microseconds,
@@ -78,7 +79,7 @@ pub enum Unit {
 }
 
 impl Unit {
-    /// The unit as figures show it; empty for a plain count.
+    /// Returns the symbol that figures show for the unit, which is empty for a plain count.
     pub const fn symbol(self) -> &'static str {
         match self {
             Self::Count => "",

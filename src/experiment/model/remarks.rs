@@ -1,4 +1,4 @@
-//! Remarks on valid trials: facts that a reader of their numbers must know.
+//! Remarks on valid trials: caveats that affect how their numbers should be read.
 
 pub use super::bottleneck::{LIMITED_BY, limit, limit_words};
 use super::bottleneck::{
@@ -12,24 +12,28 @@ use super::trial::{Parameters, TrialKind};
 use distkv_bench::{Phase, nearest_count};
 use std::collections::BTreeMap;
 
-/// A leader was elected, and no fault of the trial was meant to cause that.
+/// The remark for an election that no fault of the trial was meant to cause.
 pub const ELECTION: &str = "unplanned election";
-/// A fault of the trial could not be carried out.
+/// The remark for a fault that could not be injected.
 pub const NOT_DONE: &str = "a fault was not carried out";
-/// Some operations that were due had found no session when the run ended.
+/// The remark for scheduled operations that were still waiting for a free session when the run
+/// ended.
 pub const NOT_STARTED: &str = "operations not started";
 
-/// The trial emulates disks whose syncs take longer than those of the real ones.
+/// The remark for a trial that emulates slower syncs than the real disks have.
 pub const SLOW_DISKS: &str = "emulated slow disks";
 
-/// More operations were due than were completed. Latencies from due time then are those of the
-/// queue: they grow with the window, and say nothing else of the store.
+/// The remark for a run in which more operations were scheduled than completed.
+///
+/// Latencies measured from the scheduled start are then dominated by queueing. They grow with the
+/// duration of the run and say nothing else about the store.
 pub const BEHIND: &str = "more offered than served";
 
-/// Throughput was still rising or falling during the measurement.
+/// The remark for a throughput that was still rising or falling during the measurement.
 pub const UNSTEADY: &str = "no steady state";
 
-/// The search for the number of clients chose the highest one that it tried: more may be better.
+/// The remark for a search that chose the highest client count it tried, so that more clients might
+/// perform better.
 pub const MOST_CLIENTS: &str = "best with the most clients tried";
 
 /// At the peak, the cores that all nodes share were full. Nodes on their own machines may reach more.
@@ -53,15 +57,17 @@ pub const STORED_BEFORE_FAILURES: &str = "storage measured before the failures";
 /// The nodes had not dropped all surplus shards when the storage was measured.
 const SURPLUS_LEFT: &str = "surplus shards were not dropped";
 
-/// The load generator took much of the processor time of the machine that it shares with the store.
+/// The remark for a load generator that used much of the CPU time of the machine that it shares
+/// with the store.
 pub const BUSY_GENERATOR: &str = "generator took over a quarter of the processor time";
 
-/// In most of the run the generator started operations late, or had no CPU time to spare.
+/// The remark for a load generator that was behind schedule or CPU-bound for most of the run.
 pub const LATE_GENERATOR: &str = "generator late or out of CPU";
 
-/// The host of this virtual machine gave its cores to other guests for part of the run.
+/// The remark for significant CPU steal during the run.
 pub const STOLEN: &str = "over 5 % of CPU time stolen";
-/// The throughput is more than the links allow, so the harness or its model is at fault.
+/// The remark for a throughput above the bandwidth bound, which indicates an error in the harness
+/// or its model.
 pub const BEYOND_BOUND: &str = "beyond the bound of arithmetic";
 /// Operations of a trace failed, or reads had other answers than in the trace.
 #[doc(hidden)]
@@ -138,13 +144,14 @@ pub fn violation(result: &TrialResult) -> Option<&String> {
     result.invalid_reasons.iter().find(|reason| reason.starts_with(VIOLATION))
 }
 
-/// True if a run completed fewer operations than a store that keeps up with Poisson arrivals would.
+/// Returns true if `completed` is fewer operations than a store would complete in `seconds` if it
+/// kept up with Poisson arrivals at `ops_per_s`.
 pub fn fell_behind(ops_per_s: f64, seconds: f64, completed: u64) -> bool {
     let due = ops_per_s * seconds;
     (completed as f64) < 0.95 * due - 3.0 * due.sqrt()
 }
 
-/// True if the offered load of an open loop was more than the store could serve.
+/// Returns true if the offered load of an open loop exceeded what the store could serve.
 pub fn is_overrun(result: &TrialResult) -> bool {
     names_overrun(&remarks(result))
 }
@@ -168,7 +175,7 @@ fn unlike_trace_with(result: &TrialResult, parameters: &Parameters) -> Option<u6
     Some(reads + nearest_count(unanswered))
 }
 
-/// All remarks on the run of a trial.
+/// Returns all remarks on a trial's run.
 pub fn remarks(result: &TrialResult) -> Vec<&'static str> {
     remarks_with(result, &result.trial.parameters())
 }
@@ -251,7 +258,7 @@ fn names_harness_limit(remarks: &[&str]) -> bool {
     remarks.iter().any(|remark| limits.contains(remark))
 }
 
-/// The conditions of its machine that distort a trial. None affects virtual time.
+/// Returns the conditions of the machine that distorted a trial. A simulated trial has none.
 pub fn distortions(result: &TrialResult) -> Vec<Distortion> {
     distortions_with(result, &result.trial.parameters())
 }

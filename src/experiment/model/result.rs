@@ -1,6 +1,7 @@
-//! The result of one trial as JSON, in the format of `docs/result.schema.json`.
+//! The result of one trial, which is stored as JSON in the format of `docs/result.schema.json`.
 //!
-//! Histograms are kept whole, and the percentiles beside them are derived from them.
+//! Results contain complete histograms, and the percentiles stored with them are derived from
+//! those.
 
 use super::facts::HostFacts;
 use super::quantity;
@@ -15,11 +16,11 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Version of the format. Files of another version are refused.
+/// The version of the result format. Files of any other version are rejected.
 pub const SCHEMA_VERSION: u32 = 2;
-/// Folder of a results directory for invalid results whose trials were run again.
+/// The subdirectory of a results directory for invalid results whose trials were run again.
 pub const SET_ASIDE: &str = "invalid";
-/// Folder of a results directory for valid results that were measured anew on request.
+/// The subdirectory of a results directory for valid results that were measured again on request.
 pub const REPLACED: &str = "replaced";
 
 /// The key in [`Provenance::crate_versions`] for the origin of a simulated trial's costs.
@@ -35,219 +36,225 @@ pub(crate) const PEAK_PHASE: &str = "peak";
 /// The name of the phases that are the steps of a load curve.
 pub(crate) const STEP_PHASE: &str = "step";
 
-/// The whole result of one trial.
+/// The complete result of one trial.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(title = "DistKV trial result"))]
 pub struct TrialResult {
-    /// Version of this format.
+    /// The version of this format.
     #[cfg_attr(test, schemars(extend("const" = SCHEMA_VERSION)))]
     pub schema_version: u32,
-    /// Hash of the trial's configuration.
+    /// The trial's id, which is a hash of its configuration.
     #[cfg_attr(test, schemars(pattern("^[0-9a-f]{32}$")))]
     pub id: String,
-    /// Experiment, repeat and configuration, seed included.
+    /// The trial's experiment, repetition and parameters, including the seed.
     pub trial: Trial,
-    /// Program, machine and time of the measurement.
+    /// The binary, machine and time of the measurement.
     pub provenance: Provenance,
-    /// The phases: `load`, `run`, and then `peak` if the trial has that. The first trial of such a
-    /// point ends with a `step` for each client count of its load curve. Trials of kind `failover`,
-    /// `rejoin` and `replace`, and those of the store `command`, have only `run`. Trials of kind
-    /// `codec` have at most `library`, with the speeds of the library alone. Those that ended with an
-    /// error have none.
+    /// The phases in order: `load`, `run` and, if the trial measures a peak, `peak`. The first
+    /// trial of a point with a peak also has one `step` for each client count of its load curve.
+    /// Trials of kind `failover`, `rejoin` or `replace`, and trials of a custom store, have only
+    /// `run`. Trials of kind `codec` have at most `library`, which holds the speeds of the library
+    /// alone. A trial that ended with an error has no phases.
     pub phases: Vec<PhaseResult>,
-    /// Codec speeds, for a codec trial.
+    /// The encoding and decoding speeds, for a trial of kind `codec`.
     pub codec: Option<CodecResult>,
-    /// Reasons why the trial does not count; empty if it is valid.
+    /// The reasons why the trial is invalid; empty if it is valid.
     pub invalid_reasons: Vec<String>,
-    /// The experiment that this result was measured for, if it was another one.
+    /// The experiment for which this result was originally measured, if it is reused from another
+    /// one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared_with: Option<String>,
 }
 
-/// Program, machine and time of a result.
+/// The binary, machine and time of a measurement.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Provenance {
-    /// Commit of the source, or `unknown` if the checkout no longer matches the build.
+    /// The commit of the source code, or `unknown` if the checkout no longer matches the build.
     pub commit: String,
-    /// True if the build had uncommitted changes.
+    /// Whether the build had uncommitted changes.
     pub dirty: bool,
-    /// Digest of all source files of the build; missing in older results.
+    /// A digest of all source files of the build; absent in older results.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
-    /// Versions of this crate and of those whose speed matters. In a simulated trial, `calibration`
-    /// names the machine and the day of its costs.
+    /// The versions of this crate and of the crates that affect performance. In a simulated trial,
+    /// the key `calibration` names the machine and the date of the calibration.
     pub crate_versions: BTreeMap<String, String>,
-    /// Version and flags of the compiler, or null if it was unknown at build time. Older results lack
-    /// the flags.
+    /// The compiler's version and flags, or null if they were unknown at build time. Older results
+    /// lack the flags.
     pub rustc: Option<String>,
-    /// Version of the other store that was measured, as its program reports it; missing for our
-    /// own.
+    /// The version of the measured store, as reported by its binary; absent for DistKV.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store_version: Option<String>,
-    /// Processor model.
+    /// The processor model.
     pub cpu_model: String,
-    /// Logical cores that the run could use.
+    /// The number of logical cores available to the run.
     pub cores: u32,
-    /// Memory that the run could use.
+    /// The memory available to the run, in bytes.
     pub memory_bytes: u64,
-    /// Kernel release.
+    /// The kernel release.
     pub kernel: String,
-    /// Frequency governor; `unknown` in most virtual machines.
+    /// The CPU frequency governor; `unknown` in most virtual machines.
     pub governor: String,
-    /// Device of the data directory.
+    /// The device that holds the data directory.
     pub disk: String,
-    /// File system of the data directory.
+    /// The file system that holds the data directory.
     pub file_system: String,
-    /// Durability mode.
+    /// The durability mode.
     pub durability: String,
-    /// True if all nodes share one machine.
+    /// Whether all nodes ran on one machine.
     pub shared_machine: bool,
-    /// True for simulated trials: the protocol code is real, the network, disks and time are
-    /// virtual.
+    /// Whether the trial was simulated. A simulation runs the real protocol code with a simulated
+    /// network, disks and clock.
     pub simulated: bool,
-    /// Start of the trial in UTC, as RFC 3339.
+    /// The start of the trial in UTC, in RFC 3339 format.
     pub started_at: String,
-    /// The machines of a run on several hosts. The hardware described above is that of the first
-    /// host with nodes.
+    /// The hosts of a multi-machine run. The other hardware fields then describe the first host
+    /// that runs nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hosts: Vec<HostFacts>,
 }
 
-/// What was measured in one phase of a trial.
+/// The measurements of one phase of a trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PhaseResult {
-    /// `load`, `run`, `peak`, `step` or `library`.
+    /// The name of the phase: `load`, `run`, `peak`, `step` or `library`.
     pub name: String,
-    /// Seconds: measured time, without the warm-up, and with the time for what followers still owed.
+    /// The measured time, in seconds. It excludes the warm-up, and includes the time needed for
+    /// data that had not yet reached the followers.
     pub seconds: f64,
-    /// Operations that succeeded.
+    /// The number of successful operations.
     pub operations: u64,
-    /// Operations that succeeded, per second.
+    /// The number of successful operations per second.
     pub throughput_ops_per_s: f64,
-    /// Bytes of the values that successful operations wrote; 0 if the size of values changed during
-    /// the run.
+    /// The total size of the values that successful operations wrote, in bytes; 0 if the value size
+    /// changed during the run.
     pub user_bytes_written: u64,
-    /// Bytes of the values that are live at the end.
+    /// The total size of the live values at the end of the phase, in bytes.
     pub live_user_bytes: u64,
-    /// Number of operations that failed; they do not count in the throughput.
+    /// The number of failed operations. They are excluded from the throughput.
     pub errors: u64,
-    /// Number of operations without an answer in time; they do not count in the throughput.
+    /// The number of operations that timed out. They are excluded from the throughput.
     pub timeouts: u64,
-    /// Number of operations that were due, but had no free session before the phase ended; they do
-    /// not count in the throughput. Absent if there were none.
+    /// The number of scheduled operations that found no free session before the phase ended; absent
+    /// if there were none. They are excluded from the throughput.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub not_started: u64,
-    /// Latency by kind of operation: `put`, `get`, `scan`, `rmw`. In an open loop it counts from
-    /// when operations were due, and includes the waits of operations that were not started.
+    /// The latency by kind of operation: `put`, `get`, `scan` or `rmw`. In an open loop, it is
+    /// measured from each operation's scheduled start, and includes the waiting times of operations
+    /// that were never started.
     pub latency: BTreeMap<String, StoredLatency>,
-    /// The same latency from when operations were sent; only in an open loop.
+    /// The latency measured from when each operation was sent, by kind; present only in an open
+    /// loop.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub service_latency: BTreeMap<String, StoredLatency>,
-    /// Latency of the requests that are parts of an operation, from when they were sent:
-    /// `update_read`, `update_put`, `rmw_read`, `rmw_put`.
+    /// The latency of the individual requests of compound operations, measured from when each was
+    /// sent: `update_read`, `update_put`, `rmw_read` and `rmw_put`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub part_latency: BTreeMap<String, StoredLatency>,
-    /// Latency of operations that failed or timed out, by kind, from when they were sent.
+    /// The latency of operations that failed or timed out, by kind, measured from when each was
+    /// sent.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub failed_latency: BTreeMap<String, StoredLatency>,
-    /// Delay with which the generator itself started operations.
+    /// The delay with which the load generator itself started operations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lag: Option<StoredLatency>,
-    /// Distribution of the keys: `uniform`, `zipfian`, `latest`, ...
+    /// The key distribution, such as `uniform`, `zipfian` or `latest`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub distribution: Option<String>,
-    /// Form of an update: `put` writes a whole record without a read, `ycsb` replaces one field.
+    /// The form of an update: `put` writes a whole record without reading it, and `ycsb` replaces
+    /// one field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub update: Option<String>,
-    /// True if throughput did not drift; missing if that was not judged.
+    /// Whether the throughput was free of drift; absent if this was not tested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub steady: Option<bool>,
-    /// Leader at the start of the phase.
+    /// The leader at the start of the phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_at_start: Option<Leadership>,
-    /// Leader at the end of the phase.
+    /// The leader at the end of the phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_at_end: Option<Leadership>,
-    /// Every load that a search for a capacity offered, in order.
+    /// The loads that a capacity search offered, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub probes: Vec<Probe>,
-    /// Resources that each process used in this phase. Storage is as at the phase's end.
+    /// The resources that each process used in this phase. Storage is measured at the end of the
+    /// phase.
     pub nodes: Vec<NodeResources>,
-    /// The phase in intervals, in order; empty if no time line was kept.
+    /// The intervals of the phase, in order; empty if no timeline was recorded.
     pub timeline: Vec<TimelinePoint>,
-    /// Faults and other changes made to the cluster during the phase, in order.
+    /// The faults and other changes applied to the cluster during the phase, in order.
     pub events: Vec<TimelineEvent>,
-    /// One value for each measured event, by the name of its quantity.
+    /// The quantities that have one value per measured event, by name.
     pub samples: BTreeMap<String, Vec<f64>>,
-    /// Single numbers, by the name of their quantity.
+    /// The quantities that have a single value, by name.
     pub numbers: BTreeMap<String, f64>,
 }
 
-/// One interval of a phase.
+/// One interval of a phase's timeline.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TimelinePoint {
-    /// Start of the interval, since the phase's start.
+    /// The start of the interval, in milliseconds since the start of the phase.
     pub at_ms: u64,
-    /// Length of the interval.
+    /// The length of the interval, in milliseconds.
     pub interval_ms: u64,
-    /// Operations that succeeded in the interval, by kind.
+    /// The number of successful operations in the interval, by kind.
     pub operations: BTreeMap<String, u64>,
-    /// Operations that failed or timed out in the interval.
+    /// The number of operations that failed or timed out in the interval.
     pub errors: u64,
-    /// Median latency of all kinds, 0 if no operation succeeded.
+    /// The median latency of all operations, in microseconds; 0 if none succeeded.
     pub p50_us: u64,
-    /// Microseconds: 99th percentile of the latency of all kinds of operations; 0 if none succeeded.
+    /// The 99th-percentile latency of all operations, in microseconds; 0 if none succeeded.
     pub p99_us: u64,
-    /// Errors and latencies in the interval, by kind of operation.
+    /// The errors and latencies in the interval, by kind of operation.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub kinds: BTreeMap<String, TimelineKind>,
 }
 
-/// One load that a search for a capacity offered.
+/// One load that a capacity search offered.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Probe {
-    /// Offered load, in operations per second.
+    /// The offered load, in operations per second.
     pub load_ops_per_s: f64,
-    /// True if the load held the latency objective.
+    /// Whether the latency objective was met at this load.
     pub held: bool,
-    /// Why the load did not hold; empty if it did.
+    /// The reason why the objective was missed; empty if it was met.
     pub reason: String,
-    /// Microseconds: 99th percentile of the latency from when operations were due, for the slowest
-    /// kind of operation.
+    /// The 99th-percentile latency of the slowest kind of operation, in microseconds from the
+    /// scheduled start.
     pub p99_us: u64,
 }
 
-/// One kind of operation in one interval of a time line.
+/// The errors and latencies of one kind of operation in one interval of a timeline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TimelineKind {
-    /// Operations that failed or timed out.
+    /// The number of operations that failed or timed out.
     pub errors: u64,
-    /// Median latency, 0 if no operation succeeded.
+    /// The median latency, in microseconds; 0 if no operation succeeded.
     pub p50_us: u64,
-    /// 99th percentile of the latency, 0 if no operation succeeded.
+    /// The 99th-percentile latency, in microseconds; 0 if no operation succeeded.
     pub p99_us: u64,
 }
 
-/// A fault or another change made to the cluster during a phase.
+/// A fault or another change applied to the cluster during a phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TimelineEvent {
-    /// Time since the start of the phase.
+    /// The time since the start of the phase, in milliseconds.
     pub at_ms: u64,
-    /// What was done, such as `kill n1`, `restart n2`, `50 Mbit/s` or `heal`.
+    /// A description of the change, such as `kill n1`, `restart n2`, `50 Mbit/s` or `heal`.
     pub name: String,
 }
 
@@ -256,48 +263,49 @@ pub struct TimelineEvent {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LatencySummary"))]
 pub struct StoredLatency {
-    /// Number of measured values.
+    /// The number of recorded latencies.
     pub count: u64,
-    /// Microseconds: mean.
+    /// The mean, in microseconds.
     pub mean_us: f64,
-    /// Microseconds: minimum.
+    /// The minimum, in microseconds.
     pub min_us: u64,
-    /// Microseconds: maximum.
+    /// The maximum, in microseconds.
     pub max_us: u64,
-    /// Microseconds: median.
+    /// The median, in microseconds.
     pub p50_us: u64,
-    /// Microseconds: 90th percentile.
+    /// The 90th percentile, in microseconds.
     pub p90_us: u64,
-    /// Microseconds: 99th percentile.
+    /// The 99th percentile, in microseconds.
     pub p99_us: u64,
-    /// Microseconds: 99.9th percentile.
+    /// The 99.9th percentile, in microseconds.
     pub p999_us: u64,
-    /// The whole histogram: HdrHistogram V2 in base64.
+    /// The complete histogram in the HdrHistogram V2 format, encoded in base64.
     pub histogram_v2_base64: String,
 }
 
-/// Speed of the codec alone. GB is 10^9 bytes of payload.
+/// The speed of erasure coding without a cluster. A GB is 10^9 bytes of payload.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CodecResult {
-    /// GB/s (10^9 bytes) of payload encoded.
+    /// The encoding speed, in GB of payload per second.
     pub encode_gb_per_s: f64,
-    /// Payload bytes decoded per second with m data shards lost (or all k, when m > k).
+    /// The decoding speed, in GB of payload per second, with m data shards lost (or all k, if m >
+    /// k).
     pub decode_gb_per_s: f64,
-    /// Number of encodings measured.
+    /// The number of encoding operations measured.
     pub encodes: u64,
-    /// Number of decodings measured.
+    /// The number of decoding operations measured.
     pub decodes: u64,
 }
 
 impl TrialResult {
-    /// True if the result counts.
+    /// Returns true if the trial is valid.
     pub fn is_valid(&self) -> bool {
         self.invalid_reasons.is_empty()
     }
 
-    /// The result of a phase, which is a [`Phase`] or its name.
+    /// Returns the result of a phase, which is given as a [`Phase`] or by its name.
     pub fn phase(&self, phase: impl fmt::Display) -> Option<&PhaseResult> {
         let name = phase.to_string();
         self.phases.iter().find(|result| result.name == name)
@@ -342,7 +350,8 @@ impl TrialResult {
         super::bottleneck::with_measured_links(self)
     }
 
-    /// This result for `trial`, which has the same parameters and repeat.
+    /// Returns a copy of this result for `trial`, which must have the same parameters and
+    /// repetition.
     pub fn shared_with(&self, trial: &Trial, id: String) -> Self {
         let shared_with =
             Some(self.shared_with.clone().unwrap_or_else(|| self.trial.experiment.clone()));
@@ -351,7 +360,8 @@ impl TrialResult {
 }
 
 impl PhaseResult {
-    /// The phase that `name` stands for; None if no phase has this name.
+    /// Returns the phase that `name` denotes, or `None` if it is neither the load nor the run
+    /// phase.
     pub fn phase(&self) -> Option<Phase> {
         [Phase::Load, Phase::Run].into_iter().find(|phase| phase.to_string() == self.name)
     }
@@ -361,38 +371,42 @@ impl PhaseResult {
         u32::try_from(nearest_count(*self.numbers.get(quantity::CLIENTS_COUNT)?)).ok()
     }
 
-    /// All processes but the generators: nodes, load balancers, and servers of another store.
+    /// Returns the resources of all processes except load generators: nodes, load balancers, and
+    /// the servers of another store.
     pub fn storing(&self) -> impl Iterator<Item = &NodeResources> {
         self.nodes.iter().filter(|process| process.role != quantity::GENERATOR)
     }
 
-    /// The sum of `bytes` over [`Self::storing`]; None if servers of another store did not count
-    /// them.
+    /// Returns the sum of `bytes` over [`Self::storing`], or `None` if the servers of another store
+    /// did not count these bytes.
     pub fn counted_bytes(&self, bytes: fn(&NodeResources) -> u64) -> Option<u64> {
         let sum: u64 = self.storing().map(bytes).sum();
         (sum > 0 || self.storing().all(|process| process.role != quantity::STORE)).then_some(sum)
     }
 
-    /// Successful operations of the whole phase. Unlike `operations`, they include those that ended
-    /// after the window, as the nodes' resources do.
+    /// Returns the number of successful operations in the whole phase.
+    ///
+    /// Unlike `operations`, this includes operations that completed after the measured window, as
+    /// the nodes' resource counters do.
     pub fn served(&self) -> u64 {
         let is_open = !self.service_latency.is_empty();
         let latency = if is_open { &self.service_latency } else { &self.latency };
         latency.values().map(|summary| summary.count).sum::<u64>().max(self.operations)
     }
 
-    /// True if the leader and its round are the same at both ends of the phase. Only then do the
-    /// leader's numbers belong to one node.
+    /// Returns true if the leader and its round are the same at the start and the end of the phase.
+    ///
+    /// Only then do the leader's metrics describe a single node.
     pub fn has_one_leader(&self) -> bool {
         self.leader_at_start == self.leader_at_end
     }
 }
 
 impl StoredLatency {
-    /// Summary of a histogram of microseconds.
+    /// Summarises a histogram of microseconds.
     ///
     /// # Errors
-    /// Never fails: every histogram has a summary.
+    /// This function never returns an error.
     pub fn of(histogram: &Histogram<u64>) -> Result<Self, String> {
         Ok(Self {
             count: histogram.len(),
@@ -407,7 +421,7 @@ impl StoredLatency {
         })
     }
 
-    /// Decodes the whole histogram.
+    /// Decodes the complete histogram.
     pub fn histogram(&self) -> Result<Histogram<u64>, String> {
         decode_histogram(&self.histogram_v2_base64).map_err(|error| error.to_string())
     }
@@ -420,7 +434,7 @@ impl From<&Latencies> for StoredLatency {
     }
 }
 
-/// A copy of `histogram` in another unit, to which `to` converts each value.
+/// Returns a copy of `histogram` in another unit, with each value converted by `to`.
 pub fn converted(histogram: &Histogram<u64>, to: impl Fn(u64) -> u64) -> Histogram<u64> {
     let mut made = Histogram::new(histogram.sigfig()).expect("the other has as many digits");
     for step in histogram.iter_recorded() {
@@ -433,10 +447,10 @@ pub fn converted(histogram: &Histogram<u64>, to: impl Fn(u64) -> u64) -> Histogr
 /// The measurements of a trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct TrialOutcome {
-    /// The phases in order: load and run.
+    /// The phases in order, as in [`TrialResult::phases`].
     pub phases: Vec<PhaseResult>,
-    /// Codec speeds, for a codec trial.
+    /// The encoding and decoding speeds, for a trial of kind `codec`.
     pub codec: Option<CodecResult>,
-    /// Reasons why the trial does not count; empty if it is valid.
+    /// The reasons why the trial is invalid; empty if it is valid.
     pub invalid: Vec<String>,
 }

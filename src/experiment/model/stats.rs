@@ -1,39 +1,46 @@
-//! Estimates over trials and events, with 95 % intervals.
+//! Estimates over trials and events, with 95 % confidence intervals.
 //!
-//! Speeds and their ratios vary by factors, so the points of figures are geometric means, with
-//! Student's t interval of the logarithms. Where values may have any distribution, as in one interval
-//! of a time line, the estimate is the median, with the order statistics that enclose it.
+//! Speeds and their ratios vary multiplicatively, so the points of figures are geometric means,
+//! with Student's t interval computed on the logarithms. Where values may have any distribution, as
+//! in one interval of a timeline, the estimate is the median, with an interval from order
+//! statistics.
 
 use statrs::distribution::{Binomial, ContinuousCDF as _, DiscreteCDF as _, StudentsT};
 
-/// The interval of a median of fewer values is their range, which covers less than 95 %.
+/// The sample size below which the interval of a median is the range of the values, and has less
+/// than 95 % coverage.
 pub const RANGE_BELOW: usize = 6;
-/// A mean of fewer trials has no interval: with one degree of freedom its width is a matter of chance.
+/// The minimum number of trials for which a mean has an interval. With only one degree of freedom,
+/// its width would be largely random.
 pub const TRIALS_MIN: usize = 3;
 /// The probability that an interval lies wholly above the true value, and that it lies wholly below.
 const TAIL: f64 = 0.025;
 
-/// An estimate with its 95 % interval.
+/// An estimate with its 95 % confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
-    /// The middle of the values: their median, or with [`Estimate::of_mean`] their geometric mean.
+    /// The point estimate: the median, or the geometric mean if it comes from
+    /// [`Estimate::of_mean`].
     pub median: f64,
-    /// Lower end of the interval, if there is one.
+    /// The lower end of the interval, if there is one.
     pub low: Option<f64>,
-    /// Upper end of the interval, if there is one.
+    /// The upper end of the interval, if there is one.
     pub high: Option<f64>,
-    /// Number of trials.
+    /// The number of trials.
     pub trials: usize,
 }
 
 impl Estimate {
-    /// The estimated value: a median, or a mean if it comes from [`Self::of_mean`] or
-    /// [`Self::of_mean_ratio`]. It is the field `median`, under a name that fits both.
+    /// Returns the point estimate, which is stored in the field `median`.
+    ///
+    /// It is a mean if it comes from [`Self::of_mean`] or [`Self::of_mean_ratio`], and otherwise a
+    /// median.
     pub const fn value(&self) -> f64 {
         self.median
     }
 
-    /// Median and interval of `values`; none if there are no values or one is not finite.
+    /// Estimates the median of `values`. Returns `None` if there are no values or any is not
+    /// finite.
     pub fn of(values: &[f64]) -> Option<Self> {
         let (median, trials) = (median(values)?, values.len());
         let mut sorted = values.to_vec();
@@ -45,8 +52,10 @@ impl Estimate {
         Some(Self { median, low: end(cut), high: end(trials - 1 - cut), trials })
     }
 
-    /// The geometric mean of `values` and its interval, or the arithmetic mean if one is not above 0.
-    /// None if there are no values or one is not finite.
+    /// Estimates the geometric mean of `values`, or the arithmetic mean if any value is not
+    /// positive.
+    ///
+    /// Returns `None` if there are no values or any is not finite.
     pub fn of_mean(values: &[f64]) -> Option<Self> {
         let (middle, trials) = (median(values)?, values.len());
         let is_positive = values.iter().all(|value| *value > 0.0);
@@ -62,12 +71,12 @@ impl Estimate {
         Some(Self { median: back(mean), low, high, trials })
     }
 
-    /// As [`Self::of_ratio`], with the geometric mean of the ratios.
+    /// Estimates the ratio of paired trials like [`Self::of_ratio`], but as a geometric mean.
     pub fn of_mean_ratio(pairs: &[(f64, f64)]) -> Option<Self> {
         Self::of_mean(&ratios(pairs))
     }
 
-    /// True if all trials gave the same number, as they do for what is deterministic.
+    /// Returns true if the interval has zero width, as it has for a deterministic metric.
     pub fn is_exact(&self) -> bool {
         self.low.zip(self.high).is_some_and(|(low, high)| low >= high)
     }
@@ -80,8 +89,10 @@ impl Estimate {
         Self { low, high, ..self }
     }
 
-    /// Estimates the ratio of paired trials, `(numerator, denominator)`. Pairs with a denominator
-    /// of 0 are left out. Fewer than three pairs have no interval.
+    /// Estimates the median ratio of paired trials, given as `(numerator, denominator)`.
+    ///
+    /// Pairs with a denominator of 0 are ignored. With fewer than three pairs, there is no
+    /// interval.
     pub fn of_ratio(pairs: &[(f64, f64)]) -> Option<Self> {
         let all = Self::of(&ratios(pairs))?;
         Some(if all.trials < TRIALS_MIN { Self { low: None, high: None, ..all } } else { all })
@@ -92,7 +103,8 @@ fn ratios(pairs: &[(f64, f64)]) -> Vec<f64> {
     pairs.iter().filter(|pair| pair.1 != 0.0).map(|pair| pair.0 / pair.1).collect()
 }
 
-/// The mean of independent values and its standard error, which is NaN for fewer than two.
+/// Returns the mean of independent values and its standard error, which is NaN for fewer than two
+/// values.
 pub fn mean_and_error(values: &[f64]) -> (f64, f64) {
     let count = values.len() as f64;
     let mean = values.iter().sum::<f64>() / count;
@@ -100,7 +112,7 @@ pub fn mean_and_error(values: &[f64]) -> (f64, f64) {
     (mean, (squares / (count - 1.0) / count).sqrt())
 }
 
-/// The median; none if there are no values or one is not finite.
+/// Returns the median, or `None` if there are no values or any is not finite.
 pub fn median(values: &[f64]) -> Option<f64> {
     if values.is_empty() || values.iter().any(|value| !value.is_finite()) {
         return None;

@@ -1,6 +1,6 @@
-//! Judges by the time line if a trial was in its steady state while it was measured.
+//! Tests from its timeline whether a trial was in a steady state during the measurement.
 //!
-//! The throughputs of its intervals go through [`distkv_bench::steady`].
+//! The throughputs of the intervals are passed to [`distkv_bench::steady`].
 
 use super::result::{PhaseResult, TimelinePoint};
 use super::trial::{Parameters, TrialKind};
@@ -24,8 +24,9 @@ pub(super) fn is_tested(trial: &Parameters) -> bool {
         && trial.trace.is_none()
 }
 
-/// True if throughput did not drift over the `seconds` of this time line. None if the time line has
-/// fewer than [`INTERVALS_MIN`] whole intervals, which show nothing.
+/// Returns whether the throughput was free of drift during the first `seconds` of `timeline`.
+///
+/// Returns `None` if there are fewer than [`INTERVALS_MIN`] complete intervals.
 pub fn is_steady(timeline: &[TimelinePoint], seconds: f64) -> Option<bool> {
     let is_whole =
         |point: &&TimelinePoint| (point.at_ms + point.interval_ms) as f64 <= seconds * 1e3 + 1.0;
@@ -36,7 +37,7 @@ pub fn is_steady(timeline: &[TimelinePoint], seconds: f64) -> Option<bool> {
     (counts.len() >= INTERVALS_MIN).then(|| steady::is_steady(&counts, steady::TRIAL_DRIFT))
 }
 
-/// With fewer intervals, a trend cannot be told from chance.
+/// The minimum number of intervals needed to distinguish a trend from noise.
 pub const INTERVALS_MIN: usize = steady::SERIES_MIN;
 
 #[cfg(test)]

@@ -5,12 +5,14 @@ use crate::run::{Reuse, RunError, RunTally};
 use crate::{CancelFlag, Guide, Plan, Request, Trial, TrialLauncher, Wish};
 use std::path::Path;
 
-/// Runs `trials` one by one, with results in `<out>/trials` and work files in `<out>/work`. The caller
-/// must have this machine for itself ([`crate::machine::guard::alone`]). The result of a shared
-/// trial is written for both experiments.
+/// Runs `trials` sequentially, with results in `<out>/trials` and working files in `<out>/work`.
+///
+/// The caller must have reserved the machine with [`crate::machine::guard::alone`]. The result of a
+/// trial that two experiments share is written for both.
 ///
 /// # Errors
-/// [`RunError`] if the disk is too small or a result cannot be written. A failed trial is no error.
+/// Returns a [`RunError`] if there is too little disk space or a result cannot be written. A failed
+/// trial is not an error.
 pub fn run(
     trials: &[Trial],
     launcher: &mut dyn TrialLauncher,
@@ -20,7 +22,7 @@ pub fn run(
     run_reusing(Reuse::All, trials, launcher, out, cancel)
 }
 
-/// Like [`run`], with the earlier results that `reuse` allows.
+/// Runs `trials` like [`run`], but reuses only the earlier results that `reuse` allows.
 pub fn run_reusing(
     reuse: Reuse,
     trials: &[Trial],

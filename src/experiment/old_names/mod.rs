@@ -5,7 +5,7 @@ pub(crate) mod record;
 
 /// Modules at the crate's root.
 pub mod modules {
-    /// Fits the costs of virtual time to real trials.
+    /// Calibration of the simulation's cost model against real trials.
     pub mod calibrate {
         pub use crate::machine::costs::machine_costs;
         pub use crate::model::calibration::*;
@@ -18,12 +18,12 @@ pub mod modules {
         pub use crate::model::conditions::*;
     }
 
-    /// The faults of an experiment file.
+    /// The faults that an experiment file can inject.
     pub mod faults {
         pub use crate::model::trial::faults::*;
     }
 
-    /// Runs trials with processes of this program.
+    /// The launcher that runs trials with node processes.
     pub mod launch {
         pub use crate::measure::{LauncherError, ProcessLauncher};
     }
@@ -38,11 +38,11 @@ pub mod modules {
         pub use crate::model::result::*;
         pub use crate::results::atomic_file::{ResultError, check_writable, write_atomically};
 
-        /// The earlier name of [`StoredLatency`].
+        /// An alias of [`StoredLatency`].
         pub type LatencySummary = StoredLatency;
     }
 
-    /// Plans trials and runs them.
+    /// The planning and execution of trials.
     pub mod runner {
         pub use crate::old_names::listed::{run, run_reusing};
         pub use crate::run::{
@@ -51,7 +51,7 @@ pub mod modules {
         };
     }
 
-    /// Starts etcd and Redis.
+    /// The etcd and Redis servers of a trial.
     pub mod stores {
         pub use crate::model::trial::StoreKind;
         pub use crate::systems::stores::*;
@@ -72,7 +72,7 @@ pub mod hosts {
 }
 
 impl crate::model::stats::Estimate {
-    /// The earlier name of [`Self::with_slack`].
+    /// An alias of [`Self::with_slack`].
     #[must_use]
     pub fn widened(self, slack: f64) -> Self {
         self.with_slack(slack)

@@ -20,7 +20,8 @@ use std::time::Duration;
 
 macro_rules! record {
     ($($name:ident: $type:ty $(, unless $is_usual:literal)?;)+) => {
-        /// The parameters of a trial as a fixed record. [`Self::typed`] has a field for every one.
+        /// The parameters of a trial, with a fixed set of fields. [`Self::typed`] returns all
+        /// parameters, including those without a field here.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
         #[serde(from = "Parameters")]
         pub struct TrialConfig {$(
@@ -129,7 +130,7 @@ macro_rules! delegate {
 }
 
 impl TrialConfig {
-    /// All parameters, each in a field of its own.
+    /// Returns all parameters as typed fields.
     pub fn typed(&self) -> Parameters {
         let split = self.label.rsplit_once('\n').and_then(|(label, json)| {
             let rest: Map<String, Value> = serde_json::from_str(json).ok()?;
@@ -147,17 +148,18 @@ impl TrialConfig {
         self.typed().serialize(to)
     }
 
-    /// The trial with these parameters, and the defaults of all others.
+    /// Builds a configuration from the given parameters, with defaults for all others.
     pub fn from_parameters(all: Value) -> Result<Self, serde_json::Error> {
         serde_json::from_value(all)
     }
 
-    /// Every parameter by its name.
+    /// Returns all parameters by name.
     pub fn parameters(&self) -> Map<String, Value> {
         self.typed().by_name()
     }
 
-    /// Four of the parameters that have no field. [`Self::typed`] has all.
+    /// Returns four of the parameters that this type has no field for. [`Self::typed`] returns all
+    /// of them.
     pub fn later(&self) -> LaterParameters {
         let Parameters { space_multiple, random_overwrites, rest_ms, baseline_by, .. } =
             self.typed();
@@ -176,57 +178,61 @@ impl TrialConfig {
         self.typed().problem()
     }
 
-    /// The time after which an operation fails.
+    /// Returns the timeout of an operation.
     pub const fn operation_timeout(&self) -> Duration {
         self.client_side.operation_timeout()
     }
 
-    /// The expected time of one trial of each point. In turns, all are set up at the same time.
+    /// Returns the expected time for one trial of each point. If `in_turns` is true, the trials are
+    /// interleaved where possible, and are then set up concurrently.
     pub fn time_together(points: &[&Self], in_turns: bool) -> Duration {
         Parameters::time_together(&Vec::from_iter(points.iter().map(|one| one.typed())), in_turns)
     }
 
-    /// True for a parameter that tells compared systems apart, false for one of their conditions.
+    /// Returns true if `parameter` distinguishes the compared systems, and false if it is a
+    /// condition under which they are compared.
     pub fn is_compared(parameter: &str) -> bool {
         Parameters::is_compared(parameter)
     }
 
-    /// True if the trial can be loaded in short turns with others.
+    /// Returns true if the trial can be interleaved with others in time slices.
     pub fn can_take_turns(&self) -> bool {
         self.typed().can_be_interleaved()
     }
 
     delegate! {
-        /// The code, parsed.
+        /// Parses the erasure code.
         parsed_code() -> Result<Code, CodeError>;
-        /// The reason why this trial is skipped in virtual time, if it is.
+        /// Returns the reason why a simulation skips this trial, if it does.
         not_simulated() -> Option<String>;
-        /// True if the trial has all these values.
+        /// Returns true if the trial's parameters contain all of `values`.
         has(values: &BTreeMap<String, toml::Value>) -> bool;
-        /// The number of failures that the trial's cluster tolerates; None for another store.
+        /// Returns the number of node failures that the trial's cluster tolerates, or `None` for
+        /// another store.
         tolerated() -> Option<u32>;
-        /// A number that is equal for a cluster and its baseline.
+        /// Returns a number that is equal for a cluster and its baseline.
         size_class() -> u32;
-        /// True if the trial's numbers depend on a real disk.
+        /// Returns true if the trial's results depend on a real disk.
         uses_disk() -> bool;
-        /// Roughly the space that the trial needs on disk.
+        /// Returns the approximate disk space that the trial needs, in bytes.
         disk_bytes() -> u64;
-        /// Expected time of the measurement itself, without start-up, load and warm-up.
+        /// Returns the expected duration of the measurement, without startup, load phase and
+        /// warm-up.
         measuring_time() -> Duration;
-        /// Expected time of the whole trial.
+        /// Returns the expected duration of the whole trial.
         estimated_time() -> Duration;
-        /// The store of another system that the trial starts, if any.
+        /// Returns the third-party store that the trial starts, if any.
         external_store() -> Option<StoreKind>;
-        /// True if a result of this trial can have a value of `metric`.
+        /// Returns true if a result of this trial can have a value for `metric`.
         records(metric: &Metric) -> bool;
-        /// True if a result of this trial can have samples of this name.
+        /// Returns true if a result of this trial can have samples called `name`.
         records_samples(name: &str) -> bool;
-        /// True if the trial runs operations after it has loaded its records.
+        /// Returns true if the trial runs operations after it has loaded its records.
         records_timeline() -> bool;
     }
 }
 
-/// A point as JSON, with the seed 0.
+/// Returns a point's parameters as JSON, with the seed set to 0.
 pub fn seedless(config: &TrialConfig) -> String {
     serde_json::json!(TrialConfig { seed: 0, ..config.clone() }).to_string()
 }
@@ -240,7 +246,8 @@ impl Parameters {
     }
 }
 
-/// The space of the largest trial. Each trial's data is removed before the next one.
+/// Returns the disk space that the largest trial needs, in bytes. Each trial's data is removed
+/// before the next trial starts.
 pub fn largest_bytes<'a>(trials: impl IntoIterator<Item = &'a TrialConfig>) -> u64 {
     trials.into_iter().map(TrialConfig::disk_bytes).max().unwrap_or(0)
 }
@@ -264,7 +271,7 @@ impl Default for LaterParameters {
 }
 
 impl LaterParameters {
-    /// All of them by name.
+    /// Returns these parameters by name.
     pub fn by_name(&self) -> Map<String, Value> {
         serde_json::json!(self).as_object().cloned().unwrap_or_default()
     }

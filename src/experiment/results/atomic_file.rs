@@ -1,8 +1,8 @@
-//! Files that are written whole or not at all, at any path that a user names.
+//! Atomic file writes to any path that a user specifies.
 //!
-//! A regular file is written beside its place, synced, and renamed into place with the permissions
-//! of the former file. A link stays a link, and its target is replaced. Pipes, devices and standard
-//! output are written directly.
+//! A regular file is written under a temporary name in the same directory, synced, and then
+//! renamed, keeping the permissions of the file that it replaces. A symbolic link is preserved, and
+//! its target is replaced. Pipes, devices and standard output are written directly.
 
 use crate::model::result::SCHEMA_VERSION;
 use std::fs::{File, OpenOptions};
@@ -12,18 +12,19 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use thiserror::Error;
 
-/// What a path leads to.
+/// The destination to which a path resolves.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Destination {
-    /// A regular file, or nothing yet.
+    /// A regular file, which may not exist yet.
     File(PathBuf),
-    /// A pipe, a device or an open file, which is written to and not replaced.
+    /// A pipe, a device or an open file, which is written to rather than replaced.
     Stream(PathBuf),
-    /// Standard output of this process. Opened anew, it would be overwritten from its start.
+    /// The standard output of this process. It is not reopened, because that would overwrite it
+    /// from the start.
     Stdout,
 }
 
-/// Writes `bytes` to what `path` leads to.
+/// Writes `bytes` to the destination of `path`, atomically if it is a regular file.
 pub fn write_atomically(path: &Path, bytes: &[u8]) -> Result<(), ResultError> {
     let all = |mut to: &File| to.write_all(bytes);
     let write = || {
@@ -41,8 +42,9 @@ pub fn write_atomically(path: &Path, bytes: &[u8]) -> Result<(), ResultError> {
     write().map_err(|source| ResultError::Io { path: path.to_owned(), source })
 }
 
-/// Fails if no file can be written at `path`. This check comes before the time that the contents
-/// cost. An existing file stays as it is.
+/// Returns an error if no file can be written at `path`. An existing file is left unchanged.
+///
+/// Call this before spending time on producing the contents.
 pub fn check_writable(path: &Path) -> Result<(), ResultError> {
     let check = || match Destination::of(path)? {
         Destination::File(file) => match create_beside(&file) {
@@ -56,7 +58,7 @@ pub fn check_writable(path: &Path) -> Result<(), ResultError> {
 }
 
 impl Destination {
-    /// The destination at the end of all links.
+    /// Resolves `path`, following all symbolic links.
     pub fn of(path: &Path) -> io::Result<Self> {
         let mut at = path.to_owned();
         for _ in 0..LINKS_MAX {
@@ -83,8 +85,10 @@ impl Destination {
         Err(io::Error::other("a symbolic link loop"))
     }
 
-    /// Calls `write` with the file to write. A regular file gets its name only when all has
-    /// succeeded, so that an error leaves the former file as it was.
+    /// Calls `write` with the open destination.
+    ///
+    /// A regular file gets its final name only after everything has succeeded, so an error leaves
+    /// the previous file unchanged.
     pub fn write<T, E: From<io::Error>>(
         &self,
         write: impl FnOnce(&File) -> Result<T, E>,
@@ -125,7 +129,7 @@ impl Destination {
     }
 }
 
-/// Removes the files that are not complete, for a process that ends at once.
+/// Removes the temporary files of unfinished writes. Call this before the process exits abruptly.
 pub fn remove_unfinished() {
     for file in unfinished().iter() {
         let _ = std::fs::remove_file(file);
@@ -170,7 +174,7 @@ const STDOUT: [&str; 2] = ["/proc/self/fd/1", "/dev/fd/1"];
 /// Folders of files that are already open, whatever their kind.
 const OPEN_FILES: [&str; 2] = ["/proc", "/dev/fd"];
 
-/// A result file that cannot be used.
+/// An error in reading or writing a result file.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ResultError {
@@ -178,7 +182,7 @@ pub enum ResultError {
     Io { path: PathBuf, source: io::Error },
     #[error("{path}: not a result of schema version {SCHEMA_VERSION}: {reason}; rerun the trial")]
     Format { path: PathBuf, reason: String },
-    /// A copy of a result beside it, which would count twice.
+    /// A duplicate of another result in the same directory, which would be counted twice.
     #[error("{path}: a copy of {id}.json in the same directory")]
     Copy { path: PathBuf, id: String },
 }

@@ -13,7 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 impl TrialResult {
-    /// Writes `<dir>/<id>.json`, whole or not at all.
+    /// Writes `<dir>/<id>.json` atomically and returns its path.
     pub fn write(&self, dir: &Path) -> Result<PathBuf, ResultError> {
         let path = dir.join(format!("{}.json", self.id));
         let text = serde_json::to_string_pretty(self).map_err(|error| no_result(&path, error))?;
@@ -27,14 +27,17 @@ impl TrialResult {
         checked(path, serde_json::from_str(&text))
     }
 
-    /// Like [`Self::read_usable`], but any file that cannot be used is an error.
+    /// Reads all results like [`Self::read_usable`], but returns an error if any file is unusable.
     pub fn read_all(dir: &Path) -> Result<Vec<Self>, ResultError> {
         let (results, others) = Self::read_usable(dir)?;
         others.into_iter().next().map_or(Ok(results), Err)
     }
 
-    /// All results of a directory: those of files by file name, then packed ones by id. With them
-    /// comes an error for each `*.json` or pack that cannot be used.
+    /// Reads all results in a directory, and also returns an error for each unusable `*.json` file
+    /// or pack (`*.json.gz`).
+    ///
+    /// Results from individual files come first, sorted by file name. Packed results follow, sorted
+    /// by id.
     pub fn read_usable(dir: &Path) -> Result<(Vec<Self>, Vec<ResultError>), ResultError> {
         let (mut packed, mut others) = Self::read_packs(dir)?;
         let mut results = Vec::new();
@@ -54,7 +57,8 @@ impl TrialResult {
         Ok((results, others))
     }
 
-    /// The usable results of a directory. `notice` gets a line for the first files that are skipped.
+    /// Reads the usable results in a directory, and reports the first few skipped files to
+    /// `notice`.
     pub fn read_noting(dir: &Path, notice: &dyn Fn(&str)) -> Result<Vec<Self>, ResultError> {
         const NAMED_MAX: usize = 5;
         let (results, others) = Self::read_usable(dir)?;
@@ -69,8 +73,10 @@ impl TrialResult {
         Ok(results)
     }
 
-    /// The results in the packs of a directory by id, and an error for each pack that cannot be
-    /// used. Of results with the same id the last one counts.
+    /// Reads the packs (`*.json.gz`) in a directory, and returns their results by id with an error
+    /// for each unusable pack.
+    ///
+    /// If several results have the same id, the last one is kept.
     pub fn read_packs(
         dir: &Path,
     ) -> Result<(BTreeMap<String, Self>, Vec<ResultError>), ResultError> {

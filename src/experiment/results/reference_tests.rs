@@ -108,7 +108,7 @@ fn metrics(has_unit: bool) -> Vec<String> {
     let all = METRICS.iter().zip(MEANINGS).filter(|(row, _)| row.unit.is_some() == has_unit);
     all.map(|(row, words)| {
         let column =
-            row.column.map(|column| format!(" Its column is `{}`.", column.1)).unwrap_or_default();
+            row.column.map(|column| format!(" CSV column: `{}`.", column.1)).unwrap_or_default();
         format!("`{}` | {} | {}{column}", row.name, row.metric().unit(), plain(words))
     })
     .collect()
@@ -117,15 +117,15 @@ fn metrics(has_unit: bool) -> Vec<String> {
 /// The columns whose content does not follow from a parameter or a metric.
 const COLUMNS: [(&str, &str); 10] = [
     ("experiment", "The id of the experiment"),
-    ("repeat", "The number of the repeat, by which compared trials are paired"),
+    ("repeat", "The number of the repetition, by which compared trials are paired"),
     ("id", "The id of the trial, which names its JSON file"),
-    ("valid", "Whether the trial counts"),
-    ("invalid_reason", "Why it does not count"),
-    ("simulated", "Whether it ran in virtual time"),
-    ("started_at", "Its start, in UTC"),
-    ("commit", "The commit of the program"),
-    ("source", "A digest of the program's source"),
-    ("cpu_model", "The processor"),
+    ("valid", "Whether the trial is valid"),
+    ("invalid_reason", "The reasons why the trial is invalid"),
+    ("simulated", "Whether the trial was simulated"),
+    ("started_at", "The start time of the trial, in UTC"),
+    ("commit", "The commit from which the binary was built"),
+    ("source", "A digest of the binary's source code"),
+    ("cpu_model", "The processor model"),
 ];
 
 fn columns() -> Vec<String> {
@@ -133,9 +133,9 @@ fn columns() -> Vec<String> {
     let row = |(name, content): (String, Content)| {
         let words = match content {
             Content::Parameter(key, _) if key == name => return None,
-            Content::Parameter(key, _) => format!("The parameter `{key}`"),
-            Content::Notes => "The marks of the trial, and what limited it".to_owned(),
-            Content::Shards(at) => format!("The {} of the code", ["k", "m"][at]),
+            Content::Parameter(key, _) => format!("The parameter `{key}`, in this column's unit"),
+            Content::Notes => "The trial's caveats and its bottleneck".to_owned(),
+            Content::Shards(at) => format!("The {} of the erasure code k+m", ["k", "m"][at]),
             Content::Metric(..) | Content::Mean(_) => return None,
             Content::Count(kind) => format!("The number of `{kind}` operations"),
         };

@@ -1,9 +1,9 @@
-//! All trials of a run as one table, `trials.csv`, with a row for each trial.
+//! The file `trials.csv`, which has one row for each trial of a run.
 //!
-//! The columns are the same for every run: the origin of the numbers, the parameters, and the
-//! measurements. Cells are names, or numbers in the unit that ends their column's name (s, bytes,
-//! bit/s; a share is 0 to 1). A cell is empty if the trial does not have the value, and all
-//! measurements of an invalid trial are empty.
+//! Every run has the same columns: the provenance, the parameters and the measurements. A cell
+//! holds a name, or a number in the unit that ends the column's name (s, bytes or bit/s; a share is
+//! a fraction from 0 to 1). A cell is empty if the trial lacks the value, and all measurements of
+//! an invalid trial are empty.
 
 use super::atomic_file::{ResultError, write_atomically};
 use crate::model::metric::table::METRICS;
@@ -17,7 +17,7 @@ use distkv_bench::Phase;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
-/// Writes `<folder>/trials.csv`, sorted by experiment, repeat and id.
+/// Writes `<folder>/trials.csv`, sorted by experiment, repetition and id, and returns its path.
 pub fn write(folder: &Path, results: &[TrialResult]) -> Result<PathBuf, ResultError> {
     write_parsed(folder, results.iter().zip(&parse_parameters(results)))
 }
@@ -33,7 +33,7 @@ pub fn write_parsed<'a>(
     Ok(path)
 }
 
-/// The text of the table.
+/// Returns the contents of `trials.csv` for `results`.
 pub fn text(results: &[TrialResult]) -> String {
     text_of_parsed(results.iter().zip(&parse_parameters(results)))
 }
@@ -184,8 +184,9 @@ fn line(cells: &[String]) -> String {
     cells.iter().map(|cell| csv_text(cell)).collect::<Vec<_>>().join(",") + "\n"
 }
 
-/// A text for CSV, quoted where needed. A text that a spreadsheet would calculate gets an
-/// apostrophe, which keeps it a text.
+/// Formats `text` as a CSV cell, quoted if necessary.
+///
+/// Text that a spreadsheet would evaluate as a formula is prefixed with an apostrophe.
 pub fn csv_text(text: &str) -> String {
     let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']);
     let guard = if is_formula && text.parse::<f64>().is_err() { "'" } else { "" };

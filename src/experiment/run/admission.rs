@@ -11,7 +11,7 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 impl Plan {
-    /// Refuses all that the run would refuse of this machine and its folder, and changes nothing.
+    /// Checks that this machine and the results directory allow the run, without changing anything.
     pub fn check(&self) -> Result<(), RunError> {
         for name in ["summary.md", "trials/any", "work/any", "figures/any"] {
             let path = self.out.join(name);
@@ -29,7 +29,8 @@ impl Plan {
         Ok(guard::check_space(folder, guard::needed_bytes(&self.trials))?)
     }
 
-    /// Takes the locks of the run. Simulated runs share the machine with each other, but no folder.
+    /// Takes the locks for the run. Simulated runs may share a machine, but not a results
+    /// directory.
     pub fn reserve(&self) -> Result<Vec<Alone>, RunError> {
         let locks = self.take_locks()?;
         guard::check_queue()?;

@@ -1,7 +1,8 @@
-//! The agent on each host: carries out the requests from its input, and leaves nothing behind.
+//! The agent that runs on each host, executes the requests from its input, and cleans up when it
+//! exits.
 //!
-//! Its main thread starts the nodes, which die with it. If this host has the load, the trial runs
-//! on another thread, and asks for all its nodes through the pipe.
+//! Its main thread starts the nodes, which exit with it. On the load host, the trial runs on
+//! another thread and controls all its nodes through the pipe.
 
 use crate::hosts::cluster::{LocalNodes, Site};
 use crate::hosts::file::HostsError;
@@ -32,10 +33,12 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-/// Answers the requests from standard input until that ends. Data is in a new folder in `dir`.
+/// Serves requests from standard input until it is closed. Data is kept in a new directory in
+/// `dir`.
 ///
 /// # Errors
-/// [`HostsError`] if the agent cannot start. Later errors are answers to the requests.
+/// Returns a [`HostsError`] if the agent cannot start. Later errors are sent as replies to the
+/// requests.
 pub fn run(dir: &Path) -> Result<(), HostsError> {
     let data = DataDir::new(dir).map_err(|error| {
         let remedy = "set dir in the hosts file to a writable directory";

@@ -21,44 +21,46 @@ use distkv_core::rng::Rng;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// Knows what the results of a run are for.
+/// An adviser that tells the runner which points need more repetitions.
 pub trait Guide {
-    /// What is still open in the experiment with this id, all of whose `results` are given.
+    /// Returns the further repetitions that `experiment` needs, given all its `results`.
     fn wishes(&self, experiment: &str, results: &[TrialResult]) -> Vec<Wish>;
 
-    /// Called whenever new results are on disk, while nothing is measured.
+    /// Handles new results after they have been written to disk. No measurement runs during the
+    /// call.
     fn after_comparison(&mut self);
 }
 
-/// A reason for one more repeat of some points.
+/// A request for one more repetition of some points.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum Wish {
-    /// A claim has no answer yet.
+    /// A prediction or sanity check is still undecided.
     Answer {
         /// The points that it compares.
         points: Vec<TrialConfig>,
-        /// The number of further pairs that it is expected to need.
+        /// The expected number of further pairs of trials that it needs.
         pairs: usize,
-        /// True for a sanity check of the harness, which yields to all predictions.
+        /// Whether it is a sanity check of the harness, which has lower priority than all
+        /// predictions.
         is_check: bool,
     },
-    /// The interval of a figure's point is too wide.
+    /// The confidence interval of a figure's point is too wide.
     Narrower {
-        /// The point. All that it is compared with are repeated with it.
+        /// The point. All points that it is compared with are repeated too.
         point: Box<TrialConfig>,
-        /// What one more repeat is expected to gain, in a unit that all points have in common.
+        /// The expected benefit of one more repetition, in a unit that is common to all points.
         gain: f64,
     },
 }
 
-/// How the run of a plan has ended.
+/// The outcome of running a plan.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct RunEnd {
-    /// Its trials.
+    /// The number of trials with each outcome.
     pub tally: RunTally,
-    /// True if the budget ran out before the first round was complete.
+    /// Whether the time budget ran out before the first round was complete.
     pub is_cut_short: bool,
 }
 
@@ -84,7 +86,8 @@ struct PlanRun<'a> {
 }
 
 impl Plan {
-    /// Runs the plan, after [`Self::claim_folder`] and with the locks of [`Self::reserve`].
+    /// Runs the plan. The caller must have called [`Self::claim_folder`], and must hold the locks
+    /// from [`Self::reserve`].
     pub fn run(
         &self,
         launcher: &mut dyn TrialLauncher,

@@ -1,9 +1,10 @@
-//! Calibration: measures the costs of this machine for trials in virtual time.
+//! Calibration: measures this machine's costs for simulated trials.
 //!
-//! The disk and wake-ups are measured directly. The CPU costs of nodes are fitted to real trials by
-//! non-negative least squares over loop iterations, datagrams, bytes and syncs. Each node of each
-//! trial is a row, and its error is relative to its CPU time. The same trials then run in virtual
-//! time, and the result includes their errors: no cost is adjusted to make them smaller.
+//! The disk and thread wake-ups are measured directly. The CPU costs of nodes are fitted to real
+//! trials by non-negative least squares over loop iterations, datagrams, bytes and syncs. Each node
+//! of each trial is one observation, and its error is taken relative to its CPU time. The same
+//! trials are then simulated, and the result records their errors. No cost is adjusted to reduce
+//! these errors.
 
 use crate::machine::provenance;
 use crate::measure::TrialLauncher;
@@ -18,9 +19,11 @@ use distkv_sim::timed::Costs;
 use std::path::Path;
 use std::time::Duration;
 
-/// The trials to which costs are fitted: small and large values, few and many clients, replication
-/// and erasure coding. Only trials that differ in the length of datagrams tell their cost from that of
-/// their bytes.
+/// Returns the trials to which the costs are fitted: small and large values, few and many clients,
+/// replication and erasure coding.
+///
+/// Some trials differ only in the datagram size, which separates the cost per datagram from the
+/// cost per byte.
 pub fn trials(duration: Duration) -> Vec<TrialConfig> {
     let mut all = Vec::new();
     for value_bytes in [512, 8192, 65_536, 524_288] {
@@ -45,12 +48,14 @@ pub fn trials(duration: Duration) -> Vec<TrialConfig> {
     [all.clone(), all.iter().filter(is_fragmented).map(short).collect()].concat()
 }
 
-/// Measures this machine: the disk under `dir` and wake-ups directly, and the CPU costs with real
-/// `trials`, which `launcher` runs. The same trials then run in virtual time. `progress` gets a
-/// line after each step.
+/// Calibrates the simulation for this machine.
+///
+/// The disk under `dir` and thread wake-ups are measured directly. The CPU costs are fitted to
+/// `trials`, which `launcher` runs first with real processes and then in simulation. `progress`
+/// receives a line after each step.
 ///
 /// # Errors
-/// [`CalibrationError`]; files of the failed step may be left in `dir`.
+/// Returns a [`CalibrationError`] if a step fails. That step may leave files in `dir`.
 pub fn calibrate(
     launcher: &mut dyn TrialLauncher,
     dir: &Path,

@@ -25,7 +25,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The hosts of a file. Their agents end with this value.
+/// A launcher that runs trials on the hosts of a hosts file. Their agents exit when it is dropped.
 pub struct Fleet {
     file: HostsFile,
     program: Program,
@@ -35,7 +35,7 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    /// Reads the hosts file. The hosts are reached when they are needed.
+    /// Reads the hosts file. No host is contacted until it is needed.
     pub fn new(file: &Path) -> Result<Self, HostsError> {
         let file = HostsFile::read(file)?;
         let program = Program::this().map_err(|error| {
@@ -49,8 +49,10 @@ impl Fleet {
         Ok(Self { file, program, agents, host_pipes, facts: Vec::new() })
     }
 
-    /// Reaches and checks all hosts before anything is measured. `disk_bytes` is the space that a
-    /// trial needs on all of them together. Returns remarks on the hosts.
+    /// Connects to all hosts and checks them before any measurement. Returns remarks about the
+    /// hosts.
+    ///
+    /// `disk_bytes` is the disk space that a trial needs on all hosts together.
     pub fn look(&mut self, disk_bytes: u64) -> Result<Vec<String>, HostsError> {
         self.reach()?;
         let host_pipes: Vec<_> = held(&self.host_pipes).iter().flatten().cloned().collect();
@@ -63,12 +65,12 @@ impl Fleet {
         }
     }
 
-    /// The hosts with nodes, for clusters that are loaded from this machine.
+    /// Returns the hosts that run nodes, for a cluster whose load comes from this machine.
     pub fn site(&self) -> Site {
         Site::hosts(self.pipes(), self.places().1, Vec::new())
     }
 
-    /// Generators on all hosts for load, for a store that they can all reach.
+    /// Starts load generators on all load hosts, for a store that each of them can reach.
     pub fn generators(&self, sessions: &Sessions) -> Result<Generators, HostsError> {
         let places = Place::hosts(&self.pipes(), &self.loads());
         Generators::open(places, 0, sessions).map_err(HostsError::Hosts)
@@ -97,7 +99,7 @@ impl Fleet {
         (load, nodes.into_iter().map(|host| self.place(host)).collect())
     }
 
-    /// Starts an agent on every host that has none, on all of them at once.
+    /// Starts an agent on every host that has none, in parallel.
     pub fn reach(&mut self) -> Result<(), HostsError> {
         let is_there = |pipe: &Arc<HostPipe>| pipe.is_open() && !pipe.is_silent();
         let lost = |pipe: &Option<Arc<HostPipe>>| !pipe.as_ref().is_some_and(is_there);

@@ -36,39 +36,41 @@ use std::path::PathBuf;
 use std::time::Duration;
 use thiserror::Error;
 
-/// Numbers of trials by how they ended.
+/// The number of trials with each outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RunTally {
-    /// Trials run now.
+    /// The trials that this run measured.
     pub run: usize,
-    /// Trials with a valid result from before.
+    /// The trials that already had a valid result.
     pub reused: usize,
-    /// Trials whose result another experiment of the same run has.
+    /// The trials that took their result from another experiment of the same run.
     pub shared: usize,
-    /// Trials run now whose results do not count.
+    /// The trials that this run measured and found invalid.
     pub invalid: usize,
-    /// Trials skipped because something that they need is missing.
+    /// The trials that were skipped because a prerequisite is missing.
     pub skipped: usize,
-    /// Reused or shared results from another build of the program or another machine.
+    /// The reused or shared results that come from another build or another machine.
     pub foreign: usize,
-    /// True if the run was stopped before its end.
+    /// Whether the run was cancelled.
     pub cancelled: bool,
 }
 
-/// The valid results that may stand for a trial that is to be run.
+/// The existing valid results that may be used instead of running a trial.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reuse {
-    /// All results with the trial's parameters: a changed figure must not cost hours of
-    /// measurements.
+    /// Any result with the trial's parameters, so that changing a figure does not require hours of
+    /// new measurements.
     #[default]
     All,
-    /// Only results of this build of the program on this machine. The others are moved to
+    /// Only results from this build on this machine. The others are moved to
     /// [`REPLACED`](crate::result::REPLACED).
     Own,
 }
 
-/// True if two results have the same sources, compiler and CPU model, so that one may stand for the
-/// other. The digest of the sources includes the code that only draws.
+/// Returns true if two results have the same sources, compiler and CPU model, and are therefore
+/// interchangeable.
+///
+/// The digest of the sources also covers the code that only draws figures.
 pub fn is_of_same_build(one: &Provenance, other: &Provenance) -> bool {
     (&one.source, &one.rustc, &one.cpu_model) == (&other.source, &other.rustc, &other.cpu_model)
 }
@@ -87,8 +89,10 @@ pub enum RunError {
     Io { path: PathBuf, source: std::io::Error },
 }
 
-/// The trials of all experiments, sorted by repeat, so that a run that ends early has whole repeats
-/// of everything. Trials for which `needs` is true have at least `needed` repeats.
+/// Returns the trials of all experiments, sorted by repetition, so that a run that ends early has
+/// complete repetitions of every experiment.
+///
+/// Trials for which `needs` returns true get at least `needed` repetitions.
 pub fn plan(
     experiments: &[Experiment],
     seed: u64,
@@ -107,9 +111,11 @@ pub fn plan(
     Ok(trials)
 }
 
-/// Marks the trials that take the result of an earlier trial of another experiment with the same
-/// parameters and repeat. If any of the trials that it is compared with is run anew, so is the
-/// trial itself: the machine may have changed since the earlier result.
+/// Returns, for each trial, whether it takes the result of an earlier trial of another experiment
+/// with the same parameters and repetition.
+///
+/// A trial is measured again if any trial that it is compared with must be measured, because the
+/// machine may have changed since the earlier result.
 pub fn shared(trials: &[Trial]) -> Vec<bool> {
     let mut first = BTreeMap::new();
     let could_be: Vec<bool> = trials
@@ -126,12 +132,13 @@ pub fn shared(trials: &[Trial]) -> Vec<bool> {
     is_shared
 }
 
-/// Expected time of all trials, if they run one by one.
+/// Returns the expected total time of `trials` if they run sequentially.
 pub fn estimated_time(trials: &[Trial]) -> Duration {
     trials.iter().map(|trial| trial.parameters().estimated_time()).sum()
 }
 
-/// Expected time in which the trials measure, without start-up, load and warm-up.
+/// Returns the expected total measurement time of `trials`, without startup, load phase and
+/// warm-up.
 pub fn measuring_time(trials: &[Trial]) -> Duration {
     trials.iter().map(|trial| trial.parameters().measuring_time()).sum()
 }

@@ -27,8 +27,8 @@ impl Part {
 }
 
 impl Plan {
-    /// The time that the whole run may take, including what earlier runs have spent on its
-    /// experiments.
+    /// Returns the time budget of the whole run, including the time that earlier runs have spent on
+    /// its experiments.
     pub fn allowed_time(&self) -> Duration {
         self.request.budget.unwrap_or_else(|| self.parts().iter().map(|part| part.budget).sum())
     }

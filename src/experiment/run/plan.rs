@@ -1,4 +1,5 @@
-//! The plan of a run: its first round, its budget, and all else that is known before it begins.
+//! The plan of a run: its first round of trials, its time budget, and everything else that is known
+//! before it starts.
 
 use super::request::Request;
 use super::{is_of_same_build, plan, shared};
@@ -20,42 +21,43 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Why a request has no plan.
+/// The reason why a request cannot be planned.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PlanError {
     /// An experiment cannot be run as written.
     #[error(transparent)]
     Spec(#[from] SpecError),
-    /// The results that are there already cannot be read.
+    /// The existing results cannot be read.
     #[error(transparent)]
     Results(#[from] ResultError),
-    /// The request makes no sense, for this reason.
+    /// The request is invalid, for the given reason.
     #[error("{0}")]
     Refused(String),
 }
 
-/// The trials of a run, and all else that is known before it begins.
+/// The trials of a run, and everything else that is known before it starts.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Plan {
-    /// What was asked for.
+    /// The request that was planned.
     pub request: Request,
-    /// The chosen experiments as in their files.
+    /// The selected experiments, as written in their files.
     pub files: Vec<Experiment>,
-    /// The same under the profile and `--set`; those that the profile leaves out have no repeats.
+    /// The same experiments with the profile and `--set` applied. Those that the profile omits have
+    /// no repetitions.
     pub experiments: Vec<Experiment>,
-    /// What `--set` has changed.
+    /// The changes made by `--set`.
     pub overrides: Overrides,
-    /// The trials of the first round in their order; with a share, only its own.
+    /// The trials of the first round, in order. With `--share`, only the trials of that share.
     pub trials: Vec<Trial>,
-    /// The folder of the results.
+    /// The results directory.
     pub out: PathBuf,
-    /// The results that are there already.
+    /// The results that are already in the directory.
     pub existing: Vec<TrialResult>,
-    /// What the folder's experiments have had so far, and what is wanted of them now.
+    /// The time spent so far on the directory's experiments, and what is now requested of them.
     pub efforts: Efforts,
-    /// The ids of the experiments to which the runner adds repeats.
+    /// The ids of the experiments to which the runner adds repetitions.
     pub open: BTreeSet<String>,
     /// The ids of the experiments whose trials must run whole.
     whole: BTreeSet<String>,
@@ -66,8 +68,10 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Plans `request`, and writes nothing. Trials for which `decides_claim` holds may get more
-    /// repeats. `notice` gets what the user should know beside the plan.
+    /// Plans `request` without writing any file.
+    ///
+    /// Trials for which `decides_claim` returns true may get more repetitions. `notice` receives
+    /// messages for the user.
     pub fn new(
         mut request: Request,
         decides_claim: impl Fn(&Trial) -> bool,
@@ -260,14 +264,14 @@ impl Plan {
         if self.request.has_default_budget { self.spent(&self.efforts) } else { Duration::ZERO }
     }
 
-    /// The time that this run's experiments have had, by `efforts`.
+    /// Returns the time spent on this run's experiments, according to `efforts`.
     pub fn spent(&self, efforts: &Efforts) -> Duration {
         let ids: BTreeSet<&str> = self.trials.iter().map(|one| one.experiment.as_str()).collect();
         efforts.spent(ids)
     }
 
-    /// The expected time of those comparisons of the first round that have a trial to be measured for
-    /// which `is_counted` holds.
+    /// Returns the expected time of the first round, counting only comparisons in which
+    /// `is_counted` returns true for a trial that is to be measured.
     pub fn expected_time(&self, is_counted: impl Fn(&Trial) -> bool) -> Duration {
         let measured = self.measured().filter(|all| all.iter().any(|trial| is_counted(trial)));
         let time = |all: Vec<&Trial>| {
@@ -285,7 +289,8 @@ impl Plan {
         self.expected_time(|trial| is_counted(trial) && !kept.contains(trial.id().as_str()))
     }
 
-    /// The disk space of the largest comparison, with the reserve that nodes keep free.
+    /// Returns the disk space that the largest comparison needs, in bytes, including the reserve
+    /// that nodes keep free.
     pub fn needed_bytes(&self) -> u64 {
         let bytes = |all: Vec<&Trial>| {
             let configs: Vec<Parameters> = all.iter().map(|one| one.parameters()).collect();
@@ -324,8 +329,8 @@ impl Plan {
         done.into_iter().filter(move |one| !anew.contains(&one.id))
     }
 
-    /// The valid results of planned trials that are there already, and those among them that
-    /// another build or machine has measured.
+    /// Returns the existing valid results of planned trials, and the subset of them that comes from
+    /// another build or machine.
     pub fn done(&self) -> (Vec<&TrialResult>, Vec<&TrialResult>) {
         let (planned, now) = (self.ids(), provenance::collect(&self.out));
         let valid =
@@ -336,7 +341,7 @@ impl Plan {
         )
     }
 
-    /// The conditions of this machine that will distort the trials that are still to be measured.
+    /// Returns the conditions of this machine that will distort the remaining trials.
     pub fn distortions(&self) -> Vec<Distortion> {
         let kept: BTreeSet<&str> = self.kept().map(|result| result.id.as_str()).collect();
         let real: Vec<Parameters> = self
@@ -358,10 +363,10 @@ impl Plan {
         distortions(&machine, &withheld, real.iter().any(Parameters::uses_disk))
     }
 
-    /// Stores the overrides beside the results.
+    /// Stores the overrides in the results directory.
     ///
     /// # Errors
-    /// If the folder has trials of these experiments with other overrides.
+    /// Returns an error if the directory has trials of these experiments with different overrides.
     pub fn claim_folder(&self) -> Result<(), SpecError> {
         self.overrides_of_folder()?.write(&self.out)
     }
@@ -371,8 +376,10 @@ impl Plan {
         self.overrides.added_to(&self.out, &self.experiments, ran)
     }
 
-    /// Tells which results belong in the figures after this run: all of other experiments, and of
-    /// its own the planned points, with all repeats that earlier runs have made.
+    /// Returns a filter for the results that belong in the figures after this run.
+    ///
+    /// It accepts all results of other experiments. Of this run's experiments, it accepts the
+    /// planned points, including all repetitions from earlier runs.
     pub fn drawn(&self) -> impl Fn(&TrialResult) -> bool {
         let mut known = self.experiments.clone();
         if self.overrides == Overrides::default() && !self.request.set.is_empty() {
@@ -393,8 +400,8 @@ impl Plan {
         }
     }
 
-    /// The reasons why results of planned trials are invalid, each with its count, the most frequent
-    /// first.
+    /// Returns the reasons why results of planned trials are invalid, each with its count, most
+    /// frequent first.
     pub fn invalid_reasons(&self) -> Vec<(String, usize)> {
         let (results, _) = TrialResult::read_usable(&self.out.join("trials")).unwrap_or_default();
         let (planned, mut counts) = (self.ids(), BTreeMap::new());

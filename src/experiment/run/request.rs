@@ -15,12 +15,12 @@ use std::time::Duration;
 /// The name by which `--only` selects the sections of the chapter. Their ids begin with it.
 const CHAPTER: &str = "chapter";
 
-/// A claim that `--only` names.
+/// A prediction or sanity check that `--only` selects, with its points.
 #[derive(Clone, Debug)]
 pub struct ClaimPoints {
-    /// The claim as it was named.
+    /// The name as the user gave it.
     pub name: String,
-    /// Its id.
+    /// The id of the prediction or sanity check.
     pub id: String,
     /// The id of its experiment.
     pub experiment: String,
@@ -28,7 +28,7 @@ pub struct ClaimPoints {
     pub sides: Vec<BTreeMap<String, toml::Value>>,
 }
 
-/// What a run is asked to do. The fields are the options of `distkv reproduce`.
+/// The request for a run. The fields correspond to the options of `distkv reproduce`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the help of the command describes them")]
@@ -48,9 +48,9 @@ pub struct Request {
     /// count against the first round, so that the same command can always complete it.
     #[doc(hidden)]
     pub has_default_budget: bool,
-    /// As a share: 0.05 for 5 %.
+    /// The requested precision as a fraction, such as 0.05 for 5 %.
     pub precision: Option<f64>,
-    /// The claims that were in `only`, which has the rest.
+    /// The predictions and sanity checks that `--only` named. The other names remain in `only`.
     pub claims: Vec<ClaimPoints>,
     /// The ids of experiments that get no trials, although the profile has them.
     #[doc(hidden)]
@@ -58,7 +58,7 @@ pub struct Request {
 }
 
 impl Request {
-    /// A request for all that `profile` runs of the usual experiments.
+    /// Creates a request for everything that `profile` runs from the default experiments.
     pub fn new(profile: &str) -> Self {
         Self {
             profile: profile.to_owned(),
@@ -79,7 +79,7 @@ impl Request {
         }
     }
 
-    /// The options that determine the trials, as names and values.
+    /// Returns the command-line options that determine the trials, as names and values.
     pub fn options(&self) -> Vec<(String, String)> {
         let option = |name: &str, value: String| (name.to_owned(), value);
         let mut options = vec![option("--profile", self.profile.clone())];
@@ -97,8 +97,11 @@ impl Request {
         options
     }
 
-    /// The time that the run may take, with what earlier runs have spent on its experiments. A
-    /// supplement after the chapter has more, which [`super::plan::Plan::allowed_time`] includes.
+    /// Returns the run's time budget, including the time that earlier runs have spent on its
+    /// experiments.
+    ///
+    /// A supplement after the chapter has an additional budget, which
+    /// [`super::plan::Plan::allowed_time`] includes.
     pub fn allowed_time(&self) -> Duration {
         self.budget.unwrap_or(Duration::from_secs(match self.profile.as_str() {
             "paper" => 7200,
@@ -108,7 +111,8 @@ impl Request {
         }))
     }
 
-    /// The wanted distance from an estimate to the ends of its interval, as a share of the estimate.
+    /// Returns the requested distance from an estimate to the ends of its confidence interval, as a
+    /// fraction of the estimate.
     pub fn wanted_precision(&self) -> f64 {
         self.precision.unwrap_or(if self.profile == "paper" { 0.05 } else { 0.1 })
     }
@@ -135,7 +139,8 @@ impl Request {
         self.claim_repeats.unwrap_or(usual)
     }
 
-    /// True if `only` names this experiment, which must be a chosen one, or one of its figures.
+    /// Returns true if `only` names `experiment` or one of its figures. The experiment must be
+    /// among the selected ones.
     pub fn names(&self, experiment: &Experiment) -> bool {
         let is_for_claim = self.claims.iter().any(|claim| claim.experiment == experiment.id);
         let is_it =
@@ -187,7 +192,8 @@ impl Request {
         }
     }
 
-    /// True if only some claims are asked of this chosen experiment.
+    /// Returns true if the selected `experiment` runs only to test some of its predictions or
+    /// sanity checks.
     pub fn is_for_claims(&self, experiment: &Experiment) -> bool {
         !self.claims.is_empty() && !self.names(experiment) && !self.follows_profile(experiment)
     }

@@ -1,7 +1,8 @@
-//! A share of the trials, for machines that work through an experiment side by side.
+//! The division of a run into shares, so that several machines can work on an experiment in
+//! parallel.
 //!
-//! All trials of one repeat of an experiment are in the same share. They are compared with each
-//! other, and so must run on the same machines, soon after each other.
+//! All trials of one repetition of an experiment belong to the same share. They are compared with
+//! each other, so they must run on the same machines and close together in time.
 
 use crate::model::trial::Trial;
 use std::collections::BTreeMap;
@@ -17,8 +18,9 @@ pub struct Share {
 }
 
 impl Share {
-    /// The trials of `all` that are in this share, in their order. All shares take about the same
-    /// time, and each trial is in exactly one.
+    /// Returns the trials of `all` that belong to this share, in their original order.
+    ///
+    /// Each trial belongs to exactly one share, and all shares take about the same time.
     pub fn of(self, all: Vec<Trial>) -> Vec<Trial> {
         let mut blocks: BTreeMap<(u32, String), Duration> = BTreeMap::new();
         for trial in &all {

@@ -1,4 +1,4 @@
-//! The catalogue of a folder of experiments: the question that each answers, and their order.
+//! The catalogue of a directory of experiments: the question that each answers, and their order.
 
 use super::figure_options::FigureOptions;
 use super::folder::{DEFAULT_EXPERIMENTS_DIR, ENGINEERING};
@@ -10,29 +10,33 @@ use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// What an experiment file says of its place among the others, and of how it is run.
+/// The metadata of an experiment file: its position in the catalogue, and how it is run.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[non_exhaustive]
 pub struct Entry {
     /// The id of the experiment.
     pub id: String,
-    /// The question that it answers, which is its heading in the report.
+    /// The question that the experiment answers, which is its heading in the report.
     pub question: Option<String>,
-    /// Experiments run and are shown by rising order; those without one come last.
+    /// The sort key by which experiments are run and shown, in ascending order. Experiments without
+    /// one come last.
     pub order: Option<i64>,
-    /// Its number as a section of the evaluation chapter. Sections precede all other experiments.
+    /// The experiment's section number in the evaluation chapter. Sections precede all other
+    /// experiments.
     pub section: Option<u32>,
     /// The place of its answer in the summary of the chapter. The first also supplies the figure.
     #[doc(hidden)]
     pub headline: Option<u32>,
-    /// True if it is in the subfolder `engineering`, and so runs only when it is named.
+    /// Whether the file is in the subdirectory `engineering`, and therefore runs only when it is
+    /// named.
     #[serde(skip)]
     pub is_aside: bool,
-    /// False if its trials must run whole, even those that could take turns.
+    /// Whether the trials may be interleaved. If it is false, they all run sequentially.
     pub turns: Option<bool>,
-    /// The assumptions for its table of configurations; None if it has no such table.
+    /// The assumptions for the experiment's table of configurations, or `None` if it has no such
+    /// table.
     pub disks: Option<DiskFailures>,
-    /// The claims that stand in its file, with their defaults.
+    /// The predictions and sanity checks in the file, with their defaults filled in.
     #[serde(default)]
     pub claims: Vec<toml::Table>,
     /// The panels of those figures that show several metrics, by the ids of the figures.
@@ -78,19 +82,19 @@ pub struct Entry {
     pub(super) profile: BTreeMap<String, ProfileEntry>,
 }
 
-/// How often disks fail, each independently of the others, and how soon they are replaced.
+/// A model of independent disk failures: how often disks fail, and how soon they are replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct DiskFailures {
-    /// The share of all disks that fail in a year.
+    /// The fraction of disks that fail per year.
     pub failure_rate: f64,
-    /// The time until a failed disk is replaced and filled again.
+    /// The time to replace a failed disk and restore its data, in days.
     pub replacement_days: f64,
 }
 
 impl Default for DiskFailures {
-    /// The figures of Backblaze's published calculation of durability.
+    /// Returns the values from Backblaze's published durability calculation.
     fn default() -> Self {
         Self { failure_rate: 0.00405, replacement_days: 6.5 }
     }
@@ -112,7 +116,7 @@ impl Entry {
         self.repeats.is_some() || in_profile.is_some_and(|repeats| repeats > 0)
     }
 
-    /// The ids of the figures that `profile` draws, if these are not all.
+    /// Returns the ids of the figures that `profile` draws, or `None` if it draws all.
     pub fn figures(&self, profile: &str) -> Option<&[String]> {
         self.profile.get(profile)?.figures.as_deref()
     }
@@ -151,7 +155,7 @@ impl Entry {
     }
 }
 
-/// The entries of some experiments, in their order.
+/// The metadata of a set of experiments, in their order.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Catalogue {
@@ -160,7 +164,7 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    /// The experiments that come with the program, in their order, and their catalogue.
+    /// Returns the built-in experiments in their order, and their catalogue.
     pub fn built_in() -> Result<(Vec<Experiment>, Self), SpecError> {
         Self::built_in_with(WorkloadSource::Files)
     }
@@ -190,7 +194,7 @@ impl Catalogue {
         (experiments, Self { entries })
     }
 
-    /// The entry of the experiment `id`.
+    /// Returns the entry of the experiment `id`.
     pub fn get(&self, id: &str) -> Option<&Entry> {
         self.entries.iter().find(|entry| entry.id == id)
     }
@@ -201,12 +205,12 @@ impl Catalogue {
         sections.map(|entry| entry.id.clone()).collect()
     }
 
-    /// The question of the experiment `id`, if it has one.
+    /// Returns the question of the experiment `id`, if it has one.
     pub fn question(&self, id: &str) -> Option<&str> {
         self.get(id)?.question.as_deref()
     }
 
-    /// The place of the experiment `id` in the order; unknown ones come last.
+    /// Returns the position of the experiment `id` in the order. Unknown experiments come last.
     pub fn rank(&self, id: &str) -> usize {
         self.entries.iter().position(|entry| entry.id == id).unwrap_or(self.entries.len())
     }

@@ -1,7 +1,7 @@
-//! One `[[figures]]` block of an experiment file: the data and the kind of a figure.
+//! A `[[figures]]` block of an experiment file, which defines the data and the kind of a figure.
 //!
-//! A block is parsed once, into a form that has everything its kind needs. This module draws
-//! nothing.
+//! Each block is parsed once, into a form that has everything its kind needs. This module does not
+//! draw.
 
 use super::break_even;
 use super::figure_options::FigureOptions;
@@ -13,30 +13,31 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::num::{NonZeroU64, NonZeroUsize};
 
-/// The `x` of a percentile plot, whose kind is [`FigureKind::Lines`]. It is no parameter of trials.
+/// The `x` of a percentile plot, whose kind is [`FigureKind::Lines`]. It is not a trial parameter.
 pub const PERCENTILE: &str = "percentile";
 
 /// One figure of an experiment.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(try_from = "Block")]
 pub struct FigureSpec {
-    /// File name without its extension.
+    /// The file name, without its extension.
     pub id: String,
-    /// Title above the plot.
+    /// The title above the plot.
     pub title: String,
-    /// Parameter on the x axis; empty if the kind has its own x axis (time line, distribution).
+    /// The parameter on the x axis; empty if the kind has its own x axis, as a timeline or a
+    /// distribution does.
     pub x: String,
     /// The metric that is drawn; in a stacked figure, the first part.
     pub y: Metric,
-    /// Parameters whose values name the series. If empty, there is one series.
+    /// The parameters whose values define the series. If there are none, the figure has one series.
     pub series: Vec<String>,
-    /// Values of parameters that select the trials to draw.
+    /// The parameter values that select the trials to draw.
     pub only: BTreeMap<String, toml::Value>,
     /// The theoretical bound to draw.
     pub bound: Option<BoundKind>,
     /// The kind of plot.
     pub kind: FigureKind,
-    /// The settings that change how the figure looks.
+    /// The settings that change the figure's appearance.
     pub adjusted: Adjusted,
 }
 
@@ -47,61 +48,63 @@ pub enum FigureKind {
     Lines,
     /// A bar for each series at each x.
     Bars,
-    /// A bar for each series at each x, made of parts.
+    /// A stacked bar for each series at each x.
     Stacked {
-        /// Metrics from the axis upwards, all with the same unit.
+        /// The stacked metrics from bottom to top, all with the same unit.
         parts: Vec<Metric>,
     },
-    /// `y` in each interval of the run over time, with the run's events.
+    /// The metric `y` in each interval of the run, with the run's events marked.
     Timeline,
-    /// Cumulative distribution of the samples or latencies that `y` names, over all trials.
+    /// The cumulative distribution of the samples or latencies that `y` names, over all trials.
     Cdf,
-    /// Ratio of one series to the baseline over two parameters, with the line where the ratio is 1.
+    /// The ratio of one series to the baseline over two parameters, with the break-even curve.
     Surface {
-        /// Parameter on the y axis.
+        /// The parameter on the y axis.
         y_axis: String,
-        /// The series that is compared with the baseline; needed if there are several.
+        /// The series to compare with the baseline; required if there are several.
         of: Option<String>,
     },
 }
 
-/// Adjustments of a figure that need no new trials. Settings that are absent follow from the data.
+/// The settings of a figure that can change without new trials. Unset ones are derived from the
+/// data.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Adjusted {
-    /// True for a main figure. Main figures lead the report, and a paper is made of them.
+    /// Whether this is a main figure. Main figures come first in the report, and are those meant
+    /// for a paper.
     pub paper: bool,
-    /// Place where the figure is shown.
+    /// The layout for which the figure is sized.
     pub width: Width,
-    /// True if the figure has no title and footnote, because a caption beside it has them.
+    /// Whether the title and footnote are omitted, because a caption provides them.
     pub bare: bool,
     /// The x axis.
     pub x: AxisSpec,
     /// The y axis.
     pub y: AxisSpec,
-    /// New names in the legend, by the original names.
+    /// The replacement names for the legend, by original name.
     pub names: BTreeMap<String, String>,
-    /// Original names of the series that come first, in order.
+    /// The original names of the series that come first, in order.
     pub order: Vec<String>,
-    /// True if y is the ratio to the experiment's baseline.
+    /// Whether y is shown as a ratio to the experiment's baseline.
     pub ratio: bool,
-    /// Parameter with one panel for each of its values.
+    /// The parameter that gets one panel for each of its values.
     pub facet: Option<String>,
-    /// True if each panel has its own y axis.
+    /// Whether each panel has its own y axis.
     pub own_y: bool,
 }
 
-/// Adjustments of an axis.
+/// The settings of an axis.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AxisSpec {
-    /// Label in words; the unit is added if the label has none.
+    /// The label. The unit is appended if the label has none.
     pub label: Option<String>,
-    /// Start and end of the axis.
+    /// The start and end of the axis.
     pub range: Option<[f64; 2]>,
-    /// Linear or logarithmic.
+    /// The scale: linear or logarithmic.
     pub scale: Option<ScaleKind>,
 }
 
-/// Scale of an axis.
+/// The scale of an axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ScaleKind {
@@ -111,16 +114,16 @@ pub enum ScaleKind {
     Log,
 }
 
-/// Place where a figure is shown. It determines the width and the size of the text.
+/// The layout for which a figure is sized, which determines its width and font size.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Width {
-    /// One of two columns.
+    /// One column of a two-column page.
     #[default]
     Column,
-    /// Both columns.
+    /// The full text width.
     Text,
-    /// A slide of a presentation.
+    /// A presentation slide.
     Slide,
 }
 
@@ -128,17 +131,20 @@ pub enum Width {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BoundKind {
-    /// Storage over user bytes is at least n/k.
+    /// The minimum storage overhead, n/k.
     NOverK,
-    /// Most puts per second on the leader's link, with full copies to N - 1 other nodes.
+    /// The maximum write throughput on the leader's link with replication to N - 1 other nodes.
     LinkFullCopies,
-    /// Limit of the leader's link, with a line for each code: the most operations per second, or
-    /// the lowest latency of a put (its bytes on the link and one round trip, or the queue of
-    /// clients for the link if that takes longer).
+    /// The bandwidth bound of the leader's link, with one line per code.
+    ///
+    /// It is either the maximum throughput or the minimum write latency. The latter is the
+    /// transmission time plus one round trip, or the time that clients queue for the link if that
+    /// is longer.
     Link,
-    /// Lowest latency of a put: one round trip, and one sync as measured in the trials.
+    /// The minimum write latency: one round trip, plus one sync as measured in the trials.
     RoundTripAndSync,
-    /// Bytes sent to N - 1 other nodes per user byte, (N - 1)/k, with a line for each code.
+    /// The bytes sent to N - 1 other nodes per byte of user data, (N - 1)/k, with one line per
+    /// code.
     WireShards,
 }
 
@@ -290,7 +296,8 @@ impl Block {
 }
 
 impl FigureSpec {
-    /// True if `other` draws the same data in the same kind of plot, whatever its id and title.
+    /// Returns true if `other` draws the same data in the same kind of plot, regardless of its id
+    /// and title.
     pub fn is_like(&self, other: &Self) -> bool {
         let drawn = |figure: &Self| {
             let what =
@@ -300,7 +307,8 @@ impl FigureSpec {
         drawn(self) == drawn(other)
     }
 
-    /// Every parameter that the figure names. The parser of experiments checks that all exist.
+    /// Returns every parameter that the figure refers to. The experiment parser checks that they
+    /// all exist.
     pub fn parameters(&self) -> impl Iterator<Item = &String> {
         let y_axis = match &self.kind {
             FigureKind::Surface { y_axis, .. } => Some(y_axis),
@@ -327,7 +335,7 @@ impl FigureSpec {
         }
     }
 
-    /// The metrics that the figure needs of a result: its parts, or `y`.
+    /// Returns the metrics that the figure needs from a result: its stacked parts, or `y`.
     pub fn metrics(&self) -> Vec<&Metric> {
         match &self.kind {
             FigureKind::Stacked { parts } => parts.iter().collect(),
@@ -447,7 +455,7 @@ fn check_y(kind: KindName, y: &Metric) -> Result<(), String> {
 }
 
 impl Adjusted {
-    /// The name in the legend for the series `name`: the adjusted one, if there is one.
+    /// Returns the legend text for the series `name`, which is its replacement name if it has one.
     pub fn shown(&self, name: &str) -> String {
         self.names.get(name).map_or_else(|| name.to_owned(), Clone::clone)
     }

@@ -1,5 +1,4 @@
-//! Finds the experiments that a path means: those of a folder, that of one file, or the built-in
-//! ones.
+//! Resolves a path to experiments: those in a directory, the one in a file, or the built-in ones.
 
 use super::catalogue::{Catalogue, Entry};
 use super::recorded::WorkloadSource;
@@ -10,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 impl Experiment {
-    /// The experiments that [`Catalogue::read`] finds at `path`.
+    /// Returns the experiments that [`Catalogue::read`] finds at `path`.
     pub fn all_in(path: &Path) -> Result<Vec<Self>, SpecError> {
         let (experiments, _) = Catalogue::read(path)?;
         Ok(experiments)
@@ -18,7 +17,7 @@ impl Experiment {
 }
 
 impl Efforts {
-    /// Removes from `experiments` the figures that their runs were not asked for.
+    /// Removes from `experiments` the figures that their runs did not request.
     pub fn keep_wanted_figures(&self, experiments: &mut [Experiment]) {
         for experiment in experiments {
             if let Some(ids) = self.0.get(&experiment.id).and_then(|effort| effort.figures.as_ref())
@@ -33,14 +32,16 @@ impl Efforts {
 }
 
 impl Catalogue {
-    /// The experiments in the folder `path` and its subfolder `engineering`, or the one in the file
-    /// `path`, in their order and with their catalogue. If the folder does not exist, or has only
-    /// costs or claims, the built-in experiments are used. So a file can be changed or added without
-    /// a new build.
+    /// Reads the experiments at `path`, and returns them in their order with their catalogue.
+    ///
+    /// The path is a single file or a directory, whose subdirectory `engineering` is included. If
+    /// the directory does not exist, or holds only a calibration or predictions, the built-in
+    /// experiments are used. Experiment files can thus be changed or added without rebuilding the
+    /// binary.
     ///
     /// # Errors
-    /// [`SpecError`] as for [`Experiment::parse`], and if a file cannot be read, a folder has no
-    /// experiment, or two experiments have the same id.
+    /// Returns a [`SpecError`] as [`Experiment::parse`] does, and also if a file cannot be read, a
+    /// directory has no experiment, or two experiments have the same id.
     pub fn read(path: &Path) -> Result<(Vec<Experiment>, Self), SpecError> {
         Self::read_with(path, WorkloadSource::Files)
     }
@@ -78,8 +79,10 @@ fn read(file: &Path, workloads: WorkloadSource<'_>) -> Result<(Experiment, Entry
     Experiment::parse_listed(&file.display().to_string(), &text, workloads)
 }
 
-/// The file that `path` means. Released files were named by their ids, so a missing `e1.toml` means
-/// the experiment `E1` of its folder.
+/// Returns the file to which `path` refers.
+///
+/// If a file such as `e1.toml` does not exist, the path refers to the experiment with the id `E1`
+/// in the same directory. This keeps the file names of earlier releases working.
 pub fn resolved(path: &Path) -> PathBuf {
     resolved_with(path, WorkloadSource::Files)
 }
@@ -115,8 +118,11 @@ pub(super) fn successor(name: &str) -> &str {
     }
 }
 
-/// The folder that has the claims and costs for the experiments at `path`: that folder, that of the
-/// file, or the one above a subfolder `engineering`.
+/// Returns the directory that holds the predictions and the calibration for the experiments at
+/// `path`.
+///
+/// This is `path` itself or, for a file, its directory. For the subdirectory `engineering`, it is
+/// the parent directory.
 pub fn folder_of(path: &Path) -> &Path {
     let is_file = path.is_file() || is_toml(path) && !path.is_dir();
     let folder = if is_file { path.parent().unwrap_or(path) } else { path };
@@ -178,9 +184,9 @@ fn unreadable(file: &Path, error: &dyn std::fmt::Display) -> SpecError {
 /// The costs in virtual time, in the folder of the experiments.
 pub(super) const CALIBRATION_FILE: &str = "calibration.json";
 const CLAIMS_FILE: &str = "claims/claims.toml";
-/// The folder of the experiment files, relative to the root of a checkout.
+/// The directory of the experiment files, relative to the root of a checkout.
 pub const DEFAULT_EXPERIMENTS_DIR: &str = "experiments";
-/// The earlier name of [`DEFAULT_EXPERIMENTS_DIR`].
+/// An alias of [`DEFAULT_EXPERIMENTS_DIR`].
 pub const USUAL: &str = DEFAULT_EXPERIMENTS_DIR;
 /// The subfolder of those that no profile runs.
 pub(super) const ENGINEERING: &str = "engineering";

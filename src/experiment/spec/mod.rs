@@ -1,8 +1,8 @@
-//! Experiment files: read, narrowed by a profile, changed by `--set`, and expanded to trials.
+//! Reads experiment files, applies a profile and `--set` to them, and expands them into trials.
 //!
-//! Every key is a parameter of [`Parameters`], `data_bytes` or `records_max`. An unknown key is an
-//! error that names the file and the key. Trials are the cross product of the axes and the cases,
-//! which are tables that set several keys at once.
+//! Every key is a field of [`Parameters`], `data_bytes` or `records_max`. An unknown key is an
+//! error that names the file and the key. The trials are the cross product of the axes and the
+//! cases, where a case is a table that sets several keys at once.
 
 pub(super) mod assignment;
 mod break_even;
@@ -53,13 +53,13 @@ use std::ffi::OsStr;
 use std::path::Path;
 use thiserror::Error;
 
-/// The experiment files that come with the program: name and text of each, by name.
+/// The name and text of each built-in experiment file, sorted by name.
 pub const BUILT_IN: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/experiments.rs"));
 
-/// The claims that come with the program.
+/// The text of the built-in file of predictions and sanity checks.
 pub const BUILT_IN_CLAIMS: &str = include_str!("../experiments/claims/claims.toml");
 
-/// The prices that come with the program.
+/// The text of the built-in price list.
 pub const BUILT_IN_PRICES: &str = include_str!("../experiments/claims/prices.toml");
 
 /// The profiles that every experiment has.
@@ -83,39 +83,39 @@ pub(super) type Values = BTreeMap<String, toml::Value>;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Experiment {
-    /// Name of the file, for messages.
+    /// The name of the file, for use in messages.
     #[serde(skip)]
     pub file: String,
-    /// Id, such as `E1`, or `E7-e2e` for a part of E7.
+    /// The id, such as `E1`, or `E7-e2e` for a part of E7.
     pub id: String,
-    /// Title of a few words.
+    /// A short title.
     #[serde(default)]
     pub title: String,
-    /// The claim in one sentence, committed before the run that decides it.
+    /// The prediction in one sentence, committed before the run that tests it.
     #[serde(default)]
     pub claim: String,
-    /// The series that ratios are taken against, if any.
+    /// The series that serves as the baseline for ratios, if any.
     #[serde(default)]
     pub baseline: Option<String>,
-    /// Number of trials of each point. If the file has none, it is that of a first round.
+    /// The number of trials of each point. It defaults to the size of the runner's first round.
     #[serde(default = "first_round")]
     pub repeats: u32,
-    /// Parameters that all trials share.
+    /// The parameters that all trials share.
     #[serde(default)]
     pub fixed: Values,
-    /// Parameters that vary, in all combinations.
+    /// The parameters that vary, in all combinations.
     #[serde(default)]
     pub axes: BTreeMap<String, Vec<toml::Value>>,
-    /// Sets of parameters that vary together.
+    /// The sets of parameters that vary together.
     #[serde(default)]
     pub cases: Vec<Values>,
     /// The figures to draw.
     #[serde(default)]
     pub figures: Vec<FigureSpec>,
-    /// The profiles `quick` and `paper`.
+    /// The profiles by name, such as `quick` and `paper`.
     #[serde(default)]
     pub profile: BTreeMap<String, Profile>,
-    /// The assignments of `--set`, if they gave trials that the file does not have.
+    /// The assignments from `--set`, if they produced trials that the file does not define.
     #[serde(skip)]
     pub overridden: Vec<String>,
 }
@@ -124,20 +124,20 @@ pub struct Experiment {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Profile {
-    /// Number of trials of each point.
+    /// The number of trials of each point.
     pub repeats: Option<u32>,
-    /// Parameters that all trials share.
+    /// The parameters that all trials share.
     #[serde(default)]
     pub fixed: Values,
-    /// Axes, each replaced whole.
+    /// The axes, each of which replaces the experiment's axis of the same name.
     #[serde(default)]
     pub axes: BTreeMap<String, Vec<toml::Value>>,
-    /// Cases, replaced whole if any are given.
+    /// The cases, which replace all of the experiment's cases if any are given.
     #[serde(default)]
     pub cases: Vec<Values>,
 }
 
-/// An experiment that cannot be run as written.
+/// The reason why an experiment cannot be run as written.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum SpecError {
@@ -152,7 +152,7 @@ pub enum SpecError {
 }
 
 impl Experiment {
-    /// Reads the text of an experiment file.
+    /// Parses the text of an experiment file.
     pub fn parse(file: &str, text: &str) -> Result<Self, SpecError> {
         let (experiment, _) = Self::parse_listed(file, text, WorkloadSource::Files)?;
         Ok(experiment)
@@ -202,18 +202,20 @@ impl Experiment {
         Ok((experiment, entry))
     }
 
-    /// The name of the experiment, which is that of its file without the extension.
+    /// Returns the experiment's name, which is its file name without the extension.
     pub fn name(&self) -> &str {
         Path::new(&self.file).file_stem().and_then(OsStr::to_str).unwrap_or_default()
     }
 
-    /// The experiments that come with the program.
+    /// Returns the built-in experiments.
     pub fn built_in() -> Result<Vec<Self>, SpecError> {
         BUILT_IN.iter().map(|(file, text)| Self::parse(file, text)).collect()
     }
 
-    /// True if `--only name` selects this one of the `experiments`. The id of a figure selects the
-    /// experiment that has it, without its parts. So does an experiment's [name](Self::name).
+    /// Returns true if `--only name` selects this experiment from among `experiments`.
+    ///
+    /// The id of a figure, or an experiment's [name](Self::name), selects only that experiment and
+    /// not its parts.
     pub fn is_selected(&self, experiments: &[Self], name: &str) -> bool {
         if experiments.iter().any(|other| other.has_figure(name)) {
             return self.has_figure(name);
@@ -224,14 +226,16 @@ impl Experiment {
         if is_id { self.is_named(name) } else { self.name().eq_ignore_ascii_case(name) }
     }
 
-    /// True if `name` is the id of one of its figures.
+    /// Returns true if `name` is the id of one of the experiment's figures.
     pub fn has_figure(&self, name: &str) -> bool {
         self.figures.iter().any(|figure| figure.id.eq_ignore_ascii_case(name))
     }
 
-    /// True if `name` is the id of this experiment, or of one that it is a part of: `E7` names `E7`
-    /// and `E7-e2e`. Also if the id of one of its figures follows its own: reports name a figure so
-    /// if another experiment has one with the same id.
+    /// Returns true if `name` is the id of this experiment or of one that it is a part of. For
+    /// example, `E7` names both `E7` and `E7-e2e`.
+    ///
+    /// The experiment's id followed by the id of one of its figures also matches. Reports use this
+    /// form when two experiments have figures with the same id.
     pub fn is_named(&self, name: &str) -> bool {
         let id = self.id.to_ascii_lowercase();
         let name = name.to_ascii_lowercase();
@@ -241,7 +245,7 @@ impl Experiment {
             || figure.is_some_and(|figure| self.has_figure(figure))
     }
 
-    /// Applies a profile.
+    /// Applies the profile `name`.
     pub fn under_profile(mut self, name: &str) -> Result<Self, SpecError> {
         let Some(profile) = self.profile.remove(name) else {
             return Err(SpecError::Profile { file: self.file, profile: name.to_owned() });
@@ -255,8 +259,9 @@ impl Experiment {
         Ok(self)
     }
 
-    /// Overrides one parameter with `key=value`, which ends its axis, or with `key=one,two`, which
-    /// makes it one. Values may have units.
+    /// Overrides one parameter. Values may have units.
+    ///
+    /// `key=value` fixes the parameter and removes its axis, while `key=one,two` makes it an axis.
     pub fn set(&mut self, assignment: &str) -> Result<(), SpecError> {
         self.assign(Assignment::parse(assignment)?);
         Ok(())
@@ -287,9 +292,10 @@ impl Experiment {
         self.overridden.iter().any(|assignment| !sets_repeats(assignment))
     }
 
-    /// True if any trial has the value that `assignment` set. Another parameter may decide the
-    /// value, as a YCSB workload decides the size of its values. Lists, tables and repeats always
-    /// count as taken.
+    /// Returns true if any trial has the value that `assignment` set.
+    ///
+    /// Another parameter may override the value; for example, a YCSB workload determines the value
+    /// size. For lists, tables and `repeats`, the result is always true.
     pub fn has_taken(&self, assignment: &str) -> Result<bool, SpecError> {
         let Assignment { key, values, .. } = Assignment::parse(assignment)?;
         let set = serde_json::json!(values[0]);
@@ -301,9 +307,11 @@ impl Experiment {
         Ok(!is_plain || self.points()?.iter().any(is_set))
     }
 
-    /// Overrides parameters with `key=value`. True if there are now trials that the file does not
-    /// have: then the figures must [`Self::follow`]. Assignments that only narrow an axis give
-    /// none.
+    /// Overrides parameters with `key=value` assignments.
+    ///
+    /// Returns true if this produces trials that the file does not define, in which case the caller
+    /// must adapt the figures with [`Self::follow`]. Assignments that only narrow an axis produce
+    /// no such trials.
     pub fn set_all(&mut self, assignments: &[String]) -> Result<bool, SpecError> {
         let before: BTreeSet<String> = self.points()?.iter().map(Parameters::point_key).collect();
         for assignment in assignments {
@@ -312,9 +320,11 @@ impl Experiment {
         Ok(self.points()?.iter().any(|config| !before.contains(&config.point_key())))
     }
 
-    /// Adapts the figures to `assignments`. A figure for one value of a parameter now shows the
-    /// value that was set, a list gives panels or series, and the titles name the assignments. Of
-    /// figures that have become equal, one stays.
+    /// Adapts the figures to `assignments`.
+    ///
+    /// A figure that selects one value of a parameter now selects the assigned value, a list of
+    /// values becomes panels or series, and the titles mention the assignments. Figures that become
+    /// duplicates are removed.
     pub fn follow(&mut self, assignments: &[String]) {
         let set = assignments.iter().filter_map(|text| Assignment::parse(text).ok());
         let set: Vec<Assignment> = set.collect();
@@ -340,8 +350,10 @@ impl Experiment {
         self.overridden = assignments.to_vec();
     }
 
-    /// All trials in blocks. A block is one repeat of every point, in a random order of its own.
-    /// The trials of one repeat share a workload seed, and so are paired.
+    /// Returns all trials, in blocks. Each block is one repetition of every point, in its own
+    /// random order.
+    ///
+    /// The trials of one repetition share a workload seed and are therefore paired.
     pub fn trials(&self, seed: u64) -> Result<Vec<Trial>, SpecError> {
         let points = self.points()?;
         let mut order = Rng::new(seed ^ xxhash_rust::xxh3::xxh3_64(self.id.as_bytes()));
@@ -365,8 +377,8 @@ impl Experiment {
         Ok(trials)
     }
 
-    /// The points under a profile, with the overrides and without seeds; empty if they cannot be
-    /// run.
+    /// Returns the points under `profile`, with the overrides applied and without seeds. The set is
+    /// empty if they cannot be run.
     pub fn points_under(&self, profile: &str) -> BTreeSet<String> {
         self.points_under_with(profile, WorkloadSource::Files)
     }
@@ -387,7 +399,7 @@ impl Experiment {
         points.unwrap_or_default().iter().map(Parameters::point_key).collect()
     }
 
-    /// The points under any profile.
+    /// Returns the points under the profiles `quick` and `paper` together.
     pub fn all_points(&self) -> BTreeSet<String> {
         self.all_points_with(WorkloadSource::Files)
     }
@@ -405,13 +417,13 @@ fn noise_floor() -> &'static str {
     include_str!("../experiments/engineering/noise-floor.toml")
 }
 
-/// The names of all parameters of a trial.
+/// Returns the names of all trial parameters.
 pub fn parameter_names() -> BTreeSet<String> {
     PARAMETERS.iter().map(|row| row.name.to_owned()).collect()
 }
 
-/// The canonical form of an assignment for [`Experiment::set`]: `value_bytes=4KiB` becomes
-/// `value_bytes=4096`.
+/// Returns the canonical form of an assignment for [`Experiment::set`]. For example,
+/// `value_bytes=4KiB` becomes `value_bytes=4096`.
 pub fn assignment_text(assignment: &str) -> Result<String, SpecError> {
     Ok(Assignment::parse(assignment)?.text)
 }

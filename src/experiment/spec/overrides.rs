@@ -1,7 +1,7 @@
-//! The changes that `--set` made to experiments, stored beside their results, so that figures
-//! follow them.
+//! The changes that `--set` made to experiments, which are stored with the results so that figures
+//! can reflect them.
 //!
-//! Invariant: all trials of an experiment in a results directory have the same changes.
+//! All trials of an experiment in one results directory have the same overrides.
 
 use super::{Experiment, SpecError, assignment_text};
 use crate::results::atomic_file::write_atomically;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::Path;
 
-/// The assignments of each experiment that has trials with parameters outside its file.
+/// The `--set` assignments of each experiment that has trials which its file does not define.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overrides(BTreeMap<String, Vec<String>>);
 
@@ -35,7 +35,7 @@ impl Overrides {
         name.collect::<String>().chars().take(NAME_CHARS_MAX).collect()
     }
 
-    /// The overrides that are stored in the results directory `dir`.
+    /// Reads the overrides that are stored in the results directory `dir`.
     pub fn read(dir: &Path) -> Result<Self, SpecError> {
         let file = dir.join(FILE);
         let unreadable = |reason: &dyn Display| {
@@ -97,7 +97,7 @@ impl Overrides {
         Ok(())
     }
 
-    /// True if this experiment has other trials than its file.
+    /// Returns true if `experiment` has trials that its file does not define.
     pub fn is_of(&self, experiment: &str) -> bool {
         self.0.contains_key(experiment)
     }

@@ -1,9 +1,10 @@
-//! Other stores as processes of a trial: etcd and Redis, if they are installed.
+//! Runs etcd and Redis, if they are installed, as the processes of a trial.
 //!
-//! With durability `sync`, etcd syncs every commit; Redis, alone on one node, appends to its file
-//! and syncs before it answers. With `os`, both write without syncs. They listen on loopback or
-//! in the trial's namespaces, and data and logs are in the trial's directory. No process outlives its
-//! [`Running`] or this program, not even when the program is killed, if `setpriv` is installed.
+//! With the durability `sync`, etcd syncs every commit, and Redis, which runs as a single server,
+//! syncs its append-only file before it replies. With `os`, both write without syncing. They listen
+//! on the loopback interface or in the trial's network namespaces, and keep their data and logs in
+//! the trial's directory. No server outlives its [`Running`] value. If `setpriv` is installed, none
+//! outlives this process either, even when it is killed.
 
 use super::Used;
 use crate::hosts::kernel::KernelLinks;
@@ -29,7 +30,7 @@ use std::time::{Duration, Instant};
 use thiserror::Error;
 
 impl StoreKind {
-    /// The store's program, and the Debian package that has it.
+    /// Returns the name of the store's binary and the Debian package that provides it.
     pub const fn program(self) -> (&'static str, &'static str) {
         match self {
             Self::Etcd => ("etcd", "etcd-server"),
@@ -37,7 +38,8 @@ impl StoreKind {
         }
     }
 
-    /// The first line of the store's `--version`; none if the store is not installed.
+    /// Returns the first line of the store's `--version` output, or `None` if the store is not
+    /// installed.
     pub fn version(self) -> Option<String> {
         let program = find_program(self.program().0)?;
         let said = Command::new(program).arg("--version").stdin(Stdio::null()).output().ok()?;
@@ -45,7 +47,7 @@ impl StoreKind {
         text.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
     }
 
-    /// True if support for the store was built into this program.
+    /// Returns true if this binary was built with support for the store.
     pub const fn is_built(self) -> bool {
         match self {
             Self::Etcd => targets::HAS_ETCD,
@@ -53,7 +55,7 @@ impl StoreKind {
         }
     }
 
-    /// The reason why trials skip this store; none if it can be started.
+    /// Returns the reason why trials skip this store, or `None` if it can be started.
     pub fn missing(self) -> Option<String> {
         let (program, package) = self.program();
         if !self.is_built() {
@@ -65,7 +67,7 @@ impl StoreKind {
     }
 }
 
-/// A store that does not start.
+/// An error in starting or running a store.
 #[derive(Debug, Error)]
 #[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum StoreError {
@@ -79,17 +81,20 @@ pub enum StoreError {
     Address(#[from] StoreAddressError),
 }
 
-/// Starts the servers of etcd or Redis for a trial.
+/// A launcher for the etcd or Redis servers of a trial.
 #[derive(Clone, Copy, Debug)]
 pub struct ExternalStore;
 
 impl ExternalStore {
-    /// Starts `kind` with `nodes` members (Redis: always one) at niceness `nice`, with all files in
-    /// `dir`, and waits until it answers. None if the store is not installed or not built in:
-    /// [`StoreKind::missing`] says which.
+    /// Starts `kind` with `nodes` members (always one for Redis) at niceness `nice`, with all files
+    /// in `dir`, and waits until it responds.
+    ///
+    /// Returns `None` if the store is not installed or this binary lacks support for it;
+    /// [`StoreKind::missing`] tells which.
     ///
     /// # Errors
-    /// [`StoreError`]. The processes that were started are then killed.
+    /// Returns a [`StoreError`] if the store does not start. Processes that have already started
+    /// are killed.
     pub fn start(
         kind: StoreKind,
         nodes: u8,
@@ -147,7 +152,7 @@ impl ExternalStore {
     }
 }
 
-/// A running store. Dropping this kills its processes.
+/// A running store. Its processes are killed when this value is dropped.
 #[derive(Debug)]
 pub struct Running {
     address: StoreAddress,
@@ -157,13 +162,13 @@ pub struct Running {
 }
 
 impl Running {
-    /// Address of the store.
+    /// Returns the store's address.
     pub const fn address(&self) -> &StoreAddress {
         &self.address
     }
 
-    /// Opens a target with `clients` sessions. An operation ends after `timeout`, and a phase soon
-    /// after `cancel` is set.
+    /// Opens a target with `clients` sessions. An operation times out after `timeout`, and a phase
+    /// ends soon after `cancel` is set.
     pub fn target(
         &self,
         clients: usize,
@@ -174,24 +179,26 @@ impl Running {
         Ok(self.address.open(&StoreOptions { clients, timeout, has_scans, cancel })?)
     }
 
-    /// Process ids, in the order of the members.
+    /// Returns the process ids, in the order of the members.
     pub fn pids(&self) -> Vec<u32> {
         self.processes.iter().map(|process| process.child.id()).collect()
     }
 
-    /// Fails if a process has ended.
+    /// Returns an error if a process has exited.
     pub fn check(&mut self) -> Result<(), StoreError> {
         self.processes.iter_mut().try_for_each(Process::check)
     }
 
-    /// Sets the moment from which [`Running::resources`] counts.
+    /// Sets the point in time from which [`Running::resources`] counts.
     pub fn mark(&mut self) {
         self.before = self.used();
     }
 
-    /// Resources that each process used since the last [`Running::mark`]: CPU time, bytes sent and
-    /// bytes written to disk. The space allocated in the data directory is that of now; the peak
-    /// memory is since the process's start.
+    /// Returns the resources that each process has used since the last [`Running::mark`]: CPU time,
+    /// bytes sent and bytes written to disk.
+    ///
+    /// The allocated disk space is the current value, and the peak memory covers the process's
+    /// whole lifetime.
     pub fn resources(&self) -> Vec<NodeResources> {
         NodeResources::between(&self.before, self.used())
     }

@@ -11,15 +11,16 @@ use distkv_bench::Phase;
 use distkv_core::types::Code;
 use std::ops::Range;
 
-/// Share of the run's operations that were not served, of all that were tried or due. These are
-/// failures, timeouts, and operations that were never started. The share is 1 if a cluster under
-/// load served nothing.
+/// Returns the fraction of the run's operations that failed, timed out or were never started.
+///
+/// The fraction is 1 if a cluster under load served no operation at all.
 pub fn error_share(result: &TrialResult) -> f64 {
     let not_started = result.phase(Phase::Run).map_or(0, |run| run.not_started);
     share_of(result, not_started)
 }
 
-/// As [`error_share`], but without operations that were never started, which the store never saw.
+/// Returns the same fraction as [`error_share`], but ignores operations that were never started and
+/// therefore never reached the store.
 pub fn failed_share(result: &TrialResult) -> f64 {
     share_of(result, 0)
 }

@@ -8,20 +8,21 @@ use crate::model::stats::Estimate;
 use distkv_bench::{Phase, value_at_percentile};
 use hdrhistogram::Histogram;
 
-/// What a metric takes from a histogram.
+/// A statistic of a latency histogram.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum Statistic {
-    /// The latency that this percentage of all operations did not exceed.
+    /// A percentile, from 0 to 100.
     Percentile(f64),
     /// The arithmetic mean.
     Mean,
-    /// The whole distribution, as in `put_latency`. Where one number is needed, it is the median.
+    /// The whole distribution, as in `put_latency`. Where a single number is needed, the median is
+    /// used.
     Whole,
 }
 
 impl Metric {
-    /// The kind of operation and the statistic, if this is a metric of latency.
+    /// Returns the kind of operation and the statistic, if this is a latency metric.
     pub fn latency(&self) -> Option<(&str, Statistic)> {
         if let Self::Latency { operation, quantile } = self {
             return Some((operation, Statistic::Percentile(quantile.percent())));
@@ -68,7 +69,7 @@ impl Metric {
         })
     }
 
-    /// The metric for a percentile of the latency of one kind of operation.
+    /// Returns the metric for a latency percentile of one kind of operation.
     pub fn percentile(operation: &str, percent: f64) -> Self {
         Self::Quantity(format!("{operation}_p{percent}"))
     }
@@ -101,7 +102,7 @@ fn parse_percent(digits: &str) -> Option<f64> {
 }
 
 impl Statistic {
-    /// The statistic of a histogram of microseconds, in milliseconds.
+    /// Computes the statistic in milliseconds from a histogram of microseconds.
     pub fn of(self, histogram: &Histogram<u64>) -> f64 {
         let us = match self {
             Self::Percentile(percent) => value_at_percentile(histogram, percent) as f64,
@@ -111,13 +112,13 @@ impl Statistic {
         us / 1000.0
     }
 
-    /// True if so few operations cannot tell this percentile from the latency of the slowest one.
+    /// Returns true if `count` samples are too few to distinguish this percentile from the maximum.
     pub fn has_too_few_samples(self, count: u64) -> bool {
         let Self::Percentile(percent) = self else { return false };
         percent < 100.0 && count as f64 * (100.0 - percent) < 100.0 - 1e-6
     }
 
-    /// The earlier name of [`Self::has_too_few_samples`].
+    /// An alias of [`Self::has_too_few_samples`].
     pub fn is_greatest_of(self, count: u64) -> bool {
         self.has_too_few_samples(count)
     }
@@ -148,8 +149,8 @@ impl Statistic {
 }
 
 impl TrialResult {
-    /// The latencies of one kind of operation in the run, or of `all`, in microseconds. None if there
-    /// are none.
+    /// Returns the run's latency histogram in microseconds, for one kind of operation or for `all`.
+    /// Returns `None` if there are no such latencies.
     pub fn latencies(&self, operation: &str) -> Option<Histogram<u64>> {
         let kinds = self.phase(Phase::Run)?.latency.iter();
         let mut sum: Option<Histogram<u64>> = None;

@@ -1,9 +1,12 @@
-//! Metrics: the numbers that a figure can show of a result, with their names, labels and units.
+//! Metrics: the values that a figure can show for a result, with their names, labels and units.
 //!
-//! A name has one of four forms: a row of the table (`throughput`); a kind of operation and a
-//! statistic of its latency (`get_p99`); a quantity that a trial recorded under this name, which
-//! ends in its unit (`capacity_ops_per_s`); or a count of the nodes, per operation
-//! (`syncs_per_op`).
+//! A metric's name has one of four forms:
+//!
+//! 1. A predefined metric, such as `throughput`.
+//! 2. An operation and a latency statistic, such as `get_p99`.
+//! 3. A quantity that the trial recorded, whose name ends in its unit, such as
+//!    `capacity_ops_per_s`.
+//! 4. A node counter per operation, such as `syncs_per_op`.
 
 mod derive;
 mod latency;
@@ -22,54 +25,56 @@ use std::fmt;
 use std::str::FromStr;
 use table::{METRICS, Row};
 
-/// A number derived from one result.
+/// A value that is computed from one trial result.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Metric {
-    /// Successful operations per second of the run.
+    /// The number of successful operations per second during the run.
     Throughput,
-    /// Latency in ms of one kind of operation (`put_p50`) or, in a time line, of all kinds
-    /// (`all_p99`).
+    /// A latency quantile in milliseconds, for one kind of operation (`put_p50`) or, in a timeline,
+    /// for all kinds (`all_p99`).
     Latency {
-        /// Kind of operation: `put`, `get`, `scan` or `rmw`; `all` in a time line.
+        /// The kind of operation: `put`, `get`, `scan` or `rmw`, or `all` in a timeline.
         operation: String,
-        /// The part of all operations that were as fast or faster.
+        /// The quantile of the latency distribution.
         quantile: Quantile,
     },
-    /// Share of the run's operations, tried or due, that were not served, in percent.
+    /// The percentage of the run's operations that failed, timed out, or were scheduled but never
+    /// started.
     ErrorShare,
-    /// Payload at rest over live user bytes, after load.
+    /// The shard bytes stored per byte of live user data, after the load phase.
     PayloadAfterLoad,
-    /// Payload at rest over live user bytes, after overwrite.
+    /// The shard bytes stored per byte of live user data, after the run.
     PayloadAfterRun,
-    /// Records with headers over live user bytes, after load.
+    /// The bytes of log records, including headers, per byte of live user data, after the load
+    /// phase.
     RecordsAfterLoad,
-    /// Records with headers over live user bytes, after overwrite.
+    /// The bytes of log records, including headers, per byte of live user data, after the run.
     RecordsAfterRun,
-    /// Allocated disk space over live user bytes, after load.
+    /// The allocated disk space per byte of live user data, after the load phase.
     AllocatedAfterLoad,
-    /// Allocated disk space over live user bytes, after overwrite.
+    /// The allocated disk space per byte of live user data, after the run.
     AllocatedAfterRun,
-    /// Bytes all nodes sent per user byte written.
+    /// The bytes sent by all nodes per byte of user data written.
     WirePerUserByte,
-    /// Bytes the leader sent per user byte written.
+    /// The bytes sent by the leader per byte of user data written.
     WireLeader,
-    /// Bytes all followers sent per user byte written.
+    /// The bytes sent by all followers per byte of user data written.
     WireFollowers,
-    /// Bytes sent again per user byte written.
+    /// The bytes retransmitted per byte of user data written.
     WireRetransmitted,
-    /// Share of sent bytes that were retransmissions, percent.
+    /// The percentage of sent bytes that were retransmissions.
     RetransmittedShare,
-    /// CPU microseconds of all nodes per operation.
+    /// The CPU time of all nodes per operation, in microseconds.
     CpuPerOperation,
-    /// Speed of encoding alone, without a cluster.
+    /// The encoding speed, measured without a cluster.
     EncodeSpeed,
-    /// Speed of decoding alone, without a cluster.
+    /// The decoding speed, measured without a cluster.
     DecodeSpeed,
-    /// A number that the trial recorded under this name, the median of its samples of this name, or
-    /// a count of its nodes per operation. Also any other statistic of a latency: `put_p95`.
+    /// A metric that is identified by its name: a number that the trial recorded, the median of its
+    /// samples, a node counter per operation, or another latency statistic such as `put_p95`.
     Quantity(String),
-    /// The peak resident memory of the node with the most.
+    /// The highest peak resident memory of any node.
     PeakMemory,
 }
 
@@ -107,10 +112,10 @@ const UNITS: [(&str, Unit); 11] = [
 ];
 
 impl Metric {
-    /// The names of the metrics that a time line can show.
+    /// The names of the metrics that a timeline can show.
     pub const TIMED_NAMES: &'static str = "throughput, error_share, all_p50, all_p99";
 
-    /// Description of the metric in words.
+    /// Returns a readable name for the metric, without its unit.
     pub fn what(&self) -> String {
         if let Some((operation, statistic)) = self.latency() {
             return statistic.term(operation);
@@ -144,18 +149,18 @@ impl Metric {
         stem.trim_start_matches("stage_").replace('_', " ")
     }
 
-    /// Description of the metric with its unit.
+    /// Returns a readable name for the metric, followed by its unit.
     pub fn label(&self) -> String {
         let (what, unit) = (self.what(), self.unit());
         if unit.is_empty() { what } else { format!("{what} ({unit})") }
     }
 
-    /// The symbol of the metric's unit, such as `ms`.
+    /// Returns the symbol of the metric's unit, such as `ms`.
     pub fn unit(&self) -> &'static str {
         self.unit_kind().symbol()
     }
 
-    /// The metric's unit.
+    /// Returns the metric's unit.
     pub fn unit_kind(&self) -> Unit {
         if self.latency().is_some() {
             return Unit::Milliseconds;
@@ -173,7 +178,8 @@ impl Metric {
         METRICS.iter().find(|row| row.variant == Some(self))
     }
 
-    /// True if a higher value is better, false if a lower one is; None if it depends.
+    /// Returns whether a higher value is better, or `None` if neither direction is better in
+    /// general.
     pub fn more_is_better(&self) -> Option<bool> {
         if self.row().is_some_and(|row| row.is_more_better) {
             return Some(true);
@@ -185,7 +191,7 @@ impl Metric {
         Some(matches!(unit, Unit::OperationsPerSecond | Unit::GigabytesPerSecond))
     }
 
-    /// True if a time line can show the metric.
+    /// Returns true if a timeline can show the metric.
     pub fn is_in_time_lines(&self) -> bool {
         let Self::Latency { operation, quantile } = self else {
             return matches!(self, Self::Throughput | Self::ErrorShare);
@@ -193,7 +199,7 @@ impl Metric {
         operation == ALL_KINDS && matches!(quantile, Quantile::P50 | Quantile::P99)
     }
 
-    /// The metric's value in one interval of a time line, if it has one.
+    /// Returns the metric's value in one interval of a timeline, if it has one.
     pub fn at(&self, point: &TimelinePoint) -> Option<f64> {
         let operations: u64 = point.operations.values().sum();
         let tried = operations + point.errors;
@@ -211,7 +217,7 @@ impl Metric {
         (tried > 0).then(|| 100.0 * point.errors as f64 / tried as f64)
     }
 
-    /// The metric's value in a result, if it has one.
+    /// Returns the metric's value in `result`, if it has one.
     pub fn of(&self, result: &TrialResult) -> Option<f64> {
         let value = if let Self::Latency { operation, quantile } = self
             && operation != ALL_KINDS
@@ -227,7 +233,8 @@ impl Metric {
         value.is_finite().then_some(value)
     }
 
-    /// True if there were so few operations that the quantile is the latency of the slowest one.
+    /// Returns true if `result` has so few operations that this latency quantile equals the
+    /// maximum.
     pub fn is_greatest(&self, result: &TrialResult) -> bool {
         let Some((operation, statistic)) = self.latency() else { return false };
         result
@@ -235,8 +242,10 @@ impl Metric {
             .is_some_and(|histogram| statistic.has_too_few_samples(histogram.len()))
     }
 
-    /// The inaccuracy of [`Metric::of`] that comes from the way in which one trial measures, as the
-    /// logarithm of a factor: half of the bracket for a capacity, 0 for all other metrics.
+    /// Returns the systematic error of [`Metric::of`] in one trial, as the logarithm of a factor.
+    ///
+    /// For a capacity, this is half the logarithmic distance between the highest load that met the
+    /// objective and the lowest that missed it. For all other metrics, it is 0.
     pub fn slack(&self, result: &TrialResult) -> f64 {
         if *self != Self::Quantity(quantity::CAPACITY_OPS_PER_S.to_owned()) {
             return 0.0;

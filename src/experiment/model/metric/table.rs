@@ -32,282 +32,306 @@ macro_rules! metrics {
 }
 
 metrics! {
-    /// Successful operations per second of the run.
+    /// The number of successful operations per second during the run.
     "throughput", number(has_run).variant(&Metric::Throughput).words("throughput")
         .unit(Unit::OperationsPerSecond)
         .derived(|result| Some(derive::loaded(result)?.throughput_ops_per_s))
         .column(0, "throughput_ops_per_s", 1.0);
-    /// Number: the highest offered load that held the latency objective. Figures and claims use the
-    /// geometric mean of this number and [`CAPACITY_ABOVE_OPS_PER_S`].
+    /// The highest offered load that met the latency objective. Figures and predictions use the
+    /// geometric mean of this load and [`CAPACITY_ABOVE_OPS_PER_S`].
     "capacity_ops_per_s" as CAPACITY_OPS_PER_S, number(is_capacity).words("load held")
         .derived(derive::capacity).column(0, "capacity_ops_per_s", 1.0)
         .term("sustained throughput");
-    /// Derived: geometric mean of a run's throughputs in the stretches between its faults.
+    /// The geometric mean of the throughputs in the periods into which faults divide the run.
     "stretches_ops_per_s" as STRETCHES_OPS_PER_S, number(has_load).words("mean over the stretches")
         .derived(derive::stretches).column(0, "stretches_ops_per_s", 1.0)
         .term("mean throughput over all phases");
-    /// Derived: share of intervals in which an operation succeeded, 0 to 1. The intervals are those
-    /// between the first and the last fault or, with fewer than two faults, those of the whole run.
+    /// The fraction of timeline intervals in which at least one operation succeeded. It covers the
+    /// time between the first and the last fault, or the whole run if there are fewer than two
+    /// faults.
     "availability" as AVAILABILITY, number(has_load).more_is_better().derived(derive::availability)
         .column(0, "availability_share", 1.0);
-    /// Share of the run's operations, tried or due, that were not served, in percent.
+    /// The percentage of the run's operations that failed, timed out, or were scheduled but never
+    /// started.
     "error_share", number(|_| true).variant(&Metric::ErrorShare).words("failed operations")
         .unit(Unit::Percent).derived(|result| Some(100.0 * derive::error_share(result)))
         .column(0, "failed_share", 100.0);
-    /// Number: share of reads that returned an older value than one acknowledged before them, 0 to 1.
+    /// The fraction of reads that were stale: a newer value had been acknowledged before the read.
     "stale_share" as STALE_SHARE, number(is_eventual).column(0, "stale_share", 1.0)
         .term("fraction of stale reads");
-    /// Number: share of lookups in the leader's cache that found the value, 0 to 1.
+    /// The hit rate of the leader's value cache.
     "cache_hit_rate" as CACHE_HIT_RATE, number(has_load).more_is_better()
         .column(0, "cache_hit_share", 1.0);
-    /// Payload at rest over live user bytes, after load.
+    /// The storage overhead of the shards alone, after the load phase: shard bytes per byte of live
+    /// user data.
     "payload_after_load", number(has_load).variant(&Metric::PayloadAfterLoad)
         .words("payload stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Load, |node| node.payload_bytes))
         .column(0, "payload_after_load_per_user_byte", 1.0).term("storage overhead of payload");
-    /// Payload at rest over live user bytes, after overwrite.
+    /// The storage overhead of the shards alone, after the run.
     "payload_after_run", number(has_run).variant(&Metric::PayloadAfterRun)
         .words("payload stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Run, |node| node.payload_bytes))
         .column(0, "payload_after_run_per_user_byte", 1.0).whole()
         .term("storage overhead of payload");
-    /// Records with headers over live user bytes, after load and without surplus shards.
+    /// The storage overhead of the log records, including their headers, after the load phase and
+    /// once surplus shards have been dropped.
     "records_after_load", number(has_load).variant(&Metric::RecordsAfterLoad)
         .words("records stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Load, |node| node.record_bytes))
         .column(0, "records_after_load_per_user_byte", 1.0).term("storage overhead of log records");
-    /// Records with headers over live user bytes, after overwrite.
+    /// The storage overhead of the log records, including their headers, after the run.
     "records_after_run", number(has_run).variant(&Metric::RecordsAfterRun)
         .words("records stored per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Run, |node| node.record_bytes))
         .column(0, "records_after_run_per_user_byte", 1.0).whole()
         .term("storage overhead of log records");
-    /// Allocated disk space over live user bytes, after load.
+    /// The storage overhead on disk after the load phase: allocated bytes per byte of live user
+    /// data.
     "allocated_after_load", number(has_load).variant(&Metric::AllocatedAfterLoad)
         .words("disk space per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Load, |node| node.allocated_bytes))
         .column(0, "allocated_after_load_per_user_byte", 1.0).term("storage overhead");
-    /// Allocated disk space over live user bytes, after overwrite.
+    /// The storage overhead on disk after the run.
     "allocated_after_run", number(has_run).variant(&Metric::AllocatedAfterRun)
         .words("disk space per user byte").unit(Unit::PerByte)
         .derived(|result| derive::at_rest(result, Phase::Run, |node| node.allocated_bytes))
         .column(0, "allocated_after_run_per_user_byte", 1.0).whole().term("storage overhead");
-    /// Bytes all nodes sent per user byte written.
+    /// The bytes sent by all nodes per byte of user data written.
     "wire_per_user_byte", number(has_run).variant(&Metric::WirePerUserByte)
         .words("bytes sent per user byte").unit(Unit::PerByte)
         .derived(|result| derive::wire(result, |node| node.bytes_sent))
         .column(0, "sent_bytes_per_user_byte", 1.0).term("bytes sent per byte written");
-    /// Bytes the leader sent per user byte written.
+    /// The bytes sent by the leader per byte of user data written.
     "wire_leader", number(has_run).variant(&Metric::WireLeader)
         .words("leader's bytes sent per user byte").unit(Unit::PerByte)
         .derived(|result| derive::led(result, |node| if node.leader { node.bytes_sent } else { 0 }))
         .column(0, "sent_by_leader_per_user_byte", 1.0).term("leader traffic per byte written");
-    /// Bytes sent again per user byte written.
+    /// The bytes retransmitted per byte of user data written.
     "wire_retransmitted", number(has_run).variant(&Metric::WireRetransmitted)
         .words("bytes sent again per user byte").unit(Unit::PerByte)
         .derived(|result| derive::wire(result, |node| node.bytes_retransmitted))
         .column(0, "sent_again_per_user_byte", 1.0).term("retransmissions per byte written");
-    /// CPU microseconds of all nodes per operation.
+    /// The CPU time of all nodes per operation.
     "cpu_per_operation", number(has_run).variant(&Metric::CpuPerOperation)
         .words("CPU per operation").unit(Unit::Microseconds).derived(derive::cpu_per_operation)
         .column(0, "cpu_s_per_op", 1e6).term("CPU time per operation");
-    /// Speed of making a value's shards as a node does, with their buffers and digests.
+    /// The speed of encoding a value as a node does, including buffer allocation and digests.
     "encode_speed", number(is_codec).variant(&Metric::EncodeSpeed)
         .words("encoding speed with digests").unit(Unit::GigabytesPerSecond)
         .derived(|result| Some(result.codec.as_ref()?.encode_gb_per_s))
         .column(0, "encode_bytes_per_s", 1e-9);
-    /// Speed of rebuilding a value as a node does, with its buffer and the copies into it.
+    /// The speed of reconstructing a value as a node does, including buffer allocation and copying.
     "decode_speed", number(is_codec).variant(&Metric::DecodeSpeed)
         .words("speed of rebuilding a value").unit(Unit::GigabytesPerSecond)
         .derived(|result| Some(result.codec.as_ref()?.decode_gb_per_s))
         .column(0, "decode_bytes_per_s", 1e-9).term("reconstruction speed");
-    /// Number, mean per write at the leader: wait for room among the slots in flight.
+    /// The mean time that a write waits at the leader because the limit of slots in flight is
+    /// reached.
     "stage_queue_us" as STAGE_QUEUE_US, number(has_load).column(0, "stage_queue_s", 1e6)
         .term("queueing");
-    /// Number, mean per write at the leader: time to make the shards and their digests.
+    /// The mean time that the leader takes to compute the shards and digests of a write.
     "stage_encode_us" as STAGE_ENCODE_US, number(has_load).column(0, "stage_encode_s", 1e6)
         .term("encoding");
-    /// Number, mean per write at the leader: time until the last shard was handed to the network.
+    /// The mean time from encoding a write until the leader has handed its last shard to the
+    /// network.
     "stage_wire_us" as STAGE_WIRE_US, number(has_load).column(0, "stage_wire_s", 1e6)
         .term("transmission");
-    /// Number, mean per write at the leader: time until the leader's own shards were written and
-    /// durable.
+    /// The mean time from encoding a write until the leader's own shards are durable.
     "stage_sync_us" as STAGE_SYNC_US, number(has_load).column(0, "stage_sync_s", 1e6).term("fsync");
-    /// Number, mean per write at the leader: time from the end of all these stages to a quorum's
-    /// answers.
+    /// The mean time that the leader waits for a quorum after it has sent and synced a write.
     "stage_quorum_us" as STAGE_QUORUM_US, number(has_load).column(0, "stage_quorum_s", 1e6)
         .term("quorum wait");
-    /// Number, mean per write at the leader: time from the choice of the value until the answer was
-    /// handed to the network.
+    /// The mean time from the commit of a write until the leader has handed the reply to the
+    /// network.
     "stage_apply_us" as STAGE_APPLY_US, number(has_load).column(0, "stage_apply_s", 1e6)
         .term("apply and reply");
-    /// Number, mean per value decoded from shards, on all nodes: time to decode it.
+    /// The mean time to decode a value from its shards, over all nodes.
     "stage_decode_us" as STAGE_DECODE_US, number(has_load).column(0, "stage_decode_s", 1e6)
         .term("decoding");
-    /// Sample: time from a leader's kill to the first answer of a node that leads at a higher ballot.
+    /// The time from killing the leader until a node first reports that it leads with a higher
+    /// ballot (one sample per kill).
     "new_leader_ms" as NEW_LEADER_MS, samples(is_failover).words("time to a new leader")
         .column(0, "new_leader_s", 1e3);
-    /// Sample: time from a leader's kill until a put submitted after the kill is acknowledged.
+    /// The time from killing the leader until a write submitted after the kill is acknowledged (one
+    /// sample per kill).
     "first_commit_ms" as FIRST_COMMIT_MS, samples(is_failover).words("time to the first commit")
         .column(0, "first_commit_s", 1e3);
-    /// Sample: time from a leader's kill until a linearizable read submitted after the kill is
-    /// answered.
+    /// The time from killing the leader until a linearizable read submitted after the kill is
+    /// answered (one sample per kill).
     "first_read_ms" as FIRST_READ_MS, samples(is_failover).words("time to the first read")
         .column(0, "first_read_s", 1e3);
-    /// Sample: time from a `heal` until every client had an operation succeed that it submitted after
-    /// it.
+    /// The time from a `heal` fault until every client has completed an operation that it submitted
+    /// afterwards (one sample per `heal`).
     "heal_ms" as HEAL_MS, samples(heals).words("time until all are served")
         .column(0, "heal_s", 1e3).term("recovery time after the partition");
-    /// Sample: staleness of a read, as the time since a newer value was acknowledged.
+    /// The staleness of a read: the time since a newer value was acknowledged (one sample per stale
+    /// read, up to 1,000).
     "staleness_ms" as STALENESS_MS, samples(is_eventual).words("age of a stale read")
         .column(0, "staleness_s", 1e3).term("staleness");
-    /// Sample: time from a node's return until it holds all its data.
+    /// The time from the start of a restarted or replacement node until it holds all its data (one
+    /// sample per repair).
     "repair_seconds" as REPAIR_SECONDS, samples(is_repair).words("repair time")
         .column(0, "repair_s", 1.0);
-    /// Sample: bytes that all other nodes sent for the repair of one, in an idle cluster.
+    /// The bytes that all other nodes sent to repair one node in an idle cluster (one sample per
+    /// repair).
     "repair_bytes" as REPAIR_BYTES, samples(is_repair).words("bytes sent for repair")
         .column(0, "repair_bytes", 1.0).term("repair traffic");
-    /// Number: 99th percentile of the generator's lateness.
+    /// The 99th percentile of the delay with which the load generator started operations.
     "lag_p99_us" as LAG_P99_US, number(has_load).column(0, "generator_late_p99_s", 1e6)
         .term("p99 load generator lag");
-    /// Number: clients of the run, if the trial searched for their number.
+    /// The number of clients in the run, if the trial searched for it with `clients_max`.
     "clients_count" as CLIENTS_COUNT, number(|trial| trial.has_load() && trial.clients_max > 0)
         .column(0, "clients_count", 1.0).term("clients");
-    /// Number: share of time in which the cores of the first generator's machine had no work, 0 to 1.
+    /// The fraction of idle CPU time on the machine of the first load generator.
     "idle_share" as IDLE_SHARE, number(has_load).column(0, "idle_share", 1.0)
         .term("idle CPU fraction");
-    /// Number: share of those cores' time that the host of a virtual machine withheld, 0 to 1.
+    /// The fraction of CPU time lost to CPU steal on the machine of the first load generator.
     "stolen_share" as STOLEN_SHARE, number(has_load).column(0, "stolen_share", 1.0)
         .term("CPU steal");
-    /// Number: allocated disk space over live user bytes, after `rest_ms` without load.
+    /// The storage overhead on disk after an idle time of `rest_ms`.
     "allocated_at_rest" as ALLOCATED_AT_REST, number(|trial| trial.has_load() && trial.rest_ms > 0)
         .words("disk space per user byte").column(1, "allocated_at_rest_per_user_byte", 1.0)
         .term("storage overhead");
-    /// Bytes all followers sent per user byte written.
+    /// The bytes sent by all followers per byte of user data written.
     "wire_followers", number(has_run).variant(&Metric::WireFollowers)
         .words("followers' bytes sent per user byte").unit(Unit::PerByte)
         .derived(|result| {
             derive::led(result, |node| if node.leader { 0 } else { node.bytes_sent })
         }).term("follower traffic per byte written");
-    /// Share of sent bytes that were retransmissions, percent.
+    /// The percentage of sent bytes that were retransmissions.
     "retransmitted_share", number(has_run).variant(&Metric::RetransmittedShare)
         .words("retransmitted").unit(Unit::PercentOfBytes).derived(derive::retransmitted_share);
-    /// The peak resident memory of the node with the most.
+    /// The highest peak resident memory of any node.
     "peak_memory", number(has_run).variant(&Metric::PeakMemory).words("peak memory of a node")
         .unit(Unit::Bytes).derived(derive::peak_memory).term("peak memory per node");
-    /// Sample: requests for shards that a repaired node made because a peer was late. Each may add up
-    /// to one value to [`REPAIR_BYTES`].
+    /// The number of additional shard requests that a node under repair sent because a peer was
+    /// slow to respond (one sample per repair). Each can add up to the size of one value to
+    /// [`REPAIR_BYTES`].
     "repair_late_count" as REPAIR_LATE_COUNT, samples(is_repair);
-    /// Number: share of the run's turns in which the generator was late or out of CPU, 0 to 1.
+    /// The fraction of the run's time slices in which the load generator was behind schedule or
+    /// CPU-bound.
     "late_share" as LATE_SHARE, number(has_load)
         .term("fraction of time slices with a late load generator");
-    /// Number: turns of the run, if it was measured in turns with other trials.
+    /// The number of time slices in the run, if it was interleaved with other trials.
     "turns_count" as TURNS_COUNT, number(has_load).term("time slices");
-    /// Number: CPU time of the generator per operation.
+    /// The CPU time of the load generator per operation.
     "generator_cpu_us_per_op" as GENERATOR_CPU_US_PER_OP, number(has_load);
-    /// Number: share of those cores' time that other programs took in user mode, 0 to 1.
+    /// The fraction of CPU time that other processes used in user mode, on the machine of the first
+    /// load generator.
     "foreign_share" as FOREIGN_SHARE, number(has_load).term("CPU fraction of other processes");
-    /// Number: cores of the machine, if the run could use only some of them.
+    /// The machine's total number of cores, recorded only if the run was limited to fewer.
     "machine_cores_count" as MACHINE_CORES_COUNT, number(has_load);
-    /// Number: memory of the machine, if the run could use only some of it.
+    /// The machine's total memory, recorded only if the run was limited to less.
     "machine_memory_bytes" as MACHINE_MEMORY_BYTES, number(has_load);
-    /// Number: uncertainty of the offsets between the clocks of several generators' hosts.
+    /// The uncertainty of the clock offsets between the hosts of the load generators.
     "clock_within_ms" as CLOCK_WITHIN_MS, number(has_load);
-    /// Number: the lowest offered load that did not hold the latency objective.
+    /// The lowest offered load that missed the latency objective.
     "capacity_above_ops_per_s" as CAPACITY_ABOVE_OPS_PER_S, number(is_capacity);
-    /// Derived: mean time to decode a value from shards, over the median time of a read, 0 to 1.
+    /// The mean time to decode a value, divided by the median read latency.
     "decode_share" as DECODE_SHARE, number(has_load).derived(derive::decode_share)
         .term("decoding fraction of read latency");
-    /// Number: share of the time in which the leader worked on index snapshots, 0 to 1.
+    /// The fraction of time during which the leader was taking an index snapshot.
     "snapshot_time_share" as SNAPSHOT_TIME_SHARE, number(has_load)
         .words("share of time in snapshots").whole().term("fraction of time in snapshots");
-    /// Number: the rate of writes in that time over their rate in the rest of the phase.
+    /// The write throughput during index snapshots, relative to that in the rest of the phase.
     "snapshot_throughput_share" as SNAPSHOT_THROUGHPUT_SHARE, number(has_load)
         .words("share of throughput left in snapshots").more_is_better().whole()
         .term("relative throughput during snapshots");
-    /// Number, for a closed loop: the mean time that an operation took longer then, or 0.
+    /// The mean latency that index snapshots added to the operations during them, or 0 if they
+    /// added none. It is recorded only for a closed loop.
     "snapshot_delay_us" as SNAPSHOT_DELAY_US, number(has_load).words("latency added in snapshots")
         .whole().term("added latency during snapshots");
-    /// Number: operations that the generator started late.
+    /// The number of operations that the load generator started late.
     "late_count", number(has_load);
-    /// Number: operations of a trace that the store answered.
+    /// The number of trace operations that the store answered.
     "trace_answers_count" as TRACE_ANSWERS, number(Parameters::is_of_trace);
-    /// Number: those of them that found a value.
+    /// The number of trace reads that found a value.
     "trace_hits_count", number(Parameters::is_of_trace);
-    /// Number: those of them that found none.
+    /// The number of trace reads that found no value.
     "trace_misses_count", number(Parameters::is_of_trace);
-    /// Number: bytes of the values that they found.
+    /// The total size of the values that the trace's operations read.
     "trace_read_bytes", number(Parameters::is_of_trace);
-    /// Number: bytes of the values that they put.
+    /// The total size of the values that the trace's operations wrote.
     "trace_written_bytes", number(Parameters::is_of_trace);
-    /// Number: reads whose answer was not that of the trace.
+    /// The number of reads whose result differed from that in the trace.
     "trace_differences_count" as TRACE_DIFFERENCES, number(Parameters::is_of_trace);
-    /// Derived: the most operations per second that the rates and delays of the links allow.
+    /// The bandwidth bound: the highest throughput that the bandwidth and delay of the network
+    /// allow, by calculation.
     "bound_ops_per_s", number(has_load).derived(bottleneck::bound_ops_per_s)
         .column(9, "bound_ops_per_s", 1.0).term("bandwidth bound");
-    /// Derived: share of its rate that the busiest limited link carried, 0 to 1.
+    /// The utilisation of the busiest bandwidth-limited link.
     "link_use_share" as LINK_USE_SHARE, number(has_load).derived(bottleneck::link_share)
         .column(10, "link_use_share", 1.0).term("link utilisation");
-    /// Number: share of the run's values that had not reached the followers at its end, 0 to 1.
+    /// The fraction of the data written in the run that had not yet reached the followers when the
+    /// run ended.
     "owed_share" as OWED_SHARE, number(has_load).column(11, "owed_share", 1.0)
         .term("fraction of values not yet at the followers");
-    /// Derived: bytes that all nodes wrote to their disks per user byte written, with the cleaning.
+    /// The write amplification: the bytes that all nodes wrote to disk, including compaction, per
+    /// byte of user data written.
     "written_per_user_byte", number(has_run).words("bytes written to disk per user byte")
         .unit(Unit::PerByte).derived(|result| derive::wire(result, |node| node.bytes_written))
         .column(19, "written_bytes_per_user_byte", 1.0).term("write amplification");
-    /// Number: times that the data was overwritten on the way to a steady state.
+    /// The number of times that the data set was overwritten to reach a steady state.
     "overwrites_count" as OVERWRITES_COUNT, number(|trial| trial.stored_bytes > 0);
-    /// Number: 1 if that way ended before the store had settled, and else 0.
+    /// A flag that is 1 if the overwriting ended before the store reached a steady state, and 0
+    /// otherwise.
     "unsettled_count" as UNSETTLED_COUNT, number(|trial| trial.stored_bytes > 0);
-    /// Derived: bytes sent for a repair over the bytes that the repaired node holds.
+    /// The bytes sent for a repair per byte that the repaired node stores.
     "repair_per_lost_byte", number(is_repair).words("bytes sent per lost byte").unit(Unit::Count)
         .derived(derive::repair_per_lost_byte).term("repair traffic per lost byte");
-    /// Sample: throughput of the `busy_clients` during a repair over that before the failure.
+    /// The throughput of the `busy_clients` during a repair, relative to that before the failure
+    /// (one sample per repair).
     "repair_throughput_share" as REPAIR_THROUGHPUT_SHARE,
         samples(|trial| is_repair(trial) && trial.busy_clients > 0).more_is_better()
         .words("share of throughput left").column(20, "repair_throughput_share", 1.0)
         .term("relative throughput during repair");
-    /// Number: operations of a trial with faults that were checked and found linearizable.
+    /// The number of operations that were checked and found linearizable in a trial with faults.
     "linearizable_count" as LINEARIZABLE_COUNT, number(|trial| !is_codec(trial))
         .column(21, "linearizable_count", 1.0);
-    /// Speed of the coding library alone, which computes the parity into buffers that exist.
+    /// The encoding speed of the erasure coding library alone, with preallocated parity buffers.
     "library_encode_speed" as LIBRARY_ENCODE_SPEED, number(is_codec).words("encoding speed")
         .unit(Unit::GigabytesPerSecond)
         .derived(|result| derive::of_library(result, names::LIBRARY_ENCODE_SPEED))
         .column(22, "library_encode_bytes_per_s", 1e-9);
-    /// Speed of the coding library alone, which computes as many lost data shards as the code allows.
+    /// The decoding speed of the erasure coding library alone, with as many data shards lost as the
+    /// code tolerates.
     "library_decode_speed" as LIBRARY_DECODE_SPEED, number(is_codec).words("decoding speed")
         .unit(Unit::GigabytesPerSecond)
         .derived(|result| derive::of_library(result, names::LIBRARY_DECODE_SPEED))
         .column(23, "library_decode_bytes_per_s", 1e-9);
-    /// Successful operations per second at the peak, which a trial with `peak` measures after its run.
+    /// The peak throughput, which a trial with `peak` measures after its run.
     "peak_ops_per_s" as PEAK_OPS_PER_S, number(Parameters::has_peak).words("peak throughput")
         .derived(|result| Some(result.phase(PEAK_PHASE)?.throughput_ops_per_s))
         .column(33, "peak_ops_per_s", 1.0);
-    /// Number: clients at the peak.
+    /// The number of clients at the peak.
     "peak_clients_count" as PEAK_CLIENTS_COUNT, number(Parameters::has_peak)
         .derived(|result| result.phase(PEAK_PHASE)?.numbers.get(names::CLIENTS_COUNT).copied())
         .column(34, "peak_clients_count", 1.0).term("clients at the peak");
-    /// Number: 1 if a limit on the clients or on the records ended the load curve.
+    /// A flag that is 1 if the load curve ended at the limit on clients or on records.
     "search_cut_count" as SEARCH_CUT_COUNT, number(Parameters::has_peak);
-    /// Number: 1 if that limit was the number of records.
+    /// A flag that is 1 if the load curve ended at the limit on records.
     "records_cut_count" as RECORDS_CUT_COUNT, number(Parameters::has_peak);
-    /// Derived: 1 if the harness has limited the peak, so that it is a lower bound, and else 0.
+    /// A flag that is 1 if the harness limited the peak, which is then only a lower bound, and 0
+    /// otherwise.
     "peak_is_lower_bound" as PEAK_IS_LOWER_BOUND, number(Parameters::has_peak)
         .derived(|result| Some(crate::model::remarks::is_lower_bound(&result.at_peak()?).into()))
         .column(37, "peak_is_lower_bound", 1.0);
-    /// Number: the records at the peak or at a step of the load curve.
+    /// The number of records at the peak, or at a step of the load curve.
     "curve_records_count" as CURVE_RECORDS_COUNT, number(Parameters::has_peak);
-    /// Derived: records over live user bytes right after the load, before surplus shards are dropped.
+    /// The transient storage overhead of the log records right after the load phase, before surplus
+    /// shards are dropped.
     "records_passing_peak" as RECORDS_PASSING_PEAK, number(has_load)
         .words("records stored per user byte for a while").unit(Unit::PerByte)
         .derived(derive::passing_peak).column(35, "records_passing_peak_per_user_byte", 1.0)
         .term("transient storage overhead");
-    /// Number: the bytes of these records, if the trial has waited for a surplus to be dropped.
+    /// The size of the log records right after the load phase, recorded only if the trial then
+    /// waited for surplus shards to be dropped.
     "passing_record_bytes" as PASSING_RECORD_BYTES, number(has_load);
-    /// Number: values that still had surplus shards when that wait ended.
+    /// The number of values that still had surplus shards when the trial stopped waiting for them
+    /// to be dropped, summed over the nodes.
     "surplus_left_count" as SURPLUS_LEFT_COUNT, number(has_load);
-    /// Derived: CPU time of the leader per operation.
+    /// The CPU time of the leader per operation.
     "leader_cpu_per_op_us", number(has_run).derived(derive::leader_cpu_per_operation)
         .term("CPU time of the leader");
 }

@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
 impl Parameters {
-    /// Every parameter by its name, and the `costs` of a simulated trial.
+    /// Returns all parameters by name, including the `costs` of a simulated trial.
     pub fn by_name(&self) -> Map<String, Value> {
         let mut all = self.fields();
         all.remove("workload_file");

@@ -117,7 +117,8 @@ impl Parameters {
     }
 }
 
-/// True if a trial's `parameters` have all these values. Whole and decimal numbers are alike.
+/// Returns true if a trial's `parameters` contain all of `values`. Integers and floating-point
+/// numbers are compared by value.
 pub fn has_values(parameters: &Map<String, Value>, values: &BTreeMap<String, toml::Value>) -> bool {
     values.iter().all(|(key, wanted)| {
         let (wanted, found) = (serde_json::json!(wanted), parameters.get(key));

@@ -1,21 +1,22 @@
-//! The faults of an experiment file.
+//! The faults that an experiment file can inject.
 //!
-//! `faults = [{ at_ms = 2000, do = "kill leader" }, { at_ms = 5000, do = "restart" }]` counts from
-//! the start of the measured window.
+//! An example is
+//! `faults = [{ at_ms = 2000, do = "kill leader" }, { at_ms = 5000, do = "restart" }]`. Times are
+//! measured from the start of the measured window.
 
 use distkv_core::config::{NamedPolicy, Policy};
 use distkv_core::types::Code;
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
 
-/// One fault of a time line.
+/// One entry of a fault schedule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FaultStep {
-    /// Time from the start of the measured window.
+    /// The time from the start of the measured window, in milliseconds.
     pub at_ms: u64,
-    /// The action in words, such as `kill leader`.
+    /// The action as text, such as `kill leader`.
     #[serde(rename = "do")]
     pub action: String,
 }
@@ -23,36 +24,37 @@ pub struct FaultStep {
 /// An action on a cluster.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum FaultAction {
-    /// `kill leader`: kills its process without warning.
+    /// `kill leader`: kills the leader's process abruptly.
     KillLeader,
-    /// `kill follower`: kills a node that does not lead.
+    /// `kill follower`: kills a follower's process.
     KillFollower,
-    /// `kill data holder`: kills a follower whose home shard is a data shard, so that coded reads
-    /// must decode; any follower if none has one.
+    /// `kill data holder`: kills a follower whose home shard is a data shard, so that reads of
+    /// erasure-coded values must decode. If there is no such follower, any follower is killed.
     KillDataHolder,
-    /// `kill balancer`: kills the first balancer that runs.
+    /// `kill balancer`: kills the first running load balancer.
     KillBalancer,
-    /// `restart`: starts all killed processes again.
+    /// `restart`: restarts all killed processes.
     Restart,
-    /// `pause leader`: pauses its process.
+    /// `pause leader`: suspends the leader's process.
     PauseLeader,
-    /// `resume`: ends the pause.
+    /// `resume`: resumes the suspended process.
     Resume,
-    /// `loss 5`: loses this percentage of the datagrams between nodes.
+    /// `loss 5`: sets the packet loss between nodes, in percent.
     Loss(f64),
-    /// `delay 10`: delays datagrams between nodes by this many milliseconds.
+    /// `delay 10`: sets the one-way delay between nodes, in milliseconds.
     Delay(f64),
-    /// `rate 50`: sets the rate of the links, in Mbit/s; 0 is no limit.
+    /// `rate 50`: sets the bandwidth limit, in Mbit/s; 0 means unlimited.
     Rate(f64),
-    /// `partition leader`: separates the largest minority of nodes that includes the leader.
+    /// `partition leader`: isolates the largest possible minority of nodes, including the leader.
     PartitionLeader,
-    /// `partition followers`: separates the largest minority of nodes, all of them followers.
+    /// `partition followers`: isolates the largest possible minority of nodes, all of them
+    /// followers.
     PartitionFollowers,
-    /// `heal`: ends partitions, and restores the trial's own loss and delay.
+    /// `heal`: ends all partitions, and restores the trial's configured packet loss and delay.
     Heal,
-    /// `size 4096`: sets the length of later values, up to that of the trial.
+    /// `size 4096`: sets the size of subsequent values in bytes, up to the trial's `value_bytes`.
     Size(u32),
-    /// `policy craft 3+2`: sets the policy and the code of later values.
+    /// `policy craft 3+2`: sets the policy and the erasure code for subsequent values.
     Policy(Policy, Code),
 }
 

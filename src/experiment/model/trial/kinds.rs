@@ -3,23 +3,26 @@
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// What a trial measures.
+/// The kind of measurement that a trial makes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum TrialKind {
-    /// A fresh cluster of processes under load.
+    /// A fresh cluster under load.
     #[default]
     Cluster,
-    /// The erasure code alone, in this process.
+    /// Erasure coding alone, without a cluster.
     Codec,
-    /// Failover of a fresh cluster whose leaders are killed one after the other (E9).
+    /// The failover of a fresh cluster whose leaders are killed one after another (experiment E9).
     Failover,
-    /// The highest offered load of a fresh cluster that holds a latency objective (E11).
+    /// The highest offered load at which a fresh cluster meets a latency objective (experiment
+    /// E11).
     Capacity,
-    /// Repair of killed followers that return after all records were overwritten (E10).
+    /// The repair of killed followers that restart after all records were overwritten (experiment
+    /// E10).
     Rejoin,
-    /// Repair of a cluster whose followers are lost, each replaced by a new node (E10).
+    /// The repair of a cluster in which failed followers are replaced by new nodes (experiment
+    /// E10).
     Replace,
 }
 
@@ -31,11 +34,11 @@ pub enum TrialTarget {
     /// Real processes, on this machine or on others.
     #[default]
     Processes,
-    /// A cluster in virtual time; its results are marked as simulated.
+    /// A simulated cluster, whose results are marked as simulated.
     Sim,
 }
 
-/// The machines of a simulated trial's nodes. For real trials, the value is always `Shared`.
+/// The placement of a simulated trial's nodes on machines. For real trials, it is always `Shared`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -47,7 +50,7 @@ pub enum PlacementKind {
     Apart,
 }
 
-/// The nodes that clients reach during a partition.
+/// The nodes that clients can reach during a network partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -70,28 +73,31 @@ impl ClientSide {
     }
 }
 
-/// Protection of datagrams on the network.
+/// The protection of datagrams on the network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum TransportKind {
-    /// Datagrams are not sealed.
+    /// Unencrypted datagrams.
     #[default]
     Plain,
-    /// Datagrams are sealed with keys that the trial makes.
+    /// Datagrams encrypted with keys that the trial generates.
     Sealed,
 }
 
 impl TransportKind {
-    /// True if datagrams are not sealed. A configuration omits this value, so that results without
-    /// this parameter keep their ids.
+    /// Returns true if datagrams are not encrypted.
+    ///
+    /// A serialised configuration omits this value, so that results without the parameter keep
+    /// their ids.
     #[allow(clippy::trivially_copy_pass_by_ref)] // serde passes a reference.
     pub fn is_plain(&self) -> bool {
         *self == Self::Plain
     }
 }
 
-/// What a cluster has in common with its baseline, beside the conditions.
+/// The property that a cluster shares with its baseline, in addition to the conditions of the
+/// trial.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -99,21 +105,21 @@ impl TransportKind {
 pub enum BaselineBy {
     /// The number of nodes.
     Nodes,
-    /// The number of failures that it tolerates.
+    /// The number of tolerated node failures.
     Tolerance,
-    /// Nothing: clusters of all sizes have the same baseline.
+    /// No property: clusters of all sizes have the same baseline.
     Name,
 }
 
-/// What limits the rate of a trial's links.
+/// The mechanism that enforces a trial's bandwidth limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[non_exhaustive]
 pub enum Shaper {
-    /// The nodes themselves.
+    /// The network emulator within the nodes.
     Emulator,
-    /// Linux's traffic control, in network namespaces of the trial's own. It needs root or user
+    /// Linux traffic control, in network namespaces that the trial creates. It needs root or user
     /// namespaces.
     Kernel,
 }

@@ -1,7 +1,7 @@
-//! One trial: what follows from its parameters, and its id.
+//! A single trial: its parameters, the properties derived from them, and its id.
 //!
-//! This module starts no processes. A trial's id is the hash of its canonical JSON, so that an
-//! interrupted run resumes and a changed trial runs anew.
+//! This module starts no processes. A trial's id is the hash of its canonical JSON, so an
+//! interrupted run can resume, and a trial whose parameters have changed is run again.
 
 mod arithmetic;
 pub(crate) mod cluster;
@@ -36,7 +36,7 @@ use faults::{Fault, FaultAction};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Name of our own store in experiment files.
+/// The name of DistKV as a store in experiment files.
 pub const DISTKV: &str = "distkv";
 
 impl Parameters {
@@ -69,8 +69,10 @@ impl Parameters {
         )
     }
 
-    /// Gives equal trials equal configurations: parameters without effect get one value, and
-    /// replication is written as its code.
+    /// Normalises the parameters, so that equivalent trials have equal configurations.
+    ///
+    /// Parameters without an effect are reset to a fixed value, and replication is written as its
+    /// code.
     pub fn normalise(&mut self) {
         if self.target == TrialTarget::Processes {
             (self.placement, self.costs) = (PlacementKind::Shared, None);
@@ -135,7 +137,7 @@ impl Parameters {
         Some(format!("{key} '{name}' is not one of {}{remedy}", known.join(", ")))
     }
 
-    /// What is wrong with the parameters, if anything.
+    /// Returns the reason why the parameters are invalid, if they are.
     pub fn problem(&self) -> Option<String> {
         let of_one = self.name_problem().or_else(|| self.range_problem());
         if let Some(problem) = of_one.or_else(|| self.limit_problem()) {
@@ -275,13 +277,13 @@ pub(crate) fn built_in_costs() -> Option<Costs> {
     Costs::deserialize(calibration.get("costs")?).ok()
 }
 
-/// A trial and its place in an experiment.
+/// A trial and its position in an experiment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Trial {
-    /// Id of the experiment.
+    /// The id of the experiment.
     pub experiment: String,
-    /// Number of the repeat, from 0. Trials of one repeat are paired.
+    /// The number of the repetition, starting at 0. Trials of the same repetition are paired.
     pub repeat: u32,
     /// The trial's parameters.
     #[serde(serialize_with = "TrialConfig::serialize_plainly")]
@@ -290,7 +292,7 @@ pub struct Trial {
 }
 
 impl Trial {
-    /// All parameters of the trial, each in a field of its own.
+    /// Returns all parameters of the trial as typed fields.
     #[must_use]
     pub fn parameters(&self) -> Parameters {
         self.config.typed()
@@ -303,12 +305,14 @@ impl Trial {
         crate::old_names::record::seedless(&self.config)
     }
 
-    /// Parameters and repeat as JSON: they decide the result, whatever the experiment.
+    /// Returns the parameters and the repetition as JSON. They determine the result, regardless of
+    /// the experiment.
     pub fn content(&self) -> String {
         serde_json::json!({ "repeat": self.repeat, "config": self.config }).to_string()
     }
 
-    /// The trial's id: XXH3-128 of the canonical JSON (keys sorted, no spaces) in 32 hex digits.
+    /// Returns the trial's id: the XXH3-128 hash of its canonical JSON (sorted keys, no spaces), as
+    /// 32 hexadecimal digits.
     pub fn id(&self) -> String {
         let value = serde_json::json!({
             "schema_version": super::result::SCHEMA_VERSION,

@@ -148,18 +148,18 @@ impl Parameters {
     }
 }
 
-/// A store that a trial can start.
+/// A third-party store that a trial can start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum StoreKind {
-    /// etcd: Raft over as many members as the trial has nodes.
+    /// An etcd cluster with as many members as the trial has nodes.
     Etcd,
     /// One Redis server.
     Redis,
 }
 
 impl StoreKind {
-    /// Name of the store in experiment files.
+    /// Returns the store's name in experiment files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Etcd => "etcd",
@@ -210,19 +210,19 @@ impl Parameters {
 /// A node deletes new files beyond this. Deletions slow a disk, so short trials should need none.
 pub(crate) const KEPT_BYTES: u64 = 1 << 30;
 
-/// The command of a trial with `store = "command"`.
+/// The command that runs a custom store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum CommandLine {
-    /// A line for `sh`.
+    /// A command line for `sh`.
     Shell(String),
     /// A program and its arguments.
     Program(Vec<String>),
 }
 
 impl CommandLine {
-    /// True if there is nothing to run.
+    /// Returns true if the command is empty.
     pub fn is_empty(&self) -> bool {
         self.to_string().trim().is_empty()
     }

@@ -67,15 +67,15 @@ fn distinct<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Vec<T> {
 }
 
 impl Sweep {
-    /// The folder for the results of an [experiment](Self::experiment) if the user names none. It is
-    /// the same for the same trials.
+    /// Returns the default results directory for a sweep's [experiment](Self::experiment). The same
+    /// trials always get the same directory.
     pub fn default_folder(text: &str, hosts: Option<&Path>) -> PathBuf {
         let trials = text.split("[disks]").next().unwrap_or_default();
         format!("results/sweep-{:06x}", xxh3_64(format!("{trials}{hosts:?}").as_bytes()) >> 40)
             .into()
     }
 
-    /// The earlier name of [`Self::default_folder`].
+    /// An alias of [`Self::default_folder`].
     pub fn usual_folder(text: &str, hosts: Option<&Path>) -> PathBuf {
         Self::default_folder(text, hosts)
     }
@@ -102,9 +102,11 @@ impl Sweep {
         Self::write(text, draft).map_err(super::refused)
     }
 
-    /// Writes an [experiment](Self::experiment) into the folder `out`, with the user's calibration and
-    /// prices, and returns its path. A file with other contents is kept in `out/replaced`. The
-    /// summaries of its trials are removed, because they would seem to be those of the new sweep.
+    /// Writes a sweep's [experiment](Self::experiment) into the directory `out`, together with the
+    /// user's calibration and prices, and returns the file's path.
+    ///
+    /// An existing file with different contents is saved in `out/replaced`. Its summaries are
+    /// removed, because they could be mistaken for those of the new sweep.
     pub fn write(text: &str, out: &Path) -> Result<PathBuf, ResultError> {
         let write = |name: &str, bytes: &[u8]| write_within(out, name, bytes);
         for name in [CALIBRATION_FILE, "claims/prices.toml"] {

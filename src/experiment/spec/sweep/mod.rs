@@ -26,18 +26,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
 use toml::Value;
 
-/// The question of `distkv sweep`.
+/// The request for a parameter sweep, as given to `distkv sweep`.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Sweep {
-    /// The parameters as `--set` takes them: `loss=0,1%`.
+    /// The parameters in the syntax of `--set`, such as `loss=0,1%`.
     pub set: Vec<String>,
-    /// A code, a policy, a backend or another listed name to compare with. By default, each cluster
-    /// is compared with the full copies that tolerate as many failures.
+    /// The baseline: a code, a policy, a backend or another listed value. By default, each cluster
+    /// is compared with replication that tolerates the same number of failures.
     pub baseline: Option<String>,
-    /// The failures that every cluster must tolerate. If no code is given, it chooses them.
+    /// The number of node failures that every cluster must tolerate. If no code is given, it also
+    /// determines the codes.
     pub tolerate: Option<u8>,
-    /// The assumptions for the probability of losing data.
+    /// The assumptions for calculating the probability of data loss.
     pub disks: DiskFailures,
 }
 
@@ -66,10 +67,12 @@ enum Exclusion {
 }
 
 impl Sweep {
-    /// The text of the experiment file. `notice` gets a line for all that is left out.
+    /// Returns the text of the sweep's experiment file. `notice` receives a line for everything
+    /// that is omitted.
     ///
     /// # Errors
-    /// If a name or a number cannot be read, or no combination is possible.
+    /// Returns an error if a name or a number cannot be parsed, or if no combination of the
+    /// parameters is valid.
     pub fn experiment(&self, notice: &dyn Fn(&str)) -> Result<String, SpecError> {
         let mut asked: Experiment = toml::from_str(DEFAULTS).map_err(refused)?;
         let settings = UserSettings::apply(&self.set, &mut asked)?;
