@@ -353,9 +353,9 @@ fn every_mutant_is_in_the_table_and_has_a_test() {
     assert_eq!(stated, table());
 }
 
-/// The mutant, the place and the checker of every row under "Who finds what".
+/// The mutant, the place and the checker of every row under "Detection of each mutant".
 fn table() -> BTreeSet<(String, String, String)> {
-    let (_, text) = include_str!("README.md").split_once("## Who finds what").unwrap();
+    let (_, text) = include_str!("README.md").split_once("## Detection of each mutant").unwrap();
     let (text, _) = text.split_once("\n## ").unwrap();
     let row = |line: &str| {
         let cells: Vec<&str> = line.split('|').map(str::trim).collect();
